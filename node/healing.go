@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/internal/storage/healing"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/registry"
 )
 
 // ErrRestart means that [Node.Run] has ended because the node must be closed and opened again. It has found damage in
@@ -18,28 +21,48 @@ var ErrRestart = errors.New("the node must restart")
 
 func (n *Node) healing() healing.Dir { return healing.In(n.cfg.Home, n.log) }
 
-// reconcileFiles checks the small files of the data directory, alone and against the database. It reports whether the
-// database is empty.
-func (n *Node) reconcileFiles() (isEmpty bool, err error) {
+// reconcileFiles checks the small files of the data directory, alone and against the database. It returns what the
+// database has lost.
+func (n *Node) reconcileFiles() (lost loss.Loss, err error) {
 	heads, err := n.store.Ledgers().Heads("", 1)
 	if err != nil {
-		return false, fmt.Errorf("reading the database: %w", err)
+		return lost, fmt.Errorf("reading the database: %w", err)
 	}
 	if !n.store.IsPureCache() {
 		if err := n.healing().CheckAuthorExists(); err != nil {
-			return false, err
+			return lost, err
 		}
 	}
-	if len(heads) == 0 {
-		err = n.healing().OnEmptyDatabase(n.store.IsPureCache(), n.blobs)
-	} else {
+	lost, err = n.healing().Loss(len(heads) == 0, n.store.IsPureCache())
+	if err == nil && len(heads) > 0 {
 		err = datadir.CheckNetwork(n.cfg.Home, networkOf(heads[0]))
 	}
 	if err != nil {
-		return false, err
+		return lost, err
 	}
-	return len(heads) == 0, n.healing().CheckCredentials(n.store.IsPureCache(), n.online)
+	return lost, n.healing().CheckCredentials(n.store.IsPureCache(), n.online)
 }
+
+// mendRecords deals with a loss, before the services and the network can see it.
+func (n *Node) mendRecords(lost loss.Loss) error {
+	deps := healing.MenderDeps{
+		Store:  n.store,
+		Blobs:  n.blobs,
+		Ledger: n.ledger,
+		Index:  n.index,
+		Pushed: registry.NewKeeper(n.store.Registry(), n.blobs),
+	}
+	if n.private != nil {
+		deps.Founder = n.private.Founder
+	}
+	n.mender = healing.NewMender(n.healing(), lost, deps)
+	if err := n.mender.MendRecords(context.Background()); err != nil || !n.online {
+		return err
+	}
+	return n.healing().CheckDoubts()
+}
+
+func (n *Node) finishMending() error { return n.mender.Finish(context.Background(), n.services.Seeder) }
 
 // networkOf returns the name of the network in which a log was signed.
 func networkOf(head ledger.Head) string {
@@ -51,8 +74,7 @@ func networkOf(head ledger.Head) string {
 func (n *Node) markIfPureCache() error {
 	others, err := secondaryNames(n.cfg.Home)
 	isMember := err != nil || len(others) > 0 || n.private != nil
-	isRecovering := n.me.Restored.Unsure() || n.healing().UnclaimedFile() != ""
-	return n.store.MarkIfPureCache(n.me.ID, !isMember && !isRecovering)
+	return n.store.MarkIfPureCache(n.me.ID, !isMember && !n.me.Restored.Unsure())
 }
 
 // mustKeep returns the content that stays although no record needs it. It fails if records may have been overlooked.

@@ -17,6 +17,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
+var quietLog = slog.New(slog.DiscardHandler)
+
 func stopAndDamage(t *sim.T, m *world.Member) {
 	m.Stop()
 	damagetest.Apply(t, "zeroed", damagetest.Largest(t, m.Config.Home, "db/records/*.sst"))

@@ -55,7 +55,7 @@ var confined = []struct {
 	{"github.com/multiformats/go-multiaddr", []string{"p2p", "internal/peeraddr"}, nil},
 	// The bench has clients of the library as it comes, to compare with.
 	{"github.com/anacrolix/", []string{"p2p/swarm", "testnet/bench"}, nil},
-	{"github.com/dgraph-io/badger", []string{"node/store"}, nil},
+	{"github.com/dgraph-io/badger", []string{"node/store", "node/internal/storage/loss"}, nil},
 	{"github.com/moby/", []string{"node/engine"}, []string{"github.com/moby/sys/mountinfo"}},
 	{"github.com/docker/", []string{"node/engine"}, nil},
 	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal", "testnet/bench"}, nil},

@@ -75,7 +75,7 @@ var groups = []struct {
 		{"cmd/release/image", 6, "writes the container image", ""},
 	}},
 	{"Serving clients", []rule{
-		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
+		{"node/registry", 4, "OCI `/v2 ~kvbatch`: pushes, pulls, pushed repositories", `
 			node/blobs node/image node/kv node/upstream p2p/press ~access ~authorlog ~errdefs ~lazypull ~login ~mirror
 			~publish ~pull ~retention ~seed ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
@@ -175,7 +175,7 @@ var groups = []struct {
 	{"Authors and their logs", []rule{
 		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
 		{"node/internal/author/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks and witnesses", base + `
-			~descriptions ~keeper ~notices ~sealed`},
+			~descriptions ~keeper ~notices ~sealed ~salvaged`},
 		{"node/internal/author/signing", 3, "appends to this node's own log without forking it, and changes the author's keys", base + `
 			~authorlog ~keeper ~notices`},
 		{"node/internal/release/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
@@ -261,14 +261,20 @@ var groups = []struct {
 			node/blobs node/image node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
 		{"node/store", 2, "the Badger database; each owner has a key prefix and a file; below it the check of its checksums", `
-			ledger node/kv reputation`},
+			ledger node/kv reputation ~loss ~salvaged`},
+		{"node/internal/storage/loss", 0, "which keys a damaged database has lost", ""},
+		{"node/internal/storage/kvbatch", 1, "writes more records than one transaction holds", `
+			node/kv`},
+		{"node/internal/author/salvaged", 1, "the surviving parts of logs that have lost entries", `
+			ledger node/kv ~kvbatch`},
 		{"node/kv", 0, "the part of the database that other packages see", ""},
 		{"node/backup", 2, "writes data directories to encrypted files, and restores them", `
 			node/blobs node/store`},
 		{"node/internal/storage/datadir", 4, "creates and restores data directories", `
 			node/backup ~authorkeys`},
 		{"node/internal/storage/healing", 4, "what a node does about damaged files and a lost database", `
-			ledger node/blobs node/image p2p typed ~authorkeys`},
+			ledger node/backup node/blobs node/image node/kv node/store node/upstream p2p typed ~access ~authorkeys
+			~keeperstate ~kvbatch ~loss ~salvaged`},
 	}},
 	{"Events", []rule{
 		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `

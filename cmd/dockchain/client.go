@@ -174,20 +174,11 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	if os.Geteuid() == 0 && belongsToAnother(g.home) {
 		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir) // the owner could not read root's files
 	}
-	o := &runOptions{node: node.DefaultConfig()}
-	settings := &cobra.Command{}
-	o.addWitnessFlags(settings)
-	addKeeperSetting(settings.Flags(), &o.node)
-	addQuotaFlags(settings, &o.node)
-	addDateFlags(settings, &o.node.Dates)
-	addStorageFlags(settings, &o.node.Storage)
-	bindAllSettings(settings.Flags())
-	if err := g.resolveSettings(settings); err != nil && g.configErr == nil {
+	cfg, err := g.offlineConfig()
+	if err != nil {
 		return err
 	}
-	cfg := o.node
-	cfg.Home, cfg.Version, cfg.Network = g.home, version(), network
-	cfg.WorkBits, cfg.File, cfg.CIKey = work, g.file.path, g.ciKey
+	cfg.Network, cfg.WorkBits = network, work
 	if policy != "" {
 		cfg.Policy = policy
 	}
@@ -199,4 +190,23 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	c := api.NewLocalClient(n.Handler())
 	defer c.Close()
 	return g.use(context.Background(), c, do)
+}
+
+// offlineConfig returns the settings with which a command opens the data directory.
+func (g *global) offlineConfig() (cfg node.Config, _ error) {
+	o := &runOptions{node: node.DefaultConfig()}
+	settings := &cobra.Command{}
+	o.addWitnessFlags(settings)
+	addKeeperSetting(settings.Flags(), &o.node)
+	addQuotaFlags(settings, &o.node)
+	addDateFlags(settings, &o.node.Dates)
+	addStorageFlags(settings, &o.node.Storage)
+	bindAllSettings(settings.Flags())
+	if err := g.resolveSettings(settings); err != nil && g.configErr == nil {
+		return cfg, err
+	}
+	cfg = o.node
+	cfg.Home, cfg.Version, cfg.File, cfg.CIKey = g.home, version(), g.file.path, g.ciKey
+	cfg.Network, cfg.WorkBits = "", 0
+	return cfg, nil
 }

@@ -112,7 +112,7 @@ for a whole team, and publish signed images. Every image is verified before it i
 		newUnblockCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
 		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g),
 		newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g),
-		newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
+		newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g), newRepairCommand(g),
 		newConfigCommand(g), newRestartCommand(g), newSigningTopic(),
 	)
 	for _, c := range root.Commands() {

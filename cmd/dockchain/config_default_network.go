@@ -42,7 +42,7 @@ func usesDefaultNetwork(command string) bool {
 	group, _, _ := strings.Cut(command, " ")
 	return command != "author create" && !slices.Contains([]string{
 		"run", "stop", "quickstart", "web", "setup", "doctor", "backup", "restore", "network", "limits", "gc",
-		"pulls", "journal", "top", "events", "witness", "loader", "mounts", "config", "restart",
+		"pulls", "journal", "top", "events", "witness", "loader", "mounts", "config", "restart", "repair",
 	}, group)
 }
 

@@ -26,7 +26,7 @@ func commandHeadings() []heading {
 			"load save share unshare pin unpin repo pulls news stats events journal setup"),
 		newHeading("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
 		newHeading("Logs and witnesses", "ledger witness"),
-		newHeading("The node", "config restart stop top peers network limits gc index backup restore loader mounts"),
+		newHeading("The node", "config restart stop top peers network limits gc index backup restore repair loader mounts"),
 		newHeading("This program", "completion man help version"),
 	}
 }

@@ -162,6 +162,8 @@ gc             [dry_run] items freed used quota images files recent seconds;
 backup         file size format program made network author data_format images logs
                entries names pins records files bytes
 restore        home [settings] asks, and of the backup what backup has after size
+repair         a list of: home repaired records [set_aside] lost fillable doubts;
+               each loss has kind [from to note], as has each of returned in a restore after it
 doctor         a list of: check state text [cause mend tip]
 setup          client files [notes] next; each file has path action content
 quickstart     magnet digest author verdict bytes_from_peers seconds docker_ran

@@ -3,3 +3,5 @@
 package main
 
 func belongsToAnother(string) bool { return false }
+
+func becomeOwner(string) error { return nil }

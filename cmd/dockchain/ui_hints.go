@@ -199,6 +199,7 @@ func hints() []errorHint {
 		{errDifferent, "the lines above show how; dockchain diff --help says what counts"},
 		{errOnlyLogs, "package managers write the time into these; to get the same files, remove them in the step that installs packages"},
 		{errAtRisk, "apply the fixes above, and check again"},
+		{errMustStop, "stop it first: dockchain stop, or sudo systemctl stop dockchain. Its status shows what it has lost"},
 		{errPartial, "the lines above show what was left out"},
 		{syscall.EROFS, doctor.ReadOnlyFix},
 		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; " +

@@ -21,6 +21,7 @@ const (
 type profile struct {
 	memTable int64 // least size of a memtable, in bytes
 	isQuiet  bool  // a small database has no compactors
+	repairs  bool  // damage is repaired even if the node is more than a cache
 }
 
 // apply returns the options for a database with tables of this size. isTight says that disk space is low.

@@ -3,74 +3,15 @@ package store
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/internal/dirtree"
-	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/node/store/internal/fsck"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
 )
 
-const (
-	// setAsideDir holds the last damaged database of a pure cache. It is inside Badger's directory, which may be a disk
-	// of its own. It has the name settingAsideDir until all files are in it.
-	setAsideDir     = "damaged"
-	settingAsideDir = "damaged.part"
-	setAsideTTL     = 7 * 24 * time.Hour
-	// verifyRate limits the periodic check of a large database, in bytes per second on average.
-	verifyRate = 1 << 20
-)
-
-// verifyOrSetAside verifies all files before Badger sees them. A pure cache continues with an empty database if they
-// are damaged. Otherwise nothing changes.
-func (s *Store) verifyOrSetAside() error {
-	records := s.disk.records()
-	if _, err := os.Stat(records); err != nil && dirtree.IsLink(records) {
-		return fmt.Errorf("opening records, whose disk may not be mounted: %w", err)
-	}
-	err := s.checker.All(readWatermark(s.disk.dir))
-	if _, missing := os.Stat(filepath.Join(records, settingAsideDir)); missing == nil {
-		err = &damage.Error{Path: records, Cause: errors.New("a part of it was set aside")}
-	}
-	if damage.In(err) == nil {
-		return err
-	}
-	if !s.IsPureCache() {
-		return s.fail(damage.In(err))
-	}
-	s.log.Warn("setting the damaged database of this cache aside", "err", err, "to", filepath.Join(records, setAsideDir))
-	if err := s.setAside(); err != nil {
-		return fmt.Errorf("setting the damaged database aside: %w", err)
-	}
-	s.checker = fsck.New(records)
-	return nil
-}
-
-// setAside moves Badger's files to setAsideDir. After a crash, the next Open calls it again.
-func (s *Store) setAside() error {
-	records := s.disk.records()
-	part, done := filepath.Join(records, settingAsideDir), filepath.Join(records, setAsideDir)
-	if err := errors.Join(os.RemoveAll(done), os.MkdirAll(part, 0o700), durable.SyncDir(records)); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(records)
-	for _, e := range entries {
-		if path := filepath.Join(records, e.Name()); !e.IsDir() && path != s.disk.path() {
-			err = errors.Join(err, os.Rename(path, filepath.Join(part, e.Name())))
-		}
-	}
-	if err != nil {
-		return err
-	}
-	err = os.RemoveAll(filepath.Join(s.disk.dir, watermarkFile))
-	if err := errors.Join(err, durable.SyncDir(s.disk.dir), durable.SyncDir(records)); err != nil {
-		return err
-	}
-	return errors.Join(os.Rename(part, done), durable.SyncDir(records))
-}
+// verifyRate limits the periodic check of a large database, in bytes per second on average.
+const verifyRate = 1 << 20
 
 // releaseForHealing frees reserved space on a full disk, so that a cache can write the first records of its new
 // database. Run takes back what is left.
@@ -79,21 +20,9 @@ func (s *Store) releaseForHealing() {
 	if free, known := s.disk.freeBytes(); !known || free >= need || !s.IsPureCache() {
 		return
 	}
-	if heads, err := s.Ledgers().Heads("", 1); err == nil && len(heads) == 0 {
+	if lost, err := loss.Read(s.disk.dir); err == nil && lost.Stage != loss.Done {
 		s.disk.tight = true
 		_ = s.disk.release(need) // less may be enough
-	}
-}
-
-// expireSetAside deletes the database that was set aside, once it is old or its space is needed.
-func (s *Store) expireSetAside() {
-	dir := filepath.Join(s.disk.records(), setAsideDir)
-	info, err := os.Stat(dir)
-	if err != nil || time.Since(info.ModTime()) < setAsideTTL && s.disk.checkSpace() == nil {
-		return
-	}
-	if err := os.RemoveAll(dir); err != nil {
-		s.log.Warn("cannot delete the damaged database", "err", err)
 	}
 }
 

@@ -39,7 +39,7 @@ func closedCache(t *testing.T) string {
 	return s.disk.dir
 }
 
-func TestWhichDatabasesAreSetAside(t *testing.T) {
+func TestWhichDatabasesHealByThemselves(t *testing.T) {
 	t.Parallel()
 	cache := closedCache(t)
 	writing := func(key, value string) func(*Store) error {
@@ -66,7 +66,7 @@ func TestWhichDatabasesAreSetAside(t *testing.T) {
 			damagetest.Apply(t, "missing", filepath.Join(records, "MANIFEST"))
 			if tc.heals {
 				openAt(t, dir)
-				damagetest.Largest(t, records, setAsideDir+"/*.sst")
+				damagetest.Largest(t, records, setAsideDir+"/*/*.sst")
 				return
 			}
 			before := tree(t, records)
@@ -74,16 +74,6 @@ func TestWhichDatabasesAreSetAside(t *testing.T) {
 				t.Errorf("got %v, want ErrCorrupt and unchanged files", err)
 			}
 		})
-	}
-}
-
-func TestInterruptedHealingContinues(t *testing.T) {
-	t.Parallel()
-	dir := closedCache(t)
-	succeed(t, os.Mkdir(filepath.Join(dir, "records", settingAsideDir), 0o700))
-	s := openAt(t, dir)
-	if err := s.get(upstreamPrefix+"small", new(any)); !errors.Is(err, ErrNotFound) || !s.IsPureCache() {
-		t.Errorf("got %v, want an empty pure cache", err)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// pureCacheFile is an empty file. It says that all records are disposable, so that a damaged database may be set aside.
+// pureCacheFile is an empty file. It says that all records are disposable, so that damage is repaired at once.
 // It is removed before any other record is written. Older programs do not do that, so it counts only while the lock
 // file has its stamp.
 const pureCacheFile = "pure-cache"
@@ -36,7 +36,7 @@ func (s *Store) readMarker() error {
 	return s.UnmarkPureCache()
 }
 
-// IsPureCache reports whether [Open] would replace this database with an empty one if it were damaged.
+// IsPureCache reports whether [Open] would repair this database if it were damaged.
 func (s *Store) IsPureCache() bool {
 	s.marker.mu.Lock()
 	defer s.marker.mu.Unlock()

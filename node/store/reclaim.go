@@ -56,7 +56,7 @@ func (s *Store) Run(ctx context.Context) error {
 			if err := s.Verify(); err != nil {
 				s.log.Warn("cannot verify the database", "err", err)
 			}
-			s.expireSetAside()
+			s.discardSetAside()
 			continue
 		case <-ticker.C:
 			ticker.Reset(time.Minute)

@@ -4,7 +4,7 @@
 //
 //	lock        held while a node or an offline command has the directory open; the pid inside is advisory
 //	format      the format version; 1 if the file is missing
-//	records/    Badger's own files
+//	records/    Badger's own files, and those of repairs; see repairDir and package loss
 //	committed   how far the database has been written; see watermark
 //	pure-cache  marks a database whose records are all disposable; see pureCacheFile
 //	put-back    marks a pre-upgrade copy of the database; see migration
@@ -19,8 +19,8 @@
 // Writes are synced before they return, so they survive a crash of the machine. Only those of kv.UpdateUnsynced wait in
 // the file unsynced-records until [Store.Sync]. Methods documented as atomic use a single Badger transaction.
 //
-// [Open] verifies all checksums. It replaces the damaged database of a pure cache with an empty one, and returns
-// [ErrCorrupt] for any other. [Store.Verify] finds later damage.
+// [Open] verifies all checksums. It repairs the damaged database of a pure cache, and returns [ErrCorrupt] for any
+// other, which needs [Repair]. [Store.Verify] finds later damage.
 package store
 
 import (
@@ -154,10 +154,10 @@ func openAs(dir string, p profile, log *slog.Logger, l schema) (_ *Store, err er
 	if err := s.readMarker(); err != nil {
 		return nil, err
 	}
-	if err := s.verifyOrSetAside(); err != nil {
+	if err := s.verifyOrRepair(); err != nil {
 		return nil, err
 	}
-	s.expireSetAside()
+	s.discardSetAside()
 	if err := removeBadAuxiliaryFiles(s.disk.records()); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}

@@ -4,10 +4,13 @@ package damagetest
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -110,4 +113,44 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Randomly damages one of the files in Badger's directory, larger ones more often. It returns the way, and where.
+func Randomly(t testing.TB, r *rand.Rand, dir string) (way, where string) {
+	t.Helper()
+	var paths []string
+	for _, pattern := range []string{"*.sst", "*.mem", "*.vlog", "MANIFEST"} {
+		matches, _ := filepath.Glob(filepath.Join(dir, pattern))
+		for _, path := range matches {
+			data, _ := read(t, path)
+			paths = append(paths, slices.Repeat([]string{path}, 1+min(len(data)>>10, 12))...)
+		}
+	}
+	path := paths[r.IntN(len(paths))]
+	data, size := read(t, path)
+	offset := r.Int64N(int64(max(len(data), 1)))
+	switch n := r.IntN(10); {
+	case n < 1:
+		way = "flipped"
+		Flip(t, path, offset)
+	case n < 4:
+		way = "overwritten"
+		Overwrite(t, path, offset, bytes.Repeat([]byte{0xa5}, int(min(64, size-offset))))
+	case n < 8:
+		way, offset = "zeroed sector", offset/512*512
+		Overwrite(t, path, offset, make([]byte, min(512, size-offset)))
+	default:
+		way = Ways()[1+r.IntN(4)]
+		Apply(t, way, path)
+	}
+	return way, fmt.Sprintf("%s at %d of %d", filepath.Base(path), offset, len(data))
+}
+
+// Overwrite writes data into a file at offset.
+func Overwrite(t testing.TB, path string, offset int64, data []byte) {
+	t.Helper()
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	must(t, err)
+	_, err = f.WriteAt(data, offset)
+	must(t, errors.Join(err, f.Close()))
 }

@@ -132,6 +132,11 @@ func (r *rejectedHeads) addToVerdict(v ledger.Verdict, author ledger.AuthorID) l
 	default:
 		return v
 	}
+	return withUnknownRevocation(v, text)
+}
+
+// withUnknownRevocation returns v with its "unrevoked" check failed, for the reason in text.
+func withUnknownRevocation(v ledger.Verdict, text string) ledger.Verdict {
 	for i, reason := range v.Reasons {
 		if reason.Rule == ledger.RuleUnrevoked && reason.OK {
 			v.Accepted, v.Reasons[i] = false, ledger.Reason{Rule: reason.Rule, Text: text}

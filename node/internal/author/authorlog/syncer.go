@@ -111,5 +111,6 @@ func (syncer *Syncer) Run(ctx context.Context) {
 	wg.Go(func() { syncer.applyNoticesLoop(ctx) })
 	wg.Go(func() { syncer.confirmCopiesLoop(ctx) })
 	wg.Go(func() { syncer.offerOwnLoop(ctx) })
+	wg.Go(func() { syncer.completeLogsLoop(ctx) })
 	wg.Wait()
 }

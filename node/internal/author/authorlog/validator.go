@@ -25,11 +25,12 @@ type Validator struct {
 	log  *slog.Logger
 	// Rule lists the witnesses whose cosignatures are stored, and says whether releases need them. The Ledger must be
 	// configured with the same rule.
-	Rule     policy.Rule
-	Verdicts *VerdictCache
-	Blocks   *Blocks // the blocklist; nil blocks nothing
-	rejected *rejectedHeads
-	notices  *notices.Store
+	Rule       policy.Rule
+	Verdicts   *VerdictCache
+	Blocks     *Blocks // the blocklist; nil blocks nothing
+	rejected   *rejectedHeads
+	incomplete *incompleteLogs
+	notices    *notices.Store
 }
 
 // NewValidator returns a Validator with the blocks saved in deps.Store.
@@ -39,6 +40,9 @@ func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Va
 		return nil, err
 	}
 	if v.rejected, err = openRejectedHeads(deps.Store.Storage(), deps.Ledger); err != nil {
+		return nil, err
+	}
+	if v.incomplete, err = openIncompleteLogs(deps.Store.Storage()); err != nil {
 		return nil, err
 	}
 	return v, v.openNotices()

@@ -29,14 +29,15 @@ func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict 
 	return j.Blocks.addToVerdict(j.ledgerVerdict(ctx, c), c)
 }
 
-// ledgerVerdict returns the ledger's verdict on the release in c. It also rejects the release if a quota has kept out
-// newer entries of the author's log, which may be revocations.
+// ledgerVerdict returns the ledger's verdict on the release in c. It also rejects the release if a quota or damage has
+// kept out entries of the author's log, which may be revocations.
 func (j *Validator) ledgerVerdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	v := j.deps.Ledger.Verdict(ctx, c)
 	if c.Proved == nil {
 		return v
 	}
-	return j.addAsOf(j.rejected.addToVerdict(v, c.Proved.Author()), c.Proved.Author())
+	author := c.Proved.Author()
+	return j.addAsOf(j.addLostEntries(j.rejected.addToVerdict(v, author), author), author)
 }
 
 // LacksWitnesses reports whether v is a rejection only because cosignatures are missing.

@@ -1,8 +1,11 @@
 // Package healing decides what a node does about damaged files, and after it has lost its database.
 //
-// A pure cache is a node whose records are all disposable; package store keeps the marker, and sets the database aside.
-// Such a node replaces what it can, and writes a report. Any other node stops with a [damage.Error] that names the way
-// back. If the user then moves the database away, it keeps all the content that it had.
+// A pure cache is a node whose records are all disposable; package store keeps the marker. Such a node repairs what it
+// can by itself, and writes a report. Any other node stops with a [damage.Error] that names the way back.
+//
+// Package store salvages the readable records, and describes the rest as in package loss. A [Mender] then makes records
+// and files fit together again. A doubt is a loss that may make the node serve what it had refused. With one, the node
+// stays offline until the user accepts that.
 //
 // The package has these files in a data directory:
 //
@@ -13,25 +16,18 @@ package healing
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
+	"unicode"
 
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-)
-
-const (
-	cacheLoss = "the database was damaged, and was set aside. The node lost its list of cached images, remembered tags, " +
-		"other authors' logs, known peers, statistics, and limits set with dockchain limits. " +
-		"It reuses its layers, and has a new witness key"
-	databaseLoss = "the database was missing. The node lost any pushed tags, pins, blocks and aliases, " +
-		"and has a new witness key"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
 )
 
 // A Dir is a data directory. Methods that change it need the lock of its database.
@@ -57,31 +53,30 @@ func (d Dir) OnOpenError(err error) error {
 	if found == nil || found.Fix != "" {
 		return err
 	}
-	fix := fmt.Sprintf("nothing was deleted, because this node may be more than a cache. Move %s away, "+
-		"and run dockchain restore FILE. Without a backup, move only %s away: "+
-		"the node keeps its keys and files, but loses pushed tags, pins, blocks and aliases (docs/damage.md)",
-		d.home, d.path("db"))
+	fix := "nothing was deleted. This keeps all files, and every record that is still readable: " + d.command("repair")
 	return errors.Join(&damage.Error{Path: found.Path, Cause: found.Cause, Fix: fix}, authorkeys.In(d.home).MarkRestored())
 }
 
-// OnEmptyDatabase makes the other files fit an empty database. It must succeed before the first log is written, so that
-// it runs again after a crash.
-func (d Dir) OnEmptyDatabase(isPureCache bool, content *blobs.Store) error {
-	switch {
-	case isPureCache:
-		d.report(cacheLoss)
-	case d.has(witnessKeyFile):
-		d.report(databaseLoss)
-	case !authorkeys.In(d.home).HasAuthor():
-		return nil // the directory is new
+// command returns a command line for this data directory.
+func (d Dir) command(words string) string {
+	home := d.home
+	if strings.ContainsFunc(home, func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) && !strings.ContainsRune("/._-", r) }) {
+		home = "'" + strings.ReplaceAll(home, "'", `'\''`) + "'"
 	}
-	if err := errors.Join(dropPartials(content), d.RetireWitness()); err != nil {
-		return err
+	return "dockchain " + words + " --home " + home
+}
+
+// Loss returns what the database has lost. If that is empty although the node has run before, it records that all is
+// lost. So it must be called before the first log is written.
+func (d Dir) Loss(isEmpty, isPureCache bool) (loss.Loss, error) {
+	lost, err := loss.Read(d.path("db"))
+	isNew := !isPureCache && !d.has(witnessKeyFile) && !authorkeys.In(d.home).HasAuthor()
+	if err != nil || !isEmpty || isNew || lost.Stage != loss.Done {
+		return lost, err
 	}
-	if isPureCache {
-		return dropManifests(content)
-	}
-	return d.keepUnclaimed(content)
+	lost = loss.Loss{Stage: loss.Found, WasMissing: true, IsPureCache: isPureCache}
+	lost.Gaps = []loss.Gap{loss.Everything()}
+	return lost, lost.Write(d.path("db"))
 }
 
 // CheckAuthorExists returns an error if a node that has run before has lost all of its author's files. It would

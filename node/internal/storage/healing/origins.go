@@ -1,6 +1,7 @@
 package healing
 
 import (
+	"errors"
 	"os"
 	"time"
 
@@ -8,6 +9,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // The database has the origins of files, which say who may read them. A layer without an origin needs a proof. Two
@@ -19,21 +22,43 @@ func dropPartials(content *blobs.Store) error {
 	return content.CollectPartials(all, false, func(digest.Digest, int64) {})
 }
 
-// dropManifests deletes a cache's manifests and indexes, which would count as the user's imports. Publishing one could
-// then disclose a private layer that it lists.
-func dropManifests(content *blobs.Store) error {
-	return content.Walk(func(d digest.Digest, size int64) error {
-		if size > image.MaxManifest || !isManifest(content.Path(d)) {
+// sortDocuments finds the stored torrent maps. A pure cache deletes the manifests that have no origin and belong to no
+// release. They would count as the user's imports, and publishing one could disclose a private layer that it lists.
+func (m *Mender) sortDocuments() error {
+	if !m.mayLack("upstream/", "ledger/", "held/", "info/", "torrent", "storage/part/", "storage/notice/") {
+		return nil
+	}
+	m.torrentMaps = map[digest.Digest]image.TorrentMap{}
+	var manifests []digest.Digest
+	isReleased := map[digest.Digest]bool{}
+	err := m.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
+		if size > image.MaxManifest {
 			return nil
 		}
-		return content.Delete(d)
+		b, _ := os.ReadFile(m.deps.Blobs.Path(d)) // nobody else can read it either
+		if t, err := image.ParseTorrentMap(b); err == nil {
+			m.torrentMaps[d] = t
+			for _, blob := range t.Blobs {
+				isReleased[blob.Digest] = true
+			}
+		} else if _, err := image.Parse("", b); err == nil {
+			manifests = append(manifests, d)
+		}
+		return nil
 	})
-}
-
-func isManifest(path string) bool {
-	b, err := os.ReadFile(path)
-	if err == nil {
-		_, err = image.Parse("", b)
+	if err != nil || !m.lost.IsPureCache || m.lost.Stage != loss.Found {
+		return err
 	}
-	return err == nil
+	unclaimed, err := m.dir.Unclaimed()
+	if err != nil {
+		return err
+	}
+	return m.deps.Store.Upstream().View(func(tx kv.Txn) (errs error) {
+		for _, d := range manifests {
+			if _, err := tx.Get(originsKey + d.String()); errors.Is(err, kv.ErrNotFound) && !isReleased[d] && !unclaimed[d] {
+				errs = errors.Join(errs, m.deps.Blobs.Delete(d))
+			}
+		}
+		return errs
+	})
 }

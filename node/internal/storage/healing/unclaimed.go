@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
@@ -18,22 +20,45 @@ import (
 // unclaimedFile lists digests, one on each line. Its last line is "sum" and the digest of the lines before.
 const unclaimedFile = "unclaimed"
 
-// keepUnclaimed lists all blobs and public posts, because any of them may be the only copy.
-func (d Dir) keepUnclaimed(content *blobs.Store) error {
+// keepAllContent lists all blobs and public posts, because any of them may be the only copy.
+func (d Dir) keepAllContent(content *blobs.Store) error {
 	posts, err := dirtree.List(d.path("talk"))
 	if err != nil {
 		return err
 	}
-	var list strings.Builder
+	var all []digest.Digest
 	for _, post := range posts {
-		fmt.Fprintln(&list, digest.NewDigestFromEncoded(digest.SHA256, post.Name()))
+		all = append(all, digest.NewDigestFromEncoded(digest.SHA256, post.Name()))
 	}
 	err = content.Walk(func(blob digest.Digest, _ int64) error {
-		fmt.Fprintln(&list, blob)
+		all = append(all, blob)
 		return nil
 	})
-	if err != nil || list.Len() == 0 {
+	if err != nil {
 		return err
+	}
+	return d.writeUnclaimed(all)
+}
+
+func (d Dir) addUnclaimed(more []digest.Digest) error {
+	if len(more) == 0 {
+		return nil
+	}
+	listed, err := d.Unclaimed()
+	if err != nil {
+		return err
+	}
+	return d.writeUnclaimed(slices.AppendSeq(more, maps.Keys(listed)))
+}
+
+func (d Dir) writeUnclaimed(all []digest.Digest) error {
+	if len(all) == 0 {
+		return nil
+	}
+	slices.Sort(all)
+	var list strings.Builder
+	for _, blob := range slices.Compact(all) {
+		fmt.Fprintln(&list, blob)
 	}
 	return durable.Write(d.path(unclaimedFile), []byte(withSum(list.String())), 0o600)
 }

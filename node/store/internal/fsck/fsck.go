@@ -1,4 +1,5 @@
-// Package fsck verifies the checksums in the files of a Badger v4 database, and changes none of them.
+// Package fsck verifies the checksums in the files of a Badger v4 database, and salvages the records of a damaged one. It
+// changes none of the files.
 //
 // Badger's own options are not enough. It treats a block with a wrong checksum as if its records did not exist, and
 // drops them in the next compaction. When it opens a database, it panics on some damaged tables, cuts logs off at the
@@ -19,6 +20,9 @@ import (
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 )
+
+// ErrBehind means that a database is intact, but lacks its newest transactions. A copy of a running node can be so.
+var ErrBehind = errors.New("the database lacks its newest writes")
 
 // A Checker verifies one database. Its methods return a [*damage.Error] for damage, and are safe for concurrent use.
 type Checker struct {
@@ -75,12 +79,15 @@ func (c *Checker) All(committed uint64) error {
 		return err
 	case c.hasForgottenTable(files[".sst"], seen):
 		return &damage.Error{Path: c.manifestPath(), Cause: errors.New("it is missing, or has lost its end")}
-	case seen.newest < committed:
+	case seen.newest < committed && (seen.newest == 0 || !endCleanly(files[".mem"])):
 		return &damage.Error{Path: c.dir, Cause: fmt.Errorf("it has only %d of %d writes", seen.newest, committed)}
-	case len(dangling) == 0:
-		return nil
+	case len(dangling) > 0:
+		err = c.checkReplaced(dangling, files[".mem"], values)
 	}
-	return c.checkReplaced(dangling, files[".mem"], values)
+	if err == nil && seen.newest < committed {
+		return ErrBehind
+	}
+	return err
 }
 
 // checkReplaced verifies that the dangling versions are obsolete. Badger deletes such values before their keys.

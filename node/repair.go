@@ -1,0 +1,130 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+
+	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/healing"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// A RepairReport describes the database of one network after [Repair].
+type RepairReport struct {
+	Home     string       `json:"home"`
+	Repaired bool         `json:"repaired"`            // by this call; otherwise the rest is about any earlier repair
+	Records  int          `json:"records"`             // how many the repair has kept
+	SetAside string       `json:"set_aside,omitempty"` // the folder with the damaged files
+	Lost     []RepairLine `json:"lost"`                // what may be lost
+	Fillable bool         `json:"fillable"`            // [Refill] works here
+	Doubts   []string     `json:"doubts"`              // why the node stays offline, unless they were accepted
+	Returned []RepairLine `json:"returned,omitempty"`  // set by Refill
+}
+
+// A RepairLine names records of one kind, such as a range of pushed tags.
+type RepairLine = healing.Line
+
+// Repair repairs the damaged databases in cfg.Home and its secondary networks, in place. The node must be stopped.
+//
+// If a loss may make the node serve what it had refused, [New] fails until a call with acceptDoubts.
+func Repair(cfg Config, acceptDoubts bool, log *slog.Logger) (all []RepairReport, _ error) {
+	names, err := secondaryNames(cfg.Home)
+	if err != nil {
+		return nil, err
+	}
+	homes := []string{cfg.Home}
+	for _, name := range names {
+		homes = append(homes, FurtherHome(cfg.Home, name))
+	}
+	for _, home := range homes {
+		cfg.Home = home
+		r, err := repairNetwork(cfg, acceptDoubts, log)
+		if err != nil {
+			return all, fmt.Errorf("repairing %s: %w", home, err)
+		}
+		all, cfg.Network = append(all, r), ""
+	}
+	return all, nil
+}
+
+func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairReport, _ error) {
+	if err := cmp.Or(datadir.CheckComplete(cfg.Home), datadir.CheckLinks(cfg.Home)); err != nil {
+		return r, err
+	}
+	if err := store.Repair(cfg.dbDir(), log); err != nil {
+		return r, err
+	}
+	lost, err := loss.Read(cfg.dbDir())
+	if err != nil {
+		return r, err
+	}
+	err = whileOffline(cfg, log, func(n *Node) (err error) {
+		if r, err = n.repairReport(); err != nil || !acceptDoubts {
+			return err
+		}
+		return n.healing().AcceptDoubts()
+	})
+	r.Repaired = lost.Stage == loss.Found
+	return r, err
+}
+
+func (n *Node) repairReport() (RepairReport, error) {
+	lost, err := loss.Read(n.cfg.dbDir())
+	if err != nil {
+		return RepairReport{}, err
+	}
+	lines, err := healing.Describe(lost, n.store)
+	r := RepairReport{
+		Home:     n.cfg.Home,
+		Records:  lost.Records,
+		Lost:     append([]RepairLine{}, lines...),
+		Fillable: !lost.Fillable().IsEmpty(),
+		Doubts:   append([]string{}, lost.Doubts...),
+	}
+	if dir := filepath.Join(n.cfg.dbDir(), "records", lost.SetAside); lost.SetAside != "" && !dirtree.IsEmpty(dir) {
+		r.SetAside = dir
+	}
+	return r, err
+}
+
+// WasRepaired reports whether the database in home has been through a repair, so that a backup goes to [Refill].
+func WasRepaired(home string) bool {
+	lost, err := loss.Read(Config{Home: home}.dbDir())
+	return err == nil && (lost.SetAside != "" || !lost.Fillable().IsEmpty())
+}
+
+// Refill takes from a backup the records that [Repair] could not read, and changes no others. The node must be stopped.
+// After an error, the report lists what has returned until then.
+func Refill(cfg Config, archive io.Reader, log *slog.Logger) (r RepairReport, _ backup.Summary, _ error) {
+	var refill healing.Refill
+	var refillErr error
+	err := whileOffline(cfg, log, func(n *Node) error {
+		refill, refillErr = n.healing().Refill(n.store, archive)
+		return nil
+	})
+	if err != nil {
+		return r, refill.Backup, err
+	}
+	err = whileOffline(cfg, log, func(n *Node) (err error) {
+		if r, err = n.repairReport(); err == nil {
+			r.Returned, err = refill.Returned(n.store)
+		}
+		return err
+	})
+	return r, refill.Backup, errors.Join(refillErr, err)
+}
+
+func whileOffline(cfg Config, log *slog.Logger, do func(*Node) error) error {
+	n, err := OpenOffline(cfg, log)
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(n), n.Close())
+}

@@ -1,0 +1,126 @@
+package store
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"github.com/dgraph-io/badger/v4"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/salvaged"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/internal/fsck"
+)
+
+// cautiousPrefixes lists the records that are kept even if they are outdated. They refuse or preserve something, or are
+// verified before use. For any other record, none is safer than an old one.
+var cautiousPrefixes = []string{
+	"ledger/", "storage/salvaged/", "storage/notice/", "storage/rejected-head/", "storage/own-", "storage/journal",
+	"storage/block/", "storage/pin", "storage/follow", "storage/lent/", "storage/part/", claimedPrefix,
+	"registry/gone/", "upstream/refused/", localImagePrefix, torrentPrefix, infoPrefix, torrentOfPrefix, versionKey,
+}
+
+// isLookup reports whether key belongs to an index that follows from the logs.
+func isLookup(key string) bool { return hasAnyPrefix(key, releasePrefix, sharePrefix, subjectPrefix) }
+
+// salvage writes the readable records to a new database in dir.
+func (s *Store) salvage(dir string) (lost loss.Loss, err error) {
+	committed := readWatermark(s.disk.dir)
+	old, err := fsck.Survey(s.disk.records(), committed, watermarkKey)
+	if err != nil {
+		return lost, err
+	}
+	defer old.Close()
+	lost.Gaps, lost.IsBehind = old.Gaps(), old.IsBehind
+	var size int64
+	newest := max(committed, 1)
+	err = old.Walk(func(r fsck.Record) error {
+		newest = max(newest, r.Version)
+		if !isKept(r) {
+			lost.Keys = append(lost.Keys, r.Key)
+			return nil
+		}
+		lost.Records, size = lost.Records+1, size+int64(len(r.Key)+len(r.Value))
+		lost.HasOutdated = lost.HasOutdated || r.State == fsck.MaybeOutdated && disposablePrefix(r.Key) == ""
+		return nil
+	})
+	if err != nil {
+		return lost, err
+	}
+	const maxTemporary = 128 << 20 // write-ahead logs, and tables during a compaction
+	if err := s.disk.release(size + min(2*size, maxTemporary) + minFreeBytes); err != nil {
+		return lost, err
+	}
+	if err := s.writeSalvaged(filepath.Join(dir, "records"), old, lost.Set, newest+1); err != nil {
+		return lost, err
+	}
+	return lost, fsck.New(filepath.Join(dir, "records")).All(committed) // the disk may still be failing
+}
+
+func isKept(r fsck.Record) bool {
+	return r.State < fsck.Outdated || r.State == fsck.Outdated && hasAnyPrefix(r.Key, cautiousPrefixes...)
+}
+
+// writeSalvaged creates a database whose newest version is given. Records keep their versions, to which the
+// unsyncedFile refers.
+func (s *Store) writeSalvaged(records string, old *fsck.Salvage, lost loss.Set, newest uint64) (err error) {
+	db, err := badger.OpenManaged(badgerOptions(records, s.log).WithBlockCacheSize(1 << 20).WithIndexCacheSize(0))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	batch := db.NewManagedWriteBatch()
+	defer batch.Cancel()
+	batch.SetMaxPendingTxns(2)
+	dropsLookups, isDamaged := lost.TouchesLogs(), damagedLogs(lost)
+	err = old.Walk(func(r fsck.Record) error {
+		key, value := r.Key, r.Value
+		if author, isLog := logOf(key); isLog && isDamaged(author) {
+			key, value = asSalvaged(key, value)
+		}
+		if key == "" || !isKept(r) || dropsLookups && isLookup(key) {
+			return nil
+		}
+		return batch.SetEntryAt(badger.NewEntry([]byte(key), value), r.Version)
+	})
+	if err != nil {
+		return err
+	}
+	return errors.Join(batch.SetEntryAt(badger.NewEntry([]byte(watermarkKey), nil), newest), batch.Flush())
+}
+
+// logOf returns the author of whose log the record key is a part. The evidence of a fault is none.
+func logOf(key string) (_ ledger.AuthorID, isLog bool) {
+	rest, isLog := strings.CutPrefix(key, "ledger/")
+	_, rest, _ = strings.Cut(rest, "/")
+	author, _ := salvaged.ParseSuffix(rest)
+	return author, isLog && !strings.HasPrefix(key, faultPrefix)
+}
+
+// damagedLogs returns a function that reports whether a part of an author's log may be lost.
+func damagedLogs(lost loss.Set) func(ledger.AuthorID) bool {
+	var last ledger.AuthorID // keys come in order
+	var isDamaged bool
+	return func(author ledger.AuthorID) bool {
+		if author != last {
+			last, isDamaged = author, lost.Touches(logPrefixes(author)...)
+			for _, prefix := range []string{headPrefix, applyPrefix, forgetPrefix, stagePrefix, targetPrefix, swappingPrefix} {
+				isDamaged = isDamaged || lost.MayHave(prefix+string(author))
+			}
+		}
+		return isDamaged
+	}
+}
+
+// asSalvaged converts a log's record to one of package salvaged. The key is "" if the ledger can derive the record.
+func asSalvaged(key string, value []byte) (string, []byte) {
+	if suffix, isLeaf := strings.CutPrefix(key, leafPrefix); isLeaf {
+		return storagePrefix + salvaged.LeafKey(salvaged.ParseSuffix(suffix)), value
+	}
+	author, _ := logOf(key)
+	if h, err := decodeHead(author, value); err == nil && hasAnyPrefix(key, headPrefix, swappingPrefix) {
+		return storagePrefix + salvaged.HeadKey(author, h.Size), h.Checkpoint
+	}
+	return "", nil
+}

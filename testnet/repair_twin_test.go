@@ -41,6 +41,10 @@ func compareWithTwin(h *twinHistory) {
 	m.Config.Home = damagetest.Copy(t, intact)
 	m.Start()
 	twin := h.ask()
+	t.Logf("the twin serves %d of %d names", len(twin), len(h.questions))
+	if len(twin) == 0 {
+		t.Fatal("there is nothing to compare")
+	}
 	collectNow(t, m)
 	kept := slices.DeleteFunc(slices.Clone(h.releases), func(img *world.Image) bool { return !m.Has(img) })
 	m.Stop()

@@ -51,7 +51,7 @@ var groups = []struct {
 		{"cmd/dockchain/internal/sidecar", 6, "`/dockchain-sidecar` in Kubernetes: containerd's files, taints, zones", `
 			cmd/dockchain`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `
-			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/image
+			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/image ~loss
 			node/journal node/kv node/notify node/registry node/store node/upstream node/web p2p p2p/swarm
 			p2p/swarm/metainfo reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~fetch
 			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~lazypull ~leakcheck ~linkhints
@@ -75,9 +75,9 @@ var groups = []struct {
 		{"cmd/release/image", 6, "writes the container image", ""},
 	}},
 	{"Serving clients", []rule{
-		{"node/registry", 4, "OCI `/v2 ~kvbatch`: pushes, pulls, pushed repositories", `
+		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
 			node/blobs node/image node/kv node/upstream p2p/press ~access ~authorlog ~errdefs ~lazypull ~login ~mirror
-			~publish ~pull ~retention ~seed ~transfers ~views`},
+			~kvbatch ~publish ~pull ~retention ~seed ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo reputation/runs
 			typed ~authorlog ~claims ~documents ~errdefs ~fetch ~identity ~imagediff ~imagesearch ~journalcopies

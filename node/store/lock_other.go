@@ -17,3 +17,5 @@ func (*dirLock) release() error { return nil }
 func (*dirLock) isStamped() bool { return false }
 
 func (*dirLock) sync() error { return nil }
+
+func (*dirLock) wasAbandoned() bool { return false }

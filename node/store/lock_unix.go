@@ -69,6 +69,9 @@ func (l *dirLock) isStamped() bool {
 	return string(b[:n]) == lockStamp
 }
 
+// wasAbandoned reports whether the last process ended, or was copied, with the database open. Call it before writePID.
+func (l *dirLock) wasAbandoned() bool { return readPID(l.f) != 0 }
+
 func (l *dirLock) sync() error { return durable.Sync(l.f) }
 
 func readPID(f *os.File) int {

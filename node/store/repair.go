@@ -52,6 +52,9 @@ func (s *Store) verifyOrRepair() error {
 		return fmt.Errorf("finishing a repair: %w", err)
 	}
 	err := s.checker.All(readWatermark(s.disk.dir))
+	if errors.Is(err, fsck.ErrBehind) && s.lacksLog() {
+		err = &damage.Error{Path: records, Cause: errors.New("its write-ahead log is missing")}
+	}
 	switch {
 	case errors.Is(err, fsck.ErrBehind):
 		return s.acceptBehind()
@@ -65,7 +68,7 @@ func (s *Store) verifyOrRepair() error {
 	err = s.repair(s.salvage)
 	if errors.Is(err, syscall.ENOSPC) && s.IsPureCache() {
 		s.log.Warn("starting with an empty database, because a repair needs more space", "err", err)
-		err = s.repair(s.salvageNothing)
+		err = s.repair(func(string) (loss.Loss, error) { return loss.Loss{Set: loss.All()}, nil })
 	}
 	if err != nil {
 		return fmt.Errorf("repairing the database: %w", err)
@@ -74,8 +77,10 @@ func (s *Store) verifyOrRepair() error {
 	return nil
 }
 
-func (s *Store) salvageNothing(string) (loss.Loss, error) {
-	return loss.Loss{Set: loss.Set{Gaps: []loss.Gap{loss.Everything()}}}, nil
+// lacksLog reports whether the database was left open, and yet has no write-ahead log.
+func (s *Store) lacksLog() bool {
+	_, logs := s.disk.unflushed()
+	return logs == 0 && s.lock.wasAbandoned()
 }
 
 func (s *Store) acceptBehind() error {

@@ -33,6 +33,9 @@ func (s *Store) salvage(dir string) (lost loss.Loss, err error) {
 	}
 	defer old.Close()
 	lost.Gaps, lost.IsBehind = old.Gaps(), old.IsBehind
+	if lost.IsBehind && s.lacksLog() {
+		lost = loss.Loss{Set: loss.All(), HasOutdated: true}
+	}
 	var size int64
 	newest := max(committed, 1)
 	err = old.Walk(func(r fsck.Record) error {

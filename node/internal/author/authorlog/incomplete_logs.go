@@ -32,8 +32,8 @@ func openIncompleteLogs(bucket kv.Bucket) (*incompleteLogs, error) {
 // LostEntries says what author's log still lacks since a repair, or returns "".
 func (j *Validator) LostEntries(author ledger.AuthorID) string {
 	value, isListed := j.incomplete.byAuthor.Load(author)
-	if !isListed {
-		return ""
+	if maySign := author == j.deps.Me.ID && !j.deps.Me.Restored.Unsure(); !isListed || maySign {
+		return "" // an author who may sign has the whole log, or has given up the rest
 	}
 	head, _ := j.deps.Ledger.Head(author) // an unreadable log counts as empty
 	switch log := value.(salvaged.Log); {

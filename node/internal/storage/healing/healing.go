@@ -74,8 +74,7 @@ func (d Dir) Loss(isEmpty, isPureCache bool) (loss.Loss, error) {
 	if err != nil || !isEmpty || isNew || lost.Stage != loss.Done {
 		return lost, err
 	}
-	lost = loss.Loss{Stage: loss.Found, WasMissing: true, IsPureCache: isPureCache}
-	lost.Gaps = []loss.Gap{loss.Everything()}
+	lost = loss.Loss{Stage: loss.Found, WasMissing: true, IsPureCache: isPureCache, Set: loss.All()}
 	return lost, lost.Write(d.path("db"))
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/damage"
@@ -99,8 +101,13 @@ func (m *Mender) authorsWithLostNotices() (authors []ledger.AuthorID, _ error) {
 	heads, err := m.deps.Store.Ledgers().Heads("", math.MaxInt)
 	for _, h := range heads {
 		id := string(h.Author)
-		isLost := m.lost.Touches("storage/notice/"+id) || m.lost.MayHave("ledger/fault/"+id) ||
-			m.lost.MayHave("storage/rejected-head/"+id)
+		_, noFault := m.deps.Store.Ledgers().Fault(h.Author)
+		isBeyondLog := func(slots loss.Range) bool {
+			entry, err := strconv.ParseUint(slots.From, 10, 64)
+			return err != nil || slots.From != slots.To || entry == 0 || entry >= h.Size || noFault == nil
+		}
+		isLost := slices.ContainsFunc(m.lost.Under("storage/notice/"+id+"/"), isBeyondLog) ||
+			m.lost.MayHave("ledger/fault/"+id) || m.lost.MayHave("storage/rejected-head/"+id)
 		if isLost && h.Size > 1 {
 			authors = append(authors, h.Author)
 		}

@@ -50,6 +50,9 @@ type Set struct {
 	Keys []string // sorted; their values are unreadable, or were dropped as outdated
 }
 
+// All returns the Set of all keys.
+func All() Set { return Set{Gaps: []Gap{Everything()}} }
+
 // IsEmpty reports whether no record is lost.
 func (s Set) IsEmpty() bool { return len(s.Gaps) == 0 && len(s.Keys) == 0 }
 

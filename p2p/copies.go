@@ -48,7 +48,7 @@ const (
 type Copy struct {
 	Addr   string    // multiaddr of the duplicate node, as seen by the peer that reported it
 	By     peer.ID   // the peer that reported the duplicate node; if Near, the duplicate's per-process ID
-	Near   bool      // this node found the duplicate node itself, on the LAN
+	Near   bool      // this node found the duplicate node itself, on the LAN or at a bootstrap address
 	Speaks bool      // the duplicate node signs as the same identity, with equal or higher priority (see Claim)
 	Above  bool      // the duplicate node signs as the same identity, with higher priority (see Claim)
 	Seen   time.Time // time of the last report

@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
+	"github.com/multiformats/go-multihash"
 
 	"github.com/dockchains/dockchain/p2p/mdns"
 )
@@ -54,6 +55,18 @@ func (n lanCopyFinder) HandlePeerFound(info peer.AddrInfo) {
 	c.lan[info.ID] = info
 	c.mu.Unlock()
 	n.host.checkLANCopy(n.ctx, info)
+}
+
+// checkCopyAt checks whether bootstrap addresses with this node's peer ID lead to a copy. The two may have neither
+// mDNS nor a common peer.
+func (h *Host) checkCopyAt(ctx context.Context, addrs []ma.Multiaddr) {
+	own, _ := h.base.Network().InterfaceListenAddresses() // without them, the node also asks itself
+	for _, a := range addrs {
+		alias, err := multihash.Sum(a.Bytes(), multihash.SHA2_256, -1)
+		if _, isSelf := h.copies.selfAddrs.Get(a.String()); err == nil && !isSelf && !ma.Contains(own, a) {
+			lanCopyFinder{ctx, h}.HandlePeerFound(peer.AddrInfo{ID: peer.ID(alias), Addrs: []ma.Multiaddr{a}})
+		}
+	}
 }
 
 // pollLANCopies rechecks the nodes on the LAN that are known to run with this node's key, and forgets those that do
@@ -106,9 +119,14 @@ func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, nonce c
 			continue
 		}
 		for _, c := range asker.Network().ConnsToPeer(h.ID()) {
-			if found := h.queryInstance(ctx, c, nonce[:]); found != nil && found.instance != h.copies.instance {
+			found := h.queryInstance(ctx, c, nonce[:])
+			if found == nil {
+				continue
+			}
+			if found.instance != h.copies.instance {
 				return []observation{*found}, nil
 			}
+			h.copies.selfAddrs.Set(addr.String(), true)
 		}
 		if err := asker.Network().ClosePeer(h.ID()); err != nil {
 			return nil, err

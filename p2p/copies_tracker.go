@@ -9,6 +9,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/multiformats/go-multihash"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // copyTracker tracks other nodes that run with this node's key.
@@ -16,6 +18,9 @@ type copyTracker struct {
 	instance instanceID
 	claims   atomic.Pointer[func() Claim]
 	toQuery  chan peer.ID // peers to ask whether another node runs with this node's key
+	// selfAddrs has the addresses at which this process has answered, as through NAT. Asking there again would never
+	// end, because each closed connection starts another join round.
+	selfAddrs *cache.LRU[string, bool]
 
 	mu      sync.Mutex
 	pending map[challenge]*copyQuery // pending requests that ask peers for other nodes with this node's key
@@ -37,7 +42,7 @@ func newCopyTracker() *copyTracker {
 	return &copyTracker{
 		instance: newInstanceID(), toQuery: make(chan peer.ID, 64),
 		pending: map[challenge]*copyQuery{}, seen: map[instanceID]Copy{},
-		lan: map[peer.ID]peer.AddrInfo{},
+		lan: map[peer.ID]peer.AddrInfo{}, selfAddrs: cache.New[string, bool](maxNamed),
 	}
 }
 

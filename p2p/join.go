@@ -82,7 +82,7 @@ func (j *joinState) setNamed(id peer.ID, is bool) {
 // joinLoop dials the bootstrap addresses that have no peer ID, while fewer than minMembers peers of this network are
 // connected.
 func (h *Host) joinLoop(ctx context.Context) error {
-	if len(h.joinState.addrs) == 0 {
+	if len(h.joinAddrs()) == 0 {
 		return nil
 	}
 	var b backoff
@@ -113,6 +113,18 @@ func (h *Host) joinLoop(ctx context.Context) error {
 	}
 }
 
+// joinAddrs returns the bootstrap addresses without a peer ID, and those with this node's ID, where a copy may run.
+func (h *Host) joinAddrs() []ma.Multiaddr {
+	addrs := slices.Clone(h.joinState.addrs)
+	for _, s := range h.cfg.Bootstrap {
+		if info, err := ParseAddr(s); err == nil && info.ID == h.ID() {
+			own, _ := peer.AddrInfoToP2pAddrs(&info) // the ID is valid
+			addrs = append(addrs, own...)
+		}
+	}
+	return addrs
+}
+
 // A joinRound is the result of dialling the bootstrap addresses that have no peer ID.
 type joinRound struct {
 	met        int  // peers of this network that were reached
@@ -137,7 +149,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (round joinRound) {
 	defer cancel()
 	var found []ma.Multiaddr
 	fromDNS := map[string]bool{}
-	for _, p := range h.joinState.addrs {
+	for _, p := range h.joinAddrs() {
 		addrs, err := resolve(ctx, dnsResolver(h.cfg.Sockets), p)
 		if err != nil {
 			h.log.Debug("cannot resolve a bootstrap address", "addr", p, "err", err)
@@ -230,6 +242,9 @@ func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 		info = &peer.AddrInfo{ID: id, Addrs: []ma.Multiaddr{a}}
 	}
 	if info.ID == h.ID() {
+		if way != ByBitTorrent { // that DHT lists this node itself
+			h.checkCopyAt(ctx, info.Addrs)
+		}
 		return errors.New("it is this node")
 	}
 	wasHere := h.base.Network().Connectedness(info.ID) == network.Connected

@@ -2,12 +2,15 @@ package fetch
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -62,17 +65,36 @@ func (f *Fetcher) awaitIndexed(ctx context.Context, author ledger.AuthorID) erro
 
 // eachNodeOfLink dials all nodes in the magnet link t at once, and calls fn for each that answers.
 func (f *Fetcher) eachNodeOfLink(ctx context.Context, t authorlog.Target, fn func(peer.ID)) {
+	visit := func(id peer.ID, addrs []string) error {
+		if err := f.deps.Net.Connect(ctx, addrs...); err != nil {
+			f.log.Debug("peer in the link does not answer", "peer", id, "err", err)
+			return err
+		}
+		fn(id)
+		return nil
+	}
 	var dials sync.WaitGroup
 	defer dials.Wait()
 	for id, addrs := range peers.GroupByPeer(t.Magnet.Addrs) {
 		dials.Go(func() {
-			if err := f.deps.Net.Connect(ctx, addrs...); err != nil {
-				f.log.Debug("peer in the link does not answer", "peer", id, "err", err)
+			mismatch, ok := errors.AsType[*peeraddr.MismatchError](visit(id, addrs))
+			if !ok {
 				return
 			}
-			fn(id)
+			// The ID is only a hint, because the content is verified. In a private network, the handshake still
+			// demands membership.
+			for _, actual := range mismatch.Actual {
+				dials.Go(func() { _ = visit(actual, replacePeerID(addrs, id, actual)) })
+			}
 		})
 	}
+}
+
+func replacePeerID(addrs []string, from, to peer.ID) (replaced []string) {
+	for _, a := range addrs {
+		replaced = append(replaced, strings.ReplaceAll(a, from.String(), to.String()))
+	}
+	return replaced
 }
 
 // updateLogOfLink makes a short attempt to get the newest entries of the author of the magnet link t.

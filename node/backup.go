@@ -24,14 +24,23 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := n.services.Transfers.Origins.Sync(); err != nil {
 		n.log.Warn("the newest cached layers in the backup will need a proof", "err", err)
 	}
+	kept := 0
+	keeper, err := n.keeperStatus(ctx)
+	if err != nil {
+		n.log.Warn("cannot count the images that this node keeps for others", "err", err)
+	} else if keeper != nil {
+		kept = keeper.Images
+	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
 		About: backup.About{
-			Program:  n.cfg.Version,
-			Network:  n.cfg.Network,
-			Author:   string(n.me.ID),
-			Images:   images,
-			Mainline: off == nil,
+			Program:    n.cfg.Version,
+			Network:    n.cfg.Network,
+			Author:     string(n.me.ID),
+			Images:     images,
+			Mainline:   off == nil,
+			Keeper:     n.keeperState().IsKeeper(),
+			KeptImages: kept,
 		},
 		Home:   n.cfg.Home,
 		Config: n.cfg.File,
@@ -55,7 +64,8 @@ func MayRestore(home string) error { return datadir.MayRestore(home) }
 // Restore unpacks a backup into the data directory home. On failure it leaves nothing behind.
 //
 // The author's log may have grown since the backup, so the restored node signs nothing until it has learned the log's
-// current size. Set nobodyElse to skip that wait if no other node has a copy of the log.
+// current size. Set nobodyElse to skip that wait if no other node has a copy of the log. A keeper likewise waits for
+// a confirmation of the logs that it keeps.
 func Restore(
 	ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger,
 ) (backup.Summary, error) {

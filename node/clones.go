@@ -8,6 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 )
 
 // A node that meets its clone waits as long as it has been running, within these limits, and then looks again. So the
@@ -25,8 +27,8 @@ func (n *Node) onCopy() {
 	}
 }
 
-// leaveSharedPeerID waits until another node runs with this node's peer ID. It then deletes the key and returns
-// [ErrRestart], unless something depends on the ID.
+// leaveSharedPeerID waits until another node runs with this node's peer ID. It then renames the key and returns
+// [ErrRestart], unless something depends on the ID. An unconfirmed copy of a keeper stops instead.
 func (n *Node) leaveSharedPeerID(ctx context.Context) error {
 	started := time.Now()
 	for {
@@ -35,6 +37,9 @@ func (n *Node) leaveSharedPeerID(ctx context.Context) error {
 			return nil
 		case <-n.copyFound:
 		}
+		if n.keeperState().IsUnconfirmedCopy() {
+			return errdefs.ErrOriginalRuns
+		}
 		if n.needsPeerID(ctx) {
 			continue
 		}
@@ -42,12 +47,24 @@ func (n *Node) leaveSharedPeerID(ctx context.Context) error {
 		if !n.hasRunningClone(ctx) || n.needsPeerID(ctx) {
 			continue
 		}
-		if err := n.healing().RetireIdentity(); err != nil {
+		if err := n.retireIdentity(); err != nil {
 			n.log.Warn("cannot take a new peer id", "err", err)
 			continue
 		}
 		return fmt.Errorf("%w: a clone has the same peer id, so this node takes a new one", ErrRestart)
 	}
+}
+
+// retireIdentity makes the next start create new keys for the peer and the witness.
+func (n *Node) retireIdentity() error {
+	if err := n.healing().RetireWitness(); err != nil {
+		return err
+	}
+	retired, err := keeperstate.RetirePeerKey(n.cfg.peerKey(), time.Now())
+	if err == nil {
+		n.log.Info("the old peer key is kept", "file", retired)
+	}
+	return err
 }
 
 // hasRunningClone reports whether another node answers with this node's peer ID right now.
@@ -61,11 +78,11 @@ func (n *Node) hasRunningClone(ctx context.Context) bool {
 	return false
 }
 
-// needsPeerID reports whether the node is a member of a private network, has signed or cosigned, or keeps journals for
-// machines that name it. It also returns true if it cannot tell.
+// needsPeerID reports whether the node is a keeper or a member of a private network, has signed or cosigned, or keeps
+// journals for machines that name it. It also returns true if it cannot tell.
 func (n *Node) needsPeerID(ctx context.Context) bool {
 	head, headErr := n.ledger.Head(n.me.ID)
 	cosigned, witnessErr := n.store.Witness().Records(ctx, "", 1)
 	return headErr != nil || witnessErr != nil || n.private != nil || head.Size > 1 || len(cosigned) > 0 ||
-		!dirtree.IsEmpty(filepath.Join(n.cfg.Home, "journal-copies"))
+		n.keeperState().IsKeeper() || !dirtree.IsEmpty(filepath.Join(n.cfg.Home, "journal-copies"))
 }

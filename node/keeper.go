@@ -21,8 +21,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 	"github.com/dockchains/dockchain/node/registry"
 	"github.com/dockchains/dockchain/p2p"
 )
@@ -32,6 +34,9 @@ import (
 func ExportCIKey(home string, confirmed api.Synced) (string, error) {
 	k, err := authorkeys.In(home).CIKey()
 	if err != nil {
+		return "", err
+	}
+	if err := keeperstate.In(home).UnmarkSoleSigner(); err != nil {
 		return "", err
 	}
 	k.Keeper, k.LogSize = confirmed.Keeper, confirmed.Size
@@ -78,11 +83,32 @@ func (n *Node) applyCIKey() error {
 }
 
 func (n *Node) keeperConfig() signing.KeeperConfig {
-	cfg := signing.KeeperConfig{Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil)}
+	cfg := signing.KeeperConfig{
+		Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil),
+		IsJob:   n.ciKey != nil,
+		State:   n.keeperState(),
+	}
 	if n.ciKey != nil {
 		cfg.Address, cfg.MinSize = cmp.Or(cfg.Address, n.ciKey.Keeper), n.ciKey.LogSize
 	}
 	return cfg
+}
+
+func (n *Node) keeperState() keeperstate.Dir { return keeperstate.In(n.cfg.Home) }
+
+// keeperStatus returns nil unless the node is a keeper.
+func (n *Node) keeperStatus(ctx context.Context) (_ *views.KeeperStatus, err error) {
+	if !n.keeperState().IsKeeper() {
+		return nil, nil
+	}
+	var s views.KeeperStatus
+	for _, author := range n.services.Keeper.Unconfirmed() {
+		if author != n.me.ID {
+			s.Unconfirmed = append(s.Unconfirmed, n.services.Catalog.NameOf(author))
+		}
+	}
+	s.Images, s.Missing, err = n.services.Pinner.CountKept(ctx)
+	return &s, err
 }
 
 // keeperNetwork implements keeper.Network.

@@ -42,6 +42,9 @@ func (n *Node) openServices() error {
 	if err := n.services.Restore(context.Background()); err != nil {
 		return err
 	}
+	if err := n.keeperState().Migrate(n.services.Pinner.FollowsPattern()); err != nil {
+		n.log.Warn("cannot record whether this node is a keeper", "err", err)
+	}
 	n.exchange = exchange.Wrap(n.services.Handle())
 	if !n.online {
 		return nil

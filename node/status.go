@@ -13,6 +13,9 @@ import (
 
 func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
 	s, err := r.Status(ctx)
+	if err == nil {
+		s.Keeper, err = n.keeperStatus(ctx)
+	}
 	s = n.withProblems(s)
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	if err == nil {
@@ -64,6 +67,9 @@ func (n *Node) withProblems(s views.Status) views.Status {
 // statusForMetrics returns the part of the status that metrics need.
 func (n *Node) statusForMetrics(ctx context.Context) (views.Status, error) {
 	s, err := n.services.StatusReader.Status(ctx)
+	if err == nil {
+		s.Keeper, err = n.keeperStatus(ctx)
+	}
 	return n.withProblems(s), err
 }
 

@@ -54,7 +54,7 @@ var groups = []struct {
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/image ~loss
 			node/journal node/kv node/notify node/registry node/store node/upstream node/web p2p p2p/swarm
 			p2p/swarm/metainfo reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~fetch
-			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~lazypull ~leakcheck ~linkhints
+			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~keeperstate ~lazypull ~leakcheck ~linkhints
 			~listeners ~machine ~members ~metrics ~mirror ~multinet ~news ~peers ~publish ~retention ~sealing ~seed
 			~services ~signing ~site ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
@@ -177,9 +177,10 @@ var groups = []struct {
 		{"node/internal/author/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks and witnesses", base + `
 			~descriptions ~keeper ~notices ~sealed ~salvaged`},
 		{"node/internal/author/signing", 3, "appends to this node's own log without forking it, and changes the author's keys", base + `
-			~authorlog ~keeper ~notices`},
+			~authorlog ~keeper ~keeperstate ~notices`},
 		{"node/internal/release/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
-			node/chunks`},
+			node/chunks ~keeperstate`},
+		{"node/internal/storage/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
 		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
 		{"node/internal/search/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/internal/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
@@ -192,7 +193,7 @@ var groups = []struct {
 		{"node/internal/author/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/author/authorkeys", 4, "the author's key files, also for several key holders", `
-			ledger node/journal typed ~authorlog ~identity`},
+			ledger node/journal typed ~authorlog ~identity ~keeperstate`},
 		{"node/internal/author/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
 			p2p/reach ~authorlog ~machine ~pulled ~signing`},
 		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
@@ -271,7 +272,7 @@ var groups = []struct {
 		{"node/backup", 2, "writes data directories to encrypted files, and restores them", `
 			node/blobs node/store`},
 		{"node/internal/storage/datadir", 4, "creates and restores data directories", `
-			node/backup ~authorkeys`},
+			node/backup ~authorkeys ~keeperstate`},
 		{"node/internal/storage/healing", 4, "what a node does about damaged files and a lost database", `
 			ledger node/backup node/blobs node/image node/kv node/store node/upstream p2p typed ~access ~authorkeys
 			~keeperstate ~kvbatch ~loss ~salvaged`},

@@ -33,8 +33,8 @@ func newBackupCommand(g *global) *cobra.Command {
 		Short: "Back up keys, logs, pins and settings to an encrypted file",
 		Long: `Back up the node to an encrypted file, whether the node is running or not. The backup has your
 author's keys, all logs, names, pins, statistics, the people you trust and the configuration file.
-Images are included with --images. Without the passphrase, nobody can open the file, including
-you.
+Images are included with --images. A keeper's backup also has its peer id. Without the passphrase,
+nobody can open the file, including you.
 
 The command asks for the passphrase, or reads it from --passphrase-file or from
 DOCKCHAIN_PASSPHRASE. FILE appears when it is complete; - is standard output. If the node is a
@@ -91,6 +91,10 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", units.Bytes(size))
 	} else if err := g.ui.print(backupView(backupResult{file, size, s})); err != nil {
 		return err
+	}
+	if s.KeptImages > 0 && !s.Images {
+		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy; add --images",
+			plural(s.KeptImages, "image"))
 	}
 	if s.Damaged > 0 {
 		return fmt.Errorf("%w: the backup lacks %s; keep your previous backup",

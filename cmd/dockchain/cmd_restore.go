@@ -29,7 +29,10 @@ must be empty or missing. It is restored completely or not at all.
 
 The node gets a new peer id. It signs nothing until other nodes have reported the current length
 of your author's log. Start the node, and follow this with dockchain status. If no other node can
-have newer entries, add --nobody-else, now or later; later, leave out FILE.`,
+have newer entries, add --nobody-else, now or later; later, leave out FILE.
+
+A keeper keeps its peer id, and takes no new entries until its authors' logs are confirmed. On the
+keeper, --nobody-else confirms all of them. On an author's machine, it confirms that author's log.`,
 		Example: `  dockchain restore dockchain.age
   dockchain restore --home ./restored dockchain.age
   dockchain restore --passphrase-file ~/.config/dockchain/passphrase /mnt/nas/dockchain.age
@@ -183,10 +186,25 @@ func restoredView(u *ui, r restoreResult) view {
 		v.lines = append(v.lines, "The backup has no images, so any releases of yours are no longer on this disk. "+
 			"dockchain status names them. Fetch them from peers, or publish them again.")
 	}
+	if r.Keeper {
+		v.lines = append(v.lines, restoredKeeperLines(r)...)
+	}
 	if r.Asks {
 		v.lines = append(v.lines, u.reword("Start the node now. "+
 			"It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",
 			"Nothing is signed until others have said how long your log is: start the node, and dockchain status tells."))
 	}
 	return v
+}
+
+func restoredKeeperLines(r restoreResult) []string {
+	lines := []string{"This keeper has its old peer id, so keys for CI keep working. Stop the original first. " +
+		"To take a new id instead, delete " + filepath.Join(r.Home, "peer.key") + "."}
+	if r.KeptImages > 0 && !r.Images {
+		lines = append(lines, "It lacks "+plural(r.KeptImages, "image")+" that it kept for others, and asks peers for copies.")
+	}
+	if r.Asks {
+		lines = append(lines, "It refuses jobs until its authors' logs are confirmed; dockchain status shows how.")
+	}
+	return lines
 }

@@ -181,6 +181,7 @@ func statusView(u *ui, s api.Status) view {
 	add("held", fmt.Sprintf("%s in %s, %s", plural(storedImages(s), "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
 	addRevoked(add, s)
 	addMissingReleases(add, s)
+	addKeeper(add, s.Keeper)
 	addOnlyHere(add, s)
 	addTimestamps(add, s, u.now(), true)
 	addChangedNames(add, s)

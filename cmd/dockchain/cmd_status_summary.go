@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -51,6 +52,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	addProblems(add, s)
 	addRevoked(add, s)
 	addMissingReleases(add, s)
+	addKeeper(add, s.Keeper)
 	addOnlyHere(add, s)
 	addGuests(add, s)
 	addTimestamps(add, s, u.now(), false)
@@ -100,7 +102,7 @@ func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 // addProblems adds the node's problems, except those that have rows of their own.
 func addProblems(add func(name, value string), s api.Status) {
 	for _, p := range s.Problems {
-		if !slices.Contains([]string{"containerd", "guests", "store", "upstream"}, p.Check) {
+		if !slices.Contains([]string{"containerd", "guests", "keeper", "store", "upstream"}, p.Check) {
 			add("problem", p.Text+"; dockchain doctor shows the fix")
 		}
 	}
@@ -120,6 +122,18 @@ func addRevoked(add func(name, value string), s api.Status) {
 func addMissingReleases(add func(name, value string), s api.Status) {
 	if problem, fix := doctor.MissingReleases(s.MissingReleases); problem != "" {
 		add("missing", problem+"; "+fix)
+	}
+}
+
+func addKeeper(add func(name, value string), k *api.KeeperStatus) {
+	if k == nil {
+		return
+	}
+	if problem := health.KeptImages(k.Images, k.Missing); problem != nil {
+		add("keeper", problem.Text+"; dockchain doctor shows the fix")
+	}
+	if problem := health.KeptLogs(len(k.Unconfirmed)); problem != nil {
+		add("keeper", problem.Text+": "+strings.Join(k.Unconfirmed, ", ")+"; "+problem.Fix)
 	}
 }
 

@@ -91,6 +91,14 @@ func (g *global) chooseKeeper(ctx context.Context) error {
 	if s.cmd == nil || s.has("propose") {
 		return nil
 	}
+	if err := g.applyKeeperSetting(ctx, s); err != nil {
+		return err
+	}
+	return s.cmd.Flags().Set("keeper", s.keeper) // for proposeFlag.mode
+}
+
+// applyKeeperSetting fills in s.keeper, unless it is set, and s.needsNode.
+func (g *global) applyKeeperSetting(ctx context.Context, s *signing) error {
 	var cfg node.Config
 	settings := &cobra.Command{}
 	addKeeperSetting(settings.Flags(), &cfg)
@@ -110,7 +118,7 @@ func (g *global) chooseKeeper(ctx context.Context) error {
 		s.keeper = cmp.Or(s.keeper, keepers.For(cfg.Keeper, network, isFirst))
 	}
 	s.needsNode = s.needsNode || s.hasKeeper()
-	return s.cmd.Flags().Set("keeper", s.keeper) // for proposeFlag.mode
+	return nil
 }
 
 // ensureNode starts a node for the rest of the command, unless one is running. Other commands that need one wait.

@@ -16,7 +16,7 @@ func TestBackupDocCommandsAreTested(t *testing.T) {
 	const scripts = "testdata/"
 	var tried []string
 	var text string
-	for _, name := range []string{"long/baddays", "script/backups", "long/lostmachine"} {
+	for _, name := range []string{"long/baddays", "script/backups", "long/lostmachine", "long/keeper_restore"} {
 		text += readPage(t, scripts+name+".txtar")
 	}
 	for line := range strings.Lines(text) {
@@ -39,6 +39,7 @@ func TestBackupDocCommandsAreTested(t *testing.T) {
 				continue
 			}
 			n++
+			command, _, _ = strings.Cut(command, " | ") // scripts have no pipes
 			shape := shapeOf(command)
 			if !slices.ContainsFunc(tried, func(s string) bool { return s == shape || shape == "run" && strings.HasPrefix(s, "run ") }) {
 				t.Errorf("no script tries %q", strings.TrimSpace(command))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // The request and the result of [Client.Sync].
@@ -17,6 +18,9 @@ type (
 	SyncRequest = publish.SyncRequest
 	Synced      = publish.Synced
 )
+
+// KeeperStatus describes the releases that a keeper stores for others.
+type KeeperStatus = views.KeeperStatus
 
 func (s *server) sync(w http.ResponseWriter, r *http.Request) {
 	if s.Sync == nil {

@@ -7,7 +7,7 @@
 //
 // The archive contains, in this order:
 //
-//	backup.json          metadata: format, network, author and time
+//	backup.json          metadata: format, network, author and time; a keeper's peer key
 //	config.toml          the configuration file, if there was one
 //	network trust.toml api.token author/… sealed/… talk/… talk-private/…
 //	records/00001.gz …   database records, as gzip files of a few MB

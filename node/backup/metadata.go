@@ -11,13 +11,14 @@ const format = 1
 
 // Names of the files and directories inside a backup archive.
 const (
-	aboutName  = "backup.json"
-	endName    = "end.json"
-	failedName = "failed" // holds the error message if writing the backup failed
-	configName = "config.toml"
-	authorDir  = "author/"
-	recordsDir = "records/"
-	blobsDir   = "blobs/"
+	aboutName   = "backup.json"
+	endName     = "end.json"
+	failedName  = "failed" // holds the error message if writing the backup failed
+	configName  = "config.toml"
+	peerKeyName = "peer.key" // see aboutFile
+	authorDir   = "author/"
+	recordsDir  = "records/"
+	blobsDir    = "blobs/"
 )
 
 // About is a backup's metadata, stored as its first file.
@@ -31,6 +32,17 @@ type About struct {
 	Images  bool      `json:"images"`      // whether image blobs are included
 	// Mainline reports whether the node announces images to the BitTorrent Mainline DHT by default.
 	Mainline bool `json:"mainline,omitempty"`
+	// Keeper reports whether authors sign through the node. The backup then has its peer key.
+	Keeper bool `json:"keeper,omitempty"`
+	// KeptImages is the number of images that a keeper keeps for others, whether the backup has them or not.
+	KeptImages int `json:"kept_images,omitempty"`
+}
+
+// aboutFile is the content of backup.json. The peer key is no file of its own, because earlier releases reject unknown
+// files. It is no field of About, which commands print.
+type aboutFile struct {
+	About
+	PeerKey string `json:"peer_key,omitempty"`
 }
 
 // Contents summarizes the database records in a backup, for display.

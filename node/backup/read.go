@@ -89,11 +89,18 @@ func read(r io.Reader, to sink) (s Summary, err error) {
 		}
 		return s, ErrNoBackup
 	}
-	if err := readJSON(a.tar, &s.About); err != nil {
+	var about aboutFile
+	if err := readJSON(a.tar, &about); err != nil {
 		return s, err
 	}
+	s.About = about.About
 	if s.Format > format || s.Data > store.Format() {
 		return s, fmt.Errorf("%w: %s wrote it", ErrNewer, s.Program)
+	}
+	if about.PeerKey != "" {
+		if err := to.file(peerKeyName, strings.NewReader(about.PeerKey)); err != nil {
+			return s, err
+		}
 	}
 	for {
 		h, err := a.next()

@@ -120,7 +120,7 @@ func (a *archiveWriter) writeRecords() error {
 }
 
 // files returns the contents of the key, configuration and document files to back up, by their names in the archive.
-// The peer and witness keys are excluded, because two nodes must never share them.
+// The peer and witness keys are excluded, because two nodes must never share them. For keepers, see aboutFile.
 func (a *archiveWriter) files() (map[string][]byte, error) {
 	from := map[string]string{configName: a.Config}
 	for _, name := range plainFiles {
@@ -180,7 +180,15 @@ func isFile(name string) bool {
 }
 
 func (a *archiveWriter) addFiles(files map[string][]byte) error {
-	if err := a.addJSON(aboutName, a.About); err != nil {
+	about := aboutFile{About: a.About}
+	if about.Keeper {
+		key, err := os.ReadFile(filepath.Join(a.Home, peerKeyName))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		about.PeerKey = string(key)
+	}
+	if err := a.addJSON(aboutName, about); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {

@@ -124,7 +124,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
 		checkConfig, checkData, checkDisk, checkStore,
-		checkBlobs, checkRevoked, checkReleases, checkKeys, checkAuthor, checkNames,
+		checkBlobs, checkRevoked, checkReleases, checkKeeper, checkKeys, checkAuthor, checkNames,
 		checkDates, checkReaders, checkMembers, checkWitnesses,
 		checkPorts, checkListeners, checkProxy, checkPeers, checkSite, checkRateLimits,
 		checkClock, checkDocker, checkLoads, checkSnapshotter, checkMounts, checkClients, checkContentStore,

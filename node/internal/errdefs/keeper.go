@@ -8,6 +8,10 @@ import (
 var (
 	// ErrKeeperAbsent means that the author's keeper cannot be reached.
 	ErrKeeperAbsent = errors.New("the keeper does not answer")
+	// ErrKeeperChanged means that another peer ID answers at the keeper's address.
+	ErrKeeperChanged = errors.New("the node at the keeper's address has another peer id")
+	// ErrOriginalRuns means that a restored keeper has stopped, so that jobs and peers reach only its original.
+	ErrOriginalRuns = errors.New("this keeper is a restored copy, and its original still runs")
 	// ErrKeeperOld means that the keeper's version takes no uploads.
 	ErrKeeperOld = errors.New("the keeper's version of dockchain is too old")
 	// ErrKeeperFull means that the keeper lacks space for an upload.

@@ -49,6 +49,11 @@ func Problems() []Problem {
 				"To publish from several machines, name the same keeper on each: dockchain publish --help"},
 		{ErrKeeperAbsent, "keeper_absent", http.StatusBadGateway, 1,
 			"check that its node runs and its peer port is open, and run the command again"},
+		{ErrKeeperChanged, "keeper_changed", http.StatusBadGateway, 1,
+			"if the keeper was restored or replaced, put its old peer.key back; or, on the author's machine, " +
+				"run dockchain config set keeper HOST and dockchain author ci-key again"},
+		{ErrOriginalRuns, "", http.StatusConflict, 78, // systemd does not restart after this code
+			"stop the original, and start this node again; to run both, delete peer.key in this node's data directory"},
 		{ErrKeeperOld, "keeper_old", http.StatusBadGateway, 1, "upgrade dockchain on the keeper, and restart its node"},
 		{ErrKeeperFull, "keeper_full", http.StatusInsufficientStorage, 1,
 			"on the keeper, free space, raise --storage-quota, or follow with a smaller --keep"},

@@ -11,6 +11,7 @@ func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 		Net:     deps.Net,
 		Ledger:  deps.Ledger,
 		Blobs:   deps.Blobs,
+		State:   cfg.Keeper.State,
 		Limiter: deps.KeeperNet,
 		Logs:    s.Syncer,
 		Rules:   s.Pinner,

@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 )
 
 // The files in a Dir. All have mode 0600.
@@ -47,9 +49,13 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 	if err := d.checkFiles(); err != nil {
 		return identity.Author{}, err
 	}
+	isNew := dirtree.IsEmpty(d.dir)
 	id, err := d.id()
 	if errors.Is(err, fs.ErrNotExist) {
 		id, err = d.initLog(ctx, network, bits, l)
+		if err == nil && isNew {
+			err = keeperstate.In(filepath.Dir(d.dir)).MarkSoleSigner()
+		}
 	} else if err == nil {
 		err = d.reinitLog(ctx, id, network, l)
 	}

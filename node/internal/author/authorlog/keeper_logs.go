@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -65,6 +67,19 @@ func (syncer *Syncer) AppendAt(ctx context.Context, author ledger.AuthorID, b ke
 		return fmt.Errorf("indexing the stored entries: %v", err)
 	}
 	return nil
+}
+
+// SeekNewest implements [keeper.Logs]. While a peer has proved a longer log, it goes on until ctx ends.
+func (syncer *Syncer) SeekNewest(ctx context.Context, author ledger.AuthorID) {
+	var lookup sync.WaitGroup
+	defer lookup.Wait()
+	lookup.Go(func() { syncer.LookUp(ctx, author) })
+	for ctx.Err() == nil && syncer.hasLog(author) {
+		if isWhole, err := syncer.Refresh(ctx, author); isWhole || err != nil {
+			return
+		}
+		retry.Sleep(ctx, refreshTTL)
+	}
 }
 
 // Spread gossips the newest entry of author's log, and gives the DHT its notices. A keeper does that for signers, which

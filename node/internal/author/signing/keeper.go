@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -30,11 +31,37 @@ const (
 type KeeperConfig struct {
 	Address string // the setting; "" for none
 	MinSize uint64 // the log is known to have had this many entries
+	IsJob   bool   // the node has only a key for CI
+	State   keeperstate.Dir
 }
 
 // OpenKeeper connects to the keeper that opts or the setting names, and makes both copies of the log equal. It returns
 // nil if there is no keeper.
 func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper.Session, error) {
+	return signer.openKeeper(ctx, opts, false)
+}
+
+// ConfirmKeeper gives a restored keeper the user's word that no other node has more of this author's log.
+func (signer *Signer) ConfirmKeeper(ctx context.Context, address string) error {
+	switch {
+	case signer.deps.Keeper.IsJob:
+		return fmt.Errorf("%w: a key for CI cannot confirm a log; use the author's machine", errdefs.ErrBadRequest)
+	case signer.deps.Me.Restored.Unsure():
+		return fmt.Errorf("%w: %s", errdefs.ErrRestored, signer.deps.Me.Restored.Lacks())
+	}
+	s, err := signer.openKeeper(ctx, SignOptions{Keeper: address}, true)
+	s.Close()
+	return err
+}
+
+// isSoleSigner reports whether this node can vouch for the length of its log without asking the user.
+func (signer *Signer) isSoleSigner() bool {
+	me := signer.deps.Me
+	keys, err := signer.deps.Ledger.Keys(me.ID)
+	return err == nil && len(keys.Keys) == 1 && !me.Again && !me.Restored.Unsure() && signer.deps.Keeper.State.IsSoleSigner()
+}
+
+func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyElse bool) (*keeper.Session, error) {
 	address, err := keepers.Normalize(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keepers.None))
 	switch {
 	case err != nil:
@@ -45,11 +72,21 @@ func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper
 		return nil, fmt.Errorf("asking the keeper: %w", errdefs.ErrOffline)
 	}
 	me := signer.deps.Me
-	own := keeper.Signer{Author: me.ID, Ledger: signer.deps.Ledger, OnConnect: signer.offerNewLog}
+	own := keeper.Signer{
+		Author:     me.ID,
+		Ledger:     signer.deps.Ledger,
+		NobodyElse: nobodyElse,
+		IsSole:     signer.isSoleSigner(),
+		OnConnect:  signer.offerNewLog,
+	}
 	signer.appendMu.Lock()
 	own.Key = me.Key
 	signer.appendMu.Unlock()
+	size := signer.deps.Syncer.LocalSize(ctx, me.ID)
 	s, err := keeper.Open(ctx, signer.deps.KeeperNet, address, own)
+	if err == nil && s.Head.Size > size {
+		err = signer.deps.Keeper.State.UnmarkSoleSigner()
+	}
 	if err == nil {
 		err = signer.catchUpWithKeeper(ctx, s)
 	}

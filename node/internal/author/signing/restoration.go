@@ -147,7 +147,7 @@ func (r *Restoration) done() error {
 
 // NobodyElse lets a node that was restored from backup append to its log without confirmation from peers, on the
 // user's assurance that no other node has newer entries. It returns ErrBehind if a peer or the DHT has proved
-// otherwise, and so does signing if they prove it later.
+// otherwise, and so does signing if they prove it later. On a keeper, the assurance covers all kept logs.
 func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	x := r.signer
 	x.appendMu.Lock()
@@ -155,6 +155,9 @@ func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	x.appendMu.Unlock()
 	if err != nil {
 		return AuthorStatus{}, err
+	}
+	if err := x.deps.Keeper.State.ConfirmAll(); err != nil {
+		return AuthorStatus{}, fmt.Errorf("confirming the logs that this node keeps: %w", err)
 	}
 	return x.Author(ctx, authorlog.SelfAuthor)
 }

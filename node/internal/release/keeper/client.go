@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -54,6 +55,10 @@ type Signer struct {
 	Author ledger.AuthorID
 	Key    ledger.Key
 	Ledger *ledger.Ledger
+	// NobodyElse is the user's word that no third node has more of the log. It confirms a restored keeper's copy.
+	NobodyElse bool
+	// IsSole means that only this machine signs. That confirms too, unless the keeper has entries that it lacks.
+	IsSole bool
 	// OnConnect is called before the keeper may ask for the log.
 	OnConnect func(ctx context.Context, keeper peer.ID) error
 }
@@ -126,6 +131,9 @@ func (s *Session) dial(ctx context.Context, timeout time.Duration) (err error) {
 	dialing, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	id, err := s.net.ConnectAt(dialing, s.Address)
+	if mismatch, ok := errors.AsType[*peeraddr.MismatchError](err); ok {
+		return fmt.Errorf("%w, %s", errdefs.ErrKeeperChanged, mismatch.Actual[0])
+	}
 	if err != nil {
 		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
 	}
@@ -151,7 +159,14 @@ func (s *Session) greet(ctx context.Context) error {
 	}
 	s.conn = newConn(stream)
 	_, _ = stream.Write([]byte{StreamMagic}) // the request fails too
-	res, err := s.call(ctx, request{Hello: &hello{s.signer.Author, key[:], signature, Head{head.Size, head.Root}}}, nil)
+	res, err := s.call(ctx, request{Hello: &hello{
+		Author:     s.signer.Author,
+		Key:        key[:],
+		Signature:  signature,
+		Head:       Head{head.Size, head.Root},
+		NobodyElse: s.signer.NobodyElse,
+		IsSole:     s.signer.IsSole,
+	}}, nil)
 	s.Head, s.BitTorrent, s.IsPaused = res.Head, res.BitTorrent, res.IsPaused
 	for _, upload := range s.uploaded {
 		if err == nil {

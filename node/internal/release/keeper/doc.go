@@ -15,6 +15,10 @@
 //	lease    waits for the signer's turn; the response has the log's head
 //	append   has a batch, and ends the turn; the response is the receipt for entries and uploads
 //
+// After a restore or repair, the keeper's copy of a log may be short, and a new entry would fork it. The keeper then
+// refuses offers, leases and entries until a hello or its operator confirms that log. It still fetches the entries that
+// a signer has, such as a change of keys.
+//
 // An offer claims its missing blobs. Another session of that author waits for a claimed blob, for as long as it keeps
 // arriving. A pause or a rate limit of either node applies only to the bytes of an upload.
 //

@@ -112,8 +112,9 @@ func TestHello(t *testing.T) {
 	} {
 		public := c.shown.Public()
 		signature, _ := signHello(c.signs, helloText(author, c.from, c.to))
-		s := &serverSession{deps: deps, from: "job"}
-		_, err := s.answer(t.Context(), request{Hello: &hello{author, public[:], signature, Head{head.Size, head.Root}}})
+		s := &serverSession{server: NewServer(*deps, nil), deps: deps, from: "job"}
+		h := hello{Author: author, Key: public[:], Signature: signature, Head: Head{head.Size, head.Root}}
+		_, err := s.answer(t.Context(), request{Hello: &h})
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
@@ -138,7 +139,8 @@ func TestRefusalsKeepTheirIdentity(t *testing.T) {
 }
 
 func TestErrorsHaveHints(t *testing.T) {
-	all := []error{errdefs.ErrKeeperAbsent, errdefs.ErrKeeperOld, errdefs.ErrUnanswered}
+	all := []error{errdefs.ErrKeeperAbsent, errdefs.ErrKeeperOld, errdefs.ErrUnanswered,
+		errdefs.ErrKeeperChanged, errdefs.ErrOriginalRuns}
 	for _, r := range refusals {
 		all = append(all, r.err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 )
 
 const (
@@ -29,6 +30,8 @@ const (
 // Logs changes a keeper's copies of logs.
 type Logs interface {
 	CatchUp(ctx context.Context, author ledger.AuthorID, from peer.ID) error
+	// SeekNewest asks peers and the DHT for the length of a log, and fetches the missing entries.
+	SeekNewest(context.Context, ledger.AuthorID)
 	// EnsureCurrent returns an error if the log is frozen, or lacks entries of which the node has proof.
 	EnsureCurrent(context.Context, ledger.AuthorID) error
 	// AppendAt appends b durably, unless the log has it. It returns ErrMoved if other entries are in its place.
@@ -75,6 +78,7 @@ type ServerDeps struct {
 	Net     peers.Network
 	Ledger  *ledger.Ledger
 	Blobs   *blobs.Store
+	State   keeperstate.Dir
 	Limiter Limiter
 	Logs    Logs
 	Rules   Rules
@@ -92,6 +96,7 @@ type Server struct {
 	strangers *rate.Limiter // of log lines about peers that have proved no key
 	uploader  *cache.LRU[digest.Digest, ledger.AuthorID]
 	accepted  chan *serverSession
+	searched  chan struct{} // closed when searchLogs has ended
 }
 
 // NewServer returns a Server, which answers while [Server.Run] runs.
@@ -104,6 +109,7 @@ func NewServer(deps ServerDeps, log *slog.Logger) *Server {
 		strangers: rate.NewLimiter(rate.Every(10*time.Second), 20),
 		uploader:  cache.New[digest.Digest, ledger.AuthorID](maxRemembered),
 		accepted:  make(chan *serverSession),
+		searched:  make(chan struct{}),
 	}
 }
 
@@ -125,6 +131,7 @@ func (s *Server) ServeStream(from peer.ID, stream net.Conn) {
 func (s *Server) Run(ctx context.Context) {
 	var sessions sync.WaitGroup
 	defer sessions.Wait()
+	sessions.Go(func() { s.searchLogs(ctx) })
 	for {
 		select {
 		case <-ctx.Done():

@@ -22,15 +22,16 @@ import (
 
 // A serverSession is a keeper's side of a session.
 type serverSession struct {
-	server  *Server
-	deps    *ServerDeps
-	from    peer.ID
-	conn    *conn
-	key     ledger.PublicKey
-	uploads Uploads // its Author is set once the key is proved
-	offered *pendingUpload
-	evicted []func() []string // the results of Rules.WatchReplaced, one for each offer
-	endTurn func()
+	server   *Server
+	deps     *ServerDeps
+	from     peer.ID
+	conn     *conn
+	key      ledger.PublicKey
+	uploads  Uploads // its Author is set once the key is proved
+	offered  *pendingUpload
+	evicted  []func() []string // the results of Rules.WatchReplaced, one for each offer
+	endTurn  func()
+	hadLease bool
 }
 
 // run answers requests until the signer closes the stream, or one fails.
@@ -155,6 +156,9 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	if errors.Is(behind, errdefs.ErrOverQuota) {
 		return response{}, explainFull(behind)
 	}
+	if err := s.server.recordHello(h, head.Size); err != nil {
+		return response{}, err
+	}
 	s.uploads.Author = h.Author
 	_, bitTorrent := s.deps.Hints()
 	return response{Head: Head{head.Size, head.Root}, BitTorrent: bitTorrent, IsPaused: s.deps.Limiter.Paused()}, nil
@@ -182,12 +186,16 @@ func (s *serverSession) checkKey(author ledger.AuthorID) error {
 
 func (s *serverSession) lease(ctx context.Context) (_ response, err error) {
 	s.endTurn()
+	if err := s.server.awaitWritable(ctx, s.uploads.Author); err != nil {
+		return response{}, err
+	}
 	if s.endTurn, err = s.server.leases.take(ctx, s.uploads.Author); err != nil {
 		return response{}, err
 	}
 	if err := s.deps.Logs.EnsureCurrent(ctx, s.uploads.Author); err != nil {
 		return response{}, err
 	}
+	s.hadLease = true
 	head, err := s.deps.Ledger.Head(s.uploads.Author)
 	return response{Head: Head{head.Size, head.Root}}, err
 }
@@ -198,6 +206,14 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 	author := s.uploads.Author
 	if len(b.Leaves) > MaxBatch {
 		return res, fmt.Errorf("%w: a batch may have %d entries", errdefs.ErrKeeperRefused, MaxBatch)
+	}
+	if len(b.Leaves) > 0 && !s.hadLease { // its lease may be from before a restart
+		if err := s.server.awaitWritable(ctx, author); err != nil {
+			return res, err
+		}
+		if err := s.deps.Logs.EnsureCurrent(ctx, author); err != nil {
+			return res, err
+		}
 	}
 	var names []string
 	for i, leaf := range b.Leaves {

@@ -37,6 +37,9 @@ type baseChunk struct {
 
 func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err error) {
 	s.endUpload()
+	if !s.deps.State.IsConfirmed(s.uploads.Author) {
+		return res, errUnconfirmed
+	}
 	if _, err := s.checkKept(ctx, o.Repo+":"+o.Tag); err != nil {
 		return res, err
 	}

@@ -54,6 +54,10 @@ type hello struct {
 	Key       []byte          `json:"key"`
 	Signature []byte          `json:"signature"` // of helloText
 	Head      Head            `json:"head"`
+
+	// See [Signer].
+	NobodyElse bool `json:"nobody_else,omitempty"`
+	IsSole     bool `json:"sole,omitempty"`
 }
 
 // A Head identifies the state of a log.
@@ -100,6 +104,10 @@ var (
 	ErrMoved = errors.New("the log has grown meanwhile")
 	// ErrUnsure means that the keeper may have appended a batch, but gave no receipt.
 	ErrUnsure = errors.New("it may have stored the entry")
+	// errUnconfirmed has its advice in the text, so that signers of earlier releases show it too.
+	errUnconfirmed = fmt.Errorf("%w: it was restored or repaired, and may lack the newest entries of your log. "+
+		"Check that dockchain ledger log AUTHOR on the keeper shows your last entry. "+
+		"Then run dockchain restore --nobody-else there, or on the author's machine", errdefs.ErrKeeperRefused)
 	// ErrPaused means that the keeper moves no layers now.
 	ErrPaused = fmt.Errorf("%w: its traffic is paused, until dockchain limits --resume runs there", errdefs.ErrKeeperRefused)
 )

@@ -33,6 +33,8 @@ type SyncRequest struct {
 	From uint64 `json:"from,omitempty"`
 	// Image is the digest of an image. Without a keeper, peers are asked for it instead of the log.
 	Image string `json:"image,omitempty"`
+	// NobodyElse tells a restored or repaired keeper that no other node has newer entries of your log.
+	NobodyElse bool `json:"nobody_else,omitempty"`
 }
 
 // Synced says who has your log.
@@ -44,6 +46,11 @@ type Synced struct {
 
 // Sync makes the keeper's copy of this author's log equal to the local one. Without a keeper, it only asks peers.
 func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
+	if req.NobodyElse {
+		if err := p.deps.Signer.ConfirmKeeper(ctx, req.Keeper); err != nil {
+			return Synced{}, err
+		}
+	}
 	before, err := p.deps.Ledger.Head(p.deps.Me.ID)
 	if err != nil {
 		return Synced{}, err

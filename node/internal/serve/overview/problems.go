@@ -61,6 +61,9 @@ func (n nodeState) problems() (all problemList) {
 		}
 	}
 	all.add("store", health.Loss(s.Lost, s.Unclaimed))
+	if k := s.Keeper; k != nil {
+		all.add("keeper", health.KeptImages(k.Images, k.Missing), health.KeptLogs(len(k.Unconfirmed)))
+	}
 	for _, setting := range slices.Sorted(maps.Keys(n.certificates)) {
 		all.add("certificate", health.Certificate(setting, n.certificates[setting], n.now))
 	}

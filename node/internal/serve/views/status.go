@@ -50,6 +50,8 @@ type Status struct {
 	StoredImages int `json:"stored_images,omitempty"`
 	// MissingReleases describes your own releases that are not on this disk; absent if there are none.
 	MissingReleases *MissingReleases `json:"missing_releases,omitempty"`
+	// Keeper describes what the node keeps for authors who sign through it; absent on other nodes.
+	Keeper *KeeperStatus `json:"keeper,omitempty"`
 	// Today is the pull statistics since midnight UTC; absent if there were no pulls.
 	Today *transfers.PullFigures `json:"today,omitempty"`
 	// Site describes the nodes with which a running node exchanges cached registry images.
@@ -108,6 +110,14 @@ type Status struct {
 	// Copies are other nodes that run with this node's keys, from a copy of its data
 	// directory.
 	Copies []identity.Copy `json:"copies,omitempty"`
+}
+
+// KeeperStatus describes the releases that a keeper stores for others.
+type KeeperStatus struct {
+	Images  int `json:"images"`  // number of images that its follow rules want
+	Missing int `json:"missing"` // how many of them are not on the disk
+	// Unconfirmed lists the authors who cannot sign here, because a restore or repair may have shortened their logs.
+	Unconfirmed []string `json:"unconfirmed,omitempty"`
 }
 
 // Addresses holds the addresses that a node listens on. dockchain run --ready-file writes them as JSON.

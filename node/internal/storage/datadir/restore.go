@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/backup"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 )
 
 var (
@@ -95,8 +96,13 @@ func Restore(
 			return s, err
 		}
 	}
+	if s.Keeper {
+		if err := keeperstate.In(part).MarkKeeper(); err != nil {
+			return s, fmt.Errorf("marking the node as a keeper: %w", err)
+		}
+	}
 	if !nobodyElse {
-		if err := authorkeys.In(part).MarkRestored(); err != nil {
+		if err := errors.Join(authorkeys.In(part).MarkRestored(), keeperstate.In(part).MarkRestored()); err != nil {
 			return s, fmt.Errorf("marking the keys as restored: %w", err)
 		}
 	}

@@ -1,0 +1,30 @@
+package health
+
+import "fmt"
+
+// KeptImages checks that a keeper has the images that it keeps for others.
+func KeptImages(images, missing int) *Problem {
+	if missing == 0 {
+		return nil
+	}
+	return &Problem{
+		Text:  fmt.Sprintf("kept images are missing: %d of %d", missing, images),
+		Cause: "a backup without images was restored, files were lost, or they are still being fetched",
+		Fix: "dockchain pin ls shows the rules. Start a node that has the images, restore a backup made with --images, " +
+			"or have their author publish them again or revoke them",
+		Failed: true,
+	}
+}
+
+// KeptLogs checks the number of logs that a keeper does not extend until somebody confirms them.
+func KeptLogs(unconfirmed int) *Problem {
+	if unconfirmed == 0 {
+		return nil
+	}
+	return &Problem{
+		Text:  "this keeper takes no new entries for unconfirmed logs",
+		Cause: "a restore or repair may have shortened them; dockchain status names their authors",
+		Fix: "check that dockchain ledger log AUTHOR shows the last entry that was signed, " +
+			"then run dockchain restore --nobody-else here or on the author's machine",
+	}
+}

@@ -3,6 +3,7 @@
 package network
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
+const moveKeeperStep = "Move the keeper to a new machine"
+
 func TestPublishFromCI(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t, sandbox.Sid) {
@@ -21,7 +24,9 @@ func TestPublishFromCI(t *testing.T) {
 	}
 	const page = "publish-from-ci.md"
 	tut := newTutorial(t, page)
-	tut.remaining = slices.DeleteFunc(tut.remaining, isPipelineRecipe)
+	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool {
+		return isPipelineRecipe(c) || c.step == moveKeeperStep
+	})
 	must := func(p *netns.Place, err error) *netns.Place {
 		if err != nil {
 			t.Fatal(err)
@@ -72,4 +77,42 @@ func TestPublishFromCI(t *testing.T) {
 
 	tut.step("7. Keep pull requests apart")
 	job.run("dockchain publish me/app:4 --as me/app:v4 --as me/app:latest --as me/app:pr-1")
+}
+
+func TestMoveKeeper(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	steps := []string{"1. Set up the server", "2. Make a key for CI", moveKeeperStep}
+	tut := newTutorial(t, "publish-from-ci.md")
+	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool { return !slices.Contains(steps, c.step) })
+	address, err := tut.Public(netns.Link{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	alice, job, bob := tut.addMachine("Alice"), tut.addMachine("The job"), tut.addMachine("Bob")
+	old, server := tut.addMachineAt("The server", address), tut.addMachineAt("The new server", address)
+	job.env = append(job.env, "DOCKCHAIN_CI_KEY=ci.key", "DOCKCHAIN_HOME=")
+	tut.placeholders = []string{
+		"bafkrei…", strings.TrimSpace(alice.run("dockchain author create -o name 2>/dev/null")),
+		"server.example", old.addr.String(),
+	}
+	publish := "dockchain publish oci:" + fixture.UnpackableImage(t).Dir + " --as me/app:"
+
+	tut.step(steps[0])
+	tut.step(steps[1])
+	link := regexp.MustCompile(`magnet:\S+`).FindString(job.run(publish + "1"))
+	tut.step(moveKeeperStep)
+	old.run(`rm -r "$DOCKCHAIN_HOME"`)
+	bob.run("dockchain fetch --temp-node --export oci:fetched '" + link + "'")
+	wantOutput(t, job.run(publish+"2"), "Kept by")
+
+	// After a loss, the author confirms the log.
+	server.run(`dockchain backup --images night.age && dockchain stop && rm -r "$DOCKCHAIN_HOME"`)
+	server.run("dockchain restore night.age && dockchain run --detach")
+	wantOutput(t, server.run("dockchain status"), "unconfirmed logs: alice")
+	wantOutput(t, job.run("! "+publish+"3"), "dockchain restore --nobody-else")
+	wantOutput(t, alice.run("dockchain restore --nobody-else"), "continues your log after entry 2")
+	wantOutput(t, job.run(publish+"3"), "Kept by")
 }

@@ -55,6 +55,7 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 func (n *Node) withProblems(s views.Status) views.Status {
 	s.Home, s.RateLimits, s.Pod, s.Guests = n.cfg.Home, n.rateLimits(), n.podReport(), n.services.Guests.Status()
 	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
+	s.IncompleteLogs = n.services.Validator.IncompleteLogs()
 	if s.Storage != nil {
 		s.Storage.Fault = n.diskFault()
 	}

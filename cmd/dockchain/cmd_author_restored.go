@@ -31,6 +31,10 @@ func runNobodyElse(ctx context.Context, g *global) error {
 		if k := before.Keeper; err == nil && k != nil && len(k.Unconfirmed) > 0 {
 			g.ui.note("This keeper takes entries again from: %s.", strings.Join(k.Unconfirmed, ", "))
 		}
+		if err == nil && len(before.IncompleteLogs) > 0 {
+			g.warn("you gave up lost entries, so revoked releases of these authors may be served again: %s",
+				strings.Join(before.IncompleteLogs, ", "))
+		}
 		return a, err
 	})
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
 )
 
@@ -157,6 +157,10 @@ type refillResult struct {
 
 // runRefill restores a backup into a repaired data directory.
 func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader) error {
+	if o.nobodyElse {
+		const text = "in a repaired directory, first restore FILE and read what is still lost. Then use --nobody-else alone"
+		return &usageError{err: errors.New(text), command: "dockchain restore"}
+	}
 	passphrase, err := o.passphrase.readExisting(ctx, g)
 	if err != nil {
 		return err
@@ -171,19 +175,13 @@ func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader
 	}
 	g.ui.startSpinner("filling the gaps")
 	r, summary, err := node.Refill(cfg, archive, slog.New(slog.DiscardHandler))
-	if err == nil && o.nobodyElse {
-		err = g.offline("", 0, func(c *api.Client) error {
-			_, err := c.NobodyElse(ctx)
-			return err
-		})
-	}
 	if err != nil {
 		err = fmt.Errorf("restoring a backup: %w", g.explainRepairError(err))
 		if len(r.Returned) == 0 {
 			return err
 		}
 	}
-	result := refillResult{restoreResult{Home: g.home, Asks: !o.nobodyElse, Summary: summary}, []node.RepairLine{}}
+	result := refillResult{restoreResult{Home: g.home, Asks: true, Summary: summary}, []node.RepairLine{}}
 	result.Returned = append(result.Returned, r.Returned...)
 	return errors.Join(g.ui.print(refillView(result, r)), err)
 }
@@ -198,6 +196,9 @@ func refillView(result refillResult, r node.RepairReport) view {
 	}
 	for _, l := range r.Returned {
 		v.lines = append(v.lines, "  "+l.Kind+": "+l.Names())
+	}
+	if logs := slices.DeleteFunc(r.Lost, func(l node.RepairLine) bool { return l.Note == "" }); len(logs) > 0 {
+		v.lines = append(v.lines, lossLines("These are still incomplete:", logs)...)
 	}
 	v.lines = append(v.lines, "All else is unchanged. To go back to the whole backup, restore it into an empty directory.")
 	if len(r.Doubts) > 0 {

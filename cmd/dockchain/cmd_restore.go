@@ -25,7 +25,8 @@ func newRestoreCommand(g *global) *cobra.Command {
 		Use:   "restore [FILE]",
 		Short: "Restore a data directory from a backup",
 		Long: `Restore a data directory from a backup of dockchain backup; - is standard input. The directory
-must be empty or missing. It is restored completely or not at all.
+must be empty or missing. It is restored completely or not at all. After dockchain repair, the
+command instead adds the lost records to that directory, and lists them.
 
 The node gets a new peer id. It signs nothing until other nodes have reported the current length
 of your author's log. Start the node, and follow this with dockchain status. If no other node can
@@ -77,6 +78,9 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
 		}
 		g.home = node.FurtherHome(g.home, g.network)
+	}
+	if node.WasRepaired(g.home) {
+		return runRefill(cmd.Context(), g, o, from)
 	}
 	if err := node.MayRestore(g.home); err != nil {
 		return fmt.Errorf("restoring a backup: %w", err)

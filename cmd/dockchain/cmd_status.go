@@ -248,7 +248,7 @@ func siteSummary(s *api.SiteStatus) string {
 // addAuthorProblems adds status rows for problems with signing: a pending restore, a frozen log, replaced keys or a
 // cloned node.
 func addAuthorProblems(add func(name, value string), s api.Status) {
-	if problem := health.Loss(s.Lost, s.Unclaimed); problem != nil {
+	if problem := health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...); problem != nil {
 		add("damage", problem.Text+"; dockchain doctor shows more")
 	}
 	if s.Restored != "" && !s.Replaced {

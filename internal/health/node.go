@@ -57,8 +57,16 @@ func ContentStore(fault string, damaged int) *Problem {
 }
 
 // Loss reports what a node has recently lost to damage. unclaimed is the path of the list of files that it keeps since.
-func Loss(lost, unclaimed string) *Problem {
+// incompleteLogs has the authors whose logs still lack something.
+func Loss(lost, unclaimed string, incompleteLogs ...string) *Problem {
 	switch {
+	case len(incompleteLogs) > 0:
+		return &Problem{
+			Text:  "the node refuses releases whose revocations it may have lost",
+			Cause: fmt.Sprintf("damage has left logs incomplete: %d, such as that of %s", len(incompleteLogs), incompleteLogs[0]),
+			Fix: "connect a node that has them, or stop this one and run dockchain restore FILE; " +
+				"dockchain restore --nobody-else gives the lost entries up",
+		}
 	case unclaimed != "":
 		return &Problem{
 			Text:  "the node keeps files whose records it has lost",

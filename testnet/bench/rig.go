@@ -68,6 +68,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("many torrents: %w", err))
 		}
 	}
+	if needs(plan, "repair") {
+		if err := r.repairs(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("repair: %w", err))
+		}
+	}
 	if needs(plan, "start") {
 		if err := r.starts(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("start: %w", err))

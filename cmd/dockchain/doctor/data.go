@@ -144,7 +144,7 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 		return nil // no database yet
 	}
 	s, err := p.Node.Status(ctx)
-	if problem := health.Loss(s.Lost, s.Unclaimed); problem != nil {
+	if problem := health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...); problem != nil {
 		return problemLines("store", problem)
 	}
 	if len(p.Notes) > 0 {

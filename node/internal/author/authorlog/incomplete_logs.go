@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,6 +54,17 @@ func (j *Validator) addLostEntries(v ledger.Verdict, author ledger.AuthorID) led
 	}
 	return withUnknownRevocation(v, "Cannot tell whether it was revoked: "+lost+". "+
 		"Wait for a peer, or run dockchain restore --nobody-else on this node to do without.")
+}
+
+// IncompleteLogs returns the authors for whom [Validator.LostEntries] has an answer, sorted.
+func (j *Validator) IncompleteLogs() (authors []string) {
+	for key := range j.incomplete.byAuthor.Range {
+		if author := key.(ledger.AuthorID); j.LostEntries(author) != "" {
+			authors = append(authors, string(author))
+		}
+	}
+	slices.Sort(authors)
+	return authors
 }
 
 // GiveUpLostEntries accepts all logs as they are now.

@@ -16,14 +16,18 @@ import (
 
 // EnsureCurrent implements [keeper.Logs].
 func (syncer *Syncer) EnsureCurrent(ctx context.Context, author ledger.AuthorID) error {
+	_ = syncer.completeLog(ctx, author) // if that fails, the entries still count as lost
 	st := syncer.deps.Validator.notices.Status(author)
 	if st.Head.After(st.Log) || syncer.LocalSize(ctx, author) == 1 { // the signer may have lost the rest too
 		syncer.LookUp(ctx, author)
 		st = syncer.deps.Validator.notices.Status(author)
 	}
-	switch {
+	switch lost := syncer.deps.Validator.LostEntries(author); {
 	case syncer.deps.Validator.IsFrozen(author):
 		return errdefs.ErrOwnFrozen
+	case lost != "":
+		return fmt.Errorf("%w: %s. Connect a node that has your log, or restore a backup on the keeper. "+
+			"If nobody has those entries, run dockchain restore --nobody-else there", errdefs.ErrKeeperRefused, lost)
 	case st.Head.After(st.Log):
 		return fmt.Errorf("%w: the keeper lacks those entries too", errdefs.ErrBehind)
 	}

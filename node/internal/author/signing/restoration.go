@@ -101,6 +101,10 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 	}
 	x.awaitKnownPeers(ctx)
 	missing := errors.Join(r.queryHolders(ctx), r.queryWitnesses(ctx), x.reconcileKeys())
+	if lost := x.deps.Validator.LostEntries(x.deps.Me.ID); lost != "" && !opts.withoutMissing {
+		x.deps.Me.Restored.Say(lost)
+		return fmt.Errorf("%w: %s", errdefs.ErrRestored, lost)
+	}
 	x.updateIdentity() // copies know each other by the key
 	x.findCopies(ctx)
 	r.copies.Query(ctx, r.known()...)
@@ -156,7 +160,7 @@ func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	if err != nil {
 		return AuthorStatus{}, err
 	}
-	if err := x.deps.Keeper.State.ConfirmAll(); err != nil {
+	if err := errors.Join(x.deps.Keeper.State.ConfirmAll(), x.deps.Validator.GiveUpLostEntries()); err != nil {
 		return AuthorStatus{}, fmt.Errorf("confirming the logs that this node keeps: %w", err)
 	}
 	return x.Author(ctx, authorlog.SelfAuthor)

@@ -60,7 +60,7 @@ func (n nodeState) problems() (all problemList) {
 			all.add("content", health.ContentStore(c.Fault, c.Damaged))
 		}
 	}
-	all.add("store", health.Loss(s.Lost, s.Unclaimed))
+	all.add("store", health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...))
 	if k := s.Keeper; k != nil {
 		all.add("keeper", health.KeptImages(k.Images, k.Missing), health.KeptLogs(len(k.Unconfirmed)))
 	}

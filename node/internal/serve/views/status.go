@@ -103,6 +103,8 @@ type Status struct {
 	Lost string `json:"lost,omitempty"`
 	// Unclaimed is the path of the list of files that the node keeps because it has lost their records.
 	Unclaimed string `json:"unclaimed,omitempty"`
+	// IncompleteLogs lists the authors whose releases are refused, because damage may have cost a revocation.
+	IncompleteLogs []string `json:"incomplete_logs,omitempty"`
 	// Restored is why a node that was restored from a backup cannot sign yet.
 	Restored string `json:"restored,omitempty"`
 	// Replaced is true if another node has rotated the author's keys, so that this node can no longer sign.

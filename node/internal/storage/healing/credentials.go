@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -39,7 +40,11 @@ func (d Dir) CheckCredentials(isPureCache, isOnline bool) error {
 			continue
 		}
 		path := d.path(c.file)
-		err := damage.Classify(path, c.check(path), "delete the file, and the node gets a new "+c.what)
+		fix := "delete the file, and the node gets a new " + c.what
+		if c.file == peerKeyFile && keeperstate.In(d.home).IsKeeper() {
+			fix = "keys for CI name this id. Restore a backup into another directory, and copy its file here; or " + fix
+		}
+		err := damage.Classify(path, c.check(path), fix)
 		if damage.In(err) == nil || errors.Is(err, fs.ErrNotExist) {
 			continue // the file's owner reports permissions and dangling links
 		}

@@ -19,7 +19,7 @@ type Line struct {
 	// From and To are the first and the last name, in byte order. An empty one leaves that end open.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
-	Note string `json:"note,omitempty"`
+	Note string `json:"note,omitempty"` // of a loss: how much of a log is left
 }
 
 // Names describes the names of l, with its note.

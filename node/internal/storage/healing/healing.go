@@ -94,14 +94,6 @@ func (d Dir) CheckAuthorExists() error {
 // RetireWitness deletes the witness key. A witness that has forgotten a checkpoint could cosign a fork of it.
 func (d Dir) RetireWitness() error { return d.remove(witnessKeyFile) }
 
-// RetireIdentity deletes the keys by which other nodes know this one. The next start creates new ones.
-func (d Dir) RetireIdentity() error {
-	if err := d.RetireWitness(); err != nil {
-		return err
-	}
-	return d.remove(peerKeyFile)
-}
-
 func (d Dir) remove(name string) error {
 	return errors.Join(os.RemoveAll(d.path(name)), durable.SyncDir(d.home))
 }

@@ -168,10 +168,9 @@ func (f *secondaries) open(name string) (*Node, error) {
 	return n, nil
 }
 
-// config derives a secondary network's configuration from the primary's. It drops the listeners, the peer addresses,
-// and the settings that send data to third parties.
-func (f *secondaries) config(name string) (c Config, err error) {
-	c = f.primary.cfg
+// forSecondary derives a secondary network's configuration from the primary's. It drops the listeners, and the settings
+// that send data to third parties.
+func (c Config) forSecondary(name string) Config {
 	c.Home, c.Network, c.Invitation, c.CIKey = FurtherHome(c.Home, name), "", "", ""
 	c.Registry, c.Mirror, c.API, c.GroupSocket, c.Metrics, c.Events, c.BitTorrent = "", "", "", "", "", "", ""
 	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
@@ -185,6 +184,12 @@ func (f *secondaries) config(name string) (c Config, err error) {
 	if c.News.From == news.FromAll {
 		c.News.From = news.FromLocal
 	}
+	return c
+}
+
+// config returns the configuration of a secondary network, with peer addresses of its own.
+func (f *secondaries) config(name string) (c Config, err error) {
+	c = f.primary.cfg.forSecondary(name)
 	if f.primary.host != nil {
 		c.Peer, err = listeners.SecondaryAddrs(c.Sockets, c.Home, c.Peer, f.takenPorts())
 	}

@@ -39,17 +39,16 @@ func Repair(cfg Config, acceptDoubts bool, log *slog.Logger) (all []RepairReport
 	if err != nil {
 		return nil, err
 	}
-	homes := []string{cfg.Home}
+	networks := []Config{cfg}
 	for _, name := range names {
-		homes = append(homes, FurtherHome(cfg.Home, name))
+		networks = append(networks, cfg.forSecondary(name))
 	}
-	for _, home := range homes {
-		cfg.Home = home
-		r, err := repairNetwork(cfg, acceptDoubts, log)
+	for _, network := range networks {
+		r, err := repairNetwork(network, acceptDoubts, log)
 		if err != nil {
-			return all, fmt.Errorf("repairing %s: %w", home, err)
+			return all, fmt.Errorf("repairing %s: %w", network.Home, err)
 		}
-		all, cfg.Network = append(all, r), ""
+		all = append(all, r)
 	}
 	return all, nil
 }

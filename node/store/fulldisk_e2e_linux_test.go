@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/damage/damagetest"
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/kv"
@@ -213,4 +215,26 @@ func TestCacheHealsOnAFullDisk(t *testing.T) {
 	succeed(t, os.Remove(filepath.Join(dir, "records", "MANIFEST")))
 	fillDisk(t, dir)
 	succeed(t, openAt(t, dir).PutTorrent(someTorrent(0)))
+}
+
+func TestRepairOnFullDisk(t *testing.T) {
+	t.Parallel()
+	for _, isPureCache := range []bool{false, true} {
+		dir := smallDisk(t, 32)
+		s := openAt(t, dir)
+		succeed(t, s.MarkIfPureCache(ledger.AuthorIDOf(nil), isPureCache), setRecord(s.Upstream(), "a", "1"), s.Close())
+		damagetest.Apply(t, "missing", filepath.Join(dir, "records", "MANIFEST"))
+		spare := filepath.Join(dir, "spare")
+		write(t, spare, strings.Repeat("x", 12<<20))
+		fillDisk(t, dir)
+		if err := Repair(dir, testLog(t)); !isPureCache && !errors.Is(err, syscall.ENOSPC) {
+			t.Fatalf("got %v, want ENOSPC", err)
+		}
+		succeed(t, os.Remove(spare), Repair(dir, testLog(t)))
+		s = openAt(t, dir)
+		if err := s.get(upstreamPrefix+"a", new(int)); (err != nil) != isPureCache {
+			t.Errorf("pure cache %v: reading the record: %v", isPureCache, err)
+		}
+		succeed(t, s.Close())
+	}
 }

@@ -104,7 +104,11 @@ func (r *rig) countServedTags(ctx context.Context, s series, name string) error 
 	served := 0
 	for i := range repairedTags {
 		url := fmt.Sprintf("http://%s/v2/%s/manifests/t%05d", n.addresses.Registry, datasetRepository, i+1)
-		if _, err := send(ctx, nethttp.MethodGet, url, "", nil); err == nil {
+		res, err := send(ctx, nethttp.MethodGet, url, "", nil) // it expects the status of a push
+		if res == nil {
+			return err
+		}
+		if res.StatusCode == nethttp.StatusOK {
 			served++
 		}
 	}

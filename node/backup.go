@@ -1,20 +1,30 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"time"
 
 	"github.com/dockchains/dockchain/node/backup"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
 )
 
 // Backup writes a backup to w, in the format of package backup. It includes the image blobs if images is true. The
 // node may be running.
 func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
+	lost, err := loss.Read(n.cfg.dbDir())
+	if err := cmp.Or(err, n.healing().CheckDoubts()); err != nil { // the restored node would have none
+		return err
+	}
+	if !lost.NeedsBackup() {
+		lost.At = time.Time{}
+	}
 	if err := n.shareLog(ctx); err != nil {
 		return fmt.Errorf("sending the author's log to peers: %w", err)
 	}
@@ -41,6 +51,8 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 			Mainline:   off == nil,
 			Keeper:     n.keeperState().IsKeeper(),
 			KeptImages: kept,
+			LostAt:     lost.At,
+			Unclaimed:  n.healing().UnclaimedFile() != "",
 		},
 		Home:   n.cfg.Home,
 		Config: n.cfg.File,

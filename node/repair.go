@@ -23,7 +23,7 @@ type RepairReport struct {
 	Records  int          `json:"records"`             // how many the repair has kept
 	SetAside string       `json:"set_aside,omitempty"` // the folder with the damaged files
 	Lost     []RepairLine `json:"lost"`                // what may be lost
-	Fillable bool         `json:"fillable"`            // [Refill] works here
+	Fillable bool         `json:"fillable"`            // records are lost, and [Refill] has not been tried
 	Doubts   []string     `json:"doubts"`              // why the node stays offline, unless they were accepted
 	Returned []RepairLine `json:"returned,omitempty"`  // set by Refill
 }
@@ -84,7 +84,7 @@ func (n *Node) repairReport() (RepairReport, error) {
 		Home:     n.cfg.Home,
 		Records:  lost.Records,
 		Lost:     append([]RepairLine{}, lines...),
-		Fillable: !lost.Fillable().IsEmpty(),
+		Fillable: lost.NeedsBackup(),
 		Doubts:   append([]string{}, lost.Doubts...),
 	}
 	if dir := filepath.Join(n.cfg.dbDir(), "records", lost.SetAside); lost.SetAside != "" && !dirtree.IsEmpty(dir) {

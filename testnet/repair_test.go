@@ -17,10 +17,10 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
-// destroyRecord overwrites the record key in the value logs of a stopped node.
-func destroyRecord(t *sim.T, home, key string) {
+// destroyRecord overwrites the record key in the matching files of a stopped node.
+func destroyRecord(t *sim.T, home, files, key string) {
 	t.Helper()
-	paths, _ := filepath.Glob(filepath.Join(home, "db", "records", "*.vlog"))
+	paths, _ := filepath.Glob(filepath.Join(home, "db", "records", files))
 	for _, path := range paths {
 		data, err := os.ReadFile(path)
 		wantNoError(t, err)
@@ -29,7 +29,7 @@ func destroyRecord(t *sim.T, home, key string) {
 			return
 		}
 	}
-	t.Fatalf("no value log has %q", key)
+	t.Fatalf("no file has %q", key)
 }
 
 func entryKey(author string, index uint64) string {
@@ -54,7 +54,7 @@ func TestRepairedKeeperMeetsOlderLog(t *testing.T) {
 		intact := keeper.Config.Home
 		for _, lostEntry := range []uint64{2, 1} {
 			keeper.Config.Home = damagetest.Copy(t, intact)
-			destroyRecord(t, keeper.Config.Home, entryKey(id, lostEntry))
+			destroyRecord(t, keeper.Config.Home, "*.vlog", entryKey(id, lostEntry))
 			wantNoError(t, onlyError(node.Repair(keeper.Config, true, quietLog)))
 			keeper.Start()
 			alice.Start()
@@ -100,7 +100,7 @@ func TestHealedCacheServesInOutage(t *testing.T) {
 		wantNoError(t, onlyError(m.API().Fetch(t.Context(), api.FetchRequest{Target: release.Name}, nil)))
 		site[1].Stop()
 		m.Stop()
-		destroyRecord(t, m.Config.Home, entryKey(author, 1))
+		destroyRecord(t, m.Config.Home, "*.vlog", entryKey(author, 1))
 		w.Registry.Fail(503)
 		m.Start()
 		m.Pull(app.Name).WantImage(app)
@@ -108,5 +108,29 @@ func TestHealedCacheServesInOutage(t *testing.T) {
 		if !m.Has(release) || !isPureCache(m) {
 			t.Error("want the release's files, and a pure cache")
 		}
+	})
+}
+
+func TestBackupFillsHoleInNewestWrites(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.NoSecret)[0]
+		cached, next := w.Registry.Push("org/app:1", 1000), w.Registry.Push("org/app:2", 1000)
+		m.Pull(cached.Name).WantImage(cached)
+		m.Push("team/app:1", cached)
+		m.Restart()
+		time.Sleep(time.Second)
+		moved := m.Push("team/app:1", next)
+		var backup bytes.Buffer
+		wantNoError(t, m.Node.Backup(t.Context(), &backup, false))
+		m.Kill()
+		destroyRecord(t, m.Config.Home, "*.mem", "registry/tag/team/app:1")
+		wantNoError(t, onlyError(node.Repair(m.Config, true, quietLog)))
+		_, _, err := node.Refill(m.Config, &backup, quietLog)
+		wantNoError(t, err)
+		w.Registry.Fail(503)
+		m.Start()
+		m.Pull(cached.Name).WantImage(cached)
+		m.Skopeo().Pull(moved.Name).WantImage(moved)
 	})
 }

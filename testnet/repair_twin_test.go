@@ -145,6 +145,7 @@ func isExcused(r node.RepairReport, excuses twinExcuses, isServed bool) bool {
 	}
 	isBehind := slices.Contains(r.Lost, node.RepairLine{Kind: "the newest changes"})
 	if isServed {
+		isBehind = isBehind || slices.Contains(r.Lost, node.RepairLine{Kind: "cached images"}) && maps.Equal(excuses, cacheExcuses)
 		hasReturned := func(l node.RepairLine) bool { return covers(l) && l.Kind != "entries of logs" }
 		return isBehind || slices.ContainsFunc(r.Doubts, isDoubt) || slices.ContainsFunc(r.Returned, hasReturned)
 	}

@@ -272,7 +272,7 @@ var groups = []struct {
 		{"node/backup", 2, "writes data directories to encrypted files, and restores them", `
 			node/blobs node/store`},
 		{"node/internal/storage/datadir", 4, "creates and restores data directories", `
-			node/backup ~authorkeys ~keeperstate`},
+			node/backup node/blobs ~healing ~authorkeys ~keeperstate`},
 		{"node/internal/storage/healing", 4, "what a node does about damaged files and a lost database", `
 			ledger node/backup node/blobs node/image node/kv node/store node/upstream p2p typed ~access ~authorkeys
 			~keeperstate ~kvbatch ~loss ~salvaged`},

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -76,6 +77,9 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	err = g.withData(ctx, func(c *api.Client) error {
 		seal := func(w io.Writer) error {
 			s, size, err = encryptBackup(ctx, c, w, passphrase, o.images)
+			if err == nil && o.force && !stdout {
+				err = g.keepBackupFromBefore(s.LostAt, file)
+			}
 			return err
 		}
 		defer g.warnSecondaryNetworks(ctx, c)
@@ -101,6 +105,19 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 			errPartial, plural(s.Damaged, "damaged file"))
 	}
 	return nil
+}
+
+// keepBackupFromBefore renames file if it is older than a loss, so that a nightly backup does not replace it.
+func (g *global) keepBackupFromBefore(lostAt time.Time, file string) error {
+	if info, err := os.Stat(file); err != nil || !info.ModTime().Before(lostAt) {
+		return nil //nolint:nilerr // there is no earlier backup
+	}
+	kept := file + ".before-repair-" + lostAt.Format("20060102-150405")
+	if _, err := os.Lstat(kept); err == nil {
+		return nil // the file server's clock is behind
+	}
+	g.warn("a repair has lost records that only the previous backup has; it is now %s", kept)
+	return os.Rename(file, kept)
 }
 
 // warnSecondaryNetworks warns that a backup made without --network covers only the node's first network. It prints the

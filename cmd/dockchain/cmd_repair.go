@@ -138,7 +138,7 @@ func lossLines(heading string, all []node.RepairLine) []string {
 
 func doubtLines(r node.RepairReport, areAccepted bool) []string {
 	heading := "The node does not start yet, because:"
-	next := "Set again what is missing. Then accept the rest: dockchain repair --yes --home " + quoteArg(r.Home)
+	next := "Set any missing blocks again. Then accept the rest: dockchain repair --yes --home " + quoteArg(r.Home)
 	if areAccepted {
 		heading, next = "You have accepted that:", "Start the node."
 	}

@@ -1,8 +1,11 @@
 package store
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -46,11 +49,12 @@ func (s *Store) Refill(next func() (key string, value []byte, err error)) (added
 	return added, nil
 }
 
+// addMissing writes the records that are missing, or provably outdated.
 func (s *Store) addMissing(records []ledger.Item) (added []string, err error) {
 	err = s.updateDisposable(func(txn *badger.Txn) error {
 		for _, r := range records {
-			isPresent, err := exists(txn, r.Key)
-			if err == nil && !isPresent {
+			present, err := getBytes(txn, r.Key)
+			if errors.Is(err, ErrNotFound) || err == nil && timeOf(r.Key, present).Before(timeOf(r.Key, r.Value)) {
 				added = append(added, r.Key)
 				err = errors.Join(s.beforeSet(r.Key, r.Value), txn.Set([]byte(r.Key), r.Value))
 			}
@@ -61,4 +65,13 @@ func (s *Store) addMissing(records []ledger.Item) (added []string, err error) {
 		return nil
 	})
 	return added, err
+}
+
+// timeOf returns when a pushed tag or an alias was set. For other records, it returns the zero time.
+func timeOf(key string, value []byte) time.Time {
+	var r struct{ Time, Added time.Time }
+	if hasAnyPrefix(key, registryPrefix+"tag/", aliasPrefix) {
+		_ = json.Unmarshal(value, &r) // its owner reports an invalid record
+	}
+	return cmp.Or(r.Time, r.Added)
 }

@@ -107,7 +107,8 @@ var (
 	// errUnconfirmed has its advice in the text, so that signers of earlier releases show it too.
 	errUnconfirmed = fmt.Errorf("%w: it was restored or repaired, and may lack the newest entries of your log. "+
 		"Check that dockchain ledger log AUTHOR on the keeper shows your last entry. "+
-		"Then run dockchain restore --nobody-else there, or on the author's machine", errdefs.ErrKeeperRefused)
+		"Then run dockchain restore --nobody-else there, or on the author's machine with the setting keeper",
+		errdefs.ErrKeeperRefused)
 	// ErrPaused means that the keeper moves no layers now.
 	ErrPaused = fmt.Errorf("%w: its traffic is paused, until dockchain limits --resume runs there", errdefs.ErrKeeperRefused)
 )

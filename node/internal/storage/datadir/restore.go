@@ -13,7 +13,9 @@ import (
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/storage/healing"
 	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 )
 
@@ -96,6 +98,11 @@ func Restore(
 			return s, err
 		}
 	}
+	if s.Unclaimed {
+		if err := keepAllContent(part, log); err != nil {
+			return s, fmt.Errorf("listing the files whose records may be lost: %w", err)
+		}
+	}
 	if s.Keeper {
 		if err := keeperstate.In(part).MarkKeeper(); err != nil {
 			return s, fmt.Errorf("marking the node as a keeper: %w", err)
@@ -110,6 +117,14 @@ func Restore(
 		return s, fmt.Errorf("changing the files' owner to that of %s: %w", home, err)
 	}
 	return s, moveUp(part, home)
+}
+
+func keepAllContent(home string, log *slog.Logger) error {
+	content, err := blobs.Open(home)
+	if err != nil {
+		return err
+	}
+	return healing.In(home, log).KeepAllContent(content)
 }
 
 // Create creates dir and any missing parents. Each gets the owner of its parent.

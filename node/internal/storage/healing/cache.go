@@ -2,11 +2,13 @@ package healing
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/storage/kvbatch"
+	"github.com/dockchains/dockchain/node/internal/storage/loss"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -17,7 +19,7 @@ const upstreamPrefix, originsKey = "upstream/", "origins/"
 // closeCache deletes the permissions that a lost record may have overruled. The registry then decides again, and the
 // layers are used once it has shown a sample.
 func (m *Mender) closeCache() error {
-	if !m.lost.Touches(upstreamPrefix) {
+	if m.lost.Stage != loss.Found || !m.lost.Touches(upstreamPrefix) {
 		return nil
 	}
 	bucket, changes := m.deps.Store.Upstream(), map[string][]byte{} // nil deletes the key
@@ -49,24 +51,37 @@ func (m *Mender) closeCache() error {
 	if err != nil {
 		return err
 	}
+	var deleted loss.Set // a backup may bring these back, together with the lost ones
+	for key, value := range changes {
+		if value == nil {
+			deleted.Keys = append(deleted.Keys, upstreamPrefix+key)
+		}
+	}
+	m.lost.Set = m.lost.With(deleted)
+	if err := m.lost.Write(m.dir.path("db")); err != nil {
+		return err
+	}
 	return kvbatch.Write(bucket, changes)
 }
 
 // closedRepositories returns a function that reports whether a repository may have lost a refusal of its registry, or
-// the record that it needs a client's login.
+// the record that it needs a client's login. A public one stays open if nothing points to its records: in an outage,
+// clients get the time of the answer on which the node relies.
 func (m *Mender) closedRepositories(tx kv.Txn) func(repository string) bool {
-	needsLogin := map[string]bool{}
-	if m.lost.Touches(upstreamPrefix + "restricted/") {
-		for _, b := range tx.Each(originsKey, "") {
-			for line := range strings.SplitSeq(string(b), "\n") {
-				if o := access.ParseOrigin(line); o.Scope == access.ClientLogin {
-					needsLogin[o.Repository] = true
-				}
-			}
+	narrowest := map[string]access.Scope{}
+	for _, b := range tx.Each(originsKey, "") {
+		for line := range strings.SplitSeq(string(b), "\n") {
+			o := access.ParseOrigin(line)
+			narrowest[o.Repository] = min(o.Scope, cmp.Or(narrowest[o.Repository], access.Public))
 		}
 	}
+	located := m.lost.Located()
 	return func(repository string) bool {
-		answer := upstreamPrefix + "answer/" + repository
-		return needsLogin[repository] || m.lost.MayHave(answer) || m.lost.Touches(answer+":", answer+"@")
+		lost, answer := m.lost.Set, upstreamPrefix+"answer/"+repository
+		if narrowest[repository] > access.NodeLogin {
+			lost = located
+		}
+		return lost.MayHave(answer) || lost.Touches(answer+":", answer+"@") ||
+			narrowest[repository] == access.ClientLogin && lost.Touches(upstreamPrefix+"restricted/")
 	}
 }

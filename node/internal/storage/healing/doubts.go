@@ -23,11 +23,11 @@ func (m *Mender) saveDoubts() error {
 	mayLackRemovals := incomplete[m.deps.Founder].Size > 0 || m.lost.MayHave("ledger/head/"+string(m.deps.Founder))
 	mayHaveReleases := max(own.Size, incomplete[self].Size) > 1
 	for text, applies := range map[string]bool{
-		"a tag, alias or setting may be back at an earlier value":      m.lost.HasOutdated,
-		"a block may be missing":                                       m.lost.Touches("storage/block/"),
-		"a domain may lead to another author than before":              m.lost.Touches("storage/claimed/"),
-		"a revocation or a frozen log may be forgotten":                len(noticed) > 0,
-		"a removed member may get in until the founder's log is whole": m.deps.Founder != "" && mayLackRemovals,
+		"a tag, alias or setting may be back at an earlier value":                         m.lost.HasOutdated,
+		"a block may be missing":                                                          m.lost.Touches("storage/block/"),
+		"a domain may lead to another author than before":                                 m.lost.Touches("storage/claimed/"),
+		"a revocation or a frozen log may be forgotten":                                   len(noticed) > 0,
+		"a removed member may get in, unless a peer or a backup has supplied the removal": m.deps.Founder != "" && mayLackRemovals,
 		"a tag under me/ that you deleted or pushed again may show its release": mayHaveReleases &&
 			m.lost.Touches("registry/gone/me/", "registry/tag/me/"),
 	} {
@@ -47,8 +47,8 @@ func (d Dir) CheckDoubts() error {
 	}
 	return &damage.Error{
 		Path:  d.path("db"),
-		Cause: errors.New("it is repaired, but " + strings.Join(lost.Doubts, "; ")),
-		Fix:   "set again what is missing, or run " + d.command("restore FILE") + ". Then accept the rest: " + d.command("repair --yes"),
+		Cause: errors.New("it is repaired, but " + strings.Join(lost.Doubts, "; ") + " (see dockchain repair)"),
+		Fix:   "set any missing blocks again, or run " + d.command("restore FILE") + ". Then accept the rest: " + d.command("repair --yes"),
 	}
 }
 

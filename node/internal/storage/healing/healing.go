@@ -74,7 +74,7 @@ func (d Dir) Loss(isEmpty, isPureCache bool) (loss.Loss, error) {
 	if err != nil || !isEmpty || isNew || lost.Stage != loss.Done {
 		return lost, err
 	}
-	lost = loss.Loss{Stage: loss.Found, WasMissing: true, IsPureCache: isPureCache, Set: loss.All()}
+	lost = loss.Loss{Stage: loss.Found, WasMissing: true, IsPureCache: isPureCache, Set: loss.All()}.After(lost)
 	return lost, lost.Write(d.path("db"))
 }
 

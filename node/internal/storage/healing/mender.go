@@ -94,8 +94,8 @@ func (m *Mender) setGuards() error {
 	case m.lost.Touches("ledger/head/"):
 		err = errors.Join(err, keeper.MarkShortened())
 	}
-	if m.mayLack("") {
-		err = errors.Join(err, m.dir.keepAllContent(m.deps.Blobs))
+	if m.mayLack("held/", "ledger/", "registry/", "sharing/", "storage/", upstreamPrefix) {
+		err = errors.Join(err, m.dir.KeepAllContent(m.deps.Blobs))
 	}
 	return err
 }

@@ -67,11 +67,10 @@ func (r Refill) Returned(db *store.Store) (lines []Line, _ error) {
 	return lines, err
 }
 
-// isGone reports whether the Mender has deleted a record again.
+// isGone reports whether key is a tag that the Mender has deleted again, because its image is gone.
 func isGone(db *store.Store, key string) bool {
-	name, rest, _ := strings.Cut(key, "/")
-	bucket := map[string]kv.Bucket{"registry": db.Registry(), "upstream": db.Upstream()}[name]
-	return bucket != nil && bucket.View(func(tx kv.Txn) error {
+	rest, isPushed := strings.CutPrefix(key, "registry/")
+	return isPushed && db.Registry().View(func(tx kv.Txn) error {
 		_, err := tx.Get(rest)
 		return err
 	}) != nil

@@ -20,8 +20,8 @@ import (
 // unclaimedFile lists digests, one on each line. Its last line is "sum" and the digest of the lines before.
 const unclaimedFile = "unclaimed"
 
-// keepAllContent lists all blobs and public posts, because any of them may be the only copy.
-func (d Dir) keepAllContent(content *blobs.Store) error {
+// KeepAllContent lists all blobs and public posts, because any of them may be the only copy.
+func (d Dir) KeepAllContent(content *blobs.Store) error {
 	posts, err := dirtree.List(d.path("talk"))
 	if err != nil {
 		return err

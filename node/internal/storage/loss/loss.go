@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dgraph-io/badger/v4/y"
 
@@ -90,6 +91,11 @@ func (s Set) Touches(prefixes ...string) bool {
 // TouchesLogs reports whether a part of an author's log may be lost, or of the lookup indexes that follow from logs.
 func (s Set) TouchesLogs() bool { return s.Touches("ledger/", "about/", "release-of/", "share-of/") }
 
+// Located returns s without the gaps that have no filter. Those cover many keys that they never had.
+func (s Set) Located() Set {
+	return Set{Gaps: slices.DeleteFunc(slices.Clone(s.Gaps), func(g Gap) bool { return g.Filter == nil }), Keys: s.Keys}
+}
+
 // With returns the union of s and other.
 func (s Set) With(other Set) Set {
 	keys := slices.Concat(s.Keys, other.Keys)
@@ -111,6 +117,7 @@ const (
 type Loss struct {
 	Set
 	Stage       Stage
+	At          time.Time
 	Earlier     Set    // what earlier repairs have lost, and no backup has filled
 	IsPureCache bool   // at the time of the damage
 	IsBehind    bool   // the newest transactions are missing as a whole
@@ -123,9 +130,9 @@ type Loss struct {
 	Doubts []string // the reasons why the node stays offline until the user accepts them
 }
 
-// After returns l with what is still open from the previous loss.
+// After returns l as of now, with what is still open from the previous loss.
 func (l Loss) After(previous Loss) Loss {
-	l.Doubts = previous.Doubts
+	l.At, l.Doubts = time.Now().UTC(), previous.Doubts
 	switch {
 	case previous.Stage != Done:
 		l.Set, l.Earlier = l.With(previous.Set), previous.Earlier
@@ -138,6 +145,9 @@ func (l Loss) After(previous Loss) Loss {
 
 // Fillable returns the keys that a backup may fill.
 func (l Loss) Fillable() Set { return l.With(l.Earlier) }
+
+// NeedsBackup reports whether records are lost, and no backup has been tried.
+func (l Loss) NeedsBackup() bool { return !l.HasBackup && !l.Fillable().IsEmpty() }
 
 func fileIn(db string) string { return filepath.Join(db, "records", "loss") }
 

@@ -178,6 +178,12 @@ func (c *Client) endpointOf(ref Ref) (p endpoint, mirrored bool, err error) {
 // isInsecure reports whether host may use plain HTTP or an unverified certificate.
 func (c *Client) isInsecure(host string) bool { return isLoopback(host) || c.isListedInsecure(host) }
 
+// isInsecureWith is isInsecure for a host with the given settings. containerd verifies the hosts that a hosts.toml
+// names even on loopback.
+func (c *Client) isInsecureWith(host string, settings machine.Host) bool {
+	return settings.URL == nil && isLoopback(host) || c.isListedInsecure(host)
+}
+
 // isListedInsecure reports whether Config.Insecure covers host.
 func (c *Client) isListedInsecure(host string) bool {
 	return slices.ContainsFunc(c.cfg.Insecure, func(s string) bool {

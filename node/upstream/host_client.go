@@ -45,10 +45,7 @@ type hostClient struct {
 }
 
 func newHostClient(c *Client, scheme, host string, settings machine.Host) *hostClient {
-	insecure := c.isInsecure(host)
-	if settings.URL != nil { // containerd verifies the hosts in hosts.toml even on loopback
-		insecure = c.isListedInsecure(host)
-	}
+	insecure := c.isInsecureWith(host, settings)
 	s := &hostClient{
 		c:           c,
 		scheme:      scheme,

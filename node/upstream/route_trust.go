@@ -1,0 +1,68 @@
+package upstream
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+// locationTTL is how long the client caches whether a host name means this machine.
+const locationTTL = time.Minute
+
+// Verifies reports whether every endpoint that may resolve ref's tags must present a valid TLS certificate.
+func (c *Client) Verifies(ref Ref) bool {
+	r, err := c.routeOf(ref)
+	return err == nil && !slices.ContainsFunc(r.reachable(ref), func(p endpoint) bool {
+		h := p.settings()
+		return h.Resolve && (p.scheme == "http" || h.TryTLS || h.TLS.SkipVerify || c.isInsecureWith(p.host, h))
+	})
+}
+
+// IsThisMachine reports whether ref's registry is another one on every machine: its name leads to loopback, or is
+// only an alias of such an address. A local proxy or mirror of a real registry does not count.
+func (c *Client) IsThisMachine(ctx context.Context, ref Ref) bool {
+	if ref.isHub() {
+		return false
+	}
+	if name := c.locate(ctx, ref.Host); name.resolves {
+		return name.isLoopback
+	}
+	r, err := c.routeOf(ref)
+	if err != nil || r.instead {
+		return false
+	}
+	isLocal := func(p endpoint) bool { return c.locate(ctx, p.host).isLoopback }
+	// Without DNS, a real registry's name does not resolve either.
+	return isLocal(r.server) || hasPrivateName(bareHost(ref.Host)) && slices.ContainsFunc(r.mirrors, isLocal)
+}
+
+// A location says where a host name leads.
+type location struct {
+	resolves, isLoopback bool
+	until                time.Time
+}
+
+// locate looks up host[:port]. Without an answer, the earlier result stands.
+func (c *Client) locate(ctx context.Context, host string) location {
+	if isLoopback(host) || strings.HasSuffix(bareHost(host), ".localhost") {
+		return location{resolves: true, isLoopback: true}
+	}
+	host = bareHost(host)
+	known, _ := c.locations.Get(host)
+	if c.cfg.Now().Before(known.until) {
+		return known
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recheckTimeout) // other callers rely on the result
+	defer cancel()
+	if all, err := c.lookUp(ctx, host); err == nil {
+		known.resolves = true
+		known.isLoopback = slices.ContainsFunc(all, func(a netip.Addr) bool {
+			return a.IsLoopback() || a.Unmap().IsUnspecified()
+		})
+	}
+	known.until = c.cfg.Now().Add(locationTTL)
+	c.locations.Set(host, known)
+	return known
+}

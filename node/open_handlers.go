@@ -38,6 +38,7 @@ func (n *Node) openRegistry() error {
 	if logins != nil {
 		cfg.Guests = logins
 	}
+	cfg.AboutToServe = n.services.Waivers.IsDeciding
 	if n.registry, err = registry.New(cfg); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)
 	}

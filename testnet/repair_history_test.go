@@ -75,6 +75,7 @@ func newTwinHistory(t *sim.T, role string, seed uint64) *twinHistory {
 			time.Sleep(time.Minute)
 		}
 	}
+	steps[0]() // so that something is left to serve
 	h.stopSomehow()
 	return h
 }

@@ -165,6 +165,10 @@ func (r *Registry) newIdleTimer(x *requestState) *idleTimer {
 			p.timer.Reset(first)
 			return
 		}
+		if r.AboutToServe != nil && r.AboutToServe(x.repo.name) {
+			p.timer.Reset(time.Second)
+			return
+		}
 		r.slowHosts.recordTimeout(p.host, r.Now(), first)
 		cancel(errSlow)
 	})

@@ -104,6 +104,8 @@ type Config struct {
 	// First is how long a mirror client waits for the first byte of a manifest or blob, before it is made to fall back
 	// to the upstream registry. Default 15 s.
 	First time.Duration
+	// AboutToServe reports whether a client of the repository HOST/REPO should wait beyond First. It may be nil.
+	AboutToServe func(repository string) bool
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
 	// Sockets replaces the operating system's sockets in this module's tests. Default nil.

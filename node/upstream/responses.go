@@ -64,5 +64,6 @@ func (c *Client) Ping(ctx context.Context, ref Ref) error {
 	if asksForLogin || res.StatusCode == http.StatusOK && form != response.Page {
 		return nil
 	}
-	return fmt.Errorf("%w: %s/v2/ answers %s, and not as a registry", ErrUnreachable, v.host, res.Status)
+	err = fmt.Errorf("%w: %s/v2/ answers %s, and not as a registry", ErrUnreachable, v.host, res.Status)
+	return &response.Error{Err: err, Status: res.StatusCode, Form: form}
 }

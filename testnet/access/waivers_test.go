@@ -1,9 +1,11 @@
 package access
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -31,24 +33,28 @@ func TestWaiverKeepsRefusals(t *testing.T) {
 			pod.Pull(img.Name).WantImage(img)
 			return img
 		}
-		good, forbidden, deleted := push("good"), push("forbidden"), push("deleted")
-		w.Registry.DeleteTag(deleted.Name)
-		w.Registry.Refuse("an image", http.StatusForbidden, func(req *http.Request) bool {
+		good, forbidden := push("good"), push("forbidden")
+		for _, status := range []int{http.StatusForbidden, http.StatusNotFound, http.StatusGone} {
+			undo := w.Registry.Refuse("a login", status, func(req *http.Request) bool {
+				return strings.HasSuffix(req.URL.Path, "/good") && w.Registry.UserOf(req) == "alice"
+			})
+			pod.Pull(good.Name).WantNothing()
+			undo()
+		}
+		w.Registry.Refuse("an image", http.StatusPreconditionFailed, func(req *http.Request) bool {
 			return strings.HasSuffix(req.URL.Path, "/forbidden") && w.Registry.UserOf(req) == "alice"
 		})
 		pod.Pull(forbidden.Name).WantNothing()
-		pod.Pull(deleted.Name).WantNothing()
 		site[0].Kill()
 		site[0].Start()
 		site.AwaitMembers()
-		for _, img := range []*world.Image{good, forbidden, deleted} {
+		for _, img := range []*world.Image{good, forbidden} {
 			wantForecast(t, site[0], img.Name, img != good)
 		}
 
 		w.Registry.Fail(http.StatusBadGateway)
 		for _, m := range site {
 			m.Pull(good.Name).WantImage(good)
-			m.Pull(deleted.Name).WantNothing()
 			m.Pull(forbidden.Name).WantNothing()
 			m.Containerd().WantNoPartOf(forbidden, forbidden.Name)
 		}
@@ -73,6 +79,62 @@ func TestOpenedRepositoryKeepsEarlierImages(t *testing.T) {
 				t.Errorf("the error names the image: %s", p)
 			}
 			m.Containerd().WantNoPartOf(earlier, earlier.Name)
+		}
+	})
+}
+
+func TestUnverifiedTagStaysAmongInsecureMembers(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2, func(cfg *node.Config) { cfg.Upstream.Insecure = []string{world.RegistryName} })
+		careful := site.Add()
+		site.AwaitMembers()
+		app := w.Registry.Push("org/app:1", 1000)
+		site[0].Pull(app.Name).WantImage(app)
+		w.Registry.Fail(http.StatusBadGateway)
+		site[1].Pull(app.Name).WantImage(app)
+		site[0].Config.Upstream.Insecure = nil
+		site[0].Restart()
+		site.AwaitMembers()
+		careful.Pull(app.Name).WantNothing()
+		careful.Pull(app.ByDigest()).WantImage(app)
+	})
+}
+
+func TestPinOutlivesDeletionAfterPodLogin(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.ClientLogins)[0]
+		app := w.Registry.PushPrivate("team/app:1", "alice", "bob")
+		m.Containerd().As("alice").Pull(app.Name).WantImage(app)
+		world.Login("bob")(&m.Config)
+		m.Restart()
+		if _, err := m.API().Pin(t.Context(), api.PinRequest{Target: app.Name}, nil); err != nil {
+			t.Fatal(err)
+		}
+		w.Registry.Refuse("the deleted image", http.StatusNotFound, func(req *http.Request) bool {
+			return strings.HasPrefix(req.URL.Path, "/v2/team/") && w.Registry.UserOf(req) != ""
+		})
+		time.Sleep(time.Minute)
+		m.Pull(app.Name).WantImage(app)
+	})
+}
+
+func TestRejectedLoginIsReported(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.Login("bob"))[0]
+		w.Registry.PushPrivate("team/other:1", "alice")
+		app := w.Registry.PushPrivate("team/app:1", "bob")
+		for _, user := range []string{"bob", "alice", "bob"} {
+			w.Registry.MakePrivate(app.Name, user)
+			m.Restart()
+			m.Pull(app.Name).Wait()
+			m.Pull(world.RegistryName + "/team/other:1").WantNothing()
+			s, err := m.API().Status(t.Context())
+			if err != nil || strings.Contains(fmt.Sprint(s.Problems), "the node's login") != (user != "bob") {
+				t.Errorf("with access for %s: %v, %v", user, s.Problems, err)
+			}
 		}
 	})
 }

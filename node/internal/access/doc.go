@@ -27,4 +27,5 @@
 // The restriction ends when the registry serves a manifest without a login. Earlier images keep their private origins.
 //
 // Only the names of restricted repositories are stored. Credentials live as long as their requests and downloads.
+// Only the last accepted one of a repository that opens in an outage stays in memory, for the probes of package tags.
 package access

@@ -23,6 +23,8 @@ type Registries interface {
 	IsPrivate(ref upstream.Ref) bool
 	Challenge(ref upstream.Ref) string
 	MaxConnections() int
+	Verifies(ref upstream.Ref) bool
+	IsThisMachine(ctx context.Context, ref upstream.Ref) bool
 }
 
 // A Registry sends requests with one identity. Its methods are those of [upstream.Client].

@@ -160,3 +160,8 @@ func (c foreignClient) ReferrerPages(
 
 // Ping succeeds: the errors of such a client are taken at their word.
 func (foreignClient) Ping(context.Context, upstream.Ref) error { return nil }
+
+// Verifies returns true: a program that brings its own client answers for that client's connections.
+func (foreignClient) Verifies(upstream.Ref) bool { return true }
+
+func (foreignClient) IsThisMachine(context.Context, upstream.Ref) bool { return false }

@@ -15,6 +15,9 @@ import (
 // joinPause is the time between the questions of a node that may not have met its members yet.
 const joinPause = 250 * time.Millisecond
 
+// waiverSearchInterval is shorter than the usual one, because the first question only starts a member's probes.
+const waiverSearchInterval = 4 * time.Second
+
 // fetchByDigest tries nearby nodes before the registry. If the registry fails or stays silent, it asks nearby nodes
 // again, including slow and unresponsive ones.
 func (p *Puller) fetchByDigest(
@@ -30,7 +33,11 @@ func (p *Puller) fetchByDigest(
 		near, found = p.documentFromNeighbours(ctx, ref, want)
 		return found
 	}
-	waiting, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.searchInterval(ref), func(ctx context.Context) bool {
+	interval := p.searchInterval(ref)
+	if p.deps.Waivers.Concern(who, ref) {
+		interval = min(interval, waiverSearchInterval)
+	}
+	waiting, stop := cancelWhen(ctx, tags.ErrRegistrySilent, interval, func(ctx context.Context) bool {
 		return askAll(ctx, true)
 	})
 	doc, err := p.fetchDocumentHedged(waiting, who, ref)

@@ -130,6 +130,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		SavePermit:  setPermit,
 		DropPermits: dropPermits,
 		Source:      p,
+		Routes:      deps.Registries,
 		Answers:     deps.Answers,
 		Waivers:     deps.Waivers,
 		Restricted:  deps.Restricted,

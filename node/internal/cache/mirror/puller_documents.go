@@ -80,6 +80,7 @@ func (p *Puller) downloadDocument(
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	defer p.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
 	openDigest := p.startOpenCheck(ctx, who, ref)
 	if ref.Digest == "" {
 		doc, err = p.requestDocument(ctx, who, ref)

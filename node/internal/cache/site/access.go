@@ -155,3 +155,6 @@ func (s *Site) OriginAtMembers(ctx context.Context, blob image.Descriptor, t Ter
 func (s *Site) HasMereNeighbours() bool {
 	return slices.ContainsFunc(s.neighbours(HealthyNeighbours), func(p peer.ID) bool { return !s.IsMember(p) })
 }
+
+// IsHere reports whether a connected peer runs on this machine.
+func (s *Site) IsHere(p peer.ID) bool { return s.deps.IsHere(p) }

@@ -47,6 +47,9 @@ func (ts *Resolver) askApproval(
 		ref = access.WithDigest(ref, last.Root.Digest)
 	}
 	ts.RecordApproval(who, ref, err)
+	if err == nil && kind != access.ReadBlob {
+		ts.deps.Waivers.rememberLogin(who, ref)
+	}
 	if isOpen && kind != access.ReadBlob {
 		ts.deps.Source.ForgetPrivate(ref)
 		if err := ts.deps.Restricted.Lift(ref); err != nil {
@@ -103,13 +106,33 @@ func (ts *Resolver) Approve(
 	case err != nil && asking.Err() != nil:
 		err = ErrRegistrySilent
 		ts.recordFailure(who, ref, silent, sentAt, err)
+	case mayBeErrorPage(err) && ts.deps.Waivers.IsDown(ref): // the probes decide
 	case !response.HostOf(err).IsStorage:
 		ts.recordHealth(who, ref, sentAt, result{outcome: outcomeOf(err), err: err})
 	}
-	if ts.isApproved(who, ref) { // a refusal has removed it
+	if ts.isApproved(who, ref) || outcomeOf(err) == missing && ts.isPinnedFor(who, ref) { // a refusal ends an approval
 		return nil
 	}
 	return err
+}
+
+// isPinnedFor reports whether who asks with the node's login for a part of a pinned tag. That outlives its deletion.
+func (ts *Resolver) isPinnedFor(who access.Requester, ref upstream.Ref) bool {
+	if who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref) {
+		return false
+	}
+	parentsOf, above := ts.deps.Waivers.parentsIn(ref), map[digest.Digest]bool{}
+	for next := []digest.Digest{ref.Digest}; len(next) > 0; next = next[1:] {
+		if d := next[0]; !above[d] {
+			above[d], next = true, append(next, parentsOf(d)...)
+		}
+	}
+	for tag, rec := range ts.cachedTags(ref.Repository() + ":") {
+		if above[rec.Root.Digest] && ts.deps.IsPinned(tag, rec.Root.Digest) {
+			return true
+		}
+	}
+	return false
 }
 
 // loginRequest returns the error that makes who try again with a login for a restricted repository. That login may
@@ -131,18 +154,19 @@ func (ts *Resolver) Admit(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
 	who.Approved = false
+	defer ts.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
 	if isNeeded := ts.needsApproval(ctx, who, ref, kind); !isNeeded {
 		return who, nil
 	}
 	waivers := ts.deps.Waivers
 	canLogIn, mayWaive := ts.loginRequest(who, ref) != nil, waivers.Concern(who, ref) && !waivers.isForbidden(ref)
 	err := ts.Approve(ctx, who, ref, kind, canLogIn || mayWaive)
-	if mayWaive && outcomeOf(err).isOutage() {
+	if mayWaive && (outcomeOf(err).isOutage() || mayBeErrorPage(err)) {
 		if isDown := waivers.outages.confirm(ctx, ref); isDown {
 			who.Waived = who.Waived || waivers.Cover(who.Role, ref)
 			return who, nil // the blob's origins decide
 		}
-		if !canLogIn {
+		if !canLogIn && !mayBeErrorPage(err) {
 			err = ts.Approve(ctx, who, ref, kind, false)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A ban is a refusal or deletion that a missing login does not explain. Unlike other refusals, it stands against a
-// waiver. It ends when the registry serves the same name to anybody.
+// A ban is a refusal or deletion that neither a missing login nor a client's own explains. Unlike other refusals, it
+// stands against a waiver. It ends when the registry serves the same name to anybody.
 
 // imageBan returns the ban in an answer about a digest, or nil.
 func (a answer) imageBan() *refusal {
@@ -24,9 +24,15 @@ func (a answer) imageBan() *refusal {
 	return a.Ban
 }
 
-// hasSentEnough reports whether who's requests have credentials, or blob d has needed none.
-func (ts *Resolver) hasSentEnough(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
-	return who.Login.IsFor(ref.Repository()) || ts.usesLogin(who, ref) || ts.deps.Source.IsOpenIn(ref, d)
+// countsForAll reports whether res, the answer to who's request for blob d, is about the image and not about who.
+func (ts *Resolver) countsForAll(who access.Requester, ref upstream.Ref, d digest.Digest, res response.Error) bool {
+	switch {
+	case res.Status == http.StatusPreconditionFailed:
+		return true
+	case who.Login.IsFor(ref.Repository()):
+		return false
+	}
+	return ts.usesLogin(who, ref) || ts.deps.Source.IsOpenIn(ref, d) // many registries say 403 or 404 instead of 401
 }
 
 // recordBan updates the ban of ref.Digest with the registry's answer to who.
@@ -36,7 +42,7 @@ func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error)
 	case err == nil:
 	case outcomeOf(err) != refused, !res.Forbids(), res.FromTokenServer, response.HostOf(err).IsStorage:
 		return
-	case res.Status == http.StatusForbidden && !ts.hasSentEnough(who, ref, ref.Digest): // many say so instead of 401
+	case !ts.countsForAll(who, ref, ref.Digest, res):
 		return
 	case !ts.deps.Source.HasOrigin(ref.Digest): // made-up digests must displace nothing
 		return
@@ -56,7 +62,7 @@ func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt 
 		ts.recordBan(who, access.WithDigest(ref, d), got.err)
 	}
 	res, isMissing := response.Of(got.err), got.outcome == missing
-	if (res.Forbids() || isMissing && !res.FromMirror) && !res.FromTokenServer && ts.hasSentEnough(who, ref, d) {
+	if (res.Forbids() || isMissing && !res.FromMirror) && !res.FromTokenServer && ts.countsForAll(who, ref, d, res) {
 		ts.memory.change(canonicalTag(ref), func(a *answer) { a.Ban = &refusal{At: sentAt, Missing: isMissing} })
 	}
 }

@@ -39,7 +39,7 @@ func (ts *Resolver) classify(ctx context.Context, ref upstream.Ref, err error) r
 	switch {
 	case res.RejectsToken():
 		r.outcome, r.isDoubtful = ts.classifyRejection(ctx, ref)
-	case r.outcome == missing, res.Status == http.StatusForbidden && res.Form != response.JSON:
+	case mayBeErrorPage(err):
 		if ts.deps.Source.Ping(ctx, ref) != nil {
 			r.outcome = down
 		}
@@ -124,11 +124,18 @@ func (ts *Resolver) rejectingFor(ref upstream.Ref) time.Duration {
 
 // recordHealth updates the state of ref's registry with the result of a request.
 func (ts *Resolver) recordHealth(who access.Requester, ref upstream.Ref, sentAt time.Time, r result) {
-	if r.outcome != down && r.outcome != localFault && !showsOutage(r.err) {
-		ts.deps.Waivers.outages.noteAnswer(ref)
+	isOwnLogin := who.Login.IsFor(ref.Repository())
+	if r.outcome != down && r.outcome != localFault && faultOf(r.err) == noFault {
+		ts.deps.Waivers.outages.noteAnswer(ref, r.outcome == answered)
+	}
+	ts.recordLogin(who, ref, r)
+	if status := response.Of(r.err).Status; isOwnLogin && r.outcome == down && status/100 == 4 {
+		return // the registry may only dislike that login
 	}
 	switch r.outcome {
 	case localFault, helperFailed:
+	case unusable:
+		ts.health.update(ref, func(s *registryState) { s.outage = outage{} })
 	case down, limited:
 		ts.recordFailure(who, ref, symptomOf(r.err, time.Since(sentAt)), sentAt, r.err)
 	case rejecting:
@@ -139,9 +146,23 @@ func (ts *Resolver) recordHealth(who access.Requester, ref upstream.Ref, sentAt 
 		}
 	case answered:
 		ts.health.succeed(ref)
-		if !who.Login.IsFor(ref.Repository()) {
+		if !isOwnLogin {
 			ts.rejections.Set(access.HostOf(ref), time.Time{})
 			ts.memory.setRejecting(ref, time.Time{})
 		}
+	}
+}
+
+// recordLogin records whether the registry still accepts the node's login. Only a private repository that the login has
+// read shows that, because registries also refuse mistyped names.
+func (ts *Resolver) recordLogin(who access.Requester, ref upstream.Ref, r result) {
+	last, res := ts.memory.get(ref.Repository()).Image, response.Of(r.err)
+	hasWorked := last != nil && !last.Anonymous && last.FromMember == "" && !ts.deps.Restricted.Has(ref)
+	switch {
+	case !hasWorked || who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref):
+	case r.outcome == answered:
+		ts.health.update(ref, func(s *registryState) { s.loginRejected = time.Time{} })
+	case r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden):
+		ts.health.update(ref, func(s *registryState) { s.loginRejected = time.Now() })
 	}
 }

@@ -3,6 +3,8 @@ package tags
 import (
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"syscall"
 	"time"
@@ -28,6 +30,7 @@ const (
 	refused
 	missing
 	helperFailed // it requires a login, and the credential helper gave none
+	unusable     // this node rejects its certificate or plain HTTP, which a client may accept
 )
 
 // tagFacts are all that decides what a pull by tag gets.
@@ -56,7 +59,7 @@ const (
 func decideTag(f tagFacts) action {
 	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
 	switch {
-	case f.registry == answered, f.registry == localFault, f.registry == refused:
+	case f.registry == answered, f.registry == localFault, f.registry == refused, f.registry == unusable:
 		return passOn
 	case f.registry == rejecting && f.rejectingFor > maxRejection:
 		return passOn
@@ -78,7 +81,7 @@ func decideTag(f tagFacts) action {
 
 // isOutage reports whether the registry has said nothing about the tag.
 func (o outcome) isOutage() bool {
-	return o == down || o == limited || o == rejecting || o == helperFailed
+	return o == down || o == limited || o == rejecting || o == helperFailed || o == unusable
 }
 
 // outcomeOf classifies the result of one request. [Resolver.classify] adds what only further requests can show.
@@ -91,6 +94,8 @@ func outcomeOf(err error) outcome {
 		return localFault
 	case errors.Is(err, login.ErrHelperFailed):
 		return helperFailed
+	case response.IsUntrusted(err):
+		return unusable
 	case res.Status == http.StatusPreconditionFailed:
 		return refused
 	case res.Form == response.Page, res.Form == response.Text && res.Status == http.StatusNotFound:
@@ -106,6 +111,43 @@ func outcomeOf(err error) outcome {
 		return down
 	}
 	return localFault
+}
+
+// A fault says how a request with the outcome down has failed.
+type fault int
+
+const (
+	noFault      fault = iota // another outcome, or an answer that the request itself may have caused
+	noConnection              // also silence
+	serverError
+	errorPage
+)
+
+func faultOf(err error) fault {
+	res := response.Of(err)
+	limit, isLimited := errors.AsType[*upstream.RateError](err)
+	_, isUnresolved := errors.AsType[*net.DNSError](err)
+	switch {
+	case isLimited && limit.Busy: // 503 with Retry-After
+		return serverError
+	case err == nil, outcomeOf(errdefs.UpstreamError(err)) != down:
+	case res.Status == http.StatusUnauthorized, res.Status == http.StatusTooManyRequests:
+	case res.Status >= http.StatusInternalServerError:
+		return serverError
+	case res.Status != 0:
+		return errorPage
+	case upstream.IsAway(err), isUnresolved:
+		return noConnection
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET): // as by a load balancer without servers
+		return noConnection
+	}
+	return noFault
+}
+
+// mayBeErrorPage reports whether only the answer to /v2/ shows who has sent err, the registry or a proxy.
+func mayBeErrorPage(err error) bool {
+	res, o := response.Of(err), outcomeOf(err)
+	return o == missing || o == refused && res.Status == http.StatusForbidden && res.Form != response.JSON
 }
 
 // ErrRegistrySilent ends the wait for a registry's first byte, because another node has the content.

@@ -17,7 +17,8 @@
 //
 // Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
 // local network who can delay the registry could choose which image runs. Tags of private repositories are
-// revealed only under a waiver.
+// revealed only under a waiver. A member gets no answer about a registry on another machine's loopback. It gets one from
+// an unverified connection only if it asks with "insecure":true.
 //
 // Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
@@ -26,7 +27,8 @@
 // # Outages
 //
 // A registry is in an outage if it is unreachable, silent or limited, if it answers 5xx, or if a proxy sends an error
-// page for it. A local fault, such as a full disk, never leads to an old answer. Other responses mean this:
+// page for it. A local fault, such as a full disk or an unknown CA, never leads to an old answer.
+// Other responses mean this:
 //
 //   - 401 to the registry's own fresh token is an outage for up to 24 hours, if two more public repositories get it too
 //     and none is served. A client with its own login gets its chance first.

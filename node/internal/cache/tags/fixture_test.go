@@ -244,3 +244,5 @@ func world(t testing.TB, n int, r *registry) []*node {
 func ignorePermit(kv.Txn, upstream.Ref, digest.Digest, time.Time) error { return nil }
 
 var local = access.As(access.Local)
+
+func (*node) IsHere(peer.ID) bool { return false }

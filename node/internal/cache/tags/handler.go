@@ -31,6 +31,9 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 		return nil, errdefs.ErrNotFound
 	}
 	ref, _ := upstream.ParseRef(q.Ref) // validated
+	if !ts.mayTell(from, ref, q.Insecure) {
+		return peers.Encode(answerResponse{}), nil
+	}
 	if q.List != "" {
 		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q.List)}), nil
 	}

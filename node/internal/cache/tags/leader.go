@@ -14,7 +14,7 @@ import (
 // query it.
 func (ts *Resolver) Leader(_ context.Context, ref upstream.Ref) peer.ID {
 	members := ts.rankedMembers(access.HostOf(ref))
-	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) {
+	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) || !ts.isShared(members[0], ref) {
 		return ""
 	}
 	return members[0]
@@ -23,7 +23,7 @@ func (ts *Resolver) Leader(_ context.Context, ref upstream.Ref) peer.ID {
 // MayDisclose reports whether this node answers peer p's questions about tag ref. It asks the registry for p only
 // without credentials.
 func (ts *Resolver) MayDisclose(p peer.ID, ref upstream.Ref) bool {
-	return ts.deps.Site.IsMember(p) && !ts.deps.Source.IsKnownPrivate(ref)
+	return ts.mayTell(p, ref, false) && !ts.deps.Source.IsKnownPrivate(ref)
 }
 
 // Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.

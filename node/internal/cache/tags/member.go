@@ -106,7 +106,7 @@ func isClosed(c <-chan struct{}) bool {
 
 // askMember adds p's answer for tag ref to the memory, in the background. With refresh, p first tries the registry.
 func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <-chan struct{}) {
-	q := answerRequest{Ref: canonicalTag(ref), Refresh: refresh, Waive: true}
+	q := answerRequest{Ref: canonicalTag(ref), Refresh: refresh, Waive: true, Insecure: !ts.verifies(ref)}
 	task, leave, err := ts.polls.Join(fmt.Sprint(p, q), func() any { return nil },
 		func(ctx context.Context, _ *transfers.Task[any]) error {
 			// An age counts from the request, so that a delay cannot make an answer look newer. After a long delay,
@@ -140,16 +140,17 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 
 // hear adds the answer for tag ref that member p gave to a request of sentAt, a result of time.Now.
 func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
-	if said.Renamed != ts.deps.Machine.Renamed(ref.Repository()) {
+	if said.Renamed != ts.deps.Machine.Renamed(ref.Repository()) || !ts.isShared(p, ref) {
 		return // the tag stands for other images on that machine
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
 	slack := time.Duration(said.Slack) * time.Millisecond
+	isUnverified := !ts.verifies(ref) // or the member would not have sent such an answer
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
 		switch {
 		case said.Root != nil:
 			rec := pulled.TagRecord{Root: *said.Root, Checked: at, Slack: slack, FromMember: p.String()}
-			rec.Anonymous, rec.Waived = !said.Waived, said.Waived
+			rec.Anonymous, rec.Waived, rec.Unverified = !said.Waived, said.Waived, isUnverified
 			a.hearImage(rec, now)
 		case !said.isKnown():
 		case !said.Waived:
@@ -168,8 +169,9 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 func (ts *Resolver) tagsAtMembers(ctx context.Context, ref upstream.Ref, list string) (tags []upstream.Ref) {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	q := answerRequest{Ref: canonicalTag(ref), List: list}
-	for _, a := range requestAnswers(ctx, ts.deps.Net, ts.deps.Site.Members(), q) {
+	q := answerRequest{Ref: canonicalTag(ref), List: list, Insecure: !ts.verifies(ref)}
+	members := slices.DeleteFunc(ts.deps.Site.Members(), func(p peer.ID) bool { return !ts.isShared(p, ref) })
+	for _, a := range requestAnswers(ctx, ts.deps.Net, members, q) {
 		for _, name := range a.Tags {
 			if t, err := upstream.ParseRef(name); err == nil && t.Tag != "" && t.Digest == "" {
 				tags = append(tags, t)

@@ -2,11 +2,10 @@ package tags
 
 import (
 	"context"
-	"errors"
-	"io"
-	"net"
+	"fmt"
 	"net/http"
-	"syscall"
+	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -28,38 +28,86 @@ const (
 	outageProbeTime = outageProbes*outageProbeGap + outageProbeTimeout
 	// outageTTL is how long after the last failed probe one more is enough.
 	outageTTL = time.Minute
+	// outageProbeDelay is how long a client's request may be silent before the probes begin.
+	outageProbeDelay = time.Second
 )
 
 // An outageProber finds out with requests of its own whether a repository's registry cannot be asked. Unlike
 // [registryHealth] it decides about access, so the failures of clients and members do not count.
 type outageProber struct {
-	send     func(context.Context, upstream.Ref) error
+	registry probeTarget
 	rounds   *transfers.Tasks[time.Time]   // by repository, with their start
-	failedAt *cache.LRU[string, time.Time] // by repository
+	failedAt *cache.LRU[string, time.Time] // by the results of outageScope.key
+	beganAt  *cache.LRU[string, time.Time] // the first round of a possible outage, by repository
 }
 
-func newOutageProber(send func(context.Context, upstream.Ref) error) *outageProber {
+// A probeTarget sends the requests of an outageProber.
+type probeTarget interface {
+	ping(context.Context, upstream.Ref) error
+	askAnonymously(context.Context, upstream.Ref) error
+	// askWithLogin asks for a cached manifest with the last accepted login, or returns errNoLogin.
+	askWithLogin(context.Context, upstream.Ref) error
+}
+
+// An outageScope says which requests fail.
+type outageScope int
+
+const (
+	noOutage    outageScope = iota
+	behindLogin             // those for a repository that pass the check of logins
+	ofRepository
+	ofHost
+)
+
+func (s outageScope) key(ref upstream.Ref) string {
+	if s == ofHost {
+		return access.HostOf(ref)
+	}
+	return fmt.Sprint(ref.Repository(), " ", s)
+}
+
+func newOutageProber(registry probeTarget) *outageProber {
 	return &outageProber{
-		send:     send,
+		registry: registry,
 		rounds:   transfers.NewTasks[time.Time](maxQueries, outageProbeTime),
 		failedAt: cache.New[string, time.Time](maxRepositories),
+		beganAt:  cache.New[string, time.Time](maxRepositories),
 	}
 }
 
-// isDown reports whether the last probes of ref's repository have shown an outage.
+// isDown reports whether the last probes of ref's repository or host have shown an outage.
 func (o *outageProber) isDown(ref upstream.Ref) bool {
-	at, _ := o.failedAt.Get(ref.Repository())
-	return time.Since(at) < outageTTL
+	return o.has(ref, behindLogin, ofRepository, ofHost)
 }
 
-// noteAnswer ends the outage of ref's repository.
-func (o *outageProber) noteAnswer(ref upstream.Ref) { o.failedAt.Delete(ref.Repository()) }
+func (o *outageProber) has(ref upstream.Ref, scopes ...outageScope) bool {
+	return slices.ContainsFunc(scopes, func(s outageScope) bool {
+		at, _ := o.failedAt.Get(s.key(ref))
+		return time.Since(at) < outageTTL
+	})
+}
+
+// isDeciding reports whether this node, and then a member, may still be probing ref's repository for the first time.
+func (o *outageProber) isDeciding(ref upstream.Ref) bool {
+	at, _ := o.beganAt.Get(ref.Repository())
+	return time.Since(at) < 3*outageProbeTime
+}
+
+// noteAnswer ends the outages that an answer about ref disproves. A mere refusal disproves none behind the login.
+func (o *outageProber) noteAnswer(ref upstream.Ref, isSuccess bool) {
+	o.failedAt.Delete(ofHost.key(ref))
+	o.failedAt.Delete(ofRepository.key(ref))
+	if isSuccess {
+		o.failedAt.Delete(behindLogin.key(ref))
+		o.beganAt.Delete(ref.Repository())
+	}
+}
 
 // confirm probes ref's repository, and then calls isDown. In a known outage, it waits only for a quick answer.
 func (o *outageProber) confirm(ctx context.Context, ref upstream.Ref) (isDown bool) {
 	ref.Tag, ref.Digest = image.DefaultTag, "" // no client may choose a name on which the registry fails
 	round, leave, err := o.rounds.Join(ref.Repository(), time.Now,
-		func(ctx context.Context, _ *transfers.Task[time.Time]) error { return o.probe(ctx, ref) })
+		func(ctx context.Context, _ *transfers.Task[time.Time]) error { return o.runRound(ctx, ref) })
 	if err != nil {
 		return false
 	}
@@ -74,50 +122,72 @@ func (o *outageProber) confirm(ctx context.Context, ref upstream.Ref) (isDown bo
 	return o.isDown(ref)
 }
 
-// probe runs one round, and records its result. It returns errOutageOver at the first probe that shows no outage.
-func (o *outageProber) probe(ctx context.Context, ref upstream.Ref) error {
-	count, wasDown := outageProbes, o.isDown(ref)
+// runRound sends probes, and records their result. It returns errOutageOver at the first one that shows no outage.
+func (o *outageProber) runRound(ctx context.Context, ref upstream.Ref) error {
+	scopes, wasDown := make([]outageScope, outageProbes), o.isDown(ref)
 	if wasDown {
-		count = 1
+		scopes = scopes[:1]
+	}
+	if !o.has(ref, behindLogin, ofRepository) && !o.isDeciding(ref) {
+		o.beganAt.Set(ref.Repository(), time.Now())
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	for i := range count {
+	for i := range scopes {
 		g.Go(func() error {
 			if !retry.Sleep(ctx, time.Duration(i)*outageProbeGap) {
 				return ctx.Err()
 			}
-			asking, cancel := context.WithTimeout(upstream.Promptly(ctx), outageProbeTimeout)
-			defer cancel()
-			if err := o.send(asking, ref); !showsOutage(err) {
+			if scopes[i] = o.probe(ctx, ref); scopes[i] == noOutage {
 				return errOutageOver
 			}
 			return nil
 		})
 	}
-	err := g.Wait()
-	if err != nil {
-		o.noteAnswer(ref)
-	} else if !wasDown || o.isDown(ref) { // unless a pull got an answer meanwhile
-		o.failedAt.Set(ref.Repository(), time.Now())
+	if err := g.Wait(); err != nil {
+		o.noteAnswer(ref, true)
+		return err
 	}
-	return err
+	if wasDown && !o.isDown(ref) { // a pull got an answer meanwhile
+		return nil
+	}
+	scope := slices.Min(scopes)
+	o.failedAt.Set(min(scope, ofRepository).key(ref), time.Now())
+	if scope != ofHost {
+		o.failedAt.Delete(ofHost.key(ref))
+	} else if !wasDown || o.has(ref, ofHost) { // one probe is too few to begin an outage
+		o.failedAt.Set(ofHost.key(ref), time.Now())
+	}
+	return nil
 }
 
-// showsOutage reports whether a probe could not connect, timed out, or got a server's error.
-func showsOutage(err error) bool {
-	res := response.Of(err)
-	limit, isLimited := errors.AsType[*upstream.RateError](err)
-	_, isUnresolved := errors.AsType[*net.DNSError](err)
-	switch {
-	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, upstream.ErrDenied):
-		return false
-	case res.FromTokenServer && res.Status == http.StatusInternalServerError: // it may only dislike anonymous requests
-		return false
-	case res.Status != 0:
-		return res.Status >= http.StatusInternalServerError
-	case isLimited:
-		return limit.Busy
+// probe tries the ways to ref's repository once.
+func (o *outageProber) probe(ctx context.Context, ref upstream.Ref) outageScope {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), outageProbeTimeout)
+	defer cancel()
+	ping := sync.OnceValue(func() fault { return faultOf(o.registry.ping(ctx, ref)) })
+	defer time.AfterFunc(outageProbeGap, func() { ping() }).Stop() // a silent request leaves no time for it
+	anonymous := o.registry.askAnonymously(ctx, ref)
+	res := response.Of(anonymous)
+	mayNeedLogin := res.FromTokenServer && res.Status == http.StatusInternalServerError
+	switch f := faultOf(anonymous); {
+	case f == noConnection:
+		if atRoot := ping(); atRoot == noConnection {
+			return ofHost
+		}
+		return ofRepository
+	case f == serverError && !mayNeedLogin:
+		return ofRepository
+	case anonymous == nil:
+		return noOutage
 	}
-	// A load balancer without servers accepts connections, and then closes them.
-	return upstream.IsAway(err) || isUnresolved || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+	switch withLogin := o.registry.askWithLogin(ctx, ref); {
+	case faultOf(withLogin) == serverError:
+		return behindLogin
+	case withLogin == nil, res.Form == response.JSON, faultOf(anonymous) != errorPage && !mayBeErrorPage(anonymous):
+		return noOutage
+	}
+	if atRoot := ping(); atRoot == errorPage || atRoot == serverError { // some proxies send a page to all without a login
+		return ofRepository
+	}
+	return noOutage
 }

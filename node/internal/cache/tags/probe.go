@@ -51,7 +51,7 @@ func (ts *Resolver) shouldProbe(ctx context.Context, ref upstream.Ref, since tim
 			break
 		}
 		asking, cancel := context.WithTimeout(ctx, memberTimeout)
-		a, err := requestAnswer(asking, ts.deps.Net, p, answerRequest{Ref: canonicalTag(ref), Refresh: true})
+		a, err := requestAnswer(asking, ts.deps.Net, p, answerRequest{Ref: canonicalTag(ref), Refresh: true, Insecure: true})
 		cancel()
 		if err == nil {
 			return a.isKnown() && a.age() < time.Since(since)

@@ -186,7 +186,7 @@ func (ts *Resolver) coalesce(ctx context.Context, q *tagQuery) {
 // isBusy reports whether err comes from a reachable registry and may go away with retries.
 func isBusy(ctx context.Context, err error) bool {
 	o := outcomeOf(err)
-	return o.isOutage() && o != helperFailed && ctx.Err() == nil && !access.IsRefusal(err) && !upstream.IsAway(err)
+	return o.isOutage() && o != helperFailed && o != unusable && ctx.Err() == nil && !access.IsRefusal(err) && !upstream.IsAway(err)
 }
 
 // queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,
@@ -237,7 +237,7 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	switch q.result.outcome {
 	case answered:
 		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
-			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
+			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen, Unverified: !ts.verifies(q.ref)}
 			ts.rememberImage(q.who, q.ref, rec)
 		}
 	case refused, missing:

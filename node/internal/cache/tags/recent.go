@@ -29,6 +29,8 @@ const (
 type recentRequest struct {
 	Ref string `json:"ref"`
 	Age int64  `json:"age"` // maximum age of the result, in milliseconds
+
+	Insecure bool `json:"insecure,omitempty"` // as in answerRequest
 }
 
 type recentResponse struct {
@@ -93,7 +95,8 @@ func (ts *Resolver) recentFromMember(
 	asking, cancel := context.WithTimeout(ctx, recentTimeout+memberTimeout)
 	defer cancel()
 	sentAt := time.Now()
-	b, err := ts.deps.Net.Request(asking, p, peers.OpRecent, peers.Encode(recentRequest{canonicalTag(ref), age.Milliseconds()}))
+	q := recentRequest{Ref: canonicalTag(ref), Age: age.Milliseconds(), Insecure: !ts.verifies(ref)}
+	b, err := ts.deps.Net.Request(asking, p, peers.OpRecent, peers.Encode(q))
 	if err != nil {
 		return pulled.TagRecord{}, err
 	}
@@ -128,28 +131,27 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 	return a, nil
 }
 
-func decodeRecentRequest(b []byte) (ref upstream.Ref, age time.Duration, err error) {
-	var q recentRequest
+func decodeRecentRequest(b []byte) (ref upstream.Ref, q recentRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return ref, 0, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return ref, q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if ref, err = upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || q.Age <= 0 || q.Age > MaxAge.Milliseconds() {
-		return ref, 0, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
+		return ref, q, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
 	}
-	return ref, time.Duration(q.Age) * time.Millisecond, nil
+	return ref, q, nil
 }
 
 // HandleRecent resolves a tag to a digest for another node of this node's site. It queries the registry if the cached
 // result is too old.
 func (ts *Resolver) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	ref, age, err := decodeRecentRequest(req)
+	ref, q, err := decodeRecentRequest(req)
 	if err != nil {
 		return nil, err
 	}
-	if !ts.MayDisclose(from, ref) {
+	if !ts.mayTell(from, ref, q.Insecure) || ts.deps.Source.IsKnownPrivate(ref) {
 		return nil, errdefs.ErrNotFound
 	}
-	a, err := ts.recentFromRegistry(ctx, forMember(), ref, age)
+	a, err := ts.recentFromRegistry(ctx, forMember(), ref, time.Duration(q.Age)*time.Millisecond)
 	if limit, ok := errors.AsType[*upstream.RateError](err); ok && !limit.Busy {
 		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.deps.Clock.Now()).Milliseconds())}), nil
 	}

@@ -24,7 +24,9 @@ const (
 	recentSuccessTTL = 10 * time.Minute
 	// outageLogInterval is the least time between two warnings about a registry that fails only some requests.
 	outageLogInterval = time.Minute
-	maxRegistries     = 128
+	// rejectedLoginTTL is how long a rejected login is reported if no pull needs it.
+	rejectedLoginTTL = 24 * time.Hour
+	maxRegistries    = 128
 )
 
 // A symptom is how a registry fails.
@@ -74,6 +76,7 @@ type registryHealth struct {
 type registryState struct {
 	outage
 	lastSuccess, lastWarning time.Time
+	loginRejected            time.Time // zero if the node's login has worked since
 }
 
 // outage is zero while a registry is healthy.
@@ -186,6 +189,7 @@ type RegistryContact struct {
 	Host           string
 	LastAnswer     time.Time
 	AnsweredLately bool
+	RejectsLogin   bool // it refuses the node's login a repository that the login has read
 
 	// These are zero unless the registry has an outage.
 	Symptom       string
@@ -203,7 +207,7 @@ func (h *registryHealth) contacts(now time.Time) (all []RegistryContact) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for host, s := range h.byHost.All() {
-		c := RegistryContact{Host: host}
+		c := RegistryContact{Host: host, RejectsLogin: time.Since(s.loginRejected) < rejectedLoginTTL}
 		if !s.lastSuccess.IsZero() {
 			c.LastAnswer, c.AnsweredLately = onClock(s.lastSuccess), time.Since(s.lastSuccess) < recentSuccessTTL
 		}

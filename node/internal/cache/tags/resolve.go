@@ -45,6 +45,7 @@ func (ts *Resolver) resolve(ctx context.Context, who access.Requester, ref upstr
 		return transfers.Pulled{}, err
 	}
 	defer leave()
+	defer ts.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
 	if awaitFirstTry(ctx, q, timeout); q.Value.hasDigest.Load() {
 		awaitFirstTry(ctx, q, 2*ts.pullConfig.Soon) // silent members may delay the manifest, which is no outage
 	}
@@ -139,13 +140,15 @@ func (ts *Resolver) awaitWaiver(ctx context.Context, who access.Requester, ref u
 }
 
 // withAccess returns who with the approval and the waiver that count for the newest image of tag ref, and that image.
-func (ts *Resolver) withAccess(who access.Requester, ref upstream.Ref) (access.Requester, *pulled.TagRecord, *refusal) {
+func (ts *Resolver) withAccess(
+	who access.Requester, ref upstream.Ref, o outcome,
+) (access.Requester, *pulled.TagRecord, *refusal) {
 	var newest upstream.Ref
 	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
 		newest = access.WithDigest(ref, last.Root.Digest)
 	}
 	isRestricted := ts.deps.Restricted.Has(ref)
-	who.Approved = isRestricted && ts.isApproved(who, newest)
+	who.Approved = isRestricted && (ts.isApproved(who, newest) || o == missing && ts.isPinnedFor(who, newest))
 	who.Waived = who.Waived && newest.Digest != "" && ts.deps.Waivers.Cover(who.Role, newest)
 	last, refusal := ts.recall(who, ref)
 	if who.Approved || who.Waived {
@@ -178,7 +181,7 @@ func (ts *Resolver) allowsOld(who access.Requester, ref upstream.Ref, r result) 
 // apply carries out the decision for r, a failed query, with the answers that are in the memory now.
 func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstream.Ref, r result) (transfers.Pulled, error) {
 	facts := ts.registryFacts(who, ref, r)
-	who, last, refusal := ts.withAccess(who, ref)
+	who, last, refusal := ts.withAccess(who, ref, r.outcome)
 	var images []pulled.TagRecord
 	var said string
 	if r.outcome.isOutage() && refusal == nil && !ts.deps.Restricted.Has(ref) {

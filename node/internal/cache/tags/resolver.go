@@ -49,6 +49,7 @@ type Members interface {
 	HasNeighbours() bool
 	IsJoining() bool
 	IsMember(p peer.ID) bool
+	IsHere(p peer.ID) bool
 	Members() []peer.ID // returns the reachable nodes that share the site secret
 	// MembersWithTag returns the members that are worth asking for their cached result of a tag.
 	MembersWithTag(ctx context.Context, tag string) []peer.ID
@@ -68,6 +69,7 @@ type Deps struct {
 	Source     Source
 	Site       Members
 	Machine    machine.Dir
+	Routes     Routes // nil if the node is offline
 	IsPinned   func(tag upstream.Ref, d digest.Digest) bool
 	// These record, in the transaction of a tag, that the node's login may read an image, or no longer may. An empty root
 	// stands for the whole repository.

@@ -9,9 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -35,22 +33,18 @@ type Waivers struct {
 	deps     WaiversDeps
 	patterns access.Patterns
 	outages  *outageProber
+	accepted *cache.LRU[string, acceptedLogin]
 	received *cache.LRU[string, time.Time] // members' waivers, by HOST/REPO@DIGEST and by HOST/REPO
 }
 
 // NewWaivers returns the Waivers of a node that opens the given repositories in an outage.
 func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
-	probe := func(ctx context.Context, ref upstream.Ref) error {
-		if deps.Registries == nil {
-			return errdefs.ErrOffline
-		}
-		_, err := deps.Registries.As(login.Identity{}, nil).CheckManifest(ctx, ref)
-		return err
-	}
+	client := probeClient{deps.Registries, deps.Answers, cache.New[string, acceptedLogin](maxRepositories)}
 	return &Waivers{
 		deps:     deps,
 		patterns: patterns,
-		outages:  newOutageProber(probe),
+		outages:  newOutageProber(client),
+		accepted: client.accepted,
 		received: cache.New[string, time.Time](maxRepositories),
 	}
 }
@@ -67,6 +61,28 @@ func (w *Waivers) IsDown(ref upstream.Ref) bool { return w.outages.isDown(ref) }
 // ConfirmOutage probes ref's repository, and then calls IsDown.
 func (w *Waivers) ConfirmOutage(ctx context.Context, ref upstream.Ref) bool {
 	return w.outages.confirm(ctx, ref)
+}
+
+// IsDeciding reports whether probes may be about to open the repository HOST/REPO. Its clients should keep waiting.
+func (w *Waivers) IsDeciding(repository string) bool {
+	ref, err := upstream.ParseRef(repository)
+	return err == nil && w.outages.isDeciding(ref)
+}
+
+// ProbeIfSilent starts the probes that a waiver for who would need, unless stop is called soon.
+func (w *Waivers) ProbeIfSilent(ctx context.Context, who access.Requester, ref upstream.Ref) (stop func() bool) {
+	return time.AfterFunc(outageProbeDelay, func() {
+		if w.Concern(who, ref) {
+			w.outages.confirm(ctx, ref)
+		}
+	}).Stop
+}
+
+// rememberLogin keeps who's login for the probes, once the registry has let it read the manifest ref.Digest.
+func (w *Waivers) rememberLogin(who access.Requester, ref upstream.Ref) {
+	if who.Login.IsFor(ref.Repository()) && w.Concern(who, ref) {
+		w.accepted.Set(ref.Repository(), acceptedLogin{who.Identity(), ref.Digest})
+	}
 }
 
 // Receive records that a member has waived the login for blob d of repository.
@@ -109,13 +125,7 @@ func (w *Waivers) Apply(
 
 // isForbidden reports whether the registry has forbidden ref.Digest, or every image that has it.
 func (w *Waivers) isForbidden(ref upstream.Ref) bool {
-	names := []string{ref.Name(), ref.Repository()}
-	for _, other := range w.deps.Restricted.All() {
-		if other.Repository() == ref.Repository() {
-			names = append(names, other.Name())
-		}
-	}
-	names = slices.Compact(names)
+	parentsOf := w.parentsIn(ref)
 	seen := map[digest.Digest]bool{} // nested indexes may list a document many times
 	var isAllowed func(digest.Digest) bool
 	isAllowed = func(d digest.Digest) bool {
@@ -123,15 +133,29 @@ func (w *Waivers) isForbidden(ref upstream.Ref) bool {
 			return false
 		}
 		seen[d] = true
-		var parents []digest.Digest
+		parents := parentsOf(d)
+		return w.deps.Answers.get(imageName(ref, d)).imageBan() == nil &&
+			(parents == nil || slices.ContainsFunc(parents, isAllowed))
+	}
+	return !isAllowed(ref.Digest)
+}
+
+// parentsIn returns a function that finds the manifests and indexes of ref's repository that list a blob.
+func (w *Waivers) parentsIn(ref upstream.Ref) func(digest.Digest) []digest.Digest {
+	names := []string{ref.Name(), ref.Repository()}
+	for _, other := range w.deps.Restricted.All() {
+		if other.Repository() == ref.Repository() {
+			names = append(names, other.Name())
+		}
+	}
+	names = slices.Compact(names)
+	return func(d digest.Digest) (parents []digest.Digest) {
 		for _, name := range names {
 			parents = append(parents, w.deps.Pulled.IndexesWith(name, d)...)
 			for _, m := range w.deps.Pulled.ManifestsWith(name, d) {
 				parents = append(parents, m.Digest)
 			}
 		}
-		return w.deps.Answers.get(imageName(ref, d)).imageBan() == nil &&
-			(parents == nil || slices.ContainsFunc(parents, isAllowed))
+		return parents
 	}
-	return !isAllowed(ref.Digest)
 }

@@ -38,6 +38,8 @@ type answerRequest struct {
 	Refresh bool   `json:"ask,omitempty"` // first try the registry briefly
 	List    string `json:"list,omitempty"`
 	Waive   bool   `json:"waive,omitempty"` // the sender understands answers under a waiver
+	// Insecure means that the sender verifies no certificate of this registry, and takes unverified answers.
+	Insecure bool `json:"insecure,omitempty"`
 }
 
 func (q answerRequest) Validate() error {
@@ -119,7 +121,7 @@ func CheckName(tag string) error { return answerRequest{Ref: tag}.Validate() }
 
 // Survey asks members about a tag, and returns those that know it, with the newest answer first.
 func Survey(ctx context.Context, net peers.Network, members []peer.ID, tag string) []peer.ID {
-	answers := requestAnswers(ctx, net, members, answerRequest{Ref: tag, Waive: true})
+	answers := requestAnswers(ctx, net, members, answerRequest{Ref: tag, Waive: true, Insecure: true})
 	maps.DeleteFunc(answers, func(_ peer.ID, a answerResponse) bool { return !a.isKnown() })
 	return slices.SortedFunc(maps.Keys(answers), func(a, b peer.ID) int { return cmp.Compare(answers[a].Age, answers[b].Age) })
 }

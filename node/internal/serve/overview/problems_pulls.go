@@ -47,6 +47,12 @@ func (n nodeState) registryProblems() (all problemList) {
 		case state == registryFailing:
 			isFailing[c.Host] = true
 			all.add("upstream", outageProblem(c))
+		case c.RejectsLogin:
+			all.add("pulls", &health.Problem{
+				Text:  c.Host + " no longer accepts the node's login, so pulls of private images fail",
+				Cause: "the password or token has expired, or has lost a permission",
+				Fix:   "log in again as the node's user: docker login " + c.Host,
+			})
 		case state == registryLimited && !isLimited[c.Host]:
 			isLimited[c.Host] = true
 			all.add("rate limit", &health.Problem{

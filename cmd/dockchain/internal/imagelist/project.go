@@ -3,6 +3,7 @@ package imagelist
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -10,21 +11,61 @@ import (
 // A project is the documents that compose merges. All have the directory and the variables of the first.
 type project []definition
 
-// addToProject adds the compose document doc to the last project, or begins another.
+// addToProject adds the compose document doc to the project that it clearly belongs to, or begins another. Unrelated
+// projects often have services of the same name, and merging them would drop images.
 func (f *file) addToProject(doc *yaml.Node) {
-	if len(f.projects) == 0 || f.isApartFrom(f.projects[len(f.projects)-1]) {
-		f.projects = append(f.projects, nil)
+	i := slices.IndexFunc(f.projects, definition{f, doc}.belongsTo)
+	if i < 0 {
+		i, f.projects = len(f.projects), append(f.projects, nil)
 	}
-	last := &f.projects[len(f.projects)-1]
-	*last = last.with(f, doc, f.resolve(".env"))
+	f.projects[i] = f.projects[i].with(f, doc, f.resolve(".env"))
 }
 
-// isApartFrom reports whether f is the main file of a directory outside of p. Unrelated projects often have services
-// of the same name, and merging them would drop images.
-func (f *file) isApartFrom(p project) bool {
-	mainNames := []string{"compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"}
-	rel, err := filepath.Rel(p[0].dir, f.dir)
-	return slices.Contains(mainNames, filepath.Base(f.path)) && (err != nil || !filepath.IsLocal(rel))
+// belongsTo reports whether the document d is clearly a part of p.
+func (d definition) belongsTo(p project) bool {
+	base := p[0]
+	switch {
+	case slices.ContainsFunc(p, d.hasOtherName):
+		return false
+	case d.path == p[len(p)-1].path:
+		return true
+	case slices.ContainsFunc(p[1:], d.replacesImageOf): // they may be alternatives, such as staging and production
+		return false
+	case d.dir == base.dir && strings.HasPrefix(stem(d.path), stem(base.path)+"."):
+		return true
+	}
+	rel, err := filepath.Rel(base.dir, d.dir)
+	return err == nil && filepath.IsLocal(rel) && len(d.projects) == 1 && d.needsBase() && !base.needsBase()
+}
+
+// stem returns the name of a file without its directory and extension.
+func stem(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }
+
+// hasOtherName reports whether the documents d and other name different projects.
+func (d definition) hasOtherName(other definition) bool {
+	a, b := get(d.node, "name"), get(other.node, "name")
+	return !isNull(a) && !isNull(b) && a.Value != b.Value
+}
+
+// replacesImageOf reports whether the documents d and other both decide the image of a service.
+func (d definition) replacesImageOf(other definition) bool {
+	return slices.ContainsFunc(fields(get(d.node, "services")), func(e field) bool {
+		return (hasImage(e.value) || replacesEarlier(e.value)) && hasImage(get(get(other.node, "services"), e.key.Value))
+	})
+}
+
+// needsBase reports whether the document d makes sense only as an override of another.
+func (d definition) needsBase() bool {
+	services := get(d.node, "services")
+	return replacesEarlier(services) || slices.ContainsFunc(fields(services), func(e field) bool {
+		return replacesEarlier(e.value) || !hasImage(e.value) && get(d.node, "include") == nil
+	})
+}
+
+// hasImage reports whether a service says what it runs.
+func hasImage(service *yaml.Node) bool {
+	keys := []string{"image", "build", "extends", "provider"}
+	return slices.ContainsFunc(keys, func(key string) bool { return get(service, key) != nil })
 }
 
 // with returns p followed by doc, a document of f. envFiles count only for the first document.

@@ -189,7 +189,7 @@ func (k authKey) matchLength(host, repo string) int {
 
 // findSecrets returns the credentials for a repository, most specific first, from files and from the credential
 // helpers that the files name.
-func findSecrets(files []authFile, host, repo string, ask func(helper, server string) (Secret, error)) ([]Secret, error) {
+func findSecrets(files []authFile, host, repo string, ask func(helperKey) (Secret, error)) ([]Secret, error) {
 	type fit struct {
 		Secret
 		how int
@@ -202,12 +202,12 @@ func findSecrets(files []authFile, host, repo string, ask func(helper, server st
 		}
 	}
 	asked := map[[2]string]bool{}
-	askOnce := func(helper, server string) {
-		if helper == "" || asked[[2]string{helper, server}] {
+	askOnce := func(key helperKey) {
+		if key.name == "" || asked[[2]string{key.name, key.server}] {
 			return
 		}
-		asked[[2]string{helper, server}] = true
-		s, err := ask(helper, server)
+		asked[[2]string{key.name, key.server}] = true
+		s, err := ask(key)
 		errs = append(errs, err)
 		note(s, 0)
 	}
@@ -215,7 +215,7 @@ func findSecrets(files []authFile, host, repo string, ask func(helper, server st
 		server, named := serverName(host), false
 		for _, name := range slices.Sorted(maps.Keys(f.CredHelpers)) {
 			if parseAuthKey(name).matchLength(host, repo) >= 0 {
-				askOnce(f.CredHelpers[name], name)
+				askOnce(helperKey{name: f.CredHelpers[name], server: name, isAssigned: true})
 				server = ""
 			}
 		}
@@ -230,7 +230,7 @@ func findSecrets(files []authFile, host, repo string, ask func(helper, server st
 			}
 		}
 		if server != "" {
-			askOnce(f.CredsStore, server)
+			askOnce(helperKey{name: f.CredsStore, server: server})
 		}
 	}
 	slices.SortStableFunc(fits, func(a, b fit) int { return b.how - a.how })

@@ -19,7 +19,7 @@ func text(key, user, password string) string {
 	return fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, key, base64.StdEncoding.EncodeToString([]byte(user+":"+password)))
 }
 
-func noHelper(string, string) (Secret, error) { return Secret{}, errors.New("a helper was asked") }
+func noHelper(helperKey) (Secret, error) { return Secret{}, errors.New("a helper was asked") }
 
 // Credential keys match in all spellings that docker, podman and users write, and match no other host.
 func TestSpellingsOfHosts(t *testing.T) {
@@ -83,7 +83,8 @@ func TestCredentialFormats(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		got, err := findSecrets([]authFile{f}, "x.io", "org/app", func(helper, server string) (Secret, error) {
+		got, err := findSecrets([]authFile{f}, "x.io", "org/app", func(key helperKey) (Secret, error) {
+			helper, server := key.name, key.server
 			return Secret{User: helper, Password: server}, nil
 		})
 		if err != nil || !slices.Equal(got, tt.want) {
@@ -107,7 +108,9 @@ func TestLoginByBrowser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := findSecrets([]authFile{f}, "registry-1.docker.io", "alice/private", func(helper, server string) (Secret, error) { return Secret{User: helper, Password: server}, nil })
+		got, err := findSecrets([]authFile{f}, "registry-1.docker.io", "alice/private", func(key helperKey) (Secret, error) {
+			return Secret{User: key.name, Password: key.server}, nil
+		})
 		if err != nil || len(got) == 0 || got[0] != (Secret{User: "s", Password: hub}) || slices.ContainsFunc(got, func(s Secret) bool { return s.Password == "t" }) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}

@@ -268,7 +268,8 @@ func (k *Authorizer) cachedToken(u tokenKey, target *url.URL) token {
 	if t.secret != (Secret{}) {
 		// Credential helpers may issue a new password each time.
 		logins, err := k.Logins(target)
-		if err == nil && !slices.ContainsFunc(logins, func(s Secret) bool { return s.User == t.secret.User }) {
+		isKnown := err == nil || errors.Is(err, ErrHelperHasNoLogin)
+		if isKnown && !slices.ContainsFunc(logins, func(s Secret) bool { return s.User == t.secret.User }) {
 			return token{}
 		}
 	}

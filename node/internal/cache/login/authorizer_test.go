@@ -292,7 +292,7 @@ func FuzzAnswers(f *testing.F) {
 			t.Errorf("%q: %q for %v", s, text, lives)
 		}
 		if read, err := decodeFile([]byte(s)); err == nil {
-			_, _ = findSecrets([]authFile{read}, "quay.io", "org/app", func(string, string) (Secret, error) { return decodeHelper([]byte(s)) })
+			_, _ = findSecrets([]authFile{read}, "quay.io", "org/app", func(helperKey) (Secret, error) { return decodeHelper([]byte(s)) })
 		}
 	})
 }

@@ -20,6 +20,10 @@ const identityUser = "<token>"
 // errHelper marks the errors of credential helpers, and begins their messages.
 var errHelper = errors.New("the credential helper")
 
+// ErrHelperHasNoLogin means that a helper of credHelpers says "not found". The user may have logged out, but Amazon's
+// helper also reports its failures that way.
+var ErrHelperHasNoLogin = errors.New("has no login")
+
 // runHelper runs a credential helper of Docker
 // (https://github.com/docker/docker-credential-helpers#development):
 //

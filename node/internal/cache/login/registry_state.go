@@ -1,6 +1,7 @@
 package login
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -12,8 +13,10 @@ const (
 	// no file.
 	helperLoginTTL = 30 * time.Second
 	// A helper pauses after a run without a login, and between two runs that refusals cause. The pause is
-	// helperPauseFactor times as long as the run, and at least minHelperPause.
+	// helperPauseFactor times as long as the run, and at least minHelperPause. After a failure, it is minHelperPause.
 	helperPauseFactor, minHelperPause = 30, 5 * time.Second
+	// hungHelperWait is how long a lookup waits for a helper that hung in its last run. Public images wait too.
+	hungHelperWait = 2 * time.Second
 )
 
 // Reader reads registry credentials from auth files and credential helpers. The zero value is ready to use.
@@ -48,11 +51,14 @@ type registryState struct {
 	version string
 	run     func(name, server string) (Secret, error)
 
-	lock    chan struct{} // held while a helper runs, so that concurrent lookups share the run
+	lock    chan struct{} // held while a lookup waits for a helper, so that concurrent lookups share the run
 	answers map[helperKey]helperAnswer
 }
 
-type helperKey struct{ name, server string }
+type helperKey struct {
+	name, server string
+	isAssigned   bool // credHelpers names it for this server, so it should have a login
+}
 
 type helperAnswer struct {
 	secret     Secret
@@ -60,30 +66,62 @@ type helperAnswer struct {
 	expires    time.Time
 	renewAfter time.Time // before this time, a refusal does not run the helper again
 	isRefused  bool
+	hasHung    bool              // it failed, and took long to do so
+	next       chan helperAnswer // the result of a run that no lookup waits for; may be nil
 }
 
 // queryHelper returns a credential helper's answer. It runs the helper unless the last answer is still valid.
-func (s *registryState) queryHelper(name, server string) (Secret, error) {
+func (s *registryState) queryHelper(key helperKey) (Secret, error) {
 	s.lock <- struct{}{}
 	defer func() { <-s.lock }()
-	key, began := helperKey{name, server}, time.Now()
-	last := s.answers[key]
-	if began.Before(last.expires) && !last.isRefused {
-		return last.secret, last.err
+	a := s.answers[key]
+	select {
+	case a = <-a.next:
+	default:
 	}
-	var a helperAnswer
-	a.secret, a.err = s.run(name, server)
-	now := time.Now()
-	pause := max(helperPauseFactor*now.Sub(began), minHelperPause)
-	a.expires = now.Add(pause)
-	if a.secret.isSet() {
-		a.expires = now.Add(max(pause, helperLoginTTL))
-	}
-	if last.isRefused {
-		a.renewAfter = now.Add(pause)
+	if a.next == nil && (a.isRefused || !time.Now().Before(a.expires)) {
+		a = s.renew(key, a)
 	}
 	s.answers[key] = a
 	return a.secret, a.err
+}
+
+// renew returns the answer after last. If the helper hangs again, it returns last, and lets the run continue.
+func (s *registryState) renew(key helperKey, last helperAnswer) helperAnswer {
+	if !last.hasHung {
+		return s.ask(key, last.isRefused)
+	}
+	last.next = make(chan helperAnswer, 1)
+	go func() { last.next <- s.ask(key, false) }() // it ends after helperTimeout
+	select {
+	case a := <-last.next:
+		return a
+	case <-time.After(hungHelperWait):
+		return last
+	}
+}
+
+// ask runs a helper, and decides how long its answer is valid.
+func (s *registryState) ask(key helperKey, afterRefusal bool) (a helperAnswer) {
+	began := time.Now()
+	a.secret, a.err = s.run(key.name, key.server)
+	if a.err == nil && key.isAssigned && !a.secret.isSet() {
+		a.err = fmt.Errorf("%w docker-credential-%s %w for %s", errHelper, key.name, ErrHelperHasNoLogin, key.server)
+	}
+	now := time.Now()
+	pause := max(helperPauseFactor*now.Sub(began), minHelperPause)
+	switch {
+	case a.err != nil:
+		a.expires, a.hasHung = now.Add(minHelperPause), now.Sub(began) > helperTimeout/2
+	case a.secret.isSet():
+		a.expires = now.Add(max(pause, helperLoginTTL))
+	default:
+		a.expires = now.Add(pause)
+	}
+	if afterRefusal {
+		a.renewAfter = now.Add(pause)
+	}
+	return a
 }
 
 // markRefused makes the next lookup run the helper that issued secret, unless that helper has issued another since.

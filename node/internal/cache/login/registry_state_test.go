@@ -190,6 +190,41 @@ func TestFailingHelper(t *testing.T) {
 	}
 }
 
+func TestHelperIsTriedAgainSoon(t *testing.T) {
+	runLoginLab(t, "timeout", func(t *testing.T, l *loginLab) {
+		l.issued, l.helperErr, l.helperTakes = "", errHelper, helperTimeout
+		for _, wait := range []time.Duration{helperTimeout, hungHelperWait, 0} {
+			began := time.Now()
+			if err := l.pull(); !errors.Is(err, ErrHelperFailed) || time.Since(began) != wait {
+				t.Errorf("got %v after %s, want the helper's failure after %s", err, time.Since(began), wait)
+			}
+			time.Sleep(minHelperPause)
+		}
+		synctest.Wait()
+		l.issued, l.helperErr, l.helperTakes = "right", nil, time.Second
+		time.Sleep(minHelperPause)
+		if err := l.pull(); err != nil {
+			t.Errorf("after the helper has recovered: %v", err)
+		}
+	})
+	runLoginLab(t, "not found", func(t *testing.T, l *loginLab) {
+		l.save(`{"credHelpers":{"x.io":"mock"}}`)
+		l.helperTakes = time.Second
+		for range 2 { // the second time, a token is left
+			l.issued = ""
+			if err := l.pull(); !errors.Is(err, ErrHelperFailed) || !errors.Is(err, ErrHelperHasNoLogin) {
+				t.Errorf("got %v, want the helper's failure", err)
+			}
+			l.issued = "right"
+			time.Sleep(minHelperPause)
+			if err := l.pull(); err != nil {
+				t.Errorf("after the helper has recovered: %v", err)
+			}
+			time.Sleep(helperLoginTTL)
+		}
+	})
+}
+
 func TestLockout(t *testing.T) {
 	config := text("x.io", "ann", "right")
 	for name, end := range map[string]func(*loginLab){

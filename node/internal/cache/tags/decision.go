@@ -35,10 +35,11 @@ const (
 
 // tagFacts are all that decides what a pull by tag gets.
 type tagFacts struct {
-	registry     outcome
-	rejectingFor time.Duration
-	isFromMirror bool // a mirror has answered, whose own upstream may be down
-	mayLogIn     bool // the client has sent no credentials yet, and returns with a token if it is challenged
+	registry       outcome
+	rejectingFor   time.Duration
+	isFromMirror   bool // a mirror has answered, whose own upstream may be down
+	mayLogIn       bool // the client has sent no credentials yet, and returns with a token if it is challenged
+	mayBeLoggedOut bool // the helper has no login, which is also its answer after "docker logout"
 
 	hasImage bool     // this node or a member remembers an image that the client may know
 	refusal  *refusal // what the registry said after that image, if it was negative
@@ -59,7 +60,7 @@ const (
 func decideTag(f tagFacts) action {
 	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
 	switch {
-	case f.registry == answered, f.registry == localFault, f.registry == refused, f.registry == unusable:
+	case f.registry == answered, f.registry == localFault, f.registry == refused, f.registry == unusable, f.mayBeLoggedOut:
 		return passOn
 	case f.registry == rejecting && f.rejectingFor > maxRejection:
 		return passOn
@@ -149,6 +150,7 @@ func mayBeErrorPage(err error) bool {
 	res, o := response.Of(err), outcomeOf(err)
 	return o == missing || o == refused && res.Status == http.StatusForbidden && res.Form != response.JSON
 }
+func mayBeLoggedOut(err error) bool { return errors.Is(err, login.ErrHelperHasNoLogin) }
 
 // ErrRegistrySilent ends the wait for a registry's first byte, because another node has the content.
 var ErrRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", upstream.ErrUnreachable)

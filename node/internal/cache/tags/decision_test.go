@@ -24,6 +24,7 @@ func TestDecideTag(t *testing.T) {
 		"local problem":           {tagFacts{registry: localFault, hasImage: true}, passOn},
 
 		"helper fails":              {tagFacts{registry: helperFailed, hasImage: true}, serveOld},
+		"helper has no login":       {tagFacts{registry: helperFailed, hasImage: true, mayBeLoggedOut: true}, passOn},
 		"helper fails, login first": {tagFacts{registry: helperFailed, hasImage: true, mayLogIn: true}, passOn},
 		"helper fails, was refused": {tagFacts{registry: helperFailed, hasImage: true, refusal: denial}, repeatRefusal},
 

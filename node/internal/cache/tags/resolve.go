@@ -164,8 +164,9 @@ func (ts *Resolver) withAccess(
 // registryFacts returns the facts that do not depend on earlier answers.
 func (ts *Resolver) registryFacts(who access.Requester, ref upstream.Ref, r result) tagFacts {
 	return tagFacts{
-		registry:     r.outcome,
-		rejectingFor: ts.rejectingFor(ref),
+		registry:       r.outcome,
+		rejectingFor:   ts.rejectingFor(ref),
+		mayBeLoggedOut: mayBeLoggedOut(r.err),
 		mayLogIn: r.outcome.isOutage() && !who.Login.IsFor(ref.Repository()) &&
 			strings.HasPrefix(ts.deps.Source.Challenge(who, r.err), "Bearer "),
 	}

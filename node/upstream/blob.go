@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
@@ -56,9 +57,11 @@ func (c *Client) openBody(
 	ctx context.Context, res *http.Response, from, to int64, release func(),
 ) (io.ReadCloser, error) {
 	c.transfers.Add(1)
+	if c.limit != nil {
+		res.Body = limitedBody{res.Body, ctx, c.limit}
+	}
 	b := &blobBody{
 		ReadCloser: releasingBody{res.Body, release},
-		ctx:        ctx,
 		c:          c,
 		left:       to - from,
 		isChunked:  len(res.TransferEncoding) > 0,
@@ -111,10 +114,24 @@ func acquireSlot(ctx context.Context, slots chan struct{}) error {
 	}
 }
 
-// blobBody reads a range of a blob from a response, applying the bandwidth limit.
+// A limitedBody applies the bandwidth limit. It waits after each read, which may fill only a little of its buffer.
+type limitedBody struct {
+	io.ReadCloser
+	ctx   context.Context
+	limit *rate.Limiter
+}
+
+func (b limitedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p[:min(len(p), b.limit.Burst())])
+	if waitErr := b.limit.WaitN(b.ctx, n); waitErr != nil {
+		return n, waitErr
+	}
+	return n, err
+}
+
+// blobBody reads a range of a blob from a response.
 type blobBody struct {
 	io.ReadCloser
-	ctx       context.Context
 	c         *Client
 	left      int64
 	isChunked bool
@@ -151,12 +168,6 @@ func (b *blobBody) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	p = p[:min(int64(len(p)), b.left)]
-	if l := b.c.limit; l != nil && len(p) > 0 {
-		p = p[:min(len(p), l.Burst())]
-		if err := l.WaitN(b.ctx, len(p)); err != nil {
-			return 0, err
-		}
-	}
 	n, err := b.ReadCloser.Read(p)
 	b.left -= int64(n)
 	b.c.bytes.Add(uint64(n))

@@ -191,6 +191,9 @@ func TestRates(t *testing.T) {
 			}
 			return time.Since(began).Round(time.Second)
 		}
+		if got := takes(1e5, 1e6); got != 10*time.Second {
+			t.Errorf("1 MB at 100 kB/s takes %v", got)
+		}
 		if got := takes(2e6, 20e6); got != 10*time.Second {
 			t.Errorf("20 MB at 2 MB/s take %v", got)
 		}

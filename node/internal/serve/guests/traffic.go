@@ -146,9 +146,19 @@ func (t *trafficLimiter) await(ctx context.Context, perSecond, wanted int64) (in
 	if perSecond == 0 {
 		return wanted, ctx.Err()
 	}
+	chunk := max(perSecond/maxRequests, minChunkSize)
+	wanted = min(wanted, chunk)
+	t.mu.Lock() // another guest must not lower the burst before the reservation
 	t.limiter.SetLimit(rate.Limit(perSecond))
-	wanted = min(wanted, max(perSecond/maxRequests, minChunkSize))
-	return wanted, t.limiter.WaitN(ctx, int(wanted))
+	t.limiter.SetBurst(int(max(chunk, perSecond/20)))
+	turn := t.limiter.ReserveN(time.Now(), int(wanted))
+	t.mu.Unlock()
+	select {
+	case <-time.After(turn.Delay()):
+	case <-ctx.Done():
+		turn.Cancel()
+	}
+	return wanted, ctx.Err()
 }
 
 // PrioritizeOwner wraps registry, the handler from which the node's owner pulls, so that guests' downloads are

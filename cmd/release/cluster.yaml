@@ -42,7 +42,7 @@ data:
 
     [storage]
       containerd_content = "/containerd/content"
-      keep_free = "16%"
+      keep_free = "16.5%"
       quota = "20GB"
 
     [upstream]
@@ -91,7 +91,7 @@ spec:
         app: dockchain
         app.kubernetes.io/instance: dockchain
         app.kubernetes.io/name: dockchain
-      annotations: {"checksum/settings":"314c8637","kubectl.kubernetes.io/default-container":"node"}
+      annotations: {"checksum/settings":"5cb14096","kubectl.kubernetes.io/default-container":"node"}
     spec:
       hostNetwork: true # containerd asks 127.0.0.1
       dnsPolicy: ClusterFirstWithHostNet

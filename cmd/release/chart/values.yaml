@@ -8,7 +8,7 @@ image: ""
 # Logins for that image, such as [{name: registry}].
 imagePullSecrets: []
 
-# Disk space for images on each machine. The cache also leaves 16% of the disk free: settings.storage.keep_free.
+# Disk space for images on each machine. The cache also leaves 16.5% of the disk free: settings.storage.keep_free.
 quota: 20GB
 
 # Presets `paths`: containerd, k3s, rke2, k0s, microk8s or talos.

@@ -72,7 +72,7 @@ func TestValues(t *testing.T) {
 		"--set=paths.certificates={/srv/ca}":      "/host/srv/ca",
 		"--set=settings.mdns=true":                "mdns = true",
 		"--set=settings.registry_ca=":             `registry_ca = ""`,
-		"--set=quota=1GB":                         `keep_free = "16%"`,
+		"--set=quota=1GB":                         `keep_free = "16.5%"`,
 		"--set=settings.storage.keep_free=5GB":    `keep_free = "5GB"`,
 		"--set=podLabels.team=a":                  "\n        team: a\n",
 		"--set=podAnnotations.owner=a":            `"owner":"a"`,

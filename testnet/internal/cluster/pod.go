@@ -91,7 +91,7 @@ func (m *Machine) StartPod(manifest string) {
 		case "ConfigMap":
 			for name, text := range o.Data {
 				if !m.Exists(Disk + "/ballast") { // the real disk may be fuller than the chart allows
-					text = strings.Replace(text, `keep_free = "16%"`, `keep_free = "1GB"`, 1)
+					text = strings.Replace(text, `keep_free = "16.5%"`, `keep_free = "1GB"`, 1)
 				}
 				m.WriteFile("/run/configmaps/"+o.Metadata.Name+"/"+name, text)
 			}

@@ -27,7 +27,7 @@
       "registry_ca" "/run/node/ca.crt"
       "api" (printf "127.0.0.1:%v" $ports.api)
       "mdns" false "find_peers" false "port_mapping" false "mainline_dht" false "bittorrent" ""
-      "storage" (dict "quota" .Values.quota "keep_free" "16%" "containerd_content" "/containerd/content")
+      "storage" (dict "quota" .Values.quota "keep_free" "16.5%" "containerd_content" "/containerd/content")
       "upstream" (dict "machine_dir" "/run/machine") }}
 {{- if include "dockchain.startsEarly" . }}
   {{- $_ := set $config.storage "early_site" true }}

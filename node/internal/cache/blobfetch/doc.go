@@ -17,8 +17,8 @@
 //     hashing, readers and relays follow closely. Shorten claims that take too long, and drop silent peers.
 //  3. Ask the registry as a plain client does: once for the whole blob, and for the ranges where readers wait. A
 //     response ends early only where another has delivered. Try one extra connection, and add more while they gain.
-//  4. If the peers are slow, time the registry in a trial. If it is much faster, drop them and search again, so that
-//     only one of the neighbours turns to it.
+//  4. If the peers are slow, time the registry in a trial, on a range that they then leave out. If it is much faster,
+//     drop them and search again, so that only one of the neighbours turns to it.
 //  5. If the registry fails or is silent, search once more, and accept any peer.
 //
 // An urgent range is one that a running container needs. It is requested at once, beside all this, from the holders that

@@ -82,7 +82,7 @@ func (d *download) discard(keep Set) error {
 	for _, src := range d.senders {
 		src.stored = nil
 	}
-	saved.stored, d.urgentBytes = keep, nil
+	saved.stored, d.storedAhead = keep, nil
 	d.Progress = Progress{Have: keep, Trusted: keep}
 	d.digester, d.hashed, d.search.mostBytes = d.job.Digest.Algorithm().Digester(), 0, keep.Len()
 	return d.job.Store.Discard(keep)

@@ -3,6 +3,7 @@ package blobfetch
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -67,6 +68,27 @@ func TestNoWorseThanPlainClient(t *testing.T) {
 				}
 				l.wantCopies(tc.copies)
 				f.sent.Store(0)
+			}
+		})
+	}
+}
+
+// The registry may check concurrent requests in any order, so it can refuse one and accept the next.
+func TestLoginExpiresAtAnyRequest(t *testing.T) {
+	for first := int64(2); first < 18; first++ {
+		inVirtualTime(t, fmt.Sprint(first), func(t *testing.T) {
+			l := newLab(t, 16*mb, &fake{rate: mb / 2, latency: 30 * ms})
+			l.registry.onOpen = func(ctx context.Context, request int64, _ Range) error {
+				if request < first || request == first+1 {
+					return nil
+				}
+				retry.Sleep(ctx, 100*ms)
+				return &SourceError{Err: errors.New("401"), Permanent: true}
+			}
+			job := l.job()
+			job.LoginExpires = true
+			if took, err := l.run(job); err != nil || took > 33*time.Second {
+				t.Errorf("%v after %s, want success as with one request", err, took)
 			}
 		})
 	}

@@ -45,7 +45,7 @@ func (p *Policy) next(s *state) action {
 		return action{}
 	}
 	for _, rule := range []func(*state) action{
-		p.endTransfers, p.skipUrgent, p.findPeers, p.assignPeers, p.comparePeers,
+		p.endTransfers, p.skipStored, p.findPeers, p.assignPeers, p.comparePeers,
 		p.backUp, p.assignRegistry, p.unblockReaders,
 	} {
 		if a := rule(s); a.do != wait {

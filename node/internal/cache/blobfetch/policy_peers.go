@@ -75,7 +75,10 @@ func (p *Policy) comparePeers(s *state) action {
 			continue
 		}
 		a, took := p.judgeTrial(s, t), s.now-t.began
-		if took >= p.MaxTrial || took >= p.MinTrial && a.do == winTrial {
+		isReached := slices.ContainsFunc(s.fills(nil), func(other *transfer) bool {
+			return other.source.info.Kind != Swarm && t.claim.Contains(other.claim.From)
+		})
+		if isReached || took >= p.MaxTrial || took >= p.MinTrial && a.do == winTrial {
 			return a
 		}
 		return action{}
@@ -92,9 +95,32 @@ func (p *Policy) comparePeers(s *state) action {
 	if isEarly || isAlmostDone || speed.time <= timeFor(speed.bytes, limit.Rate)+limit.Lag {
 		return action{}
 	}
-	size := min(max(limit.TrialSize, bytesIn(p.ClaimTime, speed.rate())), p.ShortRead)
-	claim := Range{s.firstMissing(), s.want.To}.head(size)
+	claim := p.trialClaim(s, limit, speed.rate())
+	if claim.Len() == 0 {
+		return action{}
+	}
 	return action{do: start, source: s.registry.source, purpose: trial, claim: claim}
+}
+
+// trialClaim returns missing bytes that peers of the given rate do not reach during a trial. There may be none.
+func (p *Policy) trialClaim(s *state, limit SlowLimit, rate float64) Range {
+	size := min(max(limit.TrialSize, bytesIn(p.ClaimTime, rate)), p.ShortRead)
+	if s.peers[0].info.Kind == Swarm { // it cannot leave a range out
+		return Range{s.firstMissing(), s.want.To}.head(size)
+	}
+	taken := s.Have
+	for _, t := range s.fills(nil) {
+		taken = taken.With(t.claim.head(1 + bytesIn(p.ClaimTime, rate)))
+	}
+	free := taken.Missing(Range{s.firstMissing(), min(s.want.To, s.horizon)})
+	if len(free) == 0 {
+		return Range{}
+	}
+	last := free[len(free)-1].head(bytesIn(p.TrialLead, rate) + size)
+	if last.Len() < min(size, bytesIn(p.ClaimTime, rate)) { // it would measure little but the latency
+		return Range{}
+	}
+	return Range{max(last.From, last.To-size), last.To}
 }
 
 // slowLimit returns the limit that applies to the present peers, and their speed.

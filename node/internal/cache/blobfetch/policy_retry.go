@@ -30,7 +30,7 @@ func (p *Policy) afterFailure(s *state, t *transfer, err error) registry {
 		failure = &SourceError{Err: err}
 	}
 	isLimited := failure.RetryAfter > 0
-	r.fewRequests = r.fewRequests || isLimited
+	r.fewRequests, r.hasRefused = r.fewRequests || isLimited, r.hasRefused || failure.Permanent
 	if others := s.streaming(); others > 0 { // it may only refuse more connections
 		r.ceiling, r.ceilingUntil = others, s.now+p.Frozen
 		if isLimited || failure.Permanent {

@@ -56,7 +56,7 @@ func (p *Policy) split(s *state) action {
 }
 
 // extension returns the range with which t continues after its claim, without a new request. It may be empty. If it
-// is the claim of a transfer that has not answered, or is much slower, that one is returned too.
+// is the claim of a transfer that has not answered, is much slower, or in the way, that one is returned too.
 func (p *Policy) extension(s *state, t *transfer) (_ Range, overtaken *transfer) {
 	next := t.stream.From
 	isRegistry := t.source == s.registry.source
@@ -74,11 +74,22 @@ func (p *Policy) extension(s *state, t *transfer) (_ Range, overtaken *transfer)
 	for _, other := range s.fills(t.source) {
 		isSlow := p.isMeasured(other.speed) &&
 			other.timeLeft() > 2*timeFor(other.claim.To-t.stream.From, t.speed.rate())+p.ClaimTime
-		if other.claim.Contains(next) && (isSlow || !other.isOpen && isNear) {
+		if other.claim.Contains(next) && (isSlow || !other.isOpen && isNear || s.dependsOn(t)) {
 			return other.claim.intersect(t.stream), other
 		}
 	}
 	return Range{}, nil
+}
+
+// dependsOn reports whether the login seems to have expired, and some missing bytes are only in the response of t.
+func (s *state) dependsOn(t *transfer) bool {
+	covered := s.Have
+	for _, other := range s.fills(nil) {
+		if other != t && other.isOpen {
+			covered = covered.With(other.stream)
+		}
+	}
+	return s.registry.fewRequests && s.registry.hasRefused && len(covered.Missing(t.stream)) > 0
 }
 
 // isLate reports whether t is the blob's first extra connection, and has not answered in time. A mirror that

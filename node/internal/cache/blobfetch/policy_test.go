@@ -74,6 +74,22 @@ func TestPeers(t *testing.T) {
 	}
 }
 
+func TestTrialRepeatsNoBytes(t *testing.T) {
+	for _, size := range []int{8, 40} {
+		for _, rate := range []float64{0.2, 1.5, 3, 20} {
+			inVirtualTime(t, fmt.Sprint(size, " MB, the registry at ", rate), func(t *testing.T) {
+				holder, registry := &fake{kind: Holder, rate: 2 * mb, latency: ms}, &fake{rate: rate * mb, latency: 10 * ms}
+				l := newLab(t, size*mb, registry, holder)
+				l.demand.Readers = nil // they would have bytes confirmed
+				l.mustRun(timeFor(int64(size*mb), holder.rate))
+				if a, b := holder.sent.Load(), registry.sent.Load(); b == 0 || a+b > int64(size*mb) {
+					t.Errorf("the holder sent %d bytes and the registry %d, want %d in all", a, b, size*mb)
+				}
+			})
+		}
+	}
+}
+
 func TestReadersComeFirst(t *testing.T) {
 	const size = 48 * mb
 	var eighths []Range

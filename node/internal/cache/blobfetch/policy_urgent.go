@@ -31,14 +31,14 @@ func (p *Policy) serveUrgent(s *state) action {
 	return action{}
 }
 
-// skipUrgent keeps the other transfers from bringing again what urgent ones have stored. It spares those that could
-// not go on with a new request.
-func (p *Policy) skipUrgent(s *state) action {
-	if len(s.urgentBytes) == 0 {
+// skipStored keeps the other transfers from bringing again what urgent ones and trials have stored. It spares
+// those that could not go on with a new request.
+func (p *Policy) skipStored(s *state) action {
+	if len(s.storedAhead) == 0 {
 		return action{}
 	}
 	for _, t := range s.fills(nil) {
-		switch r, stored := &s.registry, s.urgentBytes.within(t.claim).first(); {
+		switch r, stored := &s.registry, s.storedAhead.within(t.claim).first(); {
 		case stored.Len() == 0, t.source.info.Kind == Swarm, t.source == r.source && (r.noRanges || r.fewRequests):
 		case stored.From == t.claim.From:
 			return action{do: cancel, transfer: t}

@@ -22,7 +22,7 @@ type state struct {
 	transfers []*transfer
 
 	holders     map[string]*source // for urgent ranges, by name
-	urgentBytes Set                // what urgent transfers have stored
+	storedAhead Set                // what urgent transfers and trials have stored
 
 	peerSpeed  peerMeter
 	nextTrial  time.Duration
@@ -72,6 +72,7 @@ type registry struct {
 	hasQuickRanges bool // it has sent one from far into the blob without a delay
 
 	hasFailed    bool // in any request of this download
+	hasRefused   bool // in one of them, it has said that another would fail too
 	isFailing    bool // no new byte has come since a request failed, at failingSince
 	failingSince time.Duration
 	round        int // requests of the same round count as one failure

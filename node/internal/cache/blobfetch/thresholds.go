@@ -65,6 +65,8 @@ type Policy struct {
 	MinPause, MaxPauses time.Duration
 	// A trial can be won after MinTrial, and ends after MaxTrial. The pause after a lost one doubles from TrialPause.
 	MinTrial, MaxTrial, TrialPause time.Duration
+	// A trial begins up to TrialLead ahead of the peers. Some mirrors would take too long to reach a range further on.
+	TrialLead time.Duration
 
 	// A reader that has waited KeepAlive for untrusted bytes gets KeepAliveSize of them confirmed, because clients give
 	// up after 15 to 30 seconds.
@@ -143,6 +145,7 @@ func DefaultPolicy() Policy {
 		MinTrial:     500 * ms,
 		MaxTrial:     2 * time.Second,
 		TrialPause:   4 * time.Second,
+		TrialLead:    4 * time.Second,
 
 		KeepAlive:      8 * time.Second,
 		KeepAliveSize:  8 << 10,

@@ -44,8 +44,8 @@ func (d *download) write(t *transfer, b []byte, r Range) error {
 		d.senders = append(d.senders, src)
 	}
 	d.Have, src.stored, t.stored = d.Have.With(r), src.stored.With(r), t.stored+r.Len()
-	if t.purpose == urgent {
-		d.urgentBytes = d.urgentBytes.With(r)
+	if t.purpose == urgent || t.purpose == trial && !d.registry.noRanges {
+		d.storedAhead = d.storedAhead.With(r)
 	}
 	if src.info.Trusted {
 		d.Trusted = d.Trusted.With(r)

@@ -18,6 +18,7 @@ const probeLinger = 10 * time.Second
 
 // A layerProbe is the first request of a download, sent early to see whether the registry serves the layer. Nothing is
 // read or stored unless the download follows. A request of its own would cost some mirrors a copy of the layer.
+// A layer has one probe at a time, however many repositories list it.
 type layerProbe struct {
 	key      string
 	blob     *registryBlob
@@ -37,10 +38,10 @@ func (p *Puller) probeRegistry(
 	defer stop()
 	key := access.RequestKey(who, ref)
 	from := min(blobfetch.Saved(p.deps.Blobs.Partial(l.Digest), l.Size).End(0), max(l.Size-1, 0))
-	isDownloading := p.isDownloading(key)
-	if isDownloading && from > 0 {
+	if from > 0 && p.isDownloading(func(d *layerDownload) bool { return access.RequestKey(d.who, d.ref) == key }) {
 		return nil
 	}
+	isDownloading := p.isDownloading(func(d *layerDownload) bool { return d.desc.Digest == l.Digest })
 	// Neighbours that pull at once all probe, but only one downloads. The others would waste the bytes in flight.
 	if isDownloading || l.Size == 0 || p.isInContainerd(l) || p.deps.Site.HasNeighbours() {
 		return p.probeByte(ctx, who, ref, l, config, from)
@@ -51,8 +52,12 @@ func (p *Puller) probeRegistry(
 		want:     blobfetch.Range{From: from, To: l.Size},
 		answered: make(chan struct{}),
 	}
-	task, leave, err := p.probes.Join(key, func() *layerProbe { return probe }, probe.run)
+	task, leave, err := p.probes.Join(l.Digest.String(), func() *layerProbe { return probe }, probe.run)
 	if err != nil { // too many responses are waiting
+		return p.probeByte(ctx, who, ref, l, config, from)
+	}
+	if task.Value.key != key { // its response says nothing about this repository and login
+		leave()
 		return p.probeByte(ctx, who, ref, l, config, from)
 	}
 	defer leave()
@@ -80,8 +85,8 @@ func (p *Puller) probeByte(
 	return body.Close()
 }
 
-func (p *Puller) isDownloading(key string) bool {
-	task, leave, ok := p.layers.Find(func(l *layerDownload) bool { return access.RequestKey(l.who, l.ref) == key })
+func (p *Puller) isDownloading(match func(*layerDownload) bool) bool {
+	task, leave, ok := p.layers.Find(match)
 	if !ok {
 		return false
 	}

@@ -73,6 +73,16 @@ func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool)
 	if err != nil || mirrored {
 		return err == nil
 	}
+	sources := []endpoint{p}
+	if r, err := c.routeOf(ref); err == nil && c.cfg.MachineDir == "" { // setup's aliases are for this machine
+		if sources[0] = r.server; len(r.mirrors) > 0 && c.isOnlyAlias(ctx, ref) {
+			sources = append(sources, r.mirrors...)
+		}
+	}
+	return !slices.ContainsFunc(sources, func(p endpoint) bool { return !c.isEndpointFor(ctx, p, near) })
+}
+
+func (c *Client) isEndpointFor(ctx context.Context, p endpoint, near func(netip.Addr) bool) bool {
 	host := bareHost(p.host)
 	if !c.isInnerEndpoint(ctx, p) && !c.hasMovedInside(ctx, host) {
 		return true

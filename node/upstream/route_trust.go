@@ -38,6 +38,16 @@ func (c *Client) IsThisMachine(ctx context.Context, ref Ref) bool {
 	return isLocal(r.server) || hasPrivateName(bareHost(ref.Host)) && slices.ContainsFunc(r.mirrors, isLocal)
 }
 
+// isOnlyAlias reports whether ref's registry seems to exist only in the [host] tables that setup has passed on, as in
+// kind's local registry. It is for a registry that has such tables.
+func (c *Client) isOnlyAlias(ctx context.Context, ref Ref) bool {
+	if c.cfg.MachineDir != "" || ref.isHub() {
+		return false
+	}
+	name := c.locate(ctx, ref.Host)
+	return !name.resolves || name.isLoopback
+}
+
 // A location says where a host name leads.
 type location struct {
 	resolves, isLoopback bool

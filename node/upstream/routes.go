@@ -46,7 +46,7 @@ func (c *Client) routeOf(ref Ref) (route, error) {
 	if err != nil || instead {
 		return route{server: server, instead: instead}, err
 	}
-	hosts, err := c.cfg.machine().Hosts(ref.registry())
+	hosts, err := c.hostsOf(ref)
 	if err != nil || len(hosts) == 0 {
 		return route{server: server}, err
 	}
@@ -58,6 +58,14 @@ func (c *Client) routeOf(ref Ref) (route, error) {
 		r.mirrors = append(r.mirrors, mirror)
 	}
 	return r, nil
+}
+
+// hostsOf returns the clients' settings for ref's registry.
+func (c *Client) hostsOf(ref Ref) ([]machine.Host, error) {
+	if c.cfg.MachineDir != "" {
+		return c.cfg.machine().Hosts(ref.registry())
+	}
+	return c.passedOn.Hosts(ref.registry())
 }
 
 // machineEndpoint returns the endpoint at which h serves ref's registry.
@@ -116,7 +124,7 @@ func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Respo
 }
 
 // askRoute returns the first successful response of r's endpoints. If all fail, it returns the server's error, because
-// only the server knows whether an image is missing or private.
+// only the server knows whether an image is missing or private. A name that is only an alias has no such server.
 func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (*http.Response, error) {
 	asClient := c.identity.Client.IsFor(ref.Repository()) && !c.anonymous
 	if !call.byDigest() && slices.ContainsFunc(r.mirrors, func(p endpoint) bool { return p.renames(ref) }) {
@@ -141,16 +149,25 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 			healthy = append(healthy, p)
 		}
 	}
-	if res := c.askMirrors(ctx, healthy, ref, call); res != nil {
+	res, mirrorErr := c.askMirrors(ctx, healthy, ref, call)
+	if res != nil {
 		return res, nil
 	}
 	res, err := c.askServer(ctx, r, ref, call)
-	if err != nil {
-		if res := c.askMirrors(ctx, silent, ref, call); res != nil {
-			return res, nil
-		}
+	if err == nil {
+		return res, nil
 	}
-	return res, err
+	res, silentErr := c.askMirrors(ctx, silent, ref, call)
+	if res != nil {
+		return res, nil
+	}
+	if mirrorErr = cmp.Or(mirrorErr, silentErr); mirrorErr != nil && isDial(err) && c.isOnlyAlias(ctx, ref) {
+		if e, ok := errors.AsType[*response.Error](mirrorErr); ok {
+			e.FromMirror = true
+		}
+		return nil, mirrorErr
+	}
+	return nil, err
 }
 
 // renames reports whether ref's repository has another name at p.
@@ -178,21 +195,24 @@ func (c *Client) askRenamingMirrors(
 	return nil, cmp.Or(failure, ErrNotFound)
 }
 
-// askMirrors returns the first successful response of the mirrors, or nil.
-func (c *Client) askMirrors(ctx context.Context, mirrors []endpoint, ref Ref, call apiCall) *http.Response {
+// askMirrors returns the first successful response of the mirrors, or else the last one's error, if any.
+func (c *Client) askMirrors(
+	ctx context.Context, mirrors []endpoint, ref Ref, call apiCall,
+) (_ *http.Response, last error) {
 	for _, p := range mirrors {
 		began := c.cfg.Now()
 		res, err := c.doAt(Promptly(ctx), p, ref.path(), call)
 		if err == nil {
 			c.silentMirrors.Delete(p.host)
-			return res
+			return res, nil
 		}
+		last = err
 		// A caller that gives up early says nothing about the mirror.
 		if now := c.cfg.Now(); ctx.Err() == nil && IsAway(err) || now.Sub(began) >= dialTimeout {
 			c.silentMirrors.Set(p.host, now.Add(mirrorCooldown))
 		}
 	}
-	return nil
+	return nil, last
 }
 
 // askServer sends call to r's server. If a mirror from Config.Instead lacks an official Docker Hub image, it retries

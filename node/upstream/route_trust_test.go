@@ -1,0 +1,95 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
+)
+
+// afterSetup returns a Client that has got hosts for registry, and can look up only myreg and real.example.
+func afterSetup(t *testing.T, cfg Config, registry, hosts string) *Client {
+	t.Helper()
+	c, dir := newClient(t, cfg), filepath.Join(t.TempDir(), "registries")
+	c.passedOn = machine.PassedOn{machinetest.Write(t, dir, map[string]string{"docker/" + registry + ".toml": hosts})}
+	c.lookUp = func(_ context.Context, host string) ([]netip.Addr, error) {
+		if known, ok := map[string]string{"myreg": "127.0.1.1", "real.example": "203.0.113.1"}[host]; ok {
+			host = known
+		}
+		addr, err := netip.ParseAddr(host)
+		if err != nil {
+			return nil, err
+		}
+		return []netip.Addr{addr}, nil
+	}
+	return c
+}
+
+func TestRouteTrust(t *testing.T) {
+	t.Parallel()
+	const local = "'http://127.0.0.1:1'"
+	for _, tc := range []struct {
+		host, hosts                  string
+		cfg                          Config
+		verifies, isLocal, forOthers bool
+	}{
+		{host: "real.example", verifies: true, forOthers: true},
+		{host: "real.example", hosts: "skip_verify = true", forOthers: true},
+		{host: "real.example", hosts: "[host." + local + "]", forOthers: true},
+		{host: "real.example", hosts: "[host." + local + "]\ncapabilities = ['pull']", verifies: true, forOthers: true},
+		{host: "real.example", hosts: "server = " + local},
+		{host: "real.example", cfg: Config{Insecure: []string{"real.example"}}, forOthers: true},
+		{host: "gone.example", cfg: Config{Instead: map[string]string{"gone.example": "127.0.0.1:1"}}, forOthers: true},
+		{host: "localhost:5001", isLocal: true},
+		{host: "myreg:5001", verifies: true, isLocal: true},
+		{host: "alias.example", hosts: "server = " + local, isLocal: true},
+		{host: "kind.local", hosts: "[host." + local + "]", isLocal: true},
+	} {
+		c, ref := afterSetup(t, tc.cfg, tc.host, tc.hosts), Ref{Host: tc.host, Repo: "app"}
+		forOthers := c.IsFor(t.Context(), ref, netip.Addr.IsPrivate)
+		got := [3]bool{c.Verifies(ref), c.IsThisMachine(t.Context(), ref), forOthers}
+		if want := [3]bool{tc.verifies, tc.isLocal, tc.forOthers}; got != want {
+			t.Errorf("%s with %q: verifies, is this machine, is for others = %v, want %v", tc.host, tc.hosts, got, want)
+		}
+	}
+}
+
+func TestWritableSettingsAreIgnored(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{".", "docker", "docker/real.example.toml"} {
+		c := afterSetup(t, Config{}, "real.example", "skip_verify = true")
+		if err := os.Chmod(filepath.Join(c.passedOn[0], path), 0o770); err != nil {
+			t.Fatal(err)
+		}
+		if !c.Verifies(Ref{Host: "real.example"}) {
+			t.Errorf("a group that can write %s turns off verification", path)
+		}
+	}
+}
+
+func TestMissingAtAliasIsNoOutage(t *testing.T) {
+	t.Parallel()
+	alias := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusNotFound)
+		_, _ = w.Write([]byte(`{"errors":[{"code":"MANIFEST_UNKNOWN"}]}`))
+	}))
+	defer alias.Close()
+	closed := httptest.NewServer(nil)
+	closed.Close()
+	host := closed.Listener.Addr().String()
+	c := afterSetup(t, Config{}, host, "[host.'"+alias.URL+"']")
+	if _, _, err := c.Manifest(t.Context(), Ref{Host: host, Repo: "app"}); !errors.Is(err, ErrNotFound) {
+		t.Error(err)
+	}
+	if !c.mayForward(host) || c.mayForward("real.example") {
+		t.Error("only requests for the alias can loop")
+	}
+}

@@ -45,6 +45,9 @@ BuildKit need each registry's name, and get the defaults of --host. With --host,
 only the registries that you name. dockchain doctor lists the registries of your pins and logins
 that bypass the node.
 
+The node gets the CAs, aliases and insecure registries of Docker and containerd, but no keys or
+headers. A registry that needs those bypasses the node, except with --host or --strict.
+
 Docker's classic store needs the node's mirror. If that is off, the command saves the setting mirror
 and restarts the node. --undo leaves it on.
 

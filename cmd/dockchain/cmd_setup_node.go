@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"os/user"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
+	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -26,6 +29,7 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 	defer cancel()
 	s, ok := g.statusForSetup(ctx)
 	if !ok {
+		o.NodeOfOtherUser, o.NodeElsewhere = g.usesService(), o.isOtherNode(ctx)
 		if !given("registry") {
 			notes = append(notes, fmt.Sprintf("no node is running, so its registry's address is assumed to be %s; "+
 				"if it is another, use --registry", o.Registry))
@@ -44,8 +48,22 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 	}
 	if endpoint.Same(o.Registry, s.Addresses.Registry) {
 		notes = append(notes, o.detectTLS(ctx)...)
+	} else {
+		o.NodeElsewhere = o.isOtherNode(ctx)
 	}
+	var home syscall.Stat_t
+	err := syscall.Stat(s.Home, &home)
+	o.NodeOfOtherUser = err != nil || int(home.Uid) != os.Geteuid()
 	return notes
+}
+
+// isOtherNode is for an address that is not that of the user's running node. It reports whether a node elsewhere has
+// it: on another machine, or in a container. Otherwise the user's node is expected to listen there later.
+func (o *setupOptions) isOtherNode(ctx context.Context) bool {
+	if !setup.IsLocal(o.Registry) {
+		return true
+	}
+	return o.Root == systemRoot && !o.undo && probe.Registry(ctx, "http://"+o.Registry, nil) == nil
 }
 
 // detectTLS sets o.TLS if the node's registry accepts only TLS, and prefers a name that its certificate covers.

@@ -3,7 +3,6 @@ package setup
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -80,23 +79,14 @@ func (d hostDirs) isPlanned(p *Plan, host string) bool {
 	})
 }
 
-// editUnnamed is edit for a registry that the user did not name. It refuses an alias of another server, because the
-// node would ask the registry of that name. It also refuses a link, whose target may be shared or read-only.
+// editUnnamed is edit for a registry that the user did not name. It refuses a link, whose target may be shared or
+// read-only.
 func (d hostDirs) editUnnamed(p *Plan, host string, o Options, old record) error {
 	from, err := d.find(host, old)
 	if err != nil || d.isPlanned(p, host) {
 		return err
 	}
-	config, err := loadHostsConfig(from, true, old)
-	if err != nil {
-		return err
-	}
-	server, _ := config.topLevel["server"].(string)
-	addr := endpointAt(server).Addr
-	switch {
-	case server != "" && strings.TrimSuffix(addr, ":443") != strings.TrimSuffix(host, ":443"):
-		return fmt.Errorf("%s names the server %s, which the node would ignore", from, addr)
-	case filepath.Dir(from) == d.read[0] && (isSymlink(from) || isSymlink(filepath.Join(from, hostsTOML))):
+	if filepath.Dir(from) == d.read[0] && (isSymlink(from) || isSymlink(filepath.Join(from, hostsTOML))) {
 		return errors.New(from + " or its hosts.toml is a link, which setup changes only with --host")
 	}
 	return d.edit(p, host, o, old)

@@ -24,6 +24,7 @@ func allHostsCases() map[string]allHostsCase {
 		own      = certsD + "own.lan/hosts.toml"
 		fallback = certsD + "_default/hosts.toml"
 		alias    = "server = 'https://other.lan'\n"
+		header   = "[header]\nx-key = 'secret'\n"
 		twoDirs  = "version = 2\n[" + v2 + ".registry]\nconfig_path = '/etc/containerd/certs.d:/etc/more'\n"
 	)
 	store := func(insecure string) string {
@@ -33,12 +34,14 @@ func allHostsCases() map[string]allHostsCase {
 		"fresh":          {"containerd", nil, "_default", ""},
 		"own CA":         {"containerd", files{certsD + "lan_5000_/ca.crt": ""}, "lan_5000_ _default", "ca.crt"},
 		"plain HTTP":     {"containerd", files{own: "server = 'http://own.lan'\n"}, "own.lan _default", "http://own"},
-		"alias":          {"containerd", files{own: alias}, "_default", "names the server other.lan"},
+		"alias":          {"containerd", files{own: alias}, "own.lan _default", "aliases"},
 		"broken file":    {"containerd", files{own: "["}, "_default", "own.lan is pulled without"},
 		"own default":    {"containerd", files{fallback: "[host.'m.lan']\n"}, "_default", "m.lan"},
-		"default server": {"containerd", files{fallback: alias}, "", "other registries are pulled without"},
+		"default server": {"containerd", files{fallback: alias}, "_default", "aliases"},
+		"header":         {"containerd", files{own: header}, "_default", "own.lan is pulled without"},
+		"key":            {"containerd", files{own: "client = 'a.pem'"}, "_default", "its client certificate"},
 		"nerdctl's CA":   {"containerd", files{docker + "own.lan/ca.crt": ""}, "own.lan _default", "docker/certs.d"},
-		"would hide":     {"containerd", files{docker + "own.lan/hosts.toml": alias}, "", "would hide"},
+		"would hide":     {"containerd", files{docker + "own.lan/hosts.toml": header}, "", "would hide"},
 		"second directory": {
 			"containerd", files{"etc/containerd/config.toml": twoDirs, "etc/more/own.lan/ca.crt": ""},
 			"own.lan _default", "more/own.lan/ca.crt",
@@ -52,6 +55,14 @@ func allHostsCases() map[string]allHostsCase {
 		"loopback name": {
 			"docker", files{daemonJSON: store(`"a.dev:1"`), "etc/hosts": "127.0.0.1 localhost a.dev b.dev"},
 			"", "b.dev in",
+		},
+		"loopback name without a dot": {
+			"docker", files{daemonJSON: store(`"a:1"`), "etc/hosts": "127.0.0.2 myreg"}, "", "myreg in",
+		},
+		"the machine's name": {
+			"docker",
+			files{daemonJSON: store(`"a:1"`), "etc/hostname": "pc\n", "etc/hosts": "127.0.1.1 pc.lan pc\n::1 ip6-loopback"},
+			"a:1 localhost 127.0.0.1 _default", "",
 		},
 		"k3s, own settings": {
 			"containerd", files{"etc/rancher/k3s/registries.yaml": "configs:\n  own.lan: {}\n"}, "", `"own.lan":`,

@@ -39,6 +39,9 @@ func (p Plan) apply() error {
 		if err := f.write(); err != nil {
 			return errors.Join(err, p.rollback(p.Files[:i], r, old))
 		}
+		if err := f.openToNode(r.Made); err != nil {
+			return errors.Join(err, p.rollback(p.Files[:i+1], r, old))
+		}
 	}
 	switch {
 	case len(r.Files) > 0:

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,10 +69,11 @@ func (d *dockerd) readSettings(old record) error {
 func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 	if o.Strict {
 		p.note("until --undo, docker push reaches only the node and the registries named with --host")
-		return d.hostDirs(o).planStrict(p, o, old)
+		return d.planStrict(p, o, old)
 	}
 	if name := d.insecureLoopbackName(); o.AllHosts && name != "" {
-		p.note("%s in /etc/hosts may be an insecure registry, so name your own registries with --host", name)
+		p.note("%s in /etc/hosts may be an insecure registry, so name your own registries with --host, "+
+			"or add it with its port to insecure-registries", name)
 		o.AllHosts = false
 	}
 	o = d.settings.keepingInsecure(p, o)
@@ -80,6 +82,23 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 		o.Hosts, d.settings.Insecure = slices.Concat(o.Hosts, portless), slices.Concat(d.settings.Insecure, portless)
 	}
 	return d.hostDirs(o).editHosts(p, o, old)
+}
+
+// planStrict makes the node Docker's only source, and passes on insecure-registries.
+func (d dockerd) planStrict(p *Plan, o Options, old record) error {
+	if name := d.insecureLoopbackName(); name != "" {
+		p.note("if %s in /etc/hosts is an insecure registry, add it with its port to insecure-registries, "+
+			"and set up again", name)
+	}
+	for _, entry := range d.settings.Insecure {
+		host := strings.ToLower(strings.TrimSuffix(hostOf(entry), "/"))
+		if checkHost(host) != nil {
+			p.note("the node does not get %s from insecure-registries: add it to its setting upstream.insecure", entry)
+		} else if err := d.hostDirs(o).passOn(p, host, o, old); err != nil {
+			return err
+		}
+	}
+	return d.hostDirs(o).planStrict(p, o, old)
 }
 
 func (d dockerd) hostDirs(o Options) hostDirs {
@@ -91,7 +110,7 @@ func (d dockerd) hostDirs(o Options) hostDirs {
 // it does so only if it has any mirror or insecure registry.
 func (s dockerSettings) hasInsecureLoopback() bool { return len(s.Mirrors)+len(s.Insecure) > 0 }
 
-// insecureLoopbackName returns a name that the user gave to 127.0.0.1 and did not list in insecure-registries, or "".
+// insecureLoopbackName returns a name that the user gave to loopback and did not list in insecure-registries, or "".
 // A _default would make it secure, and it can get no folder, because its port is unknown.
 func (d dockerd) insecureLoopbackName() string {
 	if !d.settings.hasInsecureLoopback() {
@@ -101,18 +120,30 @@ func (d dockerd) insecureLoopbackName() string {
 	for line := range strings.Lines(string(text)) {
 		line, _, _ = strings.Cut(line, "#")
 		fields := strings.Fields(line)
-		if len(fields) == 0 || fields[0] != "127.0.0.1" {
+		if len(fields) == 0 || !net.ParseIP(fields[0]).IsLoopback() {
 			continue
 		}
 		for _, name := range fields[1:] {
-			isAlias := strings.Contains(name, ".") && !strings.HasPrefix(name, "localhost") // not the machine's name
 			lists := func(entry string) bool { return strings.HasPrefix(hostOf(entry)+":", name+":") }
-			if isAlias && !slices.ContainsFunc(d.settings.Insecure, lists) {
+			if !d.isStandardName(name, fields[0]) && !slices.ContainsFunc(d.settings.Insecure, lists) {
 				return name
 			}
 		}
 	}
 	return ""
+}
+
+// isStandardName reports whether the system itself lists name for the loopback address addr in /etc/hosts.
+func (d dockerd) isStandardName(name, addr string) bool {
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	if slices.ContainsFunc([]string{"localhost", "ip6-", "ipv6-"}, hasPrefix) {
+		return true
+	}
+	saved, _ := readConfig(filepath.Join(d.root, "etc/hostname")) // either name may be unknown
+	current, _ := os.Hostname()
+	short, _, hasDomain := strings.Cut(name, ".")
+	isMachine := func(own string) bool { return strings.HasPrefix(strings.TrimSpace(own)+".", short+".") }
+	return (isMachine(current) || isMachine(string(saved))) && (!hasDomain || addr != "127.0.0.1")
 }
 
 // keepingInsecure returns o such that a _default does not override insecure-registries: each of those gets its own
@@ -130,7 +161,6 @@ func (s dockerSettings) keepingInsecure(p *Plan, o Options) Options {
 			o.Hosts = slices.DeleteFunc(o.Hosts, func(h string) bool { return h == defaultHostDir })
 		} else if checkHost(strings.ToLower(host)) == nil && !slices.Contains(o.Hosts, host) {
 			o.Hosts = append(o.Hosts, host)
-			p.note("the node caches an insecure registry only if its setting upstream.insecure lists it")
 		}
 	}
 	if o.AllHosts {

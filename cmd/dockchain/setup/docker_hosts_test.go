@@ -60,6 +60,7 @@ func TestDockerForAllRegistries(t *testing.T) {
 			o := options(root)
 			o.Hosts = []string{c.host}
 			p := apply(t, "docker", o)
+			p.Files = slices.DeleteFunc(p.Files, func(f File) bool { return isPassedOn(f.Path) })
 			if p.Next != nextHosts || len(p.Files) != 1 {
 				t.Errorf("%+v", p)
 			}

@@ -42,8 +42,8 @@ type hostEntry struct {
 	settings map[string]any
 }
 
-// unsupportedKey returns a key in h that may change which image a name stands for, or "". Outside of a pod the node
-// does not read hosts.toml, so that includes rewrite.
+// unsupportedKey returns a key in h that may change which image a name stands for, or "". That includes rewrite, which
+// only a node in a pod gets.
 func (h hostsConfig) unsupportedKey() string {
 	if keys := hoststoml.UnknownKeys(h.tables()...); keys != nil {
 		return keys[0]
@@ -68,6 +68,14 @@ func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 	if key := config.unsupportedKey(); key != "" {
 		p.note("%s is pulled without the node, which would ignore the key %q in %s", host, key, from)
 		return nil
+	}
+	settings, err := d.settingsOf(host, o, old)
+	if err != nil {
+		return err
+	}
+	if cause, fix := settings.obstacle(p.Client, o); cause != "" && o.AllHosts && !o.isNode(host) {
+		p.note("%s is pulled without the node, because %s: %s, and name it with --host", host, cause, fix)
+		return d.bypass(p, settings, old)
 	}
 	dir := from
 	if from == "" || filepath.Base(from) == defaultHostDir && host != defaultHostDir || !slices.Contains(d.read, filepath.Dir(from)) {
@@ -97,6 +105,9 @@ func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 	}
 	config.rebase(from, dir)
 	if err := p.copyCA(filepath.Dir(dir), o, old); err != nil {
+		return err
+	}
+	if err := d.passOn(p, hostOfFolder(host), o, old); err != nil {
 		return err
 	}
 	return p.edit(path, hostsFile(config.nodeEntry(o), above, below), old)

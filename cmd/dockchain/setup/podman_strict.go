@@ -40,6 +40,7 @@ func (p *Plan) planStrictPodman(taken map[string]registryEntry, o Options, old r
 		pol.mirrored = append(pol.mirrored, h)
 		lines += fmt.Sprintf("\n[[registry]]\nprefix = %q\nlocation = %q\n", h, local+"/"+h)
 		if by.insecure {
+			p.note("%s is insecure for podman: add it to the node's setting upstream.insecure", h)
 			lines += "insecure = true\n"
 		}
 		if insecure != "" {

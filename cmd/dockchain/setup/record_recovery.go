@@ -14,7 +14,7 @@ func recoverRecord(client, dir string, o Options) (record, error) {
 		r.Files = recoverSnapshotterFiles(client, o.Root)
 		return r, nil
 	}
-	for _, name := range candidateGlobs(client, o) {
+	for _, name := range append(candidateGlobs(client, o), filepath.Join(o.passedOnDir(client), "*")) {
 		paths, err := filepath.Glob(name)
 		if err != nil {
 			return r, err
@@ -28,7 +28,7 @@ func recoverRecord(client, dir string, o Options) (record, error) {
 				continue // the service runs only for containerd
 			}
 			w := recordedFile{Path: path}
-			if client == "docker" && filepath.Base(path) != hostsTOML {
+			if client == "docker" && filepath.Base(path) != hostsTOML && !isPassedOn(path) {
 				w.Added = []string{o.url(o.Mirror)}
 				if o.Mirror != "" && bytes.Contains(text, []byte(`"`+w.Added[0]+`"`)) {
 					r.Files = append(r.Files, w)

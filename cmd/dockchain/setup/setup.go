@@ -9,6 +9,7 @@
 //	podman      /etc/containers/registries.conf.d/50-dockchain.conf  also for skopeo and buildah
 //	buildkit    /etc/buildkit/buildkitd.toml                         "mirrors" of each registry
 //
+// With hosts.toml files, the node gets the client's CAs, aliases and insecure registries in /etc/dockchain/registries.
 // Rootless clients use files in ~/.config instead (see [User]).
 //
 // Existing content is preserved byte for byte. JSON is edited in place, and TOML and YAML get a block between two
@@ -67,6 +68,10 @@ type Options struct {
 	Registry, Mirror string
 	// Plain is true if the node is on another machine but uses plain HTTP, as with "dockchain run --serve".
 	Plain bool
+	// NodeElsewhere is true if the node cannot see this machine's files, as in a container. Plain implies it.
+	NodeElsewhere bool
+	// NodeOfOtherUser is true if the node runs as another user than the setup, as a service does.
+	NodeOfOtherUser bool
 	// TLS is true if a node on loopback accepts only TLS, as with --registry-cert.
 	TLS bool
 	// CA is the file that the node writes with --registry-ca. If it is set, hosts.toml files name the node by https,
@@ -334,6 +339,8 @@ func nextStepAfterUndo(p Plan, o Options) string {
 	for _, f := range p.Files {
 		then := nextSteps[p.Client]
 		switch rel, _ := filepath.Rel(o.Root, f.Path); {
+		case isPassedOn(f.Path):
+			continue
 		case p.Client == "docker" && (filepath.Base(f.Path) == hostsTOML || f.isNodeCA()):
 			then = nextHosts
 		case o.User != nil && p.Client == "docker":

@@ -36,7 +36,7 @@ func Stands(o Options) []Standing {
 		s := Standing{Client: client, User: o.User != nil}
 		for _, w := range old.Files {
 			text, err := readConfig(w.Path)
-			if err != nil {
+			if err != nil || isPassedOn(w.Path) || bytes.Contains(text, []byte(bypassMarker)) {
 				continue
 			}
 			if client == "podman" && s.Hosts == nil {

@@ -90,6 +90,12 @@ func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
 		p.note("pushed manifests, and for some registries layers, first go to %s without encryption", o.Registry)
 	}
 	slices.Sort(names)
+	others, _ := d.hostsWithFolders() // the client does not need an unreadable folder of another tool
+	for _, name := range slices.Concat(names, others) {
+		if err := d.passOn(p, hostOfFolder(name), o, old); err != nil {
+			p.note("the node does not get the settings of %s: %v", name, withoutSentinel(err))
+		}
+	}
 	for _, name := range slices.Compact(names) {
 		dir := filepath.Join(d.read[0], name)
 		lines, err := d.strictHostsFile(p, dir, name, o, old)

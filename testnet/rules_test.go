@@ -148,7 +148,7 @@ var groups = []struct {
 		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `
 			node/image p2p/reach typed ~login ~machine ~response`},
 		{"node/internal/cache/response", 0, "reads the error responses of registries and of their proxies", ""},
-		{"node/internal/cache/machine", 0, "a machine's name servers, CAs and containerd mirrors, for a node in a pod", ""},
+		{"node/internal/cache/machine", 0, "a machine's name servers, CAs and containerd mirrors, from a pod or from `setup`", ""},
 		{"node/internal/cache/login", 0, "answers login requests of registries: passwords and tokens by host", `
 			typed`},
 		{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},

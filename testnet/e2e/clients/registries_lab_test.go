@@ -105,6 +105,7 @@ func (r *teamRegistry) certificate(t *testing.T) tls.Certificate {
 
 func (r *teamRegistry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
+	hasTokens := req.TLS == nil || r.hostsTOML == "" // Docker 28 asks for tokens without its own TLS settings
 	switch outage := r.outage.Load(); {
 	case outage.errorPage:
 		w.Header().Set("Content-Type", "text/html")
@@ -116,7 +117,7 @@ func (r *teamRegistry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 			token = "valid-" + rand.Text()
 		}
 		fmt.Fprintf(w, `{"token":%q,"access_token":%[1]q,"expires_in":300}`, token)
-	case !strings.HasPrefix(req.Header.Get("Authorization"), "Bearer valid-"):
+	case hasTokens && !strings.HasPrefix(req.Header.Get("Authorization"), "Bearer valid-"):
 		scheme := "https"
 		if req.TLS == nil {
 			scheme = "http"

@@ -129,7 +129,7 @@ var groups = []struct {
 		{"node/internal/cache/listing", 3, "lists and searches the cached images of a node and its site", base + `
 			~authorlog ~contentstore ~pulled ~seed ~site`},
 		{"node/internal/cache/signatures", 3, "finds and caches cosign's signatures", base + `
-			~login`},
+			~login ~pulled`},
 		{"node/internal/cache/share", 3, "makes another registry's image public, and fetches those that others share", base + `
 			~authorlog ~contentstore ~fetch ~mirror ~publish ~pulled ~seed ~signing`},
 		{"node/internal/cache/seeders", 3, "finds the seeders of a layer that was released or shared", base + `

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -25,7 +26,7 @@ import (
 //	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]}}
 const (
 	signatureKey = "signed/"
-	// maxSignatureRecords bounds the images whose signatures are remembered.
+	// maxSignatureRecords bounds the images whose signatures are remembered although they are not cached.
 	maxSignatureRecords    = 2000
 	maxSignatureRecordSize = 1 << 20 // bytes of cached signatures per image; two such records fit in a transaction
 )
@@ -134,13 +135,22 @@ func (s *Finder) putRecord(ref upstream.Ref, a signatureRecord) error {
 	})
 }
 
-// evictSignatureRecords deletes every 16th record if the cache is full. The choice is arbitrary, because signatures
-// can be downloaded again.
+// evictSignatureRecords deletes every 16th record of the images that are not cached, if there are too many. A cached
+// image needs its signatures in an outage.
 func evictSignatureRecords(tx kv.Txn) error {
 	var all []string
 	for key := range kv.Keys(tx, signatureKey, "") {
 		all = append(all, strings.Clone(key))
 	}
+	if err := tx.Err(); err != nil || len(all) < maxSignatureRecords {
+		return err
+	}
+	digestOf := func(key string) string { return key[strings.LastIndexByte(key, '@')+1:] }
+	isCached := map[string]bool{}
+	for key := range kv.Keys(tx, pulled.ImageKey, "") {
+		isCached[strings.Clone(digestOf(key))] = true
+	}
+	all = slices.DeleteFunc(all, func(key string) bool { return isCached[digestOf(key)] })
 	if err := tx.Err(); err != nil || len(all) < maxSignatureRecords {
 		return err
 	}

@@ -15,11 +15,13 @@
 package pull
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
@@ -119,7 +121,16 @@ func (s *Service) fetch(ctx context.Context, req fetch.FetchRequest, opts Option
 		return fetch.Fetched{}, err
 	}
 	if ok {
-		return s.deps.Shares.FetchShared(ctx, shared, req, check, opts.Progress)
+		var subject fetch.Subject
+		note := func(ctx context.Context, resolved fetch.Subject) (*ledger.Reason, error) {
+			subject = resolved
+			return check(ctx, resolved)
+		}
+		got, err := s.deps.Shares.FetchShared(ctx, shared, req, note, opts.Progress)
+		if err == nil && s.deps.OnKept != nil {
+			s.deps.OnKept(ctx, subject.Repo, cmp.Or(subject.Index, subject.Digest))
+		}
+		return got, err
 	}
 	return s.deps.Releases.FetchReleased(ctx, req, check, opts.Progress)
 }
@@ -131,5 +142,8 @@ func (s *Service) Download(
 ) error {
 	check := s.rules(opts).CheckRelease(ref.String())
 	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, fetch.FetchRequest{Platform: platform}, check, opts.Progress)
+	if err == nil && s.deps.OnKept != nil {
+		s.deps.OnKept(ctx, ref.Name(), d)
+	}
 	return err
 }

@@ -1,6 +1,9 @@
 package services
 
-import "github.com/dockchains/dockchain/node/internal/cache/mirror"
+import (
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
 
 // buildCacheJobs builds the services that complete cached images, and copy them between members.
 func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
@@ -13,7 +16,9 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		Puller:     s.Puller,
 		Cache:      s.Cache,
 		Signatures: s.SignatureFinder,
+		Names:      s.namesInUse,
 	}, s.Log)
+	s.Metadata = mirror.NewMetadataKeeper(s.Puller, s.SignatureFinder)
 	s.Completer = mirror.NewCompleter(mirror.CompleterDeps{
 		Clock:     deps.Clock,
 		Clients:   s.Transfers.PullList,
@@ -27,5 +32,10 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 }
 
 func (s *Services) cacheJobs(makeSpace mirror.MakeSpace) []mirror.Job {
-	return append(s.Completer.Jobs(), s.SiteCopier.Jobs(makeSpace)...)
+	return append(s.Completer.Jobs(makeSpace), s.SiteCopier.Jobs(makeSpace)...)
+}
+
+// namesInUse returns the record of names in use, with the pins.
+func (s *Services) namesInUse() []transfers.RecentImage {
+	return append(s.Transfers.PullList.Names(), s.PinState.Names()...)
 }

@@ -12,6 +12,7 @@ func (s *Services) buildPulls(Config, Deps) error {
 		Mirror:   s.Puller,
 		Shares:   s.Sharer,
 		Logs:     s.RecentResults,
+		OnKept:   s.Metadata.Keep,
 		OnPull:   s.Completer.OnPull,
 	}
 	if s.Names != nil {

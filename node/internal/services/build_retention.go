@@ -52,6 +52,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		PinState:   s.PinState,
 		Loads:      s.Loads,
 		Pulls:      s.Pulls,
+		Metadata:   s.Metadata,
 	}, s.Log)
 	if err != nil {
 		return err
@@ -98,6 +99,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Clock:         deps.Clock,
 		Net:           deps.Net,
 		Swarm:         deps.Swarm,
+		Names:         s.Transfers.PullList,
 		Reads:         s.Transfers.Reads,
 		MustKeep:      deps.MustKeep,
 		LocalRegistry: deps.LocalRegistry,

@@ -97,6 +97,7 @@ type Services struct {
 	Waivers         *tags.Waivers // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
 	Cache           *listing.Cache
+	Metadata        *mirror.MetadataKeeper
 	Completer       *mirror.Completer
 	SiteCopier      *mirror.Copier
 	Tags            *tags.Resolver

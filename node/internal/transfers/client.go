@@ -80,7 +80,12 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 		return p.latest(repo)
 	}
 	if c.Reads && c.onFinish == nil && !o.restored {
-		p.Update(o, func(o *TrackedPull) { c.blob = o.beginRead(d) })
+		p.Update(o, func(o *TrackedPull) {
+			c.blob = o.beginRead(d)
+			if !o.isUse && !p.isConfig(digest.Digest(o.Digest), d) {
+				p.recordPull(o, true)
+			}
+		})
 		c.onFinish = func(whole bool, err error) {
 			p.reads.Record(d)
 			p.Update(o, func(o *TrackedPull) { o.endRead(c, d, whole, err, p.now()) })

@@ -21,7 +21,8 @@ const (
 
 // A listing is what a manifest or index lists. It decides no access, so checksums stand in for the digests.
 type listing struct {
-	parts     []uint32        // sorted
+	parts     []uint32 // sorted
+	config    digest.Digest
 	manifests []digest.Digest // at most maxScannedDocuments
 }
 
@@ -44,6 +45,7 @@ func (t *Transfers) listingOf(d digest.Digest) (listing, bool) {
 			}
 		}
 		if doc.Config != nil {
+			l.config = doc.Config.Digest
 			l.parts = append(l.parts, checksum(doc.Config.Digest))
 		}
 		slices.Sort(l.parts)
@@ -88,4 +90,16 @@ func (t *Transfers) document(d digest.Digest) (*image.Document, error) {
 		return nil, err
 	}
 	return image.Parse("", b)
+}
+
+// isConfig reports whether d is known to be a config of image root.
+func (p *PullList) isConfig(root, d digest.Digest) bool {
+	if p.listingOf == nil || root == "" {
+		return false
+	}
+	l, _ := p.listingOf(root)
+	return l.config == d || slices.ContainsFunc(l.manifests, func(m digest.Digest) bool {
+		child, _ := p.listingOf(m)
+		return child.config == d
+	})
 }

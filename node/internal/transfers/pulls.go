@@ -81,6 +81,7 @@ type TrackedPull struct {
 	machine        string       // the client's IP address
 	remoteAddr     string       // host:port of the connection that started the pull
 	wantsContent   bool         // the client requested blobs, not only manifests
+	isUse          bool         // the record of names in use has it
 	successor      *TrackedPull // the pull that took over the downloads after the client left
 	progress       clientProgress
 	samples        []progressSample // the newest last
@@ -261,6 +262,7 @@ func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 			o.Digest = got.Root.Digest.String()
 		}
 		o.AddReason(got.Old())
+		p.recordPull(o, EngineOf(o.Client) != NoEngine)
 	})
 }
 

@@ -36,6 +36,7 @@ func (t *Transfers) loadPulls() error {
 			p.nextID = max(p.nextID, r.ID+1)
 		}
 		slices.SortFunc(p.list, func(a, b *TrackedPull) int { return cmp.Compare(a.ID, b.ID) })
+		p.importNames()
 		return tx.Err()
 	})
 }

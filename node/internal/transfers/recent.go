@@ -18,7 +18,8 @@ const (
 	RecentTTL = 30 * 24 * time.Hour
 	// maxRecent limits the records of recently pulled or fetched images. Beyond it, the oldest tenth is dropped.
 	maxRecent = 100_000
-	// recentKey is the key prefix of RecentImage records in store.Upstream. "pull/NAME" or "fetch/NAME" follows it.
+	// recentKey is the key prefix of RecentImage records in store.Upstream. "pull/NAME", "fetch/NAME" or
+	// "use/NAME" follows it.
 	recentKey = "recent/"
 )
 
@@ -29,17 +30,21 @@ type RecentImage struct {
 	Digest   digest.Digest `json:"digest"`
 	Infohash string        `json:"infohash,omitempty"` // set only for a fetch
 	At       time.Time     `json:"at"`
+	Use      Use           `json:"use,omitzero"` // set only for the names of [PullList.Names]
 }
 
 func (img RecentImage) key() string {
+	if img.Use.State != "" {
+		return usePrefix + img.Name
+	}
 	if img.Infohash != "" {
 		return "fetch/" + img.Name
 	}
 	return "pull/" + img.Name
 }
 
-// recentImages remembers the images that were fetched recently, and those whose pulls were dropped from the
-// size-limited pull history.
+// recentImages remembers the names in use, the images that were fetched recently, and those whose pulls were dropped
+// from the size-limited pull history.
 type recentImages struct {
 	mu    sync.Mutex
 	byKey map[string]RecentImage
@@ -56,6 +61,11 @@ func (r *recentImages) add(img RecentImage) {
 	if key := img.key(); !img.At.Before(r.byKey[key].At) {
 		r.byKey[key], r.dirty[key] = img, true
 	}
+	r.trim()
+}
+
+// trim enforces maxRecent. The caller holds mu.
+func (r *recentImages) trim() {
 	if len(r.byKey) <= maxRecent {
 		return
 	}
@@ -153,6 +163,8 @@ func (p *PullList) Recent() []RecentImage {
 	}
 	p.mu.Unlock()
 	now := p.now()
-	maps.DeleteFunc(all, func(_ string, img RecentImage) bool { return now.Sub(img.At) >= RecentTTL })
+	maps.DeleteFunc(all, func(_ string, img RecentImage) bool {
+		return img.Use.State != "" || now.Sub(img.At) >= RecentTTL
+	})
 	return slices.Collect(maps.Values(all))
 }

@@ -56,7 +56,8 @@ export function outageCard({at_risk: images, at_risk_total: total, more_images: 
     const copies = image.dropped ? isComplete && "no longer at risk"
       : toned(image.fails ? "no" : "mind", image.reason);
     const needsCopies = image.holders.length === (image.fails ? 0 : 1); // the buttons make them
-    const fix = !image.dropped && !needsCopies && "fix: " + image.fix;
+    const hasBypassed = image.reason.startsWith("it bypassed");
+    const fix = !image.dropped && (hasBypassed || !needsCopies) && "fix: " + image.fix;
     const title = [imageLink(image.name), smallPrint(copies, fix, image.platform, ["used ", ago(image.last_used)])];
     return listEntry(imageKey(image), title, controls.buttons(image), controls.result(image));
   });

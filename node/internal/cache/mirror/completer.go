@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -65,15 +66,17 @@ type pullKey struct {
 // An enginePull is a pull that may have left its image incomplete.
 type enginePull struct {
 	pullKey
+	target    string // the name that the client asked for
 	ref       upstream.Ref
 	role      access.Role // a client's login is not kept
 	documents []image.Descriptor
 	began     time.Time
 
 	// Completer.mu guards these.
-	last      time.Time          // of the last request for a manifest
-	manifests []image.Descriptor // those to complete; nil until the pull has finished
-	attempts  int
+	last       time.Time          // of the last request for a manifest
+	manifests  []image.Descriptor // those to complete; nil until the pull has finished
+	attempts   int
+	isUpToDate bool // the client has read no layer; set with manifests
 }
 
 // NewCompleter returns a Completer.
@@ -84,7 +87,7 @@ func NewCompleter(deps CompleterDeps) *Completer {
 // OnPull notes who's request for a manifest or index. Call end with the result.
 func (c *Completer) OnPull(who access.Requester, req transfers.PullRequest) (end func(image.Descriptor, error)) {
 	ref, err := upstream.ParseRef(req.Target)
-	if err != nil || engineOf(req.Client) == noEngine || who.Role == access.Guest {
+	if err != nil || transfers.EngineOf(req.Client) == transfers.NoEngine || who.Role == access.Guest {
 		return func(image.Descriptor, error) {}
 	}
 	key := pullKey{agent: req.Client, name: ref.Name()}
@@ -111,7 +114,7 @@ func (c *Completer) add(who access.Requester, req transfers.PullRequest, ref ups
 	if image.IsIndex(root.MediaType) {
 		documents = append(documents, c.deps.Puller.listedBy(root)...)
 	}
-	if who.Login.IsFor(ref.Repository()) && engineOf(req.Client) == containerdEngine {
+	if who.Login.IsFor(ref.Repository()) && transfers.EngineOf(req.Client) == transfers.ContainerdEngine {
 		c.deps.Puller.claimSkipped(who, ref, documents)
 	}
 	now, key := c.deps.Clock.Now(), pullKey{req.Client, ref.Name(), root.Digest}
@@ -125,7 +128,10 @@ func (c *Completer) add(who access.Requester, req transfers.PullRequest, ref ups
 		}
 	}
 	if len(c.pending) < maxCompletions {
-		c.pending[key] = &enginePull{pullKey: key, ref: ref, role: who.Role, documents: documents, began: now, last: now}
+		c.pending[key] = &enginePull{
+			pullKey: key, target: transfers.CanonicalName(req.Target), ref: ref,
+			role: who.Role, documents: documents, began: now, last: now,
+		}
 	}
 }
 
@@ -137,7 +143,7 @@ func digestsOf(all []image.Descriptor) (digests []digest.Digest) {
 }
 
 // Jobs returns a job for each finished pull whose image is still cached, and incomplete.
-func (c *Completer) Jobs() (jobs []Job) {
+func (c *Completer) Jobs(makeSpace MakeSpace) (jobs []Job) {
 	c.mu.Lock()
 	all := slices.Collect(maps.Values(c.pending))
 	c.mu.Unlock()
@@ -148,7 +154,7 @@ func (c *Completer) Jobs() (jobs []Job) {
 			c.forget(e)
 		default:
 			run := func(ctx context.Context, report func(transfers.Progress)) error {
-				return c.attempt(ctx, e, manifests, report)
+				return c.attempt(ctx, e, manifests, makeSpace, report)
 			}
 			jobs = append(jobs, Job{Key: e.name + "@" + e.root.String(), Run: run})
 		}
@@ -169,6 +175,9 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 		return nil, false
 	}
 	platforms := c.deps.Puller.storedPlatforms(e.documents)
+	isUpToDate := !slices.ContainsFunc(platforms, func(s storedPlatform) bool {
+		return slices.ContainsFunc(s.layers, func(d digest.Digest) bool { return a.Read[d] })
+	})
 	if len(a.Read) == 0 { // a client that has the whole image asks only for its index
 		for _, d := range e.documents {
 			if image.IsManifest(d.MediaType) && d.Platform != nil {
@@ -176,9 +185,13 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 			}
 		}
 	}
-	for _, m := range pulledPlatforms(engineOf(e.agent), platforms, a) {
+	names := c.deps.Clients.NamesIn(e.ref.Repository())
+	for _, m := range pulledPlatforms(transfers.EngineOf(e.agent), platforms, a, usedPlatforms(names, e.target)) {
+		if m.Platform != nil && len(a.Read) > 0 {
+			c.deps.Clients.RecordPlatform(e.target, image.FormatPlatform(*m.Platform))
+		}
 		// If a blob that the client read is missing, the node had no space for it.
-		missing := c.missing(e, m)
+		missing := c.deps.Puller.missingOfPlatform(e.ref, m)
 		if len(missing) > 0 && !slices.ContainsFunc(missing, func(b image.Descriptor) bool { return a.Read[b.Digest] }) {
 			manifests = append(manifests, m)
 		}
@@ -188,12 +201,8 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 	if !e.last.Equal(last) {
 		return nil, false
 	}
-	e.manifests = manifests
+	e.manifests, e.isUpToDate = manifests, isUpToDate
 	return manifests, true
-}
-
-func (c *Completer) missing(e *enginePull, manifest image.Descriptor) []image.Descriptor {
-	return c.deps.Puller.missingOf(e.ref, append([]image.Descriptor{manifest}, c.deps.Puller.listedBy(manifest)...))
 }
 
 func (c *Completer) forget(e *enginePull) {
@@ -206,7 +215,8 @@ func (c *Completer) forget(e *enginePull) {
 
 // attempt completes the manifests of e, and forgets e unless another attempt could do better.
 func (c *Completer) attempt(
-	ctx context.Context, e *enginePull, manifests []image.Descriptor, report func(transfers.Progress),
+	ctx context.Context, e *enginePull, manifests []image.Descriptor,
+	makeSpace MakeSpace, report func(transfers.Progress),
 ) (err error) {
 	c.mu.Lock()
 	e.attempts++
@@ -215,14 +225,35 @@ func (c *Completer) attempt(
 	if !isPending {
 		return nil // the queue has repeated a finished job
 	}
-	onProgress := progressTo(report)
+	run := completion{deps: c.deps, pull: e, makeSpace: c.spaceRule(e, makeSpace), onProgress: progressTo(report)}
 	for _, m := range manifests {
-		err = errors.Join(err, c.complete(transfers.WithBackground(ctx), e, m, onProgress))
+		err = errors.Join(err, run.complete(transfers.WithBackground(ctx), m))
+	}
+	if err == nil && run.hasDownloaded {
+		c.deps.Clients.RecordCompleted(e.target, e.root)
 	}
 	if err == nil || isLast || isPermanent(err) || isLocalError(err) {
 		c.forget(e)
 	}
+	if e.isUpToDate && errdefs.IsFull(err) {
+		return nil // full is normal, and the forecast lists the image
+	}
 	return err
+}
+
+// spaceRule returns a function that fails unless the completion of e may store need more bytes. Clients repeat
+// up-to-date pulls for ever, so those must not make images evict each other in turn.
+func (c *Completer) spaceRule(e *enginePull, makeSpace MakeSpace) func(ctx context.Context, need int64) error {
+	wasCompleted := func(img transfers.RecentImage) bool { return img.Use.Completed == e.root }
+	return func(ctx context.Context, need int64) error {
+		switch {
+		case !e.isUpToDate || need == 0:
+			return nil
+		case slices.ContainsFunc(c.deps.Clients.NamesIn(e.ref.Repository()), wasCompleted):
+			return fmt.Errorf("%w: the image was evicted", errdefs.ErrStorageQuota)
+		}
+		return makeSpace(ctx, need, c.deps.Clock.Now().Add(-transfers.UseWindow))
+	}
 }
 
 // progressTo returns a function that adds up bytes, and reports the sum.
@@ -234,22 +265,35 @@ func progressTo(report func(transfers.Progress)) func(int64) {
 	}
 }
 
-// complete gets the missing blobs of a manifest, unless a member has them all.
-func (c *Completer) complete(ctx context.Context, e *enginePull, m image.Descriptor, onProgress func(int64)) error {
-	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{Repository: e.ref.Repository(), Digest: m.Digest}})
-	if err != nil || len(holders.Of[0]) > 0 {
-		return err
-	}
-	if err := c.obtainAll(ctx, e, c.deps.Puller.missingOf(e.ref, []image.Descriptor{m}), onProgress); err != nil {
-		return err
-	}
-	return c.obtainAll(ctx, e, c.missing(e, m), onProgress)
+// A completion is one attempt at the image of a pull.
+type completion struct {
+	deps          CompleterDeps
+	pull          *enginePull
+	makeSpace     func(ctx context.Context, need int64) error
+	onProgress    func(int64)
+	hasDownloaded bool
 }
 
-func (c *Completer) obtainAll(
-	ctx context.Context, e *enginePull, missing []image.Descriptor, onProgress func(int64),
-) error {
-	p, who := c.deps.Puller, access.As(e.role)
+// complete gets the missing blobs of a manifest, unless a member has them all.
+func (c *completion) complete(ctx context.Context, m image.Descriptor) error {
+	p, ref := c.deps.Puller, c.pull.ref
+	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{Repository: ref.Repository(), Digest: m.Digest}})
+	if err != nil || len(holders.Of[0]) > 0 && !p.IsThisMachine(ctx, ref) {
+		return err
+	}
+	if err := c.obtainAll(ctx, p.missingOf(ref, []image.Descriptor{m})); err != nil {
+		return err
+	}
+	return c.obtainAll(ctx, p.missingOfPlatform(ref, m))
+}
+
+func (c *completion) obtainAll(ctx context.Context, missing []image.Descriptor) error {
+	p, e, who := c.deps.Puller, c.pull, access.As(c.pull.role)
+	need := p.spaceFor(missing)
+	if err := c.makeSpace(ctx, need); err != nil {
+		return err
+	}
+	c.hasDownloaded = c.hasDownloaded || need > 0
 	release, err := p.prepareSpace(ctx, e.root, missing)
 	if err != nil {
 		return err
@@ -260,9 +304,9 @@ func (c *Completer) obtainAll(
 			return nil
 		}
 		if p.IsKnownPrivate(e.ref) && !p.hasCredentials(who, e.ref) {
-			err = c.deps.Copier.takeFromAny(ctx, e.ref, blob, onProgress)
+			err = c.deps.Copier.takeFromAny(ctx, e.ref, blob, c.onProgress)
 		} else if err = c.deps.CheckOpen(ctx, who, e.name, blob.Digest); err == nil {
-			err = p.obtain(ctx, who, e.name, blob, onProgress)
+			err = p.obtain(ctx, who, e.name, blob, c.onProgress)
 		}
 		if err != nil {
 			return fmt.Errorf("getting %s: %w", blob.Digest, err)

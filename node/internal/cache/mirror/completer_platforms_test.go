@@ -34,12 +34,12 @@ func TestPulledPlatforms(t *testing.T) {
 		for d := range strings.FieldsSeq(test.read) {
 			a.Read[digest.Digest(d)] = true
 		}
-		if got := fmt.Sprint(digestsOf(pulledPlatforms(engineOf(test.agent), all, a))); got != test.want {
+		if got := fmt.Sprint(digestsOf(pulledPlatforms(transfers.EngineOf(test.agent), all, a, nil))); got != test.want {
 			t.Errorf("%+v: got %s", test, got)
 		}
 	}
 	for _, agent := range []string{"", "skopeo/1.18.0", "Watchtower (Docker)", "Docker-Client/28.5.0", "diun/4.29"} {
-		if engineOf(agent) != noEngine {
+		if transfers.EngineOf(agent) != transfers.NoEngine {
 			t.Errorf("%q counts as an engine", agent)
 		}
 	}

@@ -39,6 +39,7 @@ type CopierDeps struct {
 	Puller     *Puller
 	Cache      *listing.Cache
 	Signatures *signatures.Finder
+	Names      func() []transfers.RecentImage // the record of names in use
 }
 
 // A MakeSpace makes sure that need more bytes fit. It evicts only images whose last use was before usedAt.
@@ -91,7 +92,7 @@ func (c *Copier) Run(ctx context.Context) {
 
 func (c *Copier) orderCopies(ctx context.Context) error {
 	me := c.deps.Net.ID()
-	own, err := c.inventory()
+	own, err := c.inventory(ctx)
 	if err != nil {
 		return err
 	}
@@ -122,7 +123,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 }
 
 // HandleCopies answers a member's request about copies.
-func (c *Copier) HandleCopies(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (c *Copier) HandleCopies(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if !c.deps.Site.HasSecret() || !c.deps.Site.IsMember(from) {
 		return nil, errdefs.ErrNotFound
 	}
@@ -131,7 +132,7 @@ func (c *Copier) HandleCopies(_ context.Context, from peer.ID, req []byte) ([]by
 	case err != nil:
 		return nil, err
 	case q.Describe != "":
-		d, err := c.describe(q.Describe)
+		d, err := c.describe(ctx, q.Describe)
 		return peers.Encode(d), err
 	case q.Planner == "":
 		c.accept(q.Take)
@@ -141,7 +142,7 @@ func (c *Copier) HandleCopies(_ context.Context, from peer.ID, req []byte) ([]by
 		c.outranked = time.Now()
 		c.mu.Unlock()
 	}
-	a, err := c.inventory()
+	a, err := c.inventory(ctx)
 	return peers.Encode(a), err
 }
 
@@ -192,6 +193,11 @@ func (c *Copier) finish(o copyOrder, held heldImage, err error) {
 	c.orders = slices.DeleteFunc(c.orders, func(other copyOrder) bool { return other.Key == o.Key })
 	switch {
 	case err == nil:
+		for _, set := range c.had[o.Key].tagSets {
+			if len(held.tagSets) < maxTagSets && !slices.Contains(held.tagSets, set) {
+				held.tagSets = append(held.tagSets, set)
+			}
+		}
 		c.had[o.Key] = held
 		delete(c.declined, o.Key)
 	case errdefs.IsFull(err):

@@ -26,17 +26,19 @@ import (
 // A copy does not use the shared downloads of pulls. So it never turns to a registry, and no client or neighbour can
 // join it: they see a blob only once it is stored, and then its origin decides.
 
-// take carries out an order.
+// take carries out an order. It turns to all of its holders, because each may know other tags.
 func (c *Copier) take(
 	ctx context.Context, o copyOrder, makeSpace MakeSpace, onProgress func(int64),
 ) (heldImage, error) {
-	err := site.ErrNoCopy
+	err, isHeld := site.ErrNoCopy, false
+	var copied []copiedImage
 	for _, holder := range o.Holders {
 		if errdefs.IsFull(err) {
 			break
 		}
 		if holder == c.deps.Net.ID() {
-			return c.keep(ctx, o.Key, makeSpace)
+			isHeld = true
+			continue
 		}
 		dl := copyDownload{puller: c.deps.Puller, holder: holder, onProgress: onProgress}
 		var img copiedImage
@@ -45,16 +47,24 @@ func (c *Copier) take(
 			err = dl.storeImage(ctx, img, makeSpace)
 		}
 		if err == nil {
-			c.deps.Signatures.CopyFromMembers(ctx, img.ref.Repository(), img.Root.Digest)
-			return c.keep(ctx, o.Key, makeSpace)
+			copied = append(copied, img)
 		}
 	}
-	return heldImage{}, err
+	if copied != nil {
+		c.deps.Signatures.CopyFromMembers(ctx, copied[0].ref.Repository(), copied[0].Root.Digest)
+	} else if !isHeld {
+		return heldImage{}, err
+	}
+	held, err := c.keep(ctx, o.Key, makeSpace)
+	for _, img := range copied {
+		held.tagSets = append(held.tagSets, img.TagSet)
+	}
+	return held, err
 }
 
 // keep makes the held image with this key independent of containerd. The kubelets may all remove it at the same time.
 func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (heldImage, error) {
-	img, m, err := c.find(key)
+	img, m, err := c.find(ctx, key)
 	if err != nil {
 		return heldImage{}, err
 	}
@@ -72,7 +82,7 @@ func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (hel
 			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
 		}
 	}
-	return heldImage{img.PulledAs.Name(), img.Root.Digest}, nil
+	return heldImage{name: img.PulledAs.Name(), root: img.Root.Digest}, nil
 }
 
 // askHolder connects to holder, and returns its description of the image with this key.
@@ -126,7 +136,7 @@ type copyDownload struct {
 // storeImage stores the missing blobs of img, and then its records. After a crash, the blobs are garbage.
 func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpace MakeSpace) error {
 	p := dl.puller
-	if !p.mayCopy(dl.ref, img.Root.Digest) || !p.mayCopy(dl.ref, img.Manifest.Digest) {
+	if !p.mayCopy(dl.ref, img.Root.Digest) || !p.mayCopy(dl.ref, img.Manifest.Digest) || p.IsThisMachine(ctx, dl.ref) {
 		return errors.New("this node does not keep that image")
 	}
 	lease := p.deps.Blobs.NewLease()
@@ -151,6 +161,14 @@ func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpac
 	}
 	if err := storeAll(p.listedBy(img.Manifest)...); err != nil {
 		return err
+	}
+	for b := range p.metadataOf(img.Root) {
+		if !slices.Contains(img.Metadata, b.Digest) || !p.mayCopy(dl.ref, b.Digest) {
+			continue
+		}
+		if err := storeAll(b); err != nil {
+			return err
+		}
 	}
 	return p.recordCopy(img)
 }

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -9,19 +10,23 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // A heldImage names the record of a cached image.
 type heldImage struct {
-	name string
-	root digest.Digest
+	name    string
+	root    digest.Digest
+	tagSets []uint32 // those that were copied, the latest first
 }
 
 // inventory lists the most recently used images that members may copy from this node, and those that it declines.
-func (c *Copier) inventory() (copyInventory, error) {
-	all, err := c.deps.Cache.List()
+func (c *Copier) inventory(ctx context.Context) (copyInventory, error) {
+	all, err := c.images(ctx)
 	if err != nil {
 		return copyInventory{}, err
 	}
@@ -31,13 +36,13 @@ func (c *Copier) inventory() (copyInventory, error) {
 		Held:     map[string]int64{},
 		Borrowed: map[string]bool{},
 	}
-	held := map[string]heldImage{}
+	held, byKey := map[string]heldImage{}, map[string]listing.CachedImage{}
 	for _, img := range all {
 		for _, m := range c.manifestsOf(img) {
 			if len(held) < maxCopyKeys && c.isOffered(img, m) {
 				key := copyKey(img.ID(), m.Digest)
 				a.Held[key] = copyAge(c.deps.Clock.Now(), img.LastPull)
-				held[key] = heldImage{img.PulledAs.Name(), img.Root.Digest}
+				held[key], byKey[key] = heldImage{name: img.PulledAs.Name(), root: img.Root.Digest}, img
 				if len(c.borrowedLayers(m)) > 0 {
 					a.Borrowed[key] = true
 				}
@@ -45,7 +50,46 @@ func (c *Copier) inventory() (copyInventory, error) {
 		}
 	}
 	a.Declined = c.updateDeclined(held)
+	c.addNames(&a, byKey)
 	return a, nil
+}
+
+// images lists the cached images whose names mean the same on other members.
+func (c *Copier) images(ctx context.Context) ([]listing.CachedImage, error) {
+	all, err := c.deps.Cache.List()
+	isLocal := map[string]bool{}
+	for _, img := range all {
+		if _, ok := isLocal[img.PulledAs.Host]; !ok {
+			isLocal[img.PulledAs.Host] = c.deps.Puller.IsThisMachine(ctx, img.PulledAs)
+		}
+	}
+	return slices.DeleteFunc(all, func(img listing.CachedImage) bool { return isLocal[img.PulledAs.Host] }), err
+}
+
+// addNames sets a.Pinned and a.TagSets, for as many of the most recently used images as fit into a response.
+func (c *Copier) addNames(a *copyInventory, byKey map[string]listing.CachedImage) {
+	isPinned := map[digest.Digest]bool{}
+	for _, img := range c.deps.Names() {
+		if img.Use.State == transfers.NamePinned {
+			isPinned[img.Digest] = true
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	const keySize, setSize = 40, 11 // in JSON
+	left := site.MaxViewResponse - len(peers.Encode(a)) - 2*keySize
+	a.Pinned, a.TagSets = map[string]bool{}, map[string][]uint32{}
+	byAge := func(x, y string) int { return cmp.Compare(a.Held[x], a.Held[y]) }
+	for _, key := range slices.SortedFunc(maps.Keys(byKey), byAge) {
+		sets := append([]uint32{tagSetOf(byKey[key])}, c.had[key].tagSets...)
+		if left -= keySize + len(sets)*setSize; left < 0 {
+			return
+		}
+		a.TagSets[key] = sets
+		if isPinned[byKey[key].Root.Digest] {
+			a.Pinned[key], left = true, left-keySize
+		}
+	}
 }
 
 // updateDeclined returns copyInventory.Declined. An image that was removed or evicted here stays away until the site
@@ -59,7 +103,10 @@ func (c *Copier) updateDeclined(held map[string]heldImage) map[string]int64 {
 			delete(c.had, key)
 		}
 	}
-	maps.Copy(c.had, held)
+	for key, img := range held {
+		img.tagSets = c.had[key].tagSets
+		c.had[key] = img
+	}
 	ages := map[string]int64{}
 	for key, d := range c.declined {
 		switch age := time.Since(d.at); {
@@ -112,8 +159,8 @@ func (c *Copier) borrowedLayers(m listing.Blob) []listing.Blob {
 }
 
 // find returns the offered image with this key, and its manifest.
-func (c *Copier) find(key string) (listing.CachedImage, listing.Blob, error) {
-	all, err := c.deps.Cache.List()
+func (c *Copier) find(ctx context.Context, key string) (listing.CachedImage, listing.Blob, error) {
+	all, err := c.images(ctx)
 	for _, img := range all {
 		for _, m := range c.manifestsOf(img) {
 			if copyKey(img.ID(), m.Digest) == key && c.isOffered(img, m) {
@@ -125,8 +172,8 @@ func (c *Copier) find(key string) (listing.CachedImage, listing.Blob, error) {
 }
 
 // describe returns what a member needs to copy the image with this key.
-func (c *Copier) describe(key string) (copyDescription, error) {
-	img, m, err := c.find(key)
+func (c *Copier) describe(ctx context.Context, key string) (copyDescription, error) {
+	img, m, err := c.find(ctx, key)
 	if err != nil {
 		return copyDescription{}, err
 	}

@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 const (
 	// copyWindow is how long after its last use an image gets copies.
-	copyWindow = 7 * 24 * time.Hour
+	copyWindow = transfers.UseWindow
 	// copyAgeSlack is by how much the ages of one use can differ between the responses of a fan-out.
 	copyAgeSlack = site.MaxFanoutTime
 )
@@ -36,24 +37,47 @@ func (s copySurvey) plan(n int) map[peer.ID][]copyOrder {
 		slices.SortFunc(all, func(a, b peer.ID) int {
 			return cmp.Or(cmp.Compare(s[a].Held[key], s[b].Held[key]), cmp.Compare(a, b))
 		})
-		if age := s[all[0]].Held[key]; age < copyWindow.Milliseconds() {
+		isPinned := slices.ContainsFunc(all, func(p peer.ID) bool { return s[p].Pinned[key] })
+		if age := s[all[0]].Held[key]; isPinned || age < copyWindow.Milliseconds() {
 			ages[key] = age
 		}
 	}
 	byAge := func(a, b string) int { return cmp.Or(cmp.Compare(ages[a], ages[b]), cmp.Compare(a, b)) }
 	orders := map[peer.ID][]copyOrder{}
 	for _, key := range slices.SortedFunc(maps.Keys(ages), byAge) {
-		order := copyOrder{Key: key, Holders: holders[key][:min(len(holders[key]), maxOrderHolders)]}
 		for _, p := range s.place(n, key, ages[key], holders[key]) {
 			// A holder that has missed a use gets an order too, from which it learns the time and the tags.
 			age, isHeld := s[p].Held[key]
 			isCurrent := isHeld && !s[p].Borrowed[key] && age <= ages[key]+copyAgeSlack.Milliseconds()
-			if s[p].Takes && !isCurrent && len(orders[p]) < maxCopyOrders {
-				orders[p] = append(orders[p], order)
+			sources, lacksTags := s.sourcesFor(p, key, holders[key])
+			if s[p].Takes && (!isCurrent || lacksTags) && len(orders[p]) < maxCopyOrders {
+				orders[p] = append(orders[p], copyOrder{Key: key, Holders: sources})
 			}
 		}
 	}
 	return orders
+}
+
+// sourcesFor returns the holders that p should turn to: the first, and then preferably those with tags that it lacks.
+// lacksTags is false for members of earlier releases, which would get the same order for ever.
+func (s copySurvey) sourcesFor(p peer.ID, key string, holders []peer.ID) (sources []peer.ID, lacksTags bool) {
+	own := s[p].TagSets[key]
+	seen := append(slices.Clone(own), tagSetOf(listing.CachedImage{}))
+	var others []peer.ID
+	for i, holder := range holders {
+		sets := s[holder].TagSets[key]
+		isNew := len(sets) > 0 && !slices.Contains(seen, sets[0])
+		if isNew {
+			seen, lacksTags = append(seen, sets[0]), len(own) > 0
+		}
+		if isNew || i == 0 {
+			sources = append(sources, holder)
+		} else {
+			others = append(others, holder)
+		}
+	}
+	sources = append(sources, others...)
+	return sources[:min(len(sources), maxOrderHolders)], lacksTags
 }
 
 // place returns up to n members that should have an image. It prefers further zones, then the holders with their own

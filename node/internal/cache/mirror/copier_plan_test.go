@@ -69,3 +69,15 @@ func FuzzCopyMessages(f *testing.F) {
 		}
 	})
 }
+
+func TestPlanCopiesTags(t *testing.T) {
+	t.Parallel()
+	holder := func(sets ...uint32) copyInventory {
+		return copyInventory{Takes: true, Held: map[string]int64{"k": 0}, TagSets: map[string][]uint32{"k": sets}}
+	}
+	// a lacks e's tags, b has copied them, and c runs an earlier release.
+	got := copySurvey{"a": holder(1), "b": holder(1, 2), "c": holder(), "d": holder(1), "e": holder(2)}.plan(3)
+	if len(got) != 1 || len(got["a"]) != 1 || !slices.Contains(got["a"][0].Holders, "e") {
+		t.Errorf("orders: %v", got)
+	}
+}

@@ -3,7 +3,9 @@ package mirror
 import (
 	"crypto/sha256"
 	"errors"
+	"hash/crc32"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -43,6 +45,9 @@ type (
 		Borrowed map[string]bool `json:"borrowed,omitempty"`
 		// Declined has the images that it takes only if their age is lower than this one.
 		Declined map[string]int64 `json:"declined,omitempty"`
+		Pinned   map[string]bool  `json:"pinned,omitempty"` // these are in use, whatever their age
+		// TagSets has, for held images, the hash of its own tags, and then those of the sets that it has copied.
+		TagSets map[string][]uint32 `json:"tag_sets,omitempty"`
 	}
 	copyDescription struct {
 		Name       string           `json:"name"` // HOST/REPO, as a client spelled it
@@ -52,6 +57,9 @@ type (
 		Age        int64            `json:"age"`
 		Restricted bool             `json:"restricted,omitempty"`
 		Tags       []tags.Copy      `json:"tags,omitempty"`
+		MoreTags   []tags.Copy      `json:"more_tags,omitempty"` // beyond the limit of earlier releases
+		TagSet     uint32           `json:"tag_set,omitempty"`
+		Metadata   []digest.Digest  `json:"metadata,omitempty"` // the manifests and configs of Root that it has
 	}
 )
 
@@ -60,6 +68,8 @@ const (
 	maxCopyKeys = 3500
 	// maxCopyOrders limits the orders in a request and those that wait. maxOrderHolders limits the holders in one.
 	maxCopyOrders, maxOrderHolders = 100, 3
+	// maxCopyTags limits the tags of one image, and maxTagSets its copied sets of tags.
+	maxCopyTags, maxTagSets = 2000, 64
 )
 
 func (q copiesRequest) Validate() error {
@@ -88,6 +98,7 @@ func (d copyDescription) Validate() error {
 	}
 	if isBad(tags.Copy{Tag: image.DefaultTag, Age: d.Age}) ||
 		len(d.Tags) > listing.MaxMemberTags || slices.ContainsFunc(d.Tags, isBad) ||
+		len(d.MoreTags) > maxCopyTags || slices.ContainsFunc(d.MoreTags, isBad) || len(d.Metadata) > maxMetadata ||
 		!pulled.IsDocument(d.Root) || !image.IsManifest(d.Manifest.MediaType) ||
 		max(d.Root.Size, d.Manifest.Size) > image.MaxManifest {
 		return errors.New("invalid description of a copy")
@@ -104,4 +115,8 @@ func copyAge(now, t time.Time) int64 {
 
 func copyKey(id listing.ImageID, manifest digest.Digest) string {
 	return listing.ImageID{Repository: id.Key(), Digest: manifest}.Key()
+}
+
+func tagSetOf(img listing.CachedImage) uint32 {
+	return crc32.ChecksumIEEE([]byte(strings.Join(img.Tags, " ")))
 }

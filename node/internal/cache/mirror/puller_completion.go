@@ -43,6 +43,11 @@ func (p *Puller) missingOf(ref upstream.Ref, all []image.Descriptor) (missing []
 	return missing
 }
 
+// missingOfPlatform is missingOf for a manifest and its blobs.
+func (p *Puller) missingOfPlatform(ref upstream.Ref, manifest image.Descriptor) []image.Descriptor {
+	return p.missingOf(ref, append([]image.Descriptor{manifest}, p.listedBy(manifest)...))
+}
+
 // hasBytes reports whether the node or containerd stores blob, whoever may read it.
 func (p *Puller) hasBytes(blob image.Descriptor) bool {
 	return p.HasLayer(blob) || p.isInContainerd(blob)

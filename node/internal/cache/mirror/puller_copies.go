@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -33,6 +34,11 @@ func (p *Puller) mayCopy(ref upstream.Ref, d digest.Digest) bool {
 		!p.tags.IsBanned(ref, d)
 }
 
+// IsThisMachine reports whether ref means another registry on each machine.
+func (p *Puller) IsThisMachine(ctx context.Context, ref upstream.Ref) bool {
+	return p.deps.Registries != nil && p.deps.Registries.IsThisMachine(ctx, ref)
+}
+
 // awaitDownload waits until no download of d runs, such as that of an early start.
 func (p *Puller) awaitDownload(ctx context.Context, d digest.Digest) error {
 	unlock, err := p.deps.Transfers.BlobLock.Lock(ctx, d.String())
@@ -51,16 +57,25 @@ func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) c
 		Root:       img.Root,
 		Age:        copyAge(now, img.LastPull),
 		Restricted: p.deps.Restricted.Has(ref),
+		TagSet:     tagSetOf(img),
 	}
 	for _, m := range append(p.listedBy(img.Root), img.Root) {
 		if m.Digest == manifest {
 			d.Manifest = seed.PartOf(m).Descriptor()
 		}
 	}
-	for _, ref.Tag = range img.Tags[:min(len(img.Tags), listing.MaxMemberTags)] {
+	for _, ref.Tag = range img.Tags[:min(len(img.Tags), maxCopyTags)] {
 		if t, ok := p.tags.Describe(ref, img.Root.Digest); ok {
 			t.Anonymous = t.Anonymous && !d.Restricted
 			d.Tags = append(d.Tags, t)
+		}
+	}
+	if n := listing.MaxMemberTags; len(d.Tags) > n {
+		d.Tags, d.MoreTags = d.Tags[:n], d.Tags[n:]
+	}
+	for b := range p.metadataOf(img.Root) {
+		if p.deps.Site.HasForCopy(img.Repository, b.Digest, b.Size) {
+			d.Metadata = append(d.Metadata, b.Digest)
 		}
 	}
 	return d
@@ -83,7 +98,7 @@ func (p *Puller) recordCopy(img copiedImage) error {
 		}
 	}
 	if img.Renamed == p.deps.Machine.Renamed(img.ref.Repository()) { // or the tags stand for other images there
-		for _, t := range img.Tags {
+		for _, t := range slices.Concat(img.Tags, img.MoreTags) {
 			p.tags.AddCopy(img.ref, t, img.Root, img.holder, img.timeOf(p.deps.Clock, t.Age))
 		}
 	}

@@ -2,6 +2,8 @@ package mirror
 
 import (
 	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // forecast sets disk space aside if q is containerd's request for a layer. containerd then lacks the snapshots of that
@@ -11,7 +13,7 @@ func (p *Puller) forecast(q blobRequest) {
 		return
 	}
 	agent, pulled := p.deps.Transfers.PullList.Identify(q.pull)
-	if engineOf(agent) != containerdEngine {
+	if transfers.EngineOf(agent) != transfers.ContainerdEngine {
 		return
 	}
 	for _, root := range p.deps.Pulled.ImagesWith(q.ref.Name(), q.desc.Digest) {

@@ -29,6 +29,8 @@ func (p *Puller) PullUpstream(
 	if err == nil {
 		defer p.deps.Blobs.NewLease().AddImage(got.Root.Digest).Release() // until the pull holds its own
 		err = p.checkResolved(ctx, who, req, ref, got)
+	} else if ref.Host != "" && who.Role != access.Guest && p.deps.Pulled.BlockOf(name, ref.Digest) == nil {
+		p.deps.Transfers.PullList.RecordBypass(req, name, err)
 	}
 	endPhase()
 	err = p.explainOutage(ctx, ref, explainDenial(who, name, err))

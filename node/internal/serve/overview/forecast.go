@@ -3,6 +3,7 @@ package overview
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -63,12 +64,28 @@ func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 
 func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, error) {
 	f := Forecast{Safe: []string{}, AtRisk: []ImageAtRisk{}, MoreImages: len(used) > listing.MaxHolderQuery}
-	if used = firstN(used, listing.MaxHolderQuery); len(used) == 0 {
-		return f, nil
+	var local, shared []usedImage
+	isLocal := r.localNames(ctx)
+	for _, u := range firstN(used, listing.MaxHolderQuery) {
+		if isLocal(u) {
+			local = append(local, u)
+		} else {
+			shared = append(shared, u)
+		}
 	}
-	questions, err := r.resolve(ctx, used)
+	err := errors.Join(r.judgeAll(ctx, &f, shared, r.deps.Site.HasSecret()), r.judgeAll(ctx, &f, local, false))
+	slices.SortStableFunc(f.AtRisk, func(a, b ImageAtRisk) int { return cmp.Compare(a.rank(), b.rank()) })
+	return f, err
+}
+
+// judgeAll adds the used names to f. Other members count only if withSite is set.
+func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, withSite bool) error {
+	if len(used) == 0 {
+		return nil
+	}
+	questions, offers, err := r.resolve(ctx, used, withSite)
 	if err != nil {
-		return f, err
+		return err
 	}
 	var ids []listing.ImageID
 	var platforms []string
@@ -82,30 +99,35 @@ func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, erro
 		holders, err = r.deps.Cache.Holders(ctx, ids, platforms...)
 		return err
 	})
-	outlooks, missed, err := r.askOutlooks(ctx, questions)
+	outlooks, missed, err := r.askOutlooks(ctx, questions, withSite)
 	if err := cmp.Or(g.Wait(), err); err != nil {
-		return f, fmt.Errorf("looking for the holders of images: %w", err)
+		return fmt.Errorf("looking for the holders of images: %w", err)
 	}
-	f.Missed = missed
+	f.Missed = max(f.Missed, missed)
 	for i, u := range used {
-		img := evidence{u, holders.Of[i], holders.Offered[i], outlooks[i], r.deps.Site.HasSecret()}.judge()
+		held := slices.DeleteFunc(holders.Of[i], func(h listing.Holder) bool { return !withSite && !h.Self })
+		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
+		img := e.judge()
+		if member := e.onlyOneWithTag(offers[i]); img.Reason == "" && missed == 0 && member != "" {
+			img.Reason, img.Fix = "only "+member+" knows the tag", copyFix+u.Name
+		}
 		if img.Pinned = r.deps.IsPinned(img.Digest); img.Reason == "" {
 			f.Safe = append(f.Safe, img.Name)
 		} else {
 			f.AtRisk = append(f.AtRisk, img)
 		}
 	}
-	slices.SortStableFunc(f.AtRisk, func(a, b ImageAtRisk) int { return cmp.Compare(a.rank(), b.rank()) })
-	return f, nil
+	return nil
 }
 
-// resolve returns the question about each image, with the digest that its name would mean in an outage.
-func (r *Reader) resolve(ctx context.Context, used []usedImage) ([]question, error) {
+// resolve returns the question about each image, with the digest that its name would mean in an outage, and the
+// offers for that name.
+func (r *Reader) resolve(ctx context.Context, used []usedImage, withSite bool) ([]question, [][]outlook, error) {
 	questions := make([]question, len(used))
 	for i, u := range used {
 		questions[i].Name = u.Name
 	}
-	offers, _, err := r.askOutlooks(ctx, questions)
+	offers, _, err := r.askOutlooks(ctx, questions, withSite)
 	for i, u := range used {
 		switch ref, err := upstream.ParseRef(u.Name); {
 		case err != nil:
@@ -117,7 +139,7 @@ func (r *Reader) resolve(ctx context.Context, used []usedImage) ([]question, err
 			questions[i].Digest = cmp.Or(questions[i].Offer.Digest, u.Digest, r.deps.Forecaster.Newest(ref))
 		}
 	}
-	return questions, err
+	return questions, offers, err
 }
 
 // newestOffer prefers offers under a waiver to refusals, which may only show that a member has no login.

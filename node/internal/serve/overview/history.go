@@ -17,8 +17,9 @@ const maxTotals = 2500
 // A history is what the members of a site have used and transferred. Merging is commutative, so all members arrive at
 // the same history.
 type history struct {
-	Uses   []pastUse   `json:"uses,omitempty"`
-	Totals []pastTotal `json:"totals,omitempty"`
+	Uses    []pastUse   `json:"uses,omitempty"`
+	Removed []pastUse   `json:"removed,omitempty"` // each ends its member's earlier uses of the name
+	Totals  []pastTotal `json:"totals,omitempty"`
 }
 
 // A pastUse is the last use of a name on a platform.
@@ -43,7 +44,11 @@ func memberKey(peer string) string { return peer[max(len(peer)-memberKeyLength, 
 
 // historyOf returns the part of a history that is in a member's report.
 func historyOf(peer string, r report) (h history) {
+	for _, u := range r.Removed {
+		h.Removed = append(h.Removed, pastUse{usedImage: u, Member: memberKey(peer)})
+	}
 	for _, u := range r.Used {
+		u.Bypass = "" // it ends with the member
 		h.Uses = append(h.Uses, pastUse{u, memberKey(peer), r.Platform})
 	}
 	for hours, periods := range map[int][]PeriodBytes{1: r.Hours, 24: r.Days} {
@@ -58,16 +63,20 @@ func historyOf(peer string, r report) (h history) {
 
 // merge returns the union of two histories, without what has expired. Beyond the limits, the oldest entries go.
 func (h history) merge(other history, now time.Time) history {
-	uses := slices.Concat(h.Uses, other.Uses)
+	uses := slices.Concat(h.Uses, other.Uses, h.Removed, other.Removed) // only removals have no digest
 	slices.SortFunc(uses, func(a, b pastUse) int {
 		return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Member, b.Member),
 			cmp.Compare(a.Digest, b.Digest), cmp.Compare(a.Platform, b.Platform))
 	})
 	var merged history
-	seen := map[[2]string]bool{}
+	seen, isRemoved := map[[2]string]bool{}, map[[2]string]bool{}
 	for _, u := range uses {
-		key, age := [2]string{u.Name, u.Platform}, now.Sub(u.At)
-		if !seen[key] && age < usedWithin && age > -time.Hour && len(merged.Uses) < maxUsed {
+		key, own, age := [2]string{u.Name, u.Platform}, [2]string{u.Name, u.Member}, now.Sub(u.At)
+		switch {
+		case isRemoved[own] || age >= usedWithin || age <= -time.Hour:
+		case u.Digest == "":
+			isRemoved[own], merged.Removed = true, firstN(append(merged.Removed, u), maxRemoved)
+		case !seen[key] && len(merged.Uses) < maxUsed:
 			seen[key], merged.Uses = true, append(merged.Uses, u)
 		}
 	}
@@ -89,10 +98,14 @@ func decodeHistory(b []byte) (h history, err error) {
 		u.Platform = peers.CleanText(u.Platform, maxLabel)
 		return u.check() && len(u.Member) <= memberKeyLength
 	}
+	checkRemoval := func(u *pastUse) bool {
+		return u.checkName() && u.Digest == "" && u.Platform == "" && len(u.Member) <= memberKeyLength
+	}
 	checkTotal := func(t *pastTotal) bool {
 		return len(t.Member) <= memberKeyLength && (t.Hours == 1 || t.Hours == 24) && peers.ValidAmounts(t.Bytes[:]...)
 	}
-	if json.Unmarshal(b, &h) != nil || !checkAll(h.Uses, maxUsed, checkUse) || !checkAll(h.Totals, maxTotals, checkTotal) {
+	if json.Unmarshal(b, &h) != nil || !checkAll(h.Uses, maxUsed, checkUse) ||
+		!checkAll(h.Removed, maxRemoved, checkRemoval) || !checkAll(h.Totals, maxTotals, checkTotal) {
 		return history{}, fmt.Errorf("%w: invalid history of a site", errdefs.ErrMalformed)
 	}
 	return h, nil

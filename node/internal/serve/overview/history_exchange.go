@@ -52,13 +52,14 @@ func (r *Reader) Run(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		own, _, _ := r.usage(ctx, r.deps.Now()) // the overview shows the error
+		own.nameLists = own.without(r.localNames(ctx))
 		h := r.remember(historyOf(r.deps.Net.ID().String(), own))
 		if b := peers.Encode(h); !bytes.Equal(b, last) {
 			last = b
 			clear(isTold)
 			_ = r.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(key, b) }) // other members have it too
 		}
-		if len(h.Uses)+len(h.Totals) > 0 {
+		if len(h.Uses)+len(h.Removed)+len(h.Totals) > 0 {
 			r.tell(ctx, isTold)
 		}
 	}

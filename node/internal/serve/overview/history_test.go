@@ -13,7 +13,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
 	var all history
 	for i := range 2 * maxUsed {
-		r := report{Platform: ownPlatform, Used: []usedImage{{fmt.Sprintf("quay.io/%0240d:1", i), one, now, nil}}}
+		r := report{Platform: ownPlatform, nameLists: nameLists{Used: []usedImage{{Name: fmt.Sprintf("quay.io/%0240d:1", i), Digest: one, At: now}}}}
 		r.Hours, r.Days = emptyPeriods(now)
 		for day := range 3 {
 			r.Days[day].FromDisk, r.Days[day].FromPeers, r.Days[day].FromUpstream = 1e12, 1e12, 1e12

@@ -19,7 +19,7 @@ import (
 
 const (
 	// usedWithin is how long after its last pull an image can be at risk.
-	usedWithin    = 7 * 24 * time.Hour
+	usedWithin    = transfers.UseWindow
 	maxAtRisk     = 50
 	maxMostPulled = 10
 )
@@ -32,13 +32,16 @@ func platformOf(arch string) string {
 	return image.FormatPlatform(p)
 }
 
-// A usedImage is a name that a client pulled, and the image that it means now.
+// A usedImage is a name in use, and the image that it means now.
 type usedImage struct {
 	Name   string        `json:"name"`
 	Digest digest.Digest `json:"digest"`
 	At     time.Time     `json:"at"`
 	// PulledOn has the platforms of the members that pulled it. A summary sets it.
 	PulledOn []string `json:"-"`
+	// Bypass is as in [transfers.Use], and BypassOn the member that reported it.
+	Bypass   string `json:"bypass,omitempty"`
+	BypassOn string `json:"-"`
 }
 
 // id has no repository for a published image.
@@ -58,13 +61,7 @@ type imageNamer struct {
 // canonical returns the one spelling of a name. ok is false if it has none, and for the tags under which tools store
 // signatures and referrers.
 func (n imageNamer) canonical(name string) (_ string, ok bool) {
-	name = n.globalName(name)
-	if ref, err := upstream.ParseRef(name); err == nil {
-		if ref.Digest == "" {
-			ref.Tag = cmp.Or(ref.Tag, image.DefaultTag)
-		}
-		name = ref.Repository() + strings.TrimPrefix(ref.String(), ref.Name())
-	}
+	name = transfers.CanonicalName(n.globalName(name))
 	return name, isImageName(name) && !strings.Contains(name, ":sha256-")
 }
 
@@ -95,47 +92,69 @@ func mostPulled(counts map[string]int64, limit int) []PullCount {
 	return firstN(all, limit)
 }
 
-// usedImages returns the images that clients pulled lately. A tag that has moved since stands for its new image, which
-// is what a pull, a pin or a preheat would get.
-func (n imageNamer) usedImages(recent []transfers.RecentImage, now time.Time) (used []usedImage) {
-	for _, img := range recent {
-		if isFetch := img.Infohash != ""; isFetch || now.Sub(img.At) >= usedWithin {
-			continue
-		}
-		if name, ok := n.canonical(img.Name); ok {
-			used = append(used, usedImage{Name: name, Digest: img.Digest, At: img.At})
-		}
-	}
-	used = newestUses(used)
-	for i, u := range used {
-		if ref, err := upstream.ParseRef(u.Name); err == nil && ref.Tag != "" {
-			if tag, ok := n.cachedTag(ref); ok {
-				used[i].Digest = tag.Root.Digest
-			}
-		}
-	}
-	return used
+// nameLists is the record of names in use, as members exchange it.
+type nameLists struct {
+	Used []usedImage `json:"used,omitempty"`
+	// Unserved names have no digest, which earlier releases would reject in Used.
+	Unserved []usedImage `json:"unserved,omitempty"`
+	Pinned   []usedImage `json:"pinned,omitempty"`
+	Removed  []usedImage `json:"removed,omitempty"`
 }
 
-// newestUses returns the last use of each name and each image, newest first, and at most maxUsed. It names an image
-// by a tag if it can.
+// without returns the lists without the matching names.
+func (l nameLists) without(matches func(usedImage) bool) nameLists {
+	for _, list := range []*[]usedImage{&l.Used, &l.Unserved, &l.Pinned, &l.Removed} {
+		*list = slices.DeleteFunc(slices.Clone(*list), matches)
+	}
+	return l
+}
+
+// lists sorts the record of names in use. A tag that has moved since stands for its new image, which is what a pull, a
+// pin or a preheat would get.
+func (n imageNamer) lists(record []transfers.RecentImage) (l nameLists) {
+	for _, img := range record {
+		name, ok := n.canonical(img.Name)
+		switch u := (usedImage{Name: name, Digest: img.Digest, At: img.At, Bypass: img.Use.Bypass}); {
+		case !ok:
+		case img.Use.State == transfers.NameRemoved:
+			l.Removed = append(l.Removed, usedImage{Name: name, At: img.At})
+		case img.Use.State == transfers.NamePinned:
+			l.Pinned = append(l.Pinned, u)
+		case u.Digest == "":
+			l.Unserved = append(l.Unserved, u)
+		default:
+			l.Used = append(l.Used, u)
+		}
+	}
+	l.Used, l.Unserved, l.Pinned = newestUses(l.Used), newestUses(l.Unserved), newestUses(l.Pinned)
+	l.Unserved = firstN(l.Unserved, maxUsed-len(l.Used)) // a forecast takes no more
+	l.Removed = firstN(newestUses(l.Removed), maxRemoved)
+	for _, list := range [][]usedImage{l.Used, l.Pinned} {
+		for i, u := range list {
+			if ref, err := upstream.ParseRef(u.Name); err == nil && ref.Tag != "" {
+				if tag, ok := n.cachedTag(ref); ok {
+					list[i].Digest = tag.Root.Digest
+				}
+			}
+		}
+	}
+	return l
+}
+
+// newestUses returns the last use of each name, newest first, and at most maxUsed.
 func newestUses(all []usedImage) (kept []usedImage) {
 	slices.SortFunc(all, func(a, b usedImage) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Name, b.Name)) })
-	byName, byID := map[string]int{}, map[listing.ImageID]int{}
+	byName := map[string]int{}
 	for _, u := range all {
-		i, isKept := byName[u.Name]
-		if !isKept {
-			i, isKept = byID[u.id()]
-		}
-		switch {
+		switch i, isKept := byName[u.Name]; {
 		case isKept:
-			byName[u.Name], kept[i].PulledOn = i, union(kept[i].PulledOn, u.PulledOn)
-			if strings.Contains(kept[i].Name, "@") {
-				kept[i].Name = u.Name
+			k := &kept[i]
+			k.Digest, k.PulledOn = cmp.Or(k.Digest, u.Digest), union(k.PulledOn, u.PulledOn)
+			if k.Bypass == "" || u.Bypass == transfers.CauseCertificate {
+				k.Bypass, k.BypassOn = u.Bypass, u.BypassOn
 			}
 		case len(kept) < maxUsed:
-			byName[u.Name], byID[u.id()] = len(kept), len(kept)
-			kept = append(kept, u)
+			byName[u.Name], kept = len(kept), append(kept, u)
 		}
 	}
 	return kept

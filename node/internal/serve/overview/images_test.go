@@ -38,21 +38,22 @@ func TestUsedImages(t *testing.T) {
 	pull := func(name string, at time.Time) transfers.RecentImage {
 		return transfers.RecentImage{Name: name, Digest: one, At: at}
 	}
-	byDigest, byTag := "docker.io/postgres@"+one.String(), []usedImage{{postgres, one, now, nil}}
+	byDigest, byTag := "docker.io/library/postgres@"+one.String(), []usedImage{{Name: postgres, Digest: one, At: now}}
 	for name, c := range map[string]struct {
 		recent recent
 		want   []usedImage
 	}{
-		"two spellings":  {recent{pull(postgres, earlier), pull("index.docker.io/postgres:17", now)}, byTag},
-		"tag and digest": {recent{pull(postgres, earlier), pull(byDigest, now)}, byTag},
-		"a moved tag":    {recent{pull("quay.io/a:moved", now)}, []usedImage{{"quay.io/a:moved", other, now, nil}}},
-		"published":      {recent{pull("alice/app:1", now)}, []usedImage{{"bafkalice/app:1", one, now, nil}}},
-		"a lost alias":   {recent{pull("unknown/app:1", now)}, nil},
-		"a week ago":     {recent{pull(postgres, now.Add(-usedWithin))}, nil},
-		"a signature":    {recent{pull("quay.io/a:sha256-"+one.Encoded()+".sig", now)}, nil},
-		"a fetch":        {recent{{Name: postgres, Digest: one, Infohash: "1", At: now}}, nil},
+		"two spellings": {recent{pull(postgres, earlier), pull("index.docker.io/postgres:17", now)}, byTag},
+		"tag and digest": {
+			recent{pull(postgres, now), pull(byDigest, earlier)},
+			[]usedImage{byTag[0], {Name: byDigest, Digest: one, At: earlier}},
+		},
+		"a moved tag":  {recent{pull("quay.io/a:moved", now)}, []usedImage{{Name: "quay.io/a:moved", Digest: other, At: now}}},
+		"published":    {recent{pull("alice/app:1", now)}, []usedImage{{Name: "bafkalice/app:1", Digest: one, At: now}}},
+		"a lost alias": {recent{pull("unknown/app:1", now)}, nil},
+		"a signature":  {recent{pull("quay.io/a:sha256-"+one.Encoded()+".sig", now)}, nil},
 	} {
-		if diff := cmp.Diff(c.want, namer.usedImages(c.recent, now)); diff != "" {
+		if diff := cmp.Diff(c.want, namer.lists(c.recent).Used); diff != "" {
 			t.Errorf("%s:\n%s", name, diff)
 		}
 	}
@@ -60,7 +61,7 @@ func TestUsedImages(t *testing.T) {
 	for i := range 2 * maxUsed {
 		many = append(many, pull(fmt.Sprintf("quay.io/app%d:1", i), now))
 	}
-	if got := len(namer.usedImages(many, now)); got != maxUsed {
+	if got := len(namer.lists(many).Used); got != maxUsed {
 		t.Errorf("a report has %d images, want %d", got, maxUsed)
 	}
 }
@@ -87,7 +88,7 @@ func TestImagesAtRisk(t *testing.T) {
 		"alone, evicted":    {nil, false, "[]"},
 	} {
 		got := ""
-		for _, img := range imagesAtRisk([]usedImage{{postgres, one, now, nil}}, listing.Holders{Of: []holders{c.holders}}, c.hasSite) {
+		for _, img := range imagesAtRisk([]usedImage{{Name: postgres, Digest: one, At: now}}, listing.Holders{Of: []holders{c.holders}}, c.hasSite) {
 			got += fmt.Sprint(img.Platform, img.Holders)
 		}
 		if got != c.want {
@@ -113,8 +114,8 @@ func TestEvictedPlatformIsAtRisk(t *testing.T) {
 	t.Parallel()
 	const rare = "plan9/386"
 	sum := newSummary(now)
-	sum.add("a", report{Platform: ownPlatform, Used: []usedImage{{postgres, one, now, nil}}})
-	sum.add("c", report{Platform: rare, Used: []usedImage{{postgres, one, earlier, nil}}})
+	sum.add("a", report{Platform: ownPlatform, nameLists: nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: now}}}})
+	sum.add("c", report{Platform: rare, nameLists: nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: earlier}}}})
 	own := []string{ownPlatform}
 	of := [][]listing.Holder{{{Name: "a", Platforms: own}, {Name: "b", Platforms: own}}}
 	for builtFor, want := range map[string]string{rare: rare + "[]", "plan9/arm": ""} {

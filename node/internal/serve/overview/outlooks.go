@@ -97,13 +97,15 @@ func (r *Reader) outlook(ctx context.Context, q question) (o outlook) {
 }
 
 // askOutlooks returns the answers of this node and the members to each question, and how many members gave none.
-func (r *Reader) askOutlooks(ctx context.Context, questions []question) (all [][]outlook, missed int, _ error) {
+func (r *Reader) askOutlooks(
+	ctx context.Context, questions []question, withSite bool,
+) (all [][]outlook, missed int, _ error) {
 	for _, q := range questions {
 		own := r.outlook(ctx, q)
 		own.member.Name = r.deps.Machine
 		all = append(all, []outlook{own})
 	}
-	if !r.deps.Site.HasSecret() {
+	if !withSite {
 		return all, 0, nil
 	}
 	var g errgroup.Group

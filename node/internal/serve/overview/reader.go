@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Deps are the dependencies of a [Reader].
@@ -36,11 +37,13 @@ type Deps struct {
 	Records    kv.Bucket // store.Upstream
 	Status     func(context.Context) (views.Status, error)
 	// Certificates returns those that the node's listeners serve, by the name of their setting.
-	Certificates func() map[string]*x509.Certificate
-	PolicyError  func() error    // why trust.toml cannot be loaded
-	IsFull       func() bool     // whether images did not fit lately
-	Unchecked    func() []string // see mirror.Puller.Unchecked
-	IsPinned     func(digest.Digest) bool
+	Certificates  func() map[string]*x509.Certificate
+	PolicyError   func() error    // why trust.toml cannot be loaded
+	IsFull        func() bool     // whether images did not fit lately
+	Unchecked     func() []string // see mirror.Puller.Unchecked
+	IsPinned      func(digest.Digest) bool
+	Names         func() []transfers.RecentImage // the record of names in use
+	IsThisMachine func(context.Context, upstream.Ref) bool
 	// GlobalName replaces "me", an alias or a domain in an image's name by the author's id. It returns "" if it cannot.
 	GlobalName func(name string) string
 	// Released returns the digest that the name of a published image means, or "".
@@ -103,6 +106,7 @@ func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []sit
 	if err != nil {
 		return nil, nil, err
 	}
+	sum.used = slices.DeleteFunc(sum.used, r.localNames(ctx)) // earlier releases report them
 	sum.add(nameOf(members[0].Member), own)
 	return sum, members, nil
 }
@@ -170,6 +174,7 @@ func (r *Reader) handleReport(ctx context.Context, _ peer.ID, req []byte) ([]byt
 	if err != nil {
 		return nil, err
 	}
+	own.nameLists = own.without(r.localNames(ctx))
 	return peers.Encode(own), nil
 }
 
@@ -229,6 +234,17 @@ func (r *Reader) usage(ctx context.Context, end time.Time) (report, []transfers.
 	}
 	fillPeriods(hours, hourly[len(hourly)-numHours:])
 	fillPeriods(days, sumByDay(days, rows, hourly))
-	used := r.namer().usedImages(t.PullList.Recent(), r.deps.Now())
-	return report{Platform: ownPlatform, Hours: hours, Days: days, Used: used}, rows, nil
+	return report{Platform: ownPlatform, Hours: hours, Days: days, nameLists: r.namer().lists(r.deps.Names())}, rows, nil
+}
+
+// localNames returns a function that reports whether a name means this machine, and so concerns no other member.
+func (r *Reader) localNames(ctx context.Context) func(usedImage) bool {
+	byHost := map[string]bool{}
+	return func(u usedImage) bool {
+		ref, err := upstream.ParseRef(u.Name)
+		if _, ok := byHost[ref.Host]; !ok && err == nil {
+			byHost[ref.Host] = r.deps.IsThisMachine(ctx, ref)
+		}
+		return byHost[ref.Host]
+	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // unsigned is the obstacle of a signature rule.
@@ -31,7 +32,14 @@ func (e evidence) judge() ImageAtRisk {
 	u := e.image
 	needed := slices.DeleteFunc(slices.Clone(e.offered), func(p string) bool { return !slices.Contains(u.PulledOn, p) })
 	img := ImageAtRisk{Name: u.Name, Digest: u.Digest, LastUsed: u.At, Fails: true}
-	if img.Platform, img.Holders = scarcestPlatform(e.holders, needed); len(img.Holders) == 0 {
+	img.Platform, img.Holders = scarcestPlatform(e.holders, needed)
+	if u.Bypass == transfers.CauseCertificate || u.Bypass != "" && len(img.Holders) == 0 {
+		if img.Reason, img.Fix = explainBypass(u); u.BypassOn != "" {
+			img.Reason += " (on " + u.BypassOn + ")"
+		}
+		return img
+	}
+	if len(img.Holders) == 0 {
 		img.Reason, img.Fix = "no complete copy", "dockchain pin "+u.Name+platformFlag(img.Platform)
 		return img
 	}
@@ -51,13 +59,41 @@ func (e evidence) judge() ImageAtRisk {
 		}
 	}
 	if img.Fails = false; senders == 1 && e.hasSite {
-		img.Reason, img.Fix = "only on "+img.Holders[0], "set site_copies to 2, or run dockchain preheat --site "+u.Name
+		img.Reason, img.Fix = "only on "+img.Holders[0], copyFix+u.Name
 		if len(img.Holders) > 1 {
 			img.Reason = "only one member would pass it on"
 			_, img.Fix = explain(tags.NeedsLogin, u.Name, u.id().Repository)
 		}
 	}
 	return img
+}
+
+const copyFix = "set site_copies to 2, or run dockchain preheat --site "
+
+// onlyOneWithTag returns the name of a member if the site would lose the image's tag with it.
+func (e evidence) onlyOneWithTag(offers []outlook) string {
+	offers = slices.DeleteFunc(slices.Clone(offers), func(o outlook) bool { return o.Offer.Digest != e.image.Digest })
+	needsOffer := slices.ContainsFunc(e.outlooks, func(o outlook) bool { return o.ToClients == nil })
+	if len(offers) != 1 || !needsOffer {
+		return ""
+	}
+	return nameOf(offers[0].member)
+}
+
+func explainBypass(u usedImage) (reason, fix string) {
+	const bypassed = "it bypassed the node"
+	orRemove := "; if you do not need it, dockchain rm " + u.Name
+	switch u.Bypass {
+	case transfers.CauseDenied, transfers.CauseHelper:
+		host, _, _ := strings.Cut(u.Name, "/")
+		return bypassed + ": it is private or misspelt",
+			"run docker login " + host + " as the node's user, and pull it again" + orRemove
+	case transfers.CauseCertificate:
+		return bypassed + ", which cannot verify its registry", "run dockchain setup, and pull it again" + orRemove
+	case transfers.CauseUnknownHost:
+		return bypassed + ", which cannot find its registry", "run dockchain setup, and pull it again" + orRemove
+	}
+	return bypassed + ", which could not get it", "dockchain pin " + u.Name + orRemove
 }
 
 func platformFlag(platform string) string {

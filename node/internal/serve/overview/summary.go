@@ -45,13 +45,14 @@ func (s *summary) add(member string, r report) {
 	for _, c := range r.MostPulled {
 		s.pulls[c.Name] += c.Pulls
 	}
-	for _, u := range r.Used {
+	for _, u := range slices.Concat(r.Used, r.Unserved) {
+		u.BypassOn = member
 		if r.Platform != "" {
 			u.PulledOn = []string{r.Platform}
 		}
 		s.used = append(s.used, u)
 	}
-	s.used = newestUses(s.used)
+	s.used = newestUses(append(s.used, r.Pinned...)) // a pin may be for any platform
 }
 
 func (s *summary) addProblems(member string, all []views.CacheProblem) {

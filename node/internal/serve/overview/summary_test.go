@@ -35,7 +35,7 @@ func TestRegistryStates(t *testing.T) {
 func TestSummaryMergesMembers(t *testing.T) {
 	t.Parallel()
 	a, b := sampleReport(), sampleReport()
-	b.Registries[0].State, b.Registries[0].Since, b.Used[0] = registryFailing, earlier, usedImage{postgres, other, earlier, nil}
+	b.Registries[0].State, b.Registries[0].Since, b.Used[0] = registryFailing, earlier, usedImage{Name: postgres, Digest: other, At: earlier}
 	s := newSummary(now)
 	s.add("b", b)
 	s.add("a", a)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -22,6 +21,7 @@ const (
 	maxRegistries = 64
 	maxCounts     = 100
 	maxUsed       = listing.MaxHolderQuery + 1 // the last one shows that there are more
+	maxRemoved    = 100
 	maxLabel      = 64
 	maxText       = 1000
 	maxFix        = 16 << 10 // a fix may repeat all mirrors of a machine
@@ -41,7 +41,7 @@ type report struct {
 	Hours      []PeriodBytes        `json:"hours"`
 	Days       []PeriodBytes        `json:"days"`
 	MostPulled []PullCount          `json:"most_pulled,omitempty"`
-	Used       []usedImage          `json:"used,omitempty"`
+	nameLists
 }
 
 func decodeReportRequest(b []byte) (q reportRequest, err error) {
@@ -66,7 +66,10 @@ func (r *report) check() bool {
 		checkAll(r.Hours, numHours, (*PeriodBytes).check) &&
 		checkAll(r.Days, numDays, (*PeriodBytes).check) &&
 		checkAll(r.MostPulled, maxCounts, (*PullCount).check) &&
-		checkAll(r.Used, maxUsed, (*usedImage).check)
+		checkAll(r.Used, maxUsed, (*usedImage).check) &&
+		checkAll(r.Pinned, maxUsed, (*usedImage).check) &&
+		checkAll(r.Unserved, maxUsed, (*usedImage).checkName) &&
+		checkAll(r.Removed, maxRemoved, (*usedImage).checkName)
 }
 
 func checkAll[T any](all []T, limit int, check func(*T) bool) bool {
@@ -101,8 +104,11 @@ func (p *PeriodBytes) check() bool {
 
 func (c *PullCount) check() bool { return isImageName(c.Name) && peers.ValidAmounts(c.Pulls) }
 
-func (u *usedImage) check() bool {
-	return isImageName(u.Name) && image.CheckDigest(u.Digest) == nil && validTimes(u.At)
+func (u *usedImage) check() bool { return u.Digest != "" && u.checkName() }
+
+// checkName is check for a name that needs no digest.
+func (u *usedImage) checkName() bool {
+	return isImageName(u.Name) && isOptionalDigest(u.Digest) && validTimes(u.At) && len(u.Bypass) <= maxLabel
 }
 
 // isImageName keeps a member from putting a link or a path behind the page's buttons.

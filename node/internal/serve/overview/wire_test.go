@@ -16,7 +16,7 @@ func sampleReport() report {
 		Registries: []RegistryState{{Host: "docker.io", State: registryOK, Pulls: 3}},
 		Hours:      []PeriodBytes{{FromDisk: 5}},
 		MostPulled: []PullCount{{postgres, 3}},
-		Used:       []usedImage{{postgres, one, now, nil}},
+		nameLists:  nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: now}}},
 	}
 }
 

@@ -38,6 +38,7 @@ type CollectorDeps struct {
 	LocalRegistry Shelf         // nil without a local registry
 	MustKeep      KeepList      // may be nil
 	Clients       activePulls
+	Names         usedNames // may be nil
 	Reads         *transfers.ReadLog
 	Validator     validator
 	Blocks        *authorlog.Blocks

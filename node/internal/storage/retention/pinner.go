@@ -56,6 +56,12 @@ type PinnerDeps struct {
 	PinState   *PinState
 	Loads      *Loads
 	Pulls      pullService
+	Metadata   metadataKeeper // may be nil
+}
+
+// A metadataKeeper stores the signatures and other manifests of a pin. [mirror.MetadataKeeper] implements it.
+type metadataKeeper interface {
+	Renew(ctx context.Context, name string, root digest.Digest)
 }
 
 // pinnerSeeder is the part of [seed.Seeder] that a Pinner uses.

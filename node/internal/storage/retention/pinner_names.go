@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -117,4 +118,21 @@ func (pn *Pinner) unpinAs(rec pinRecord, target string) error {
 		}
 	}
 	return pn.dropPin(rec.Digest)
+}
+
+// Names returns the names of all pins, for the record of names in use.
+func (s *PinState) Names() (all []transfers.RecentImage) {
+	for _, rec := range s.Pins.List() {
+		names := rec.names
+		if rec.Author == "" {
+			names = names.with(rec.Name)
+		} else if len(names) == 0 && rec.Name != "" {
+			names = pinNames{string(rec.Author) + "/" + rec.Name}
+		}
+		for _, name := range names {
+			use := transfers.Use{State: transfers.NamePinned}
+			all = append(all, transfers.RecentImage{Name: name, Digest: rec.Digest, At: rec.Added, Use: use})
+		}
+	}
+	return all
 }

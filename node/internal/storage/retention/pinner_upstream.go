@@ -160,7 +160,13 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 			return err
 		}
 	}
-	if _, whole := pn.measure(ctx, rec); whole || pn.deps.Pause.Active() {
+	if pn.deps.Pause.Active() {
+		return nil
+	}
+	if _, whole := pn.measure(ctx, rec); whole {
+		if pn.deps.Metadata != nil {
+			pn.deps.Metadata.Renew(ctx, ref.Name(), rec.Digest)
+		}
 		return nil
 	}
 	ctx, report, stop := withStallTimeout(transfers.WithBackground(ctx), time.Minute, nil) // other pins are waiting

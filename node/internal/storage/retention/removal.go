@@ -48,7 +48,7 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	defer done()
 	c, err := gc.selectImage(ctx, req.Image)
 	if err == nil && c.isEmpty() {
-		err = gc.notFoundError(ctx, req.Image)
+		return gc.removeAbsent(ctx, req)
 	}
 	if err != nil {
 		return Removed{}, err
@@ -64,6 +64,9 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)
 	}
 	out, err := r.run(context.WithoutCancel(ctx)) // do not stop halfway
+	if err == nil {
+		gc.endUses(gc.usesOf(req.Image, r.removedRoots()...))
+	}
 	gc.disk.listed.invalidate()
 	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
 	return out, errdefs.SpaceError(err)

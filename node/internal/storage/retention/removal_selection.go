@@ -331,7 +331,7 @@ func (gc *Collector) notFoundError(ctx context.Context, text string) error {
 			return fmt.Errorf("%w: it is part of %s; remove that image", errdefs.ErrNotFound, whole)
 		}
 	}
-	return fmt.Errorf("%w: no such image is on this disk", errdefs.ErrNotFound)
+	return errNotOnDisk
 }
 
 // parentImageName names the image that a manifest or another file belongs to; "" if none does.

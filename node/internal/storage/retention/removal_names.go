@@ -1,0 +1,62 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// usedNames is the record of names in use. [transfers.PullList] implements it.
+type usedNames interface {
+	Names() []transfers.RecentImage
+	RemoveName(name string)
+}
+
+// usesOf returns the names in use that text means, and those of the images with the given digests.
+func (gc *Collector) usesOf(text string, roots ...digest.Digest) []transfers.RecentImage {
+	if gc.deps.Names == nil {
+		return nil
+	}
+	if ref, ok, err := gc.deps.Shares.ParseUpstreamRef(text); ok && err == nil {
+		text = transfers.CanonicalName(ref.String())
+	}
+	target, err := gc.deps.Catalog.ParseTarget(text)
+	isSame := func(name string) bool {
+		if name == text || err != nil || target.Author == "" {
+			return name == text
+		}
+		t, err := gc.deps.Catalog.ParseTarget(name) // an author has several names
+		t.Ref.Author = target.Ref.Author
+		return err == nil && t.Author == target.Author && t.Ref == target.Ref
+	}
+	return slices.DeleteFunc(gc.deps.Names.Names(), func(img transfers.RecentImage) bool {
+		return img.Use.State != transfers.NamePulled || !slices.Contains(roots, img.Digest) && !isSame(img.Name)
+	})
+}
+
+func (gc *Collector) endUses(all []transfers.RecentImage) {
+	for _, img := range all {
+		gc.deps.Names.RemoveName(img.Name)
+	}
+}
+
+// removeAbsent removes a name whose image is not on the disk, because it was evicted or has bypassed the node.
+func (gc *Collector) removeAbsent(ctx context.Context, req RemoveRequest) (Removed, error) {
+	uses, err := gc.usesOf(req.Image), gc.notFoundError(ctx, req.Image)
+	if len(uses) == 0 || !errors.Is(err, errNotOnDisk) {
+		return Removed{}, err
+	}
+	if !req.DryRun {
+		gc.endUses(uses)
+	}
+	note := "It was not on this disk. The node no longer counts it as used."
+	return Removed{Ref: uses[0].Name, Digest: uses[0].Digest.String(), Notes: []string{note}}, nil
+}
+
+var errNotOnDisk = fmt.Errorf("%w: no such image is on this disk", errdefs.ErrNotFound)

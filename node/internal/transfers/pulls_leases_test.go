@@ -15,7 +15,7 @@ import (
 func TestPullLease(t *testing.T) {
 	t.Parallel()
 	listings := map[digest.Digest]listing{
-		"index": {[]uint32{checksum("amd64"), checksum("arm64")}, []digest.Digest{"amd64", "arm64"}},
+		"index": {parts: []uint32{checksum("amd64"), checksum("arm64")}, manifests: []digest.Digest{"amd64", "arm64"}},
 		"amd64": {parts: []uint32{checksum("a"), checksum("b")}},
 		"arm64": {parts: []uint32{checksum("c"), checksum("d")}},
 	}

@@ -63,7 +63,10 @@ func (p *Puller) checkResolved(
 	if err := req.Approve(ctx, got.Root); err != nil {
 		return err
 	}
-	if req.Wholly && !req.Peek {
+	// containerd also reads the manifests of platforms whose layers it does not need.
+	mayBeMetadata := ref.Digest != "" && transfers.EngineOf(req.Client) == transfers.ContainerdEngine &&
+		len(p.deps.Pulled.IndexesWith(ref.Name(), ref.Digest)) > 0
+	if req.Wholly && !req.Peek && !mayBeMetadata {
 		return p.ensureBlobs(ctx, who, ref, got)
 	}
 	return nil

@@ -26,7 +26,7 @@ func TestDecodeReport(t *testing.T) {
 	dirty.Problems[0].Text += "\x1b"
 	dirty.Problems[0].Members, dirty.Registries[0].Members = []string{"another"}, []string{"another"}
 	got, err := decodeReport(peers.Encode(dirty))
-	if diff := cmp.Diff(sampleReport(), got); err != nil || diff != "" {
+	if diff := cmp.Diff(sampleReport(), got, cmp.AllowUnexported(report{})); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	for name, spoil := range map[string]func(*report){

@@ -46,7 +46,9 @@ func (s *summary) add(member string, r report) {
 		s.pulls[c.Name] += c.Pulls
 	}
 	for _, u := range slices.Concat(r.Used, r.Unserved) {
-		u.BypassOn = member
+		if u.Bypass != "" {
+			u.BypassOn = member
+		}
 		if r.Platform != "" {
 			u.PulledOn = []string{r.Platform}
 		}

@@ -2,9 +2,6 @@ package transfers
 
 import (
 	"cmp"
-	"crypto/tls"
-	"errors"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -151,9 +148,6 @@ func (p *PullList) RecordBypass(req PullRequest, repo string, err error) {
 		return
 	}
 	kind := kindOf(err)
-	if _, isPlain := errors.AsType[tls.RecordHeaderError](err); isPlain || errors.Is(err, http.ErrSchemeMismatch) {
-		kind = CauseCertificate
-	}
 	p.recent.changeName(req.Target, func(img *RecentImage) {
 		switch {
 		case kind != CauseNotFound:

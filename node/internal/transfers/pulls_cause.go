@@ -69,7 +69,7 @@ func kindOf(err error) string {
 		return CauseDamaged
 	case errors.Is(err, login.ErrHelperFailed):
 		return CauseHelper
-	case isUntrusted:
+	case isUntrusted, response.IsUntrusted(err):
 		return CauseCertificate
 	case lookup != nil && lookup.IsNotFound:
 		return CauseUnknownHost

@@ -67,11 +67,12 @@ func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) c
 	for _, ref.Tag = range img.Tags[:min(len(img.Tags), maxCopyTags)] {
 		if t, ok := p.tags.Describe(ref, img.Root.Digest); ok {
 			t.Anonymous = t.Anonymous && !d.Restricted
-			d.Tags = append(d.Tags, t)
+			if len(d.Tags) < listing.MaxMemberTags && !t.Unverified {
+				d.Tags = append(d.Tags, t)
+			} else {
+				d.MoreTags = append(d.MoreTags, t)
+			}
 		}
-	}
-	if n := listing.MaxMemberTags; len(d.Tags) > n {
-		d.Tags, d.MoreTags = d.Tags[:n], d.Tags[n:]
 	}
 	for b := range p.metadataOf(img.Root) {
 		if p.deps.Site.HasForCopy(img.Repository, b.Digest, b.Size) {

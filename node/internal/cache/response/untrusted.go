@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"net/http"
 )
 
 // IsUntrusted reports whether a server has answered with plain HTTP, or with a certificate that a client with other
@@ -12,5 +13,5 @@ func IsUntrusted(err error) bool {
 	_, isRejected := errors.AsType[*tls.CertificateVerificationError](err)
 	_, isPlain := errors.AsType[tls.RecordHeaderError](err)
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
-	return isPlain || isRejected && (!isInvalid || invalid.Reason != x509.Expired)
+	return isPlain || errors.Is(err, http.ErrSchemeMismatch) || isRejected && (!isInvalid || invalid.Reason != x509.Expired)
 }

@@ -13,10 +13,11 @@ import (
 
 // A Copy goes with the copy of an image from one member to another. Its times are as in answerResponse.
 type Copy struct {
-	Tag       string `json:"tag"`
-	Age       int64  `json:"age"`
-	Slack     int64  `json:"slack,omitempty"`
-	Anonymous bool   `json:"anonymous,omitempty"`
+	Tag        string `json:"tag"`
+	Age        int64  `json:"age"`
+	Slack      int64  `json:"slack,omitempty"`
+	Anonymous  bool   `json:"anonymous,omitempty"`
+	Unverified bool   `json:"unverified,omitempty"` // see [pulled.TagRecord]
 }
 
 // Describe returns tag ref for a copy of image d, unless the tag now means something else.
@@ -26,11 +27,16 @@ func (ts *Resolver) Describe(ref upstream.Ref, d digest.Digest) (_ Copy, ok bool
 	if a.Root == nil || a.Root.Digest != d {
 		return Copy{}, false
 	}
-	return Copy{Tag: ref.Tag, Age: a.Age, Slack: a.Slack, Anonymous: ts.IsOpen(ref, *rec)}, true
+	return Copy{
+		Tag: ref.Tag, Age: a.Age, Slack: a.Slack, Anonymous: ts.IsOpen(ref, *rec), Unverified: ts.isUnverified(ref),
+	}, true
 }
 
 // AddCopy remembers that tag t of ref's repository meant root at the time checked, unless it knows a newer answer.
 func (ts *Resolver) AddCopy(ref upstream.Ref, t Copy, root image.Descriptor, holder peer.ID, checked time.Time) {
+	if t.Unverified && ts.verifies(ref) {
+		return
+	}
 	ref.Tag = t.Tag
 	rec := pulled.TagRecord{
 		Root:       root,
@@ -39,6 +45,7 @@ func (ts *Resolver) AddCopy(ref upstream.Ref, t Copy, root image.Descriptor, hol
 		FromMember: holder.String(),
 		Anonymous:  t.Anonymous,
 		Waived:     !t.Anonymous,
+		Unverified: t.Unverified,
 	}
 	ts.memory.change(canonicalTag(ref), func(a *answer) { a.hearImage(rec, ts.deps.Clock.Now()) })
 	ts.cache(ref, rec)

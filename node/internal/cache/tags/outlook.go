@@ -20,16 +20,17 @@ const (
 	NeedsLogin Obstacle = "login"
 	Refused    Obstacle = "refused" // by the registry
 	Deleted    Obstacle = "deleted"
-	OtherImage Obstacle = "other" // it takes another image for the newest
+	OtherImage Obstacle = "other" // it takes another image for the newest, or distrusts the offer
 	Blocked    Obstacle = "blocked"
 )
 
 // An Offer is what a member would tell the others about a tag in an outage.
 type Offer struct {
-	Digest  digest.Digest `json:"digest,omitempty"`
-	Refusal Obstacle      `json:"refusal,omitempty"`
-	Age     time.Duration `json:"age,omitempty"`
-	Waived  bool          `json:"waived,omitempty"`
+	Digest     digest.Digest `json:"digest,omitempty"`
+	Refusal    Obstacle      `json:"refusal,omitempty"`
+	Age        time.Duration `json:"age,omitempty"`
+	Waived     bool          `json:"waived,omitempty"`
+	Unverified bool          `json:"unverified,omitempty"`
 }
 
 // Whole says for which platforms somebody could get all blobs of an image. An artifact has the platform "".
@@ -69,7 +70,7 @@ func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
 	if private := f.tags.waivedAnswer(ref); a.Root == nil && private.isKnown() {
 		a = private
 	}
-	o := Offer{Age: a.age(), Waived: a.Waived}
+	o := Offer{Age: a.age(), Waived: a.Waived, Unverified: a.isKnown() && f.tags.isUnverified(ref)}
 	if a.Root != nil {
 		o.Digest = a.Root.Digest
 	} else if a.isKnown() {
@@ -133,6 +134,9 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 
 // wouldAccept reports whether a member's offer would be the newest image of tag ref here.
 func (f *Forecaster) wouldAccept(ref upstream.Ref, offer Offer) bool {
+	if offer.Unverified && f.tags.verifies(ref) {
+		return false
+	}
 	a, now := f.tags.memory.get(canonicalTag(ref)), f.tags.deps.Clock.Now()
 	heard := pulled.TagRecord{Root: image.Descriptor{Digest: offer.Digest}, Checked: now.Add(-offer.Age), FromMember: "any"}
 	a.hearImage(heard, now)

@@ -18,8 +18,9 @@ const networkFix = "check the registry's status page, and the machine's network 
 var faults = map[string]struct{ cause, fix string }{
 	transfers.CauseBlocked: {"HOST is blocked",
 		"allow HOST in the proxy or firewall; dockchain pulls has the error"},
-	transfers.CauseCertificate: {"the node does not trust the certificate of HOST",
-		"add its authority to the machine's CAs, check the clock, and restart the node"},
+	transfers.CauseCertificate: {"HOST has no certificate that the node trusts",
+		"repeat dockchain setup if your clients accept it; otherwise add its authority to the machine's CAs, " +
+			"check the clock, and restart the node"},
 	transfers.CauseHelper: {"the credential helper for HOST fails",
 		"run the helper as the node's user, and log in again; dockchain pulls has the error"},
 	transfers.CauseDamaged:     {"files on the disk were damaged", "pull again, and check the disk"},
@@ -91,6 +92,9 @@ func failureProblem(f transfers.Failure) *health.Problem {
 	p := &health.Problem{Text: "pulls from " + f.Registry + " have failed", Failed: f.Pulls >= minFailedPulls}
 	if f.Registry == transfers.ReleasedLabel {
 		p.Text = "pulls of published images have failed"
+	}
+	if f.Kind == transfers.CauseCertificate { // the clients may well accept it
+		p.Text, p.Failed = "pulls from "+f.Registry+" cannot use the node", false
 	}
 	p.Cause, p.Fix = describeFault(f.Kind, f.Host)
 	return p

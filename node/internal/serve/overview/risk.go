@@ -165,7 +165,7 @@ func explain(o tags.Obstacle, name, repository string) (reason, fix string) {
 	case tags.Refused:
 		return "the registry has refused it", "get access at the registry, and pull it again"
 	case tags.OtherImage:
-		return "the tag would mean another image", "dockchain preheat --site " + name
+		return "the tag would mean another image, or none", "dockchain preheat --site " + name
 	case unsigned:
 		return "the cached signatures do not satisfy your rule", "dockchain verify " + name
 	}

@@ -82,6 +82,7 @@ func Parse(deps Deps, inputs ...Input) Result {
 	for _, project := range p.projects {
 		p.compose(project)
 	}
+	p.addPossibleImages()
 	return p.result
 }
 
@@ -89,7 +90,8 @@ type parser struct {
 	deps     Deps
 	result   Result
 	projects []project
-	opened   int // compose files that others refer to
+	possible []project // the same files, merged also in doubt
+	opened   int       // compose files that others refer to
 }
 
 // A file is one of the files that a parser reads.

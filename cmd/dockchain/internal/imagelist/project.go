@@ -19,6 +19,39 @@ func (f *file) addToProject(doc *yaml.Node) {
 		i, f.projects = len(f.projects), append(f.projects, nil)
 	}
 	f.projects[i] = f.projects[i].with(f, doc, f.resolve(".env"))
+	if len(f.possible) == 0 || (definition{f, doc}).isApartFrom(f.possible[len(f.possible)-1]) {
+		f.possible = append(f.possible, nil)
+	}
+	last := &f.possible[len(f.possible)-1]
+	*last = last.with(f, doc, f.resolve(".env"))
+}
+
+// isApartFrom reports whether the document d is clearly no part of p.
+func (d definition) isApartFrom(p project) bool {
+	_, err := d.deps.ReadFile(d.resolve(".env"))
+	isMain := slices.Contains([]string{"compose", "docker-compose"}, stem(d.path))
+	rel, _ := filepath.Rel(p[0].dir, d.dir)
+	return slices.ContainsFunc(p, d.hasOtherName) || (isMain || err == nil) && !filepath.IsLocal(rel) ||
+		isMain && err == nil && rel != "."
+}
+
+// addPossibleImages adds the images that compose would run if the files in doubt were merged too.
+func (p *parser) addPossibleImages() {
+	if len(p.projects) < 2 {
+		return
+	}
+	sure := p.result
+	p.result, p.opened = Result{}, 0
+	for _, project := range p.possible {
+		p.compose(project)
+	}
+	for _, img := range p.result.Images {
+		if !img.Local && !slices.Contains(sure.Images, img) {
+			sure.Images = append(sure.Images, img)
+			sure.Problems = slices.DeleteFunc(sure.Problems, func(m Message) bool { return m.Position == img.Position })
+		}
+	}
+	p.result = sure
 }
 
 // belongsTo reports whether the document d is clearly a part of p.

@@ -11,6 +11,7 @@ func TestSecondComposeFile(t *testing.T) {
 	const first = "services:\n  db: {image: 'db:16', platform: linux/arm64}"
 	for name, c := range map[string]struct{ path, services, want string }{
 		"first file's .env": {"sub/o.yaml", "{db: {}, web: {image: 'web:${A}'}}", "2 ~db:16 linux/arm64, 1 ~web:1"},
+		"in doubt":          {"sub/o.yaml", "{web: {image: 'web:${A}'}}", "2 ~db:16 linux/arm64, 1 ~web:8, 1 ~web:1"},
 		"other image":       {"f.o.yaml", "{db: {image: 'db:17'}}", "1 ~db:17 linux/arm64, 2 skipped"},
 		"other platform":    {"o.yaml", "{db: {platform: linux/amd64}}", "2 ~db:16 linux/amd64"},
 		"only ports":        {"o.yaml", "{db: {ports: [80]}}", "2 ~db:16 linux/arm64"},

@@ -44,11 +44,15 @@ func (c *Client) Ping(ctx context.Context, ref Ref) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	base, _, _ := strings.Cut(r.server.path(ref.path(), "tags", "list"), "/v2/")
+	return c.ping(ctx, r.server, ref)
+}
+
+func (c *Client) ping(ctx context.Context, p endpoint, ref Ref) error {
+	base, _, _ := strings.Cut(p.path(ref.path(), "tags", "list"), "/v2/")
 	v := &request{
-		hostClient: c.hostClient(r.server),
+		hostClient: c.hostClient(p),
 		ctx:        ctx,
-		to:         r.server,
+		to:         p,
 		client:     &login.Client{},
 		method:     http.MethodGet,
 		path:       base + "/v2/",

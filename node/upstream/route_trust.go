@@ -2,6 +2,8 @@ package upstream
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -36,6 +38,28 @@ func (c *Client) IsThisMachine(ctx context.Context, ref Ref) bool {
 	isLocal := func(p endpoint) bool { return c.locate(ctx, p.host).isLoopback }
 	// Without DNS, a real registry's name does not resolve either.
 	return isLocal(r.server) || hasPrivateName(bareHost(ref.Host)) && slices.ContainsFunc(r.mirrors, isLocal)
+}
+
+// Alias returns a hash of the other servers that resolve ref's tags since "dockchain setup", or "". Machines with
+// different aliases may mean different images by one tag. The mirrors of Docker Hub do not count.
+func (c *Client) Alias(ref Ref) string {
+	if c.cfg.MachineDir != "" {
+		return ""
+	}
+	r, _ := c.routeOf(ref) // requests report the error
+	if ref.isHub() {
+		r.mirrors = nil
+	}
+	var servers []string
+	for _, p := range append(r.mirrors, r.server) {
+		if !r.instead && p.ns != "" && p.settings().Resolve {
+			servers = append(servers, p.host+p.settings().URL.Path)
+		}
+	}
+	if servers == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(servers, " "))))
 }
 
 // isOnlyAlias reports whether ref's registry seems to exist only in the [host] tables that setup has passed on, as in

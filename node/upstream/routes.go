@@ -20,6 +20,8 @@ const (
 	mirrorTimeout = 30 * time.Second
 	// mirrorCooldown is how long a mirror that did not respond is asked last.
 	mirrorCooldown = time.Minute
+	// A mirror that has not responded after mirrorPingDelay must answer a ping within mirrorPingTimeout.
+	mirrorPingDelay, mirrorPingTimeout = 300 * time.Millisecond, time.Second
 )
 
 // A route lists the endpoints that serve a registry's images.
@@ -114,7 +116,7 @@ func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Respo
 	c = c.sender(ctx)
 	r, err := c.routeOf(ref)
 	switch {
-	case errors.Is(err, machine.ErrUnknownKey):
+	case errors.Is(err, machine.ErrUnknownKey), errors.Is(err, machine.ErrOutdated):
 		return nil, fmt.Errorf("%w: %w", ErrDenied, err)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
@@ -141,15 +143,13 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 	if asClient {
 		return c.askAs(ctx, c.identity.Client, r, ref, call)
 	}
-	var healthy, silent []endpoint
-	for _, p := range r.mirrors {
-		if until, _ := c.silentMirrors.Get(p.host); c.cfg.Now().Before(until) {
-			silent = append(silent, p)
-		} else {
-			healthy = append(healthy, p)
-		}
+	isSilent := func(p endpoint) bool {
+		until, _ := c.silentMirrors.Get(p.host)
+		return c.cfg.Now().Before(until)
 	}
-	res, mirrorErr := c.askMirrors(ctx, healthy, ref, call)
+	healthy := slices.DeleteFunc(slices.Clone(r.mirrors), isSilent)
+	hasFallback := len(r.mirrors) > 0 && c.cfg.MachineDir == "" && !c.isOnlyAlias(ctx, ref)
+	res, mirrorErr := c.askMirrors(ctx, healthy, ref, call, hasFallback)
 	if res != nil {
 		return res, nil
 	}
@@ -157,7 +157,12 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 	if err == nil {
 		return res, nil
 	}
-	res, silentErr := c.askMirrors(ctx, silent, ref, call)
+	hasAnswered := response.Of(err).Status != 0
+	silent := slices.DeleteFunc(slices.Clone(r.mirrors), func(p endpoint) bool {
+		wasAsked := slices.ContainsFunc(healthy, func(other endpoint) bool { return other.entry == p.entry })
+		return wasAsked && (!hasFallback || hasAnswered || !isSilent(p)) // a slow one gets more time now
+	})
+	res, silentErr := c.askMirrors(ctx, silent, ref, call, hasFallback && hasAnswered)
 	if res != nil {
 		return res, nil
 	}
@@ -166,6 +171,10 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 			e.FromMirror = true
 		}
 		return nil, mirrorErr
+	}
+	isMirrorDown := slices.ContainsFunc(r.mirrors, isSilent) || response.Of(mirrorErr).Status >= http.StatusInternalServerError
+	if e, ok := errors.AsType[*response.Error](err); ok && hasFallback && isMirrorDown {
+		e.FromMirror = true // the image may exist only there, so this is no deletion
 	}
 	return nil, err
 }
@@ -196,23 +205,43 @@ func (c *Client) askRenamingMirrors(
 }
 
 // askMirrors returns the first successful response of the mirrors, or else the last one's error, if any.
+// With hurry, it does not wait for one that drops packets.
 func (c *Client) askMirrors(
-	ctx context.Context, mirrors []endpoint, ref Ref, call apiCall,
+	ctx context.Context, mirrors []endpoint, ref Ref, call apiCall, hurry bool,
 ) (_ *http.Response, last error) {
 	for _, p := range mirrors {
-		began := c.cfg.Now()
-		res, err := c.doAt(Promptly(ctx), p, ref.path(), call)
+		began, asking, stop := c.cfg.Now(), ctx, func() {}
+		if hurry {
+			asking, stop = c.whileAlive(ctx, p, ref)
+		}
+		res, err := c.doAt(Promptly(asking), p, ref.path(), call)
+		stop()
 		if err == nil {
 			c.silentMirrors.Delete(p.host)
 			return res, nil
 		}
 		last = err
 		// A caller that gives up early says nothing about the mirror.
-		if now := c.cfg.Now(); ctx.Err() == nil && IsAway(err) || now.Sub(began) >= dialTimeout {
+		if now := c.cfg.Now(); ctx.Err() == nil && (IsAway(err) || asking.Err() != nil) || now.Sub(began) >= dialTimeout {
 			c.silentMirrors.Set(p.host, now.Add(mirrorCooldown))
 		}
 	}
 	return nil, last
+}
+
+// whileAlive returns a context that ends if mirror p fails to answer a ping before stop is called.
+func (c *Client) whileAlive(ctx context.Context, p endpoint, ref Ref) (_ context.Context, stop func()) {
+	alive, giveUp := context.WithCancel(ctx)
+	pinging, cancel := context.WithTimeout(ctx, mirrorPingDelay+mirrorPingTimeout)
+	timer := time.AfterFunc(mirrorPingDelay, func() {
+		if err := c.ping(pinging, p, ref); err != nil && errors.Is(pinging.Err(), context.DeadlineExceeded) {
+			giveUp()
+		}
+	})
+	return alive, func() {
+		timer.Stop()
+		cancel()
+	}
 }
 
 // askServer sends call to r's server. If a mirror from Config.Instead lacks an official Docker Hub image, it retries

@@ -25,9 +25,10 @@ func (d hostDirs) editHosts(p *Plan, o Options, old record) error {
 		return nil
 	}
 	hidden := "" // a registry whose settings would be lost behind _default
-	for _, host := range hosts {
+	aliased := aliasedByOthers(p.Client, o)
+	for _, host := range slices.Compact(slices.Sorted(slices.Values(append(hosts, aliased...)))) {
 		from, err := d.find(host, old)
-		if err == nil && (from == "" || filepath.Base(from) == defaultHostDir) {
+		if err == nil && (from == "" || filepath.Base(from) == defaultHostDir) && !slices.Contains(aliased, host) {
 			continue // the folder is from an earlier setup, or is hidden already
 		}
 		if err == nil {

@@ -38,8 +38,9 @@ func (o Options) canPassOn() bool {
 // registrySettings say how a client reaches one registry without the node.
 type registrySettings struct {
 	hostsConfig
-	host string
-	dir  string // the folder that they come from, or ""
+	host        string
+	isInherited bool   // from daemon.json
+	dir         string // the folder that they come from, or ""
 }
 
 // settingsOf returns the client's settings for host. old is the undo record of the previous setup.
@@ -54,6 +55,7 @@ func (d hostDirs) settingsOf(host string, o Options, old record) (s registrySett
 	// The node accepts any registry on loopback by itself.
 	if d.inherited != nil && len(s.hosts) == 0 && s.server() == "" && !IsLocal(host) && !IsLocal(host+":443") {
 		maps.Copy(s.topLevel, d.inherited(host).topLevel)
+		s.hosts, s.isInherited = d.inherited(host).hosts, true
 	}
 	s.hosts = slices.DeleteFunc(s.hosts, func(e hostEntry) bool { return o.isNode(endpointAt(e.url).Addr) })
 	if o.isNode(endpointAt(s.server()).Addr) {
@@ -121,11 +123,24 @@ func withoutSecrets(address string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
+// ownAliases is aliases, but without the mirrors of a public registry, which have the same images.
+func (s registrySettings) ownAliases() []string {
+	if (s.host == defaultHostDir || slices.Contains(DefaultHosts(), s.host)) && s.isItself(s.server()) {
+		return nil
+	}
+	return s.aliases()
+}
+
+// hasSecretPath reports whether an alias has a path that other users cannot read. It may hold a token.
+func (s registrySettings) hasSecretPath() bool {
+	info, err := os.Stat(filepath.Join(s.dir, hostsTOML))
+	hasPath := func(alias string) bool { return strings.Contains(alias, "/") }
+	return err == nil && info.Mode()&0o004 == 0 && slices.ContainsFunc(s.aliases(), hasPath)
+}
+
 // obstacle says why the node cannot use the registry as client does, and how to fix that. Both are empty if it can.
 func (s registrySettings) obstacle(client string, o Options) (cause, fix string) {
-	// The [host] tables of a public registry are mirrors, so the node gets the same images without them.
-	isPublic := s.host == defaultHostDir || slices.Contains(DefaultHosts(), s.host)
-	if aliases := s.aliases(); !o.canPassOn() && len(aliases) > 0 && (!isPublic || !s.isItself(s.server())) {
+	if aliases := s.ownAliases(); (!o.canPassOn() || s.hasSecretPath()) && len(aliases) > 0 {
 		return "the node does not get its alias " + aliases[0], "add that to the node's setting upstream.instead"
 	}
 	if other := s.conflictingClient(client, o); other != "" {
@@ -156,24 +171,6 @@ func (s registrySettings) nodeHasKey(o Options) bool {
 		}
 	}
 	return false
-}
-
-// conflictingClient returns another client that has passed on other aliases for the registry, or "".
-func (s registrySettings) conflictingClient(client string, o Options) string {
-	if !o.canPassOn() || len(s.topLevel)+len(s.hosts) == 0 {
-		return ""
-	}
-	for _, other := range Clients() {
-		for _, dir := range []string{Options{Root: o.Root}.passedOnDir(other), o.passedOnDir(other)} {
-			text, _ := readConfig(filepath.Join(dir, s.host+".toml")) // the node could not read it either
-			config, err := parseHostsConfig(text)
-			theirs := registrySettings{hostsConfig: config, host: s.host}
-			if text != nil && err == nil && dir != o.passedOnDir(client) && !slices.Equal(theirs.aliases(), s.aliases()) {
-				return other
-			}
-		}
-	}
-	return ""
 }
 
 // forNode returns the node's copy of s, and the CA files that it names.
@@ -235,11 +232,15 @@ func (d hostDirs) passOn(p *Plan, host string, o Options, old record) error {
 	text, cas := s.forNode(o.Root)
 	if !o.canPassOn() && text != "" {
 		p.note("the node does not get the settings of %s: it needs its own CA, or its setting upstream.insecure", host)
+		p.note("if it is another user's node on this machine, repeat the setup with its --home")
 	}
 	fallback, _ := d.settingsOf(defaultHostDir, o, old) // editing _default reports the error
 	hidesDefault := len(fallback.topLevel)+len(fallback.hosts) > 0
-	if !o.canPassOn() || text == "" && !hidesDefault || s.conflictingClient(p.Client, o) != "" {
+	if !o.canPassOn() || text == "" && !hidesDefault || s.hasSecretPath() || s.conflictingClient(p.Client, o) != "" {
 		return nil
+	}
+	if len(s.aliases()) > 0 && !s.isInherited && !o.Strict { // that replaces the client's file
+		text = hoststoml.SourcePrefix + filepath.Join("/", strings.TrimPrefix(s.dir, o.Root), hostsTOML) + "\n" + text
 	}
 	p.note("the node gets the CAs, aliases and insecure registries of %s, and uses them for all its clients", p.Client)
 	for _, name := range slices.Sorted(maps.Keys(cas)) {

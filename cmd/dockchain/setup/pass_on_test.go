@@ -91,3 +91,13 @@ func TestRootlessPassesOnOnlyToOwnNode(t *testing.T) {
 		}
 	}
 }
+
+func TestAliasOfOneClientIsNotTheOthers(t *testing.T) {
+	t.Parallel()
+	o := options(lay(t, map[string]string{"etc/dockchain/registries/docker/a.lan.toml": "server = 'https://other.lan'\n"}))
+	o.AllHosts = true
+	apply(t, "containerd", o)
+	if text, _ := readConfig(filepath.Join(o.Root, "etc/containerd/certs.d/a.lan/hosts.toml")); !strings.Contains(string(text), bypassMarker) {
+		t.Errorf("got %v", tree(t, o.Root))
+	}
+}

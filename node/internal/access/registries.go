@@ -23,6 +23,7 @@ type Registries interface {
 	IsPrivate(ref upstream.Ref) bool
 	Challenge(ref upstream.Ref) string
 	MaxConnections() int
+	Alias(ref upstream.Ref) string
 	Verifies(ref upstream.Ref) bool
 	IsThisMachine(ctx context.Context, ref upstream.Ref) bool
 }

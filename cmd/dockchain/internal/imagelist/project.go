@@ -54,6 +54,9 @@ func (p *parser) addPossibleImages() {
 	p.result = sure
 }
 
+// overrideNames are the usual middle parts in names such as compose.prod.yaml. Another one may name another stack.
+var overrideNames = strings.Fields("override prod production stage staging dev development test ci local")
+
 // belongsTo reports whether the document d is clearly a part of p.
 func (d definition) belongsTo(p project) bool {
 	base := p[0]
@@ -65,7 +68,9 @@ func (d definition) belongsTo(p project) bool {
 	case slices.ContainsFunc(p[1:], d.replacesImageOf): // they may be alternatives, such as staging and production
 		return false
 	case d.dir == base.dir && strings.HasPrefix(stem(d.path), stem(base.path)+"."):
-		return true
+		return d.needsBase() || slices.Contains(overrideNames, strings.TrimPrefix(stem(d.path), stem(base.path)+"."))
+	case d.dir != base.dir && strings.Contains(stem(d.path), "compose."): // it has a main file of its own
+		return false
 	}
 	rel, err := filepath.Rel(base.dir, d.dir)
 	return err == nil && filepath.IsLocal(rel) && len(d.projects) == 1 && d.needsBase() && !base.needsBase()

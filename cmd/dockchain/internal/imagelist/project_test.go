@@ -12,7 +12,7 @@ func TestSecondComposeFile(t *testing.T) {
 	for name, c := range map[string]struct{ path, services, want string }{
 		"first file's .env": {"sub/o.yaml", "{db: {}, web: {image: 'web:${A}'}}", "2 ~db:16 linux/arm64, 1 ~web:1"},
 		"in doubt":          {"sub/o.yaml", "{web: {image: 'web:${A}'}}", "2 ~db:16 linux/arm64, 1 ~web:8, 1 ~web:1"},
-		"other image":       {"f.o.yaml", "{db: {image: 'db:17'}}", "1 ~db:17 linux/arm64, 2 skipped"},
+		"other image":       {"f.ci.yaml", "{db: {image: 'db:17'}}", "1 ~db:17 linux/arm64, 2 skipped"},
 		"other platform":    {"o.yaml", "{db: {platform: linux/amd64}}", "2 ~db:16 linux/amd64"},
 		"only ports":        {"o.yaml", "{db: {ports: [80]}}", "2 ~db:16 linux/arm64"},
 		"never pulled":      {"o.yaml", "{db: {pull_policy: never}}", "2 ~db:16 local linux/arm64"},
@@ -22,7 +22,7 @@ func TestSecondComposeFile(t *testing.T) {
 		"override all":      {"o.yaml", "!override {web: {image: 'web:1'}}", "1 ~web:1"},
 		"first file's directory": {"sub/o.yaml", "{db: {extends: {file: sub/c.yaml, service: base}}, x: {}}",
 			"3 ~base:1 linux/arm64, 2 skipped, 1 skipped"},
-		"broken override":     {"f.o.yaml", "{db: {extends: none}}", "1 problem"},
+		"broken override":     {"f.ci.yaml", "{db: {extends: none}}", "1 problem"},
 		"main file below":     {"sub/compose.yaml", "{db: {image: 'db:${A}'}}", "2 ~db:16 linux/arm64, 1 ~db:8"},
 		"main file elsewhere": {"../b/compose.yaml", "{db: {image: 'db:${A:-9}'}}", "2 ~db:16 linux/arm64, 1 ~db:9"},
 	} {
@@ -38,6 +38,8 @@ func TestOnlyClearProjectsAreMerged(t *testing.T) {
 	for files, want := range map[string]string{
 		"compose.yaml compose.override.yml":                  "1",
 		"compose.yaml=a compose.prod.yaml=a":                 "1",
+		"compose.yaml compose.blog.yaml":                     "01",
+		"compose.yaml +blog/compose.prod.yaml":               "01",
 		"base.yaml +prod.yaml":                               "1",
 		"shop.yaml blog.yaml +shop.prod.yaml":                "21",
 		"compose.yaml=a compose.blog.yaml=b":                 "01",

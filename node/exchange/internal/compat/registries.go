@@ -164,4 +164,6 @@ func (foreignClient) Ping(context.Context, upstream.Ref) error { return nil }
 // Verifies returns true: a program that brings its own client answers for that client's connections.
 func (foreignClient) Verifies(upstream.Ref) bool { return true }
 
+func (foreignClient) Alias(upstream.Ref) string { return "" }
+
 func (foreignClient) IsThisMachine(context.Context, upstream.Ref) bool { return false }

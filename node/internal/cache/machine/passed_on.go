@@ -1,10 +1,13 @@
 package machine
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/dockchains/dockchain/internal/hoststoml"
 )
@@ -32,7 +35,9 @@ func (p PassedOn) Hosts(registry string) ([]Host, error) {
 	for _, name := range []string{registry, "_default"} {
 		for _, dir := range dirs {
 			if file := filepath.Join(dir, name+".toml"); isProtected(file) {
-				return loadPassedOn(file)
+				if hosts, err := loadPassedOn(file); !errors.Is(err, fs.ErrNotExist) {
+					return hosts, err
+				}
 			}
 		}
 	}
@@ -60,8 +65,33 @@ func loadPassedOn(file string) ([]Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w; repeat dockchain setup", file, err)
 	}
+	if _, rest, ok := strings.Cut(string(text), hoststoml.SourcePrefix); ok {
+		source, _, _ := strings.Cut(rest, "\n")
+		if err := checkSource(source, hosts); err != nil {
+			return nil, err
+		}
+	}
 	for i := range hosts {
 		hosts[i].TLS.CAs = slices.DeleteFunc(hosts[i].TLS.CAs, func(ca string) bool { return !isProtected(ca) })
 	}
 	return hosts, nil
+}
+
+// ErrOutdated means that a client no longer has an alias that was passed on.
+var ErrOutdated = errors.New("an alias has changed; repeat dockchain setup")
+
+// checkSource fails if the client's hosts.toml is gone, or lacks one of hosts. It accepts one that it cannot read.
+func checkSource(source string, hosts []Host) error {
+	text, err := os.ReadFile(source)
+	if errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	current, parseErr := parseHosts(text, filepath.Dir(source))
+	for _, h := range hosts {
+		isSame := func(c Host) bool { return c.URL != nil && c.URL.Host == h.URL.Host && c.URL.Path == h.URL.Path }
+		if err == nil && parseErr == nil && h.URL != nil && !slices.ContainsFunc(current, isSame) {
+			return fmt.Errorf("%s: %w", source, ErrOutdated)
+		}
+	}
+	return nil
 }

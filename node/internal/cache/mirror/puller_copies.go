@@ -53,7 +53,7 @@ func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) c
 	now, ref := p.deps.Clock.Now(), img.PulledAs
 	d := copyDescription{
 		Name:       ref.Name(),
-		Renamed:    p.deps.Machine.Renamed(img.Repository),
+		Renamed:    p.tags.Renamed(ref),
 		Root:       img.Root,
 		Age:        copyAge(now, img.LastPull),
 		Restricted: p.deps.Restricted.Has(ref),
@@ -98,7 +98,7 @@ func (p *Puller) recordCopy(img copiedImage) error {
 			return err
 		}
 	}
-	if img.Renamed == p.deps.Machine.Renamed(img.ref.Repository()) { // or the tags stand for other images there
+	if img.Renamed == p.tags.Renamed(img.ref) { // or the tags stand for other images there
 		for _, t := range slices.Concat(img.Tags, img.MoreTags) {
 			p.tags.AddCopy(img.ref, t, img.Root, img.holder, img.timeOf(p.deps.Clock, t.Age))
 		}

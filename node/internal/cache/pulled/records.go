@@ -32,6 +32,8 @@ type TagRecord struct {
 	Anonymous bool `json:"anonymous,omitempty"`
 	// Waived means that the member has revealed a private tag, under a waiver.
 	Waived bool `json:"waived,omitempty"`
+	// Alias is the result of upstream.Client.Alias at that time.
+	Alias string `json:"alias,omitempty"`
 	// Unverified means that the answer may have come over plain HTTP, or with an unchecked certificate.
 	Unverified bool `json:"unverified,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never

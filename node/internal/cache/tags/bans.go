@@ -69,7 +69,7 @@ func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt 
 
 // recallWaived is [Resolver.recall] under a waiver.
 func (ts *Resolver) recallWaived(ref upstream.Ref) (*pulled.TagRecord, *refusal) {
-	a := ts.memory.get(canonicalTag(ref))
+	a := ts.answerFor(ref)
 	if a.Image == nil {
 		return nil, a.Ban
 	}

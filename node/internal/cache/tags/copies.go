@@ -46,6 +46,7 @@ func (ts *Resolver) AddCopy(ref upstream.Ref, t Copy, root image.Descriptor, hol
 		Anonymous:  t.Anonymous,
 		Waived:     !t.Anonymous,
 		Unverified: t.Unverified,
+		Alias:      ts.alias(ref),
 	}
 	ts.memory.change(canonicalTag(ref), func(a *answer) { a.hearImage(rec, ts.deps.Clock.Now()) })
 	ts.cache(ref, rec)

@@ -45,7 +45,7 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 			}
 		}
 	}
-	a.Renamed = ts.deps.Machine.Renamed(ref.Repository())
+	a.Renamed = ts.Renamed(ref)
 	return peers.Encode(a), nil
 }
 
@@ -55,7 +55,7 @@ func (ts *Resolver) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]
 	if err != nil {
 		return nil, err
 	}
-	if !ts.MayDisclose(from, ref) || ts.deps.Machine.Renamed(ref.Repository()) != "" {
+	if !ts.MayDisclose(from, ref) || ts.Renamed(ref) != "" {
 		return nil, errdefs.ErrNotFound
 	}
 	a := ts.answerForMember(ctx, ref, refresh)

@@ -14,7 +14,8 @@ import (
 // query it.
 func (ts *Resolver) Leader(_ context.Context, ref upstream.Ref) peer.ID {
 	members := ts.rankedMembers(access.HostOf(ref))
-	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) || !ts.isShared(members[0], ref) {
+	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) || !ts.isShared(members[0], ref) ||
+		ts.alias(ref) != "" {
 		return ""
 	}
 	return members[0]

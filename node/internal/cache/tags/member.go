@@ -140,16 +140,17 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 
 // hear adds the answer for tag ref that member p gave to a request of sentAt, a result of time.Now.
 func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
-	if said.Renamed != ts.deps.Machine.Renamed(ref.Repository()) || !ts.isShared(p, ref) {
+	if said.Renamed != ts.Renamed(ref) || !ts.isShared(p, ref) {
 		return // the tag stands for other images on that machine
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
 	slack := time.Duration(said.Slack) * time.Millisecond
+	alias := ts.alias(ref)
 	isUnverified := !ts.verifies(ref) // or the member would not have sent such an answer
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
 		switch {
 		case said.Root != nil:
-			rec := pulled.TagRecord{Root: *said.Root, Checked: at, Slack: slack, FromMember: p.String()}
+			rec := pulled.TagRecord{Root: *said.Root, Checked: at, Slack: slack, FromMember: p.String(), Alias: alias}
 			rec.Anonymous, rec.Waived, rec.Unverified = !said.Waived, said.Waived, isUnverified
 			a.hearImage(rec, now)
 		case !said.isKnown():

@@ -31,6 +31,7 @@ type Offer struct {
 	Age        time.Duration `json:"age,omitempty"`
 	Waived     bool          `json:"waived,omitempty"`
 	Unverified bool          `json:"unverified,omitempty"`
+	Alias      string        `json:"alias,omitempty"`
 }
 
 // Whole says for which platforms somebody could get all blobs of an image. An artifact has the platform "".
@@ -72,7 +73,7 @@ func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
 	}
 	o := Offer{Age: a.age(), Waived: a.Waived, Unverified: a.isKnown() && f.tags.isUnverified(ref)}
 	if a.Root != nil {
-		o.Digest = a.Root.Digest
+		o.Digest, o.Alias = a.Root.Digest, f.tags.alias(ref)
 	} else if a.isKnown() {
 		o.Refusal = obstacleOf(&refusal{Missing: a.Missing})
 	}
@@ -134,7 +135,7 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 
 // wouldAccept reports whether a member's offer would be the newest image of tag ref here.
 func (f *Forecaster) wouldAccept(ref upstream.Ref, offer Offer) bool {
-	if offer.Unverified && f.tags.verifies(ref) {
+	if offer.Unverified && f.tags.verifies(ref) || offer.Alias != f.tags.alias(ref) {
 		return false
 	}
 	a, now := f.tags.memory.get(canonicalTag(ref)), f.tags.deps.Clock.Now()

@@ -237,7 +237,8 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	switch q.result.outcome {
 	case answered:
 		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
-			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen, Unverified: !ts.verifies(q.ref)}
+			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
+			rec.Unverified, rec.Alias = !ts.verifies(q.ref), ts.alias(q.ref)
 			ts.rememberImage(q.who, q.ref, rec)
 		}
 	case refused, missing:

@@ -8,8 +8,12 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-type fixedRoutes struct{ verifies, isThisMachine bool }
+type fixedRoutes struct {
+	verifies, isThisMachine bool
+	alias                   string
+}
 
+func (r fixedRoutes) Alias(upstream.Ref) string                        { return r.alias }
 func (r fixedRoutes) Verifies(upstream.Ref) bool                       { return r.verifies }
 func (r fixedRoutes) IsThisMachine(context.Context, upstream.Ref) bool { return r.isThisMachine }
 
@@ -37,4 +41,22 @@ func TestTagsStayWithTheirRoutes(t *testing.T) {
 			t.Errorf("%+v: copied: %v", tt, got)
 		}
 	}
+}
+
+func TestTagsStayWithTheirAlias(t *testing.T) {
+	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
+		plain, aliased := nodes[0], nodes[1]
+		aliased.deps.Routes = fixedRoutes{verifies: true, alias: "a"}
+		plain.pull(t, app, "one")
+		time.Sleep(time.Hour)
+		r.set(func(r *registry) { r.means = "two" })
+		aliased.pull(t, app, "two")
+		r.set(func(r *registry) { r.fails = refuses })
+		plain.pull(t, app, "one")
+		time.Sleep(time.Hour)
+		aliased.deps.Routes = nil
+		if last, _ := aliased.recall(local, app); last != nil {
+			t.Errorf("the image of the former alias is still known: %v", last)
+		}
+	})
 }

@@ -58,7 +58,7 @@ type answerResponse struct {
 	Slack   int64             `json:"slack,omitempty"` // milliseconds by which Age may be too high
 	Tags    []string          `json:"tags,omitempty"`
 	Waived  bool              `json:"waived,omitempty"`  // the tag is private, and a refusal is a ban
-	Renamed string            `json:"renamed,omitempty"` // see machine.Dir.Renamed
+	Renamed string            `json:"renamed,omitempty"` // see Resolver.Renamed
 }
 
 func (a answerResponse) Validate() error {

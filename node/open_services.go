@@ -138,6 +138,7 @@ func (n *Node) servicesDeps() services.Deps {
 		deps.Swarm, deps.KeeperNet = n.swarm, keeperNetwork{n.host, n.swarm}
 		deps.LayerOpener = n.streamLayer
 		deps.SiteNetwork, deps.IsHere = neighbourAdapter{n}, neighbourAdapter{n}.IsHere
+		deps.OpenStream = neighbourAdapter{n}.OpenStream
 		deps.Copies = copiesAdapter{n.host}
 		deps.Upstream, deps.Registries = n.upstream, access.RegistriesOf(n.upstream)
 		deps.Pause = n.swarm.Paused

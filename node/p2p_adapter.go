@@ -20,6 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p"
@@ -134,9 +135,12 @@ func (n *Node) routeSideStream(from string, c net.Conn) {
 		return
 	}
 	c, _ = n.swarm.Meter(from, c) // until it is closed
-	if first[0] == lazypull.StreamMagic {
+	switch first[0] {
+	case lazypull.StreamMagic:
 		n.services.Starter.ServeStream(p, c)
-	} else {
+	case delta.StreamMagic:
+		n.services.Updater.ServeStream(c)
+	default:
 		n.services.Site.ServeStream(context.Background(), p, &prefixedConn{c, first})
 	}
 }

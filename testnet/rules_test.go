@@ -56,7 +56,8 @@ var groups = []struct {
 			p2p/swarm/metainfo reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~fetch
 			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~keeperstate ~lazypull ~leakcheck ~linkhints
 			~listeners ~machine ~members ~metrics ~mirror ~multinet ~news ~peers ~publish ~retention ~sealing ~seed
-			~services ~signing ~site ~talk ~timestamps ~transfers ~trustpolicy ~views`},
+			~services ~signing ~site ~talk ~timestamps ~transfers ~trustpolicy ~views
+			~delta`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch
 			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
@@ -112,7 +113,8 @@ var groups = []struct {
 		{"node/internal/release/fetch", 3, "finds releases, and downloads, verifies, exports and loads their images", base + `
 			~authorlog ~blobfetch ~delta ~docfetch ~documents ~remotesearch ~seed`},
 		{"node/internal/release/delta", 3, "fills a download with the chunks that local layers already have", base + `
-			node/chunks p2p/press ~seed`},
+			node/chunks p2p/press ~seed
+			~gzipchunks ~gzipupdate`},
 		{"node/internal/release/documents", 3, "the READMEs and layer indexes that authors attach to images", base + `
 			~authorlog ~descriptions ~docfetch ~seed ~signing`},
 		{"node/internal/release/seed", 3, "lists the stored images, announces them and serves them to peers", base + `
@@ -151,6 +153,10 @@ var groups = []struct {
 		{"node/internal/cache/machine", 0, "a machine's name servers, CAs and containerd mirrors, from a pod or from `setup`", ""},
 		{"node/internal/cache/login", 0, "answers login requests of registries: passwords and tokens by host", `
 			typed`},
+		{"node/internal/release/gzipchunks", 0, "rebuilds a gzip layer from the chunks of an earlier one; pure", `
+			node/chunks`},
+		{"node/internal/release/gzipupdate", 0, "measures whether a link is slow enough for that", `
+			ledger`},
 		{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},
 		{"internal/early/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", ""},
 	}},
@@ -179,7 +185,8 @@ var groups = []struct {
 		{"node/internal/author/signing", 3, "appends to this node's own log without forking it, and changes the author's keys", base + `
 			~authorlog ~keeper ~keeperstate ~notices`},
 		{"node/internal/release/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
-			node/chunks ~keeperstate`},
+			node/chunks ~keeperstate
+			~gzipchunks ~gzipupdate`},
 		{"node/internal/storage/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
 		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
 		{"node/internal/search/descriptions", 3, "finds the title, description and README that a release inherits", base},

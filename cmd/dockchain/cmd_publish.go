@@ -173,7 +173,9 @@ func (g *global) printPublished(ctx context.Context, c *api.Client, res api.Publ
 	if res.QuotaWarning != "" {
 		g.ui.note("%s", res.QuotaWarning)
 	}
-	g.ui.adviseUncompressed(res.CompressedToUpdate, res.Size)
+	if res.BytesSent+res.BytesReused > 0 {
+		g.ui.note("Sent %s to the keeper, which reused %s.", units.Bytes(res.BytesSent), units.Bytes(res.BytesReused))
+	}
 	g.noteCopies(ctx, c, res)
 	v := publishedView(res)
 	v.tty = publishedTTYLines(res)
@@ -288,7 +290,11 @@ func publishedView(p api.Published) view {
 		names, lines = append(names, also.Ref), append(lines, publishedWord(also.Existed)+" "+also.Ref, also.Magnet)
 	}
 	if p.ToUpdate > 0 {
-		lines = append(lines, fmt.Sprintf("update from the last release: %s of %s", units.Bytes(p.ToUpdate), units.Bytes(p.Size)))
+		line := fmt.Sprintf("update from the last release: %s of %s", units.Bytes(p.ToUpdate), units.Bytes(p.Size))
+		if p.CompressedToUpdate > 0 {
+			line += " at most"
+		}
+		lines = append(lines, line)
 	}
 	if p.Referrers > 0 {
 		lines = append(lines, fmt.Sprintf("with its signatures, SBOMs and attestations: %d", p.Referrers))

@@ -13,6 +13,7 @@ func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 		Blobs:   deps.Blobs,
 		State:   cfg.Keeper.State,
 		Limiter: deps.KeeperNet,
+		Gzip:    s.Updater,
 		Logs:    s.Syncer,
 		Rules:   s.Pinner,
 		Hints:   cfg.Links.Peers,

@@ -36,6 +36,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Updater = delta.NewUpdater(cfg.CacheDir, delta.UpdaterDeps{
+		OpenStream: deps.OpenStream,
 		Store:      deps.Store,
 		Blobs:      deps.Blobs,
 		Ledger:     deps.Ledger,

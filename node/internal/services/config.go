@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"crypto/x509"
+	"net"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -107,7 +108,8 @@ type Deps struct {
 	Reannounce  time.Duration // how often records in the DHT are republished
 	KeeperNet   keeper.Network
 	SiteNetwork site.Network
-	IsHere      func(peer.ID) bool // reports whether a peer runs on this machine; may be nil
+	OpenStream  func(context.Context, peer.ID) (net.Conn, error) // a side stream within the rate limits; may be nil
+	IsHere      func(peer.ID) bool                               // reports whether a peer runs on this machine; may be nil
 	Copies      identity.Copies
 	Machine     machine.Dir       // empty outside of a pod
 	Upstream    mirror.Upstream   // for the node's own questions

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -43,6 +44,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: journalcopies.OpSealed, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.TakeSealed},
 		{Name: peers.OpReadme, MaxAnswer: ledger.MaxReadme, Answer: s.Documents.HandleDocument},
 		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: s.Updater.HandleChunks},
+		{Name: delta.GzipOp, Answer: s.Updater.HandleGzip},
 		{Name: peers.OpTime, MaxAnswer: 20, Answer: s.Peers.HandleTime},
 		{Name: peers.OpDocument, MaxAnswer: documents.MaxSize, Answer: s.Documents.HandleDocument},
 		{Name: peers.OpHolds, MaxAnswer: site.MaxViewResponse, Answer: s.Cache.HandleHolds},

@@ -34,6 +34,12 @@ func (t *Transfers) OpenPrefill(d digest.Digest, size int64) *Prefill {
 	return p
 }
 
+// HasPrefill reports whether an early start reads blob d.
+func (t *Transfers) HasPrefill(d digest.Digest) bool {
+	_, ok := t.prefills.Load(d)
+	return ok
+}
+
 // Close makes downloads ignore p. The file stays.
 func (p *Prefill) Close() { p.transfers.prefills.CompareAndDelete(p.blob, p) }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -34,7 +33,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if err := image.CheckDigest(q.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !u.deps.Seeder.ServedGate().Allows(ctx, access.As(access.Stranger), "", q.Digest) {
+	if !u.isServed(ctx, q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
 	l, err := u.ChunkList(ctx, q.Digest)

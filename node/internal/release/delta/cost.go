@@ -59,7 +59,7 @@ func (u *Updater) Cost(
 	return n
 }
 
-// CompressedCost returns the part of Cost that is in large compressed layers, of which an update reuses nothing.
+// CompressedCost returns the part of Cost that is in large compressed layers, for which it is only an upper bound.
 func (u *Updater) CompressedCost(
 	ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time,
 ) (n int64) {

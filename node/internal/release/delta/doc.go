@@ -4,5 +4,6 @@
 // layers, those of the same repository first. It copies the chunks into the partial download. The swarm verifies them
 // as it does after an interrupted fetch, so a wrong list or a damaged base costs only time.
 //
-// Compressed layers share little with their successors and are fetched whole.
+// Gzip layers have much smaller chunks (package gzipchunks), whose list costs more. So the asker first measures the
+// link, and compares a sketch of the layer with those of its bases. Layers with another compression are fetched whole.
 package delta

@@ -35,13 +35,15 @@ type WantedLayer struct {
 	Author  ledger.AuthorID
 	Repo    string
 	Holders []peer.ID // peers to ask for the chunk list, best first
+
+	IsUrgent   func() bool // a container reads the layer while it arrives
+	OnProgress func()      // the fill is still going on
 }
 
-// Fill copies the chunks that l shares with local layers into l's partial file, keeping any data from an interrupted
-// download. It returns the number of bytes copied and the ranges still missing. The caller must verify the result.
-func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []chunks.Run) {
+// fillUncompressed is Fill for an uncompressed layer. It keeps any data from an interrupted download.
+func (u *Updater) fillUncompressed(ctx context.Context, l WantedLayer) (n int64, missing []chunks.Run) {
 	began := time.Now()
-	if l.Blob.Size < minChunkedLayerSize || len(l.Holders) == 0 || u.deps.Pause.Active() || u.rates.hasFasterPeer(l.Holders) {
+	if u.rates.hasFasterPeer(l.Holders) {
 		return 0, nil
 	}
 	path := u.deps.Blobs.Partial(l.Blob.Digest)

@@ -1,6 +1,7 @@
 package delta
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -13,6 +14,10 @@ const (
 	// defaultCopyRate is the assumed speed of finding and copying local chunks, in bytes per second, until it is
 	// measured.
 	defaultCopyRate = 250 << 20
+	// defaultScanRate is the same for sketching a gzip layer.
+	defaultScanRate = 100 << 20
+	// rateTTL is how long the rate of a download spares a probe of the link.
+	rateTTL = 10 * time.Minute
 	// minRateSample is the smallest transfer, in bytes, that is used to measure a rate.
 	minRateSample = 16 << 20
 	// maxRates limits the number of peers whose download rate is cached.
@@ -22,10 +27,16 @@ const (
 // rates tracks the speed of downloads and of local copies. Downloading a whole layer from a neighbour can be faster
 // than copying its unchanged chunks.
 type rates struct {
-	byPeer *cache.LRU[string, float64] // bytes per second of the last layer that the peer helped to send
+	byPeer *cache.LRU[string, peerRate] // of the last layer that the peer helped to send
 
 	mu       sync.Mutex
 	copyRate float64 // speed of finding and copying local chunks, in bytes per second
+	scanRate float64 // speed of sketching a gzip layer, likewise
+}
+
+type peerRate struct {
+	bytesPerSecond float64
+	at             time.Time
 }
 
 // RecordRate records the speed of a layer download, given the bytes that each peer sent.
@@ -38,7 +49,7 @@ func (u *Updater) RecordRate(from map[string]int64, took time.Duration) {
 		return
 	}
 	for p := range from {
-		u.rates.byPeer.Set(p, float64(n)/took.Seconds())
+		u.rates.byPeer.Set(p, peerRate{float64(n) / took.Seconds(), time.Now()})
 	}
 }
 
@@ -62,9 +73,32 @@ func (r *rates) hasFasterPeer(holders []peer.ID) bool {
 		pace = defaultCopyRate
 	}
 	for _, p := range holders {
-		if rate, _ := r.byPeer.Get(p.String()); rate > pace {
+		if rate, _ := r.byPeer.Get(p.String()); rate.bytesPerSecond > pace {
 			return true
 		}
 	}
 	return false
+}
+
+// recent returns the rate of a recent download from p, or 0.
+func (r *rates) recent(p peer.ID) float64 {
+	if rate, _ := r.byPeer.Get(p.String()); time.Since(rate.at) < rateTTL {
+		return rate.bytesPerSecond
+	}
+	return 0
+}
+
+// recordScan keeps the highest speed. After one measured under load, no update might ever measure it again.
+func (r *rates) recordScan(n int64, took time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n >= minRateSample && took > 0 {
+		r.scanRate = max(r.scanRate, float64(n)/took.Seconds())
+	}
+}
+
+func (r *rates) scanSpeed() float64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return cmp.Or(r.scanRate, defaultScanRate)
 }

@@ -1,10 +1,13 @@
 package delta
 
 import (
+	"context"
 	"log/slog"
+	"net"
 	"sync"
 	"sync/atomic"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/cache"
@@ -26,6 +29,7 @@ type UpdaterDeps struct {
 	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause      peers.Pause
 	Seeder     *seed.Seeder
+	OpenStream func(context.Context, peer.ID) (net.Conn, error) // within the rate limits; may be nil
 }
 
 // An Updater performs delta updates: it fills a layer download with the chunks that local layers already contain.
@@ -36,6 +40,7 @@ type Updater struct {
 	chunkSlot  chan struct{}      // semaphore: one layer is chunked at a time
 	chunkQueue chan digest.Digest // layers to chunk in the background
 	rates      rates
+	gzip       *gzipState
 	names      releaseNames
 
 	sketchesOnce sync.Once
@@ -55,7 +60,8 @@ func NewUpdater(dir string, deps UpdaterDeps, log *slog.Logger) *Updater {
 		lists:      chunkListStore{dir: dir, maxBytes: maxChunkListBytes},
 		chunkSlot:  make(chan struct{}, 1),
 		chunkQueue: make(chan digest.Digest, maxChunkQueue),
-		rates:      rates{byPeer: cache.New[string, float64](maxRates)},
+		gzip:       newGzipState(dir),
+		rates:      rates{byPeer: cache.New[string, peerRate](maxRates)},
 		sketches:   map[digest.Digest]chunks.Sketch{},
 	}
 }

@@ -250,7 +250,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		defer stop()
 		lookups.Go(func() { d.holders.Lookup(lookupCtx, peers.BlobKey(b.Digest)) })
 	}
-	found, missing := d.reuseChunks(ctx, b)
+	found, missing := d.reuseChunks(ctx, b, partial)
 	began := time.Now()
 	var passing *metainfo.PassingFile
 	content := func() io.Writer {

@@ -65,13 +65,17 @@ type Signer struct {
 
 // A Session is a signer's connection to its keeper. Its methods must not be called concurrently.
 type Session struct {
-	Peer       peer.ID
-	Address    string                 // with the peer ID
-	Head       Head                   // of the keeper's log, at the last connection or lease
-	IsPaused   bool                   // at the last connection
-	BitTorrent []string               // the keeper's addresses for ordinary clients
-	Displaced  []string               // the releases that the keeper no longer keeps because of this session's release
-	Lacked     map[digest.Digest]bool // the offered blobs that the keeper did not have
+	Peer         peer.ID
+	Address      string                 // with the peer ID
+	Head         Head                   // of the keeper's log, at the last connection or lease
+	IsPaused     bool                   // at the last connection
+	BitTorrent   []string               // the keeper's addresses for ordinary clients
+	Displaced    []string               // the releases that the keeper no longer keeps because of this session's release
+	Lacked       map[digest.Digest]bool // the offered blobs that the keeper did not have
+	Sent, Reused int64                  // bytes of uploads: those on the link, and those that the keeper had
+
+	linkRate    float64 // in bytes per second
+	measuredFor int64   // the size of the layer for which that was measured
 
 	net      Network
 	signer   Signer

@@ -27,6 +27,7 @@ type Source struct {
 	Open func(digest.Digest) (*os.File, error)
 	// Chunks returns the chunk list of a large uncompressed layer, and an error for other blobs.
 	Chunks func(context.Context, digest.Digest) (chunks.List, error)
+	Gzip   GzipSource
 	Report func(done, total int64)
 }
 
@@ -36,14 +37,34 @@ type part struct {
 	runs []chunks.Run
 }
 
+func sizeOf(parts []part) (n int64) {
+	for _, p := range parts {
+		for _, run := range p.runs {
+			n += run.To - run.From
+		}
+	}
+	return n
+}
+
+func (o Offer) size() (n int64) {
+	seen := map[digest.Digest]bool{}
+	for _, b := range o.Blobs {
+		if !seen[b.Digest] {
+			n, seen[b.Digest] = n+b.Size, true
+		}
+	}
+	return n
+}
+
 // Upload sends what the keeper lacks of o.
 func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
-	usesBases := true
+	usesBases, missing := true, int64(0)
 	upload := func(ctx context.Context) error {
 		parts, err := s.negotiate(ctx, o, from, usesBases)
 		if err != nil {
 			return err
 		}
+		missing = max(missing, sizeOf(parts))
 		var readErr error
 		_, err = s.call(ctx, request{Upload: &struct{}{}}, func(c net.Conn) {
 			if len(parts) > 0 {
@@ -51,7 +72,7 @@ func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
 				defer release()
 				c = metered
 			}
-			readErr = from.write(c, parts)
+			readErr = from.write(countingWriter{c, &s.Sent}, parts)
 		})
 		if _, isLocal := errors.AsType[*fs.PathError](readErr); isLocal {
 			return readErr
@@ -65,6 +86,7 @@ func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
 	}
 	if err == nil {
 		s.uploaded = append(s.uploaded, upload)
+		s.Reused += o.size() - missing
 	}
 	return err
 }
@@ -92,9 +114,12 @@ func (s *Session) negotiate(ctx context.Context, o Offer, from Source, usesBases
 			list, _ = from.Chunks(ctx, d) // without it, the whole blob is sent
 		}
 		if list != nil {
-			if res, err = s.call(ctx, request{Match: &match{d, list.Encode()}}, nil); err != nil {
-				return nil, err
-			}
+			res, err = s.call(ctx, request{Match: &match{d, list.Encode()}}, nil)
+		} else if usesBases && offered.HasGzip && from.Gzip.IsGzip(d) {
+			res.Runs, err = s.matchGzip(ctx, o.Blobs[i], from.Gzip)
+		}
+		if err != nil {
+			return nil, err
 		}
 		parts, s.Lacked[d] = append(parts, part{d, res.Runs}), true
 	}
@@ -110,12 +135,7 @@ func (from Source) write(w io.Writer, parts []part) (err error) {
 	if err != nil {
 		return err
 	}
-	counted := &progressWriter{w: z, report: from.Report}
-	for _, p := range parts {
-		for _, run := range p.runs {
-			counted.total += run.To - run.From
-		}
-	}
+	counted := &progressWriter{w: z, report: from.Report, total: sizeOf(parts)}
 	for _, p := range parts {
 		if err == nil {
 			err = from.copyPart(counted, p)

@@ -11,6 +11,9 @@
 //	hello    proves the key; the keeper first fetches any entries that only the signer has
 //	offer    lists blobs; the response names the missing ones, once the keeper has made space for them
 //	match    has the chunk list of a missing layer; the response has the ranges that earlier releases lack
+//	probe    is followed by bytes that only measure the link
+//	sketch   has a sample of a missing gzip layer's chunks; the response says whether its list is worth sending
+//	fill     is followed by that list; the response is like that of match
 //	upload   is followed by the missing bytes, as one zstd stream in HTTP's chunked encoding
 //	lease    waits for the signer's turn; the response has the log's head
 //	append   has a batch, and ends the turn; the response is the receipt for entries and uploads

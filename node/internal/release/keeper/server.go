@@ -83,6 +83,7 @@ type ServerDeps struct {
 	Logs    Logs
 	Rules   Rules
 	Images  Images
+	Gzip    GzipBases
 	// Hints returns this node's addresses for magnet links.
 	Hints func() (libp2p, bitTorrent []string)
 }

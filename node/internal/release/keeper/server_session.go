@@ -126,6 +126,12 @@ func (s *serverSession) answer(ctx context.Context, q request) (response, error)
 		return s.offer(ctx, *q.Offer)
 	case q.Match != nil && s.offered != nil:
 		return s.match(ctx, *q.Match)
+	case q.Probe > 0 && s.offered != nil:
+		return response{}, s.probe(q.Probe)
+	case q.Sketch != nil && s.offered != nil:
+		return s.sketch(ctx, *q.Sketch)
+	case q.Fill > 0 && s.offered != nil:
+		return s.fill(ctx, q.Fill)
 	case q.Upload != nil && s.offered != nil:
 		return response{}, explainFull(s.upload(ctx))
 	case q.Lease != nil:

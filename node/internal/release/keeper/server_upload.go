@@ -27,6 +27,8 @@ type pendingUpload struct {
 	unreserve func()
 	bases     []digest.Digest
 	copies    map[digest.Digest][]baseChunk // for each missing layer, in the order of its bytes
+	sketched  *gzipLayer
+	filled    map[digest.Digest]*gzipLayer
 }
 
 // A baseChunk is a part of an uploaded layer that an earlier layer has.
@@ -47,6 +49,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 		Offer:    o,
 		claimant: &claimant{claims: &s.server.claims, author: s.uploads.Author},
 		copies:   map[digest.Digest][]baseChunk{},
+		filled:   map[digest.Digest]*gzipLayer{},
 	}
 	for isClaimed := false; !isClaimed; isClaimed = p.claimant.take(ctx, p.missing) {
 		if p.missing, err = s.missingOf(ctx, o); err != nil {
@@ -65,6 +68,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 		res.Missing = append(res.Missing, b.Digest)
 	}
 	p.bases = s.deps.Images.Bases(ctx, s.uploads.Author, o.Repo)
+	res.HasGzip = len(p.missing) > 0 && len(s.deps.Gzip.GzipBases(ctx, s.uploads.Author, o.Repo)) > 0
 	s.offered, s.evicted, res.HasBases = p, append(s.evicted, evicted), len(p.bases) > 0
 	return res, nil
 }
@@ -92,6 +96,9 @@ func (s *serverSession) endUpload() {
 	if p := s.offered; p != nil {
 		p.unreserve()
 		p.claimant.release(p.missing...)
+		for _, l := range p.filled {
+			_ = l.scratch.Close() // that deletes it
+		}
 		s.offered = nil
 	}
 }
@@ -132,14 +139,21 @@ func (s *serverSession) match(ctx context.Context, m match) (response, error) {
 	return response{Runs: wanted.Missing()}, nil
 }
 
+// meter applies the pause and the rate limits to what the signer sends, until stop is called.
+func (s *serverSession) meter() (stop func()) {
+	metered, release := s.deps.Limiter.Meter(s.from.String(), s.conn.Conn)
+	s.conn.source = metered
+	return func() {
+		s.conn.source = s.conn.Conn
+		release()
+	}
+}
+
 // upload stores the missing blobs, and verifies the offered images.
 func (s *serverSession) upload(ctx context.Context) error {
 	defer s.endUpload()
 	if len(s.offered.missing) > 0 {
-		metered, release := s.deps.Limiter.Meter(s.from.String(), s.conn.Conn)
-		defer release()
-		s.conn.source = metered
-		defer func() { s.conn.source = s.conn.Conn }()
+		defer s.meter()()
 	}
 	body, err := zstd.NewReader(httputil.NewChunkedReader(s.conn.r),
 		zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(zstdWindow))
@@ -168,6 +182,9 @@ func (s *serverSession) upload(ctx context.Context) error {
 
 // store assembles blob b from body and from earlier layers.
 func (s *serverSession) store(ctx context.Context, b blobs.Want, body io.Reader) error {
+	if l := s.offered.filled[b.Digest]; l != nil {
+		body = &filledReader{gzipLayer: l, upload: body}
+	}
 	var parts []io.Reader
 	files, at := map[digest.Digest]*os.File{}, int64(0)
 	for _, c := range s.offered.copies[b.Digest] {

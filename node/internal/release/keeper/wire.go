@@ -2,8 +2,10 @@ package keeper
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/ed25519"
 	"crypto/x509"
+	"encoding/binary"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -44,6 +46,9 @@ type request struct {
 	Hello  *hello    `json:"hello,omitempty"`
 	Offer  *Offer    `json:"offer,omitempty"`
 	Match  *match    `json:"match,omitempty"`
+	Probe  int64     `json:"probe,omitempty"` // this many bytes follow
+	Sketch *sketch   `json:"sketch,omitempty"`
+	Fill   int64     `json:"fill,omitempty"` // a list of this length follows
 	Upload *struct{} `json:"upload,omitempty"`
 	Lease  *struct{} `json:"lease,omitempty"`
 	Append *Batch    `json:"append,omitempty"`
@@ -79,6 +84,33 @@ type match struct {
 	Chunks []byte        `json:"chunks"`
 }
 
+type sketch struct {
+	Digest   digest.Digest `json:"digest"`
+	Sample   []byte        `json:"sample"`
+	LinkRate float64       `json:"rate"` // in bytes per second
+}
+
+// packRuns encodes the distances between all starts and ends as uvarints. A gzip layer can lack 100,000 ranges.
+func packRuns(runs []chunks.Run) (b []byte) {
+	var at int64
+	for _, r := range runs {
+		b, at = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.From-at)), uint64(r.To-r.From)), r.To
+	}
+	return b
+}
+
+func unpackRuns(b []byte, size int64) (runs []chunks.Run, _ error) {
+	for r, at := bytes.NewReader(b), int64(0); r.Len() > 0; at = runs[len(runs)-1].To {
+		gap, gapErr := binary.ReadUvarint(r)
+		length, err := binary.ReadUvarint(r)
+		if left := uint64(size - at); gapErr != nil || err != nil || gap > left || length == 0 || length > left-gap {
+			return nil, fmt.Errorf("%w: a range is outside of its layer", errdefs.ErrMalformed)
+		}
+		runs = append(runs, chunks.Run{From: at + int64(gap), To: at + int64(gap+length)})
+	}
+	return runs, nil
+}
+
 // A Batch is consecutive entries of a log. An empty one asks only for the receipt.
 type Batch struct {
 	First      uint64   `json:"first"`
@@ -94,7 +126,9 @@ type response struct {
 	BitTorrent []string        `json:"bittorrent,omitempty"` // addresses for ordinary clients
 	IsPaused   bool            `json:"paused,omitempty"`
 	Missing    []digest.Digest `json:"missing,omitempty"`
-	HasBases   bool            `json:"has_bases,omitempty"` // match is worth asking
+	HasBases   bool            `json:"has_bases,omitempty"` // match, or fill after a sketch, is worth asking
+	HasGzip    bool            `json:"has_gzip,omitempty"`  // sketch is worth asking
+	PackedRuns []byte          `json:"packed_runs,omitempty"`
 	Runs       []chunks.Run    `json:"runs,omitempty"`
 	Displaced  []string        `json:"displaced,omitempty"`
 }

@@ -132,6 +132,7 @@ func (pub *publication) upload(ctx context.Context) error {
 		Stat:   deps.Blobs.Stat,
 		Open:   deps.Blobs.Open,
 		Chunks: deps.Updater.ChunkList,
+		Gzip:   deps.Updater,
 		Report: func(done, total int64) {
 			pub.report(transfers.Progress{Step: "upload", Item: item, Done: done, Total: total})
 		},

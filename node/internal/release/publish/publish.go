@@ -90,6 +90,7 @@ func (p *Publisher) Publish(
 	out.Layers, out.RevokedWarning, out.FromRelease = img.Layers(), revoked, src.entry != nil
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
+		out.BytesSent, out.BytesReused = pub.keeper.Sent, pub.keeper.Reused
 		if len(earlier) > 0 { // a job lacks the previous image
 			out.CompressedToUpdate = p.deps.Updater.CompressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
 		}

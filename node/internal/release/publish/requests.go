@@ -104,8 +104,12 @@ type Update struct {
 	// ToUpdate is the number of uncompressed bytes that users of the previous release must download. It is 0 if there
 	// is no previous release, or if the estimate took too long.
 	ToUpdate int64 `json:"to_update,omitempty"`
-	// CompressedToUpdate is the number of those bytes that are in compressed layers, which are downloaded whole.
+	// CompressedToUpdate is the number of those bytes that are in compressed layers. Gzip layers often cost less.
 	CompressedToUpdate int64 `json:"compressed_to_update,omitempty"`
+	// BytesSent is the size of the upload to your keeper.
+	BytesSent int64 `json:"bytes_sent,omitempty"`
+	// BytesReused is how much of the release your keeper had already.
+	BytesReused int64 `json:"bytes_reused,omitempty"`
 }
 
 // Beside counts an image's external parts: non-distributable layers and referrers.

@@ -1,0 +1,177 @@
+package gzipchunks
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"io"
+)
+
+// ErrInvalid means that a file is no gzip file, or that a list or sketch is malformed.
+var ErrInvalid = errors.New("invalid gzip data")
+
+// A bitReader reads a file, the lowest bit of each byte first. Past the end, and after an error, it reads zeros.
+type bitReader struct {
+	file     io.ReaderAt
+	position int64 // in bits; it only grows
+	buffer   []byte
+	offset   int64 // of buffer, in bytes
+	err      error
+}
+
+func newBitReader(file io.ReaderAt, bufferSize int) *bitReader {
+	return &bitReader{file: file, buffer: make([]byte, bufferSize), offset: int64(-bufferSize)}
+}
+
+// window returns at least 8 bytes, the first of which has the current bit.
+func (r *bitReader) window() []byte {
+	at := r.position / 8
+	if at+8 > r.offset+int64(len(r.buffer)) {
+		n, err := r.file.ReadAt(r.buffer, at)
+		clear(r.buffer[n:])
+		if r.offset = at; err != io.EOF {
+			r.err = cmp.Or(r.err, err)
+		}
+	}
+	return r.buffer[at-r.offset:]
+}
+
+// peek returns at least the next 57 bits.
+func (r *bitReader) peek() uint64 { return binary.LittleEndian.Uint64(r.window()) >> (r.position % 8) }
+
+func (r *bitReader) read(width int64) int {
+	value := r.peek() & (1<<width - 1)
+	r.position += width
+	return int(value)
+}
+
+func (r *bitReader) alignToByte() { r.position = (r.position + 7) &^ 7 }
+
+// readMemberHeader reads the header of a gzip member, and reports whether there is one.
+func (r *bitReader) readMemberHeader() bool {
+	const magic, hasSum, hasExtra, hasName, hasComment = 0x088b1f, 2, 4, 8, 16
+	if found := r.read(24); found != magic {
+		return false
+	}
+	flags := r.read(8)
+	r.position += 6 * 8
+	if flags&hasExtra != 0 {
+		length := r.read(16)
+		r.position += 8 * int64(length)
+	}
+	for _, text := range []int{hasName, hasComment} {
+		for last := flags & text; last != 0; {
+			last = r.read(8)
+		}
+	}
+	if flags&hasSum != 0 {
+		r.position += 16
+	}
+	return true
+}
+
+// A batch is consecutive tokens of one block.
+type batch struct {
+	header, start int64 // the positions of the block's header and of the first token
+	tokens        []token
+	ends          []uint32 // for each token, the distance from start to its end
+}
+
+const batchSize = 2048
+
+type decoder struct {
+	*bitReader
+	size               int64 // in bits
+	block              block
+	symbols, distances decodeTable
+	tokens             [batchSize]token
+	ends               [batchSize]uint32
+}
+
+// decode visits the tokens of a gzip file. It ignores whatever follows the last member.
+func decode(file *io.SectionReader, visit func(batch) error) error {
+	d := &decoder{bitReader: newBitReader(file, 128<<10), size: 8 * file.Size()}
+	hasMember := d.readMemberHeader()
+	if !hasMember {
+		return cmp.Or(d.err, ErrInvalid)
+	}
+	for hasMember {
+		if err := d.readBlock(visit); err != nil {
+			return cmp.Or(d.err, err)
+		}
+		if d.block.isLast {
+			d.alignToByte()
+			d.position += 8 * 8 // its checksum and length
+			hasMember = d.readMemberHeader()
+		}
+	}
+	return d.err
+}
+
+func (d *decoder) readBlock(visit func(batch) error) error {
+	b := batch{header: d.position}
+	if isValid := d.block.readHeader(d.bitReader); !isValid {
+		return ErrInvalid
+	}
+	read := d.readStored
+	if d.block.storedBytes < 0 {
+		read = d.readCoded
+		d.symbols.set(d.block.symbols[:])
+		d.distances.set(d.block.distances[:])
+	}
+	for n, isDone := 0, false; !isDone; {
+		b.start = d.position
+		if n, isDone = read(); n < 0 || d.err != nil || d.position > d.size {
+			return ErrInvalid
+		}
+		if b.tokens, b.ends = d.tokens[:n], d.ends[:n]; n == 0 {
+			continue
+		}
+		if err := visit(b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *decoder) readStored() (n int, isDone bool) {
+	window := d.window()
+	n = min(len(window), batchSize, d.block.storedBytes)
+	for i, literal := range window[:n] {
+		d.tokens[i], d.ends[i] = token(literal), uint32(8*i+8)
+	}
+	d.position += int64(8 * n)
+	d.block.storedBytes -= n
+	return n, d.block.storedBytes == 0
+}
+
+// readCoded decodes up to a batch. n is -1 for invalid bits. The masks on shifts spare checks in this hot loop.
+func (d *decoder) readCoded() (n int, isDone bool) {
+	window, first := d.window(), uint(d.position%8)
+	at := first
+	for ; n < batchSize && at/8+8 <= uint(len(window)); n++ {
+		next := binary.LittleEndian.Uint64(window[at/8:at/8+8]) >> (at % 8)
+		t, width := d.symbols.decode(next)
+		at += width
+		if t > endOfBlock {
+			next >>= width
+			extra := uint(lengthExtra[(t-257)&31]) & 7
+			t |= uint(next) & (1<<extra - 1) << 9
+			next >>= extra
+			var distance uint
+			distance, width = d.distances.decode(next)
+			further := uint(distanceExtra[distance&31]) & 15
+			t |= distance<<14 | uint(next>>width)&(1<<further-1)<<19
+			at += extra + width + further
+		} else if t == endOfBlock {
+			isDone = true
+			break
+		}
+		if width == 0 {
+			return -1, true
+		}
+		d.tokens[n], d.ends[n] = token(t), uint32(at-first)
+	}
+	d.position += int64(at - first)
+	return n, isDone
+}

@@ -155,8 +155,8 @@ var groups = []struct {
 			typed`},
 		{"node/internal/release/gzipchunks", 0, "rebuilds a gzip layer from the chunks of an earlier one; pure", `
 			node/chunks`},
-		{"node/internal/release/gzipupdate", 0, "measures whether a link is slow enough for that", `
-			ledger`},
+		{"node/internal/release/gzipupdate", 0, "measures whether a link is slow enough for that, and encodes ranges", `
+			ledger node/chunks`},
 		{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},
 		{"internal/early/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", ""},
 	}},

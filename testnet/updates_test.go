@@ -65,7 +65,7 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 	})
 }
 
-// An update of a compressed layer is downloaded in full, and correctly.
+// On a fast link, an update of a compressed layer is downloaded in full, and correctly.
 func TestCompressedUpdateComesWhole(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		nodes := testnet.New(t, 2).Start().Connect()

@@ -123,7 +123,8 @@
 // have containerd_content, and not early_site. The EROFS snapshotter runs mkfs.erofs with --sort=none. With
 // enable_tar_index, containerd 2.4.2 could not create the container ("extra devices count 1 does not match").
 //
-// updates: mmdebstrap creates the images. Bytes are counted as they leave the node that has the image.
+// updates: mmdebstrap creates the images. Bytes are counted as they leave the node that has the image. The rows
+// updates/gzip/… count both directions, and need python3. Some of them are skipped unless -before names release 35ef913.
 //
 // join: network namespaces hold twelve nodes of BitTorrent's DHT, and six nodes that know each other only through it.
 // The new node has its default flags. The baseline is six nodes of kubo (https://github.com/ipfs/kubo), and a seventh

@@ -240,6 +240,9 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("transports: %w", err))
 		}
 	}
+	if err := r.gzipUpdates(ctx, plan, s); err != nil {
+		return nil, cause(ctx, fmt.Errorf("gzip updates: %w", err))
+	}
 	if needs(plan, "updates") {
 		if err := r.updates(ctx, plan, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("updates: %w", err))

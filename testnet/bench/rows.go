@@ -118,7 +118,7 @@ func allRows() []plannedRow {
 		sharedRows(), slowPeersRows(), clusterRows(), downloadRows(), directRows(), keeperRows(), repairRows(),
 		cacheRows(), cacheSizeRows(),
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), snapshotterRows(), joinRows(),
-		transportRows(), updatesRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
+		transportRows(), updatesRows(), gzipRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
 		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(),
 		verifiedPullRows(), dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows())...)
 }

@@ -3,6 +3,7 @@
 package network
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -115,4 +116,46 @@ func TestMoveKeeper(t *testing.T) {
 	wantOutput(t, job.run("! "+publish+"3"), "dockchain restore --nobody-else")
 	wantOutput(t, alice.run("dockchain restore --nobody-else"), "continues your log after entry 2")
 	wantOutput(t, job.run(publish+"3"), "Kept by")
+}
+
+func TestPlainBuildsUpdateThroughKeeper(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	steps := []string{"1. Set up the server", "2. Make a key for CI"}
+	tut := newTutorial(t, "publish-from-ci.md")
+	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool { return !slices.Contains(steps, c.step) })
+	link, err1 := tut.Public(netns.Link{Delay: 5 * time.Millisecond, Rate: 20e6 / 8})
+	runner, err2 := tut.Home(netns.Cone, netns.Link{})
+	home, err3 := tut.Home(netns.Cone, netns.Link{})
+	if err := errors.Join(err1, err2, err3); err != nil {
+		t.Fatal(err)
+	}
+	alice, server := tut.addMachine("Alice"), tut.addMachineAt("The server", link)
+	job, bob := tut.addMachineAt("The job", runner), tut.addMachineAt("Bob", home)
+	job.env = append(job.env, "DOCKCHAIN_CI_KEY=ci.key", "DOCKCHAIN_HOME=")
+	author := strings.TrimSpace(alice.run("dockchain author create -o name 2>/dev/null"))
+	tut.placeholders = []string{"bafkrei…", author, "server.example", server.addr.String()}
+	tut.step(steps[0])
+	tut.step(steps[1])
+	bob.run("dockchain run --detach --bootstrap " + server.addr.String())
+	job.run(`mkdir root && cp --parents /bin/cat $(ldd /bin/cat /usr/bin/apt-get | grep -o '/lib[^ ]*' | sort -u) root`)
+	job.run(`printf 'FROM scratch\nCOPY root /\nCMD ["/bin/cat", "/a-version"]\n' > Dockerfile`)
+
+	release := func(version string) (uploaded, pulled uint64) {
+		up, down, name := runner.Sent(), home.Received(), "localhost:5000/"+author+"/app:"+version
+		job.run("echo version " + version + " > root/a-version && find root -exec touch {} + && docker build -t app .")
+		wantOutput(t, job.run("dockchain publish app --as me/app:"+version), "to the keeper, which reused")
+		bob.await("docker pull " + name)
+		wantOutput(t, bob.run("docker run --rm --network none "+name), "version "+version)
+		wantOutput(t, bob.run("skopeo copy -q --src-tls-verify=false docker://"+name+" dir:got && cat got/manifest.json"), "gzip")
+		return runner.Sent() - up, home.Received() - down
+	}
+	wholeUp, wholeDown := release("1")
+	up, down := release("2")
+	t.Logf("uploaded %d of %d bytes, and pulled %d of %d", up, wholeUp, down, wholeDown)
+	if up > wholeUp/4 || down > wholeDown/4 {
+		t.Error("the update is too large")
+	}
 }

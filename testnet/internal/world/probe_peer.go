@@ -19,6 +19,7 @@ import (
 const (
 	SmallBlob  = "small blob"
 	Delta      = "delta"
+	GzipRange  = "range of a gzip layer"
 	EarlyPiece = "early piece"
 	SiteStream = "site stream"
 	BitTorrent = "BitTorrent"
@@ -38,6 +39,7 @@ func (m *Member) ProbePeer(holder *Member, img *Image) (found []string) {
 	}{
 		{SmallBlob, m.getsAnswer(holder, "blob", img.Root.Digest) || m.getsAnswer(holder, "blob", layer)},
 		{Delta, m.getsAnswer(holder, "chunks", layer)},
+		{GzipRange, m.getsStream(holder, "z"+layer.String()+"\nr\x00\x00\x00\x03\x80\x08\x20", layer)},
 		{EarlyPiece, m.getsStream(holder, fmt.Sprintf("eP%s\x00\x00\x00\x00", sum), layer)},
 		{SiteStream, m.getsStream(holder, fmt.Sprintf(`{"digest":%q,"from":0,"sent":false}`+"\n", layer), layer)},
 		{BitTorrent, m.getsHandshake(holder, img)},

@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"

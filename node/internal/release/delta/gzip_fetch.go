@@ -1,9 +1,11 @@
 package delta
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -25,9 +27,9 @@ import (
 type Filled struct {
 	Reused  int64
 	Missing []chunks.Run
-	// From has sent Received bytes for this, beside the layer's own.
-	From     peer.ID
-	Received int64
+	// From has sent Received bytes for this. Written of them are short ranges of the layer.
+	From              peer.ID
+	Received, Written int64
 }
 
 // Fill copies what l shares with local layers into l's partial file. The caller must verify the result.
@@ -55,52 +57,85 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (f Filled) {
 	return f
 }
 
-func (u *Updater) fillGzipLayer(ctx context.Context, l WantedLayer) (f Filled, err error) {
-	if f.From, err = u.findLister(ctx, l); err != nil {
-		return f, err
+func (u *Updater) fillGzipLayer(ctx context.Context, l WantedLayer) (Filled, error) {
+	from, rate := u.chooseLister(ctx, l)
+	if rate == 0 || rate >= u.MaxGzipRate() {
+		return Filled{}, nil
 	}
-	stream, err := u.deps.OpenStream(ctx, f.From)
+	if len(l.Holders) > 1 { // one that slows down must not keep the others from sending
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Minute+2*timeFor(l.Blob.Size, rate))
+		defer cancel()
+	}
+	c, closeStream, err := u.openGzip(ctx, from, l.Blob.Digest)
 	if err != nil {
-		return f, err
+		return Filled{}, err
 	}
-	defer stream.Close()
-	defer context.AfterFunc(ctx, func() { _ = stream.Close() })()
-	c := &idleConn{Conn: stream, timeout: maxSilence}
-	defer func() { f.Received = c.received }()
-	_, _ = fmt.Fprintf(c, "%c%s\n", StreamMagic, l.Blob.Digest) // the first request fails too
-
-	g := gzipupdate.Layer{Author: l.Author, Repo: l.Repo, Size: l.Blob.Size}
-	if g.LinkRate, err = u.linkRate(c, f.From, g.Size); err != nil || g.LinkRate >= u.MaxGzipRate() {
-		return f, err
-	}
-	bases, err := u.askForBases(ctx, c, g)
+	defer closeStream()
+	bases, err := u.askForBases(ctx, c, gzipupdate.Layer{Author: l.Author, Repo: l.Repo, Size: l.Blob.Size, LinkRate: rate})
 	if len(bases) == 0 {
-		return f, err
+		return Filled{}, err
 	}
-	list, err := ask(c, askList, 0, 0)
-	if err != nil {
-		return f, err
-	}
-	f.Reused, f.Missing, err = u.fillPartial(ctx, l.Blob, list, bases)
+	f, err := u.fillPartial(ctx, c, l.Blob, bases)
+	f.From, f.Received = from, c.received
 	return f, err
 }
 
-// findLister returns a holder that lists the gzip layer l.
-func (u *Updater) findLister(ctx context.Context, l WantedLayer) (peer.ID, error) {
+func timeFor(size int64, rate float64) time.Duration {
+	return time.Duration(float64(size) / rate * float64(time.Second))
+}
+
+// chooseLister returns a holder that lists the gzip layer l, and the speed of its link, which is 0 if there is none.
+// It looks for a faster one while the layer would take long.
+func (u *Updater) chooseLister(ctx context.Context, l WantedLayer) (best peer.ID, bestRate float64) {
+	const long = 30 * time.Second
+	left := slices.Clone(l.Holders[:min(len(l.Holders), maxChunkPeers)])
+	for len(left) > 0 && (bestRate == 0 || timeFor(l.Blob.Size, bestRate) > long) {
+		p, err := u.findLister(ctx, left, l.Blob.Digest)
+		if err != nil {
+			break
+		}
+		if rate, err := u.linkRate(ctx, p, l.Blob); err == nil && rate > bestRate {
+			best, bestRate = p, rate
+		}
+		left = slices.DeleteFunc(slices.Clone(left), func(other peer.ID) bool { return other == p })
+	}
+	return best, bestRate
+}
+
+func (u *Updater) findLister(ctx context.Context, holders []peer.ID, d digest.Digest) (peer.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, chunksTimeout)
 	defer cancel()
-	hedge := peers.Hedge{Candidates: slices.Values(l.Holders[:min(len(l.Holders), maxChunkPeers)]), Delay: time.Second / 2}
+	hedge := peers.Hedge{Candidates: slices.Values(holders), Delay: time.Second / 2}
 	return peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (peer.ID, error) {
-		_, err := u.deps.Net.Request(ctx, p, GzipOp, []byte(l.Blob.Digest))
+		_, err := u.deps.Net.Request(ctx, p, GzipOp, []byte(d))
 		return p, err
 	})
 }
 
-func (u *Updater) linkRate(c io.ReadWriter, p peer.ID, size int64) (float64, error) {
+// openGzip opens a stream about layer d, which ends with ctx or closeStream.
+func (u *Updater) openGzip(ctx context.Context, p peer.ID, d digest.Digest) (_ *idleConn, closeStream func(), _ error) {
+	stream, err := u.deps.OpenStream(ctx, p)
+	if err != nil {
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	context.AfterFunc(ctx, func() { _ = stream.Close() })
+	c := &idleConn{Conn: stream, timeout: maxSilence}
+	_, _ = fmt.Fprintf(c, "%c%s\n", StreamMagic, d) // the first request fails too
+	return c, cancel, nil
+}
+
+func (u *Updater) linkRate(ctx context.Context, p peer.ID, b image.TorrentBlob) (float64, error) {
 	if known := u.rates.recent(p); known > 0 {
 		return known, nil
 	}
-	return gzipupdate.Measure(size, u.MaxGzipRate(), func(n int) error {
+	c, closeStream, err := u.openGzip(ctx, p, b.Digest)
+	if err != nil {
+		return 0, err
+	}
+	defer closeStream()
+	return gzipupdate.Measure(b.Size, u.MaxGzipRate(), func(n int) error {
 		body, err := ask(c, askProbe, n, 0)
 		if err == nil {
 			_, err = io.CopyN(io.Discard, body, int64(n))
@@ -121,7 +156,7 @@ func (u *Updater) askForBases(ctx context.Context, c io.ReadWriter, g gzipupdate
 	defer cancel()
 	sketching.Go(func() { u.sketchOf(ctx, candidates[0].Digest) }) // while the holder reads the new layer
 	const slowestHolder = 5 << 20                                  // bytes per second
-	patience := time.Duration(float64(g.Size) / max(2*g.LinkRate, slowestHolder) * float64(time.Second))
+	patience := timeFor(g.Size, max(2*g.LinkRate, slowestHolder))
 	body, err := ask(c, askSample, 0, 2*heartbeatInterval+patience)
 	if err != nil || body.N == 0 || body.N > gzipchunks.MaxSample {
 		return nil, cmp.Or(err, errNoGzipList)
@@ -133,27 +168,57 @@ func (u *Updater) askForBases(ctx context.Context, c io.ReadWriter, g gzipupdate
 	return u.ChooseGzipBases(ctx, g, sample), nil
 }
 
+// fillPartial writes what bases have of b to its partial file, and then the short ranges in between.
 func (u *Updater) fillPartial(
-	ctx context.Context, b image.TorrentBlob, list *io.LimitedReader, bases []digest.Digest,
-) (reused int64, missing []chunks.Run, _ error) {
+	ctx context.Context, c io.ReadWriter, b image.TorrentBlob, bases []digest.Digest,
+) (f Filled, _ error) {
+	list, err := ask(c, askList, 0, 0)
+	if err != nil {
+		return f, err
+	}
 	path := u.deps.Blobs.Partial(b.Digest)
 	_, statErr := os.Stat(path)
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return 0, nil, err
+		return f, err
 	}
-	defer f.Close() // the swarm verifies what has arrived
-	if missing, err = u.FillGzip(ctx, list, b.Size, bases, f); err != nil {
-		return 0, nil, err
+	defer file.Close() // the swarm verifies what has arrived
+	missing, err := u.FillGzip(ctx, list, b.Size, bases, file)
+	if err != nil {
+		return f, err
 	}
-	reused = b.Size
-	for _, run := range missing {
-		reused -= run.To - run.From
-	}
+	f.Reused = b.Size - lengthOf(missing)
 	if isResumed := statErr == nil; isResumed {
-		missing = stillBlank(f, missing)
+		missing = stillBlank(file, missing)
 	}
-	return reused, missing, f.Truncate(b.Size)
+	end, err := fetchRanges(c, slices.DeleteFunc(slices.Clone(missing), isLong), file)
+	f.Missing = slices.DeleteFunc(slices.Clone(missing), func(run chunks.Run) bool { return !isLong(run) && run.To <= end })
+	f.Written = lengthOf(missing) - lengthOf(f.Missing)
+	return f, errors.Join(err, file.Truncate(b.Size))
+}
+
+// fetchRanges writes short ranges of the layer to file. It returns the end of the last one that has arrived.
+func fetchRanges(c io.ReadWriter, runs []chunks.Run, file io.WriterAt) (end int64, _ error) {
+	buffer := make([]byte, maxShortRange)
+	for batch := range slices.Chunk(runs, maxRanges) {
+		packed := gzipupdate.PackRuns(batch)
+		body, err := ask(c, askRanges, len(packed), 0, packed...)
+		if err != nil {
+			return end, err
+		}
+		r := bufio.NewReaderSize(body, maxShortRange)
+		for _, run := range batch {
+			n, err := io.ReadFull(r, buffer[:run.To-run.From])
+			if err == nil {
+				_, err = file.WriteAt(buffer[:n], run.From)
+			}
+			if err != nil {
+				return end, err
+			}
+			end = run.To
+		}
+	}
+	return end, nil
 }
 
 // stillBlank returns the parts of runs that an interrupted download has not written. Compressed data has few zeros.
@@ -163,8 +228,13 @@ func stillBlank(file io.ReaderAt, runs []chunks.Run) (blank []chunks.Run) {
 	for _, run := range runs {
 		for at := run.From; at < run.To; at += step {
 			b := buffer[:min(step, run.To-at)]
-			if _, err := file.ReadAt(b, at); err != nil || len(b) < tooShort || bytes.Contains(b, make([]byte, 6)) {
-				blank = append(blank, chunks.Run{From: at, To: at + int64(len(b))})
+			_, err := file.ReadAt(b, at)
+			switch last, end := len(blank)-1, at+int64(len(b)); {
+			case err == nil && len(b) >= tooShort && !bytes.Contains(b, make([]byte, 6)):
+			case last >= 0 && blank[last].To == at:
+				blank[last].To = end
+			default:
+				blank = append(blank, chunks.Run{From: at, To: end})
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"math"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
@@ -33,14 +35,18 @@ const (
 
 	askProbe  = 'p' // that many zeros
 	askSample = 's' // empty if the layer has no list
-	askList   = 'l' // after askSample; it ends the stream
+	askList   = 'l' // after askSample
+	askRanges = 'r' // that many bytes of packed ranges follow; the response has those parts of the layer
 
 	stillWorking = math.MaxUint32
 	// heartbeatInterval is the time between two stillWorking. A stream ends after maxSilence without a byte.
 	heartbeatInterval, maxSilence = 2 * time.Second, 15 * time.Second
 	// askerTimeout is how long an asker may read its bases between two requests.
 	askerTimeout = 5 * time.Minute
-	maxRequests  = 12
+	maxRequests  = 12 // other than for ranges
+	// A request has up to maxRanges ranges, each of at most maxShortRange bytes. The swarm is better at longer ones, but
+	// needs a message for each.
+	maxRanges, maxShortRange = 1 << 14, 32 << 10
 )
 
 // HandleGzip answers [GzipOp].
@@ -95,8 +101,10 @@ func (u *Updater) serveGzip(ctx context.Context, c *idleConn) {
 		case askSample:
 			err, c.timeout = u.sendSample(ctx, c, d), askerTimeout
 		case askList:
-			_ = u.sendList(c, d) // the asker notices
-			return
+			err = u.sendList(c, d)
+		case askRanges:
+			err = u.sendRanges(c, d, io.LimitReader(r, int64(binary.BigEndian.Uint32(q[1:]))))
+			i--
 		default:
 			return
 		}
@@ -126,6 +134,40 @@ func (u *Updater) sendList(w io.Writer, d digest.Digest) error {
 	return respond(w, f, info.Size())
 }
 
+func (u *Updater) sendRanges(w io.Writer, d digest.Digest, request io.Reader) error {
+	f, err := u.deps.Blobs.Open(d)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	packed, readErr := io.ReadAll(io.LimitReader(request, maxRanges*binary.MaxVarintLen64))
+	runs, err := gzipupdate.UnpackRuns(packed, math.MaxInt64) // a read past the end fails
+	if readErr != nil || err != nil || len(runs) == 0 || len(runs) > maxRanges || slices.ContainsFunc(runs, isLong) {
+		return errdefs.ErrMalformed
+	}
+	out, buffer := bufio.NewWriterSize(w, maxShortRange), make([]byte, maxShortRange)
+	_ = binary.Write(out, binary.BigEndian, uint32(lengthOf(runs))) // the next write fails too
+	for _, run := range runs {
+		n, err := f.ReadAt(buffer[:run.To-run.From], run.From)
+		if err == nil {
+			_, err = out.Write(buffer[:n])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+func isLong(run chunks.Run) bool { return run.To-run.From > maxShortRange }
+
+func lengthOf(runs []chunks.Run) (n int64) {
+	for _, run := range runs {
+		n += run.To - run.From
+	}
+	return n
+}
+
 func respond(w io.Writer, body io.Reader, length int64) error {
 	header := bytes.NewReader(binary.BigEndian.AppendUint32(nil, uint32(length)))
 	_, err := io.CopyN(w, io.MultiReader(header, body), 4+length)
@@ -133,8 +175,8 @@ func respond(w io.Writer, body io.Reader, length int64) error {
 }
 
 // ask sends a request, and returns the body of its response. The holder may work on it for up to patience.
-func ask(c io.ReadWriter, what byte, n int, patience time.Duration) (*io.LimitedReader, error) {
-	_, err := c.Write(binary.BigEndian.AppendUint32([]byte{what}, uint32(n)))
+func ask(c io.ReadWriter, what byte, n int, patience time.Duration, body ...byte) (*io.LimitedReader, error) {
+	_, err := c.Write(append(binary.BigEndian.AppendUint32([]byte{what}, uint32(n)), body...))
 	for deadline := time.Now().Add(patience); err == nil; {
 		var length uint32
 		if err = binary.Read(c, binary.BigEndian, &length); err == nil && length != stillWorking {

@@ -120,7 +120,7 @@ func TestFill(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
 	x, _ := newTestUpdater(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
-	n, missing := x.Fill(t.Context(), wanted(next))
+	n, missing := reusedAndMissing(x.Fill(t.Context(), wanted(next)))
 	for _, m := range missing {
 		n += m.To - m.From
 	}
@@ -144,7 +144,7 @@ func TestFill(t *testing.T) {
 	if err := errors.Join(err, lost, f.Close()); err != nil {
 		t.Fatal(err)
 	}
-	again, left := x.Fill(t.Context(), wanted(next))
+	again, left := reusedAndMissing(x.Fill(t.Context(), wanted(next)))
 	if again == 0 || again > chunks.MaxChunk || !slices.Equal(left, missing[1:]) {
 		t.Errorf("%d bytes were copied again, and %v are missing, of %v before", again, left, missing)
 	}
@@ -169,7 +169,7 @@ func TestFillFromDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Its length is another one, so that it is cut again: nothing of it is believed.
-	n, _ := x.Fill(t.Context(), wanted(next))
+	n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next)))
 	if n < 2<<20 || differs(t, x, next) > int64(len(next))-n {
 		t.Errorf("%d of %d bytes were copied, and %d are others", n, len(next), differs(t, x, next))
 	}
@@ -185,7 +185,7 @@ func TestFillFromChanged(t *testing.T) {
 	if err := errors.Join(os.Remove(x.deps.Blobs.Path(old)), os.WriteFile(x.deps.Blobs.Path(old), b, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	n, _ := x.Fill(t.Context(), wanted(next))
+	n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next)))
 	if lacks := int64(len(next)) - n; lacks > 4*50_000 || differs(t, x, next) > lacks {
 		t.Errorf("%d of %d bytes were copied, and %d are others", n, len(next), differs(t, x, next))
 	}
@@ -209,7 +209,7 @@ func TestWrongLists(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			x, _ := newTestUpdater(t, layer(t, 10), say)
-			if n, _ := x.Fill(t.Context(), wanted(next)); n != 0 {
+			if n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next))); n != 0 {
 				t.Errorf("%d bytes were copied", n)
 			}
 			if _, err := os.Stat(x.deps.Blobs.Partial(digest.FromBytes(next))); err == nil {
@@ -233,7 +233,7 @@ func TestSilentHolder(t *testing.T) {
 			return listOf(t, next), nil
 		}
 	})
-	if n, _ := x.Fill(t.Context(), wanted(next)); n == 0 {
+	if n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next))); n == 0 {
 		t.Error("nothing was copied")
 	}
 }
@@ -251,7 +251,7 @@ func TestCompressedLayers(t *testing.T) {
 		t.Error("somebody is asked")
 		return nil, errors.New("nothing")
 	})
-	if n, _ := x.Fill(t.Context(), wanted(layer(t, 2))); n != 0 {
+	if n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(layer(t, 2)))); n != 0 {
 		t.Errorf("%d bytes were copied", n)
 	}
 }
@@ -262,11 +262,11 @@ func TestQuickNeighbour(t *testing.T) {
 	next := layer(t, 40)
 	x, _ := newTestUpdater(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
 	x.RecordRate(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Second)
-	if n, _ := x.Fill(t.Context(), wanted(next)); n != 0 {
+	if n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next))); n != 0 {
 		t.Errorf("%d bytes were copied", n)
 	}
 	x.RecordRate(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Minute)
-	if n, _ := x.Fill(t.Context(), wanted(next)); n == 0 {
+	if n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next))); n == 0 {
 		t.Error("nothing was copied, and the neighbour is slow now")
 	}
 }
@@ -331,7 +331,9 @@ func TestFillSkipsPrivateLayer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, _ := x.Fill(t.Context(), wanted(next)); n > 0 {
+	if n, _ := reusedAndMissing(x.Fill(t.Context(), wanted(next))); n > 0 {
 		t.Errorf("copied %d private bytes", n)
 	}
 }
+
+func reusedAndMissing(f Filled) (int64, []chunks.Run) { return f.Reused, f.Missing }

@@ -250,7 +250,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		defer stop()
 		lookups.Go(func() { d.holders.Lookup(lookupCtx, peers.BlobKey(b.Digest)) })
 	}
-	found, missing := d.reuseChunks(ctx, b, partial)
+	filled, missing := d.reuseChunks(ctx, b, partial)
 	began := time.Now()
 	var passing *metainfo.PassingFile
 	content := func() io.Writer {
@@ -302,14 +302,14 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 		return errors.Join(context.Cause(ctx), errdefs.SpaceError(err))
 	}
 	d.fetcher.deps.Updater.RecordRate(res.FromPeers, time.Since(began))
-	d.fetcher.deps.Updater.ReusedBytes.Add(min(found, res.Resumed))
+	d.fetcher.deps.Updater.ReusedBytes.Add(min(filled.Reused, res.Resumed))
 	passing.Keep()
 	if err := d.fetcher.deps.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
 		partial.Restart()
 		return errdefs.SpaceError(err)
 	}
 	d.mu.Lock()
-	d.fromDisk += res.Resumed
+	d.fromDisk += max(0, res.Resumed-filled.Written)
 	d.saved += res.Saved
 	d.mu.Unlock()
 	for p, n := range res.FromPeers {

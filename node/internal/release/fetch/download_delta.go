@@ -10,12 +10,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// reuseChunks copies the chunks that b shares with local layers into b's partial file. It returns the number of bytes
-// copied, and the ranges still missing, which are nil if unknown.
+// reuseChunks copies the chunks that b shares with local layers into b's partial file. The ranges that are still
+// missing are nil if unknown.
 func (d *download) reuseChunks(
 	ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob,
-) (found int64, missing []swarmdefs.Extent) {
-	filled := d.fetcher.deps.Updater.Fill(ctx, delta.WantedLayer{
+) (filled delta.Filled, missing []swarmdefs.Extent) {
+	filled = d.fetcher.deps.Updater.Fill(ctx, delta.WantedLayer{
 		Blob:     b,
 		Author:   d.repo.Author,
 		Repo:     d.repo.Name,
@@ -33,5 +33,5 @@ func (d *download) reuseChunks(
 	for _, r := range filled.Missing {
 		missing = append(missing, swarmdefs.Extent(r))
 	}
-	return filled.Reused, missing
+	return filled, missing
 }

@@ -1,5 +1,5 @@
-// Package gzipupdate has what fetches and uploads of gzip layers share: the description of a layer, and the measurement
-// of a link. An update trades bytes for CPU time, so it pays only on a slow one.
+// Package gzipupdate has what fetches and uploads of gzip layers share: a layer's description, its missing ranges, and
+// the measurement of a link. An update trades bytes for CPU time, so it pays only on a slow one.
 package gzipupdate
 
 import (

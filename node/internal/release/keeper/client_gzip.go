@@ -46,7 +46,7 @@ func (s *Session) matchGzip(ctx context.Context, b image.Descriptor, from GzipSo
 	if res, err = s.callWith(ctx, request{Fill: int64(len(list))}, list); err != nil {
 		return nil, err
 	}
-	return unpackRuns(res.PackedRuns, b.Size)
+	return gzipupdate.UnpackRuns(res.PackedRuns, b.Size)
 }
 
 // callWith sends q and then body, within the rate limits.

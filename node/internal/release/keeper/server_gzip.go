@@ -83,7 +83,7 @@ func (s *serverSession) fill(ctx context.Context, length int64) (response, error
 		l.missing = []chunks.Run{{To: l.Size}}
 	}
 	_, err = io.Copy(io.Discard, list)
-	return response{PackedRuns: packRuns(l.missing)}, err
+	return response{PackedRuns: gzipupdate.PackRuns(l.missing)}, err
 }
 
 // A filledReader reads a gzip layer from its scratch file, and the missing bytes from an upload.

@@ -2,10 +2,8 @@ package keeper
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/ed25519"
 	"crypto/x509"
-	"encoding/binary"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -88,27 +86,6 @@ type sketch struct {
 	Digest   digest.Digest `json:"digest"`
 	Sample   []byte        `json:"sample"`
 	LinkRate float64       `json:"rate"` // in bytes per second
-}
-
-// packRuns encodes the distances between all starts and ends as uvarints. A gzip layer can lack 100,000 ranges.
-func packRuns(runs []chunks.Run) (b []byte) {
-	var at int64
-	for _, r := range runs {
-		b, at = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.From-at)), uint64(r.To-r.From)), r.To
-	}
-	return b
-}
-
-func unpackRuns(b []byte, size int64) (runs []chunks.Run, _ error) {
-	for r, at := bytes.NewReader(b), int64(0); r.Len() > 0; at = runs[len(runs)-1].To {
-		gap, gapErr := binary.ReadUvarint(r)
-		length, err := binary.ReadUvarint(r)
-		if left := uint64(size - at); gapErr != nil || err != nil || gap > left || length == 0 || length > left-gap {
-			return nil, fmt.Errorf("%w: a range is outside of its layer", errdefs.ErrMalformed)
-		}
-		runs = append(runs, chunks.Run{From: at + int64(gap), To: at + int64(gap+length)})
-	}
-	return runs, nil
 }
 
 // A Batch is consecutive entries of a log. An empty one asks only for the receipt.

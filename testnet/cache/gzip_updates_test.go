@@ -91,7 +91,7 @@ func TestGzipUpdates(t *testing.T) {
 func TestWrongGzipListCostsOnlyTime(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
-		user, base, img := x.w.Site(1, world.NoSecret)[0], x.gzipImage(1), x.gzipImage(1, 7)
+		user, base, img := x.w.Site(1, world.NoSecret)[0], x.gzipImage(1), x.gzipImage(1, 1, 15, 22, 27)
 		x.fetch(user, x.publish(x.laptop, "app:1", base))
 		x.laptop.LimitLink(1e6)
 		user.LimitLink(1e6)
@@ -107,7 +107,7 @@ func TestWrongGzipListCostsOnlyTime(t *testing.T) {
 			}
 		}
 		p := x.publish(x.laptop, "app:3", img)
-		if got := x.fetch(user, p); p.BytesSent < 2_400_000 || got.BytesFromPeers < 400_000 {
+		if got := x.fetch(user, p); p.BytesSent < 2_400_000 || got.BytesFromPeers < 900_000 {
 			t.Errorf("the wrong list was not used: %d bytes up, %d down", p.BytesSent, got.BytesFromPeers)
 		}
 		user.Skopeo().Pull(p.Name).WantImage(img)

@@ -98,7 +98,7 @@ func bench(ctx context.Context, o options, stdout io.Writer) error {
 		return nil
 	}
 	if o.before == "" {
-		plan = slices.DeleteFunc(plan, func(r plannedRow) bool { return hasPath(r.peer, beforeSeries) })
+		plan = slices.DeleteFunc(plan, func(r plannedRow) bool { return hasPath(r.peer, beforeSeries) || r.who == earlier })
 	}
 	if len(plan) == 0 {
 		return fmt.Errorf("-run %s names no row", o.run)

@@ -18,6 +18,9 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
+// earlier names the baseline that -before gives.
+const earlier = "earlier"
+
 // A gzipCase is an update of one gzip layer. A job uploads it to a keeper, and a user fetches it from there.
 type gzipCase struct {
 	name, from, to, compressor string
@@ -35,9 +38,9 @@ func gzipCases() []gzipCase {
 		{"python/pgzip", "python-1", "python-2", "pgzip", slow, skopeo, aims{"bytes": 0.25, "time": 0.4}},
 		{"debian/go", "debian-1", "debian-2", "go", slow, skopeo, aims{"bytes": 0.3, "time": 0}},
 		{"debian/pgzip", "debian-1", "debian-2", "pgzip", slow, skopeo, aims{"bytes": 0.45, "time": 0}},
-		{"unrelated", "python-1", "debian-2", "go", keeperLink, beforeSeries, aims{"bytes": 1.02, "time": 0}},
-		{"gigabit", "python-1", "python-2", "go", fast, beforeSeries, aims{"time": 1.05}},
-		{"large", "python-1", "python-2", "large", updatesLink, beforeSeries, aims{"memory": 0, "bytes": 0, "time": 0}},
+		{"unrelated", "python-1", "debian-2", "go", keeperLink, earlier, aims{"bytes": 1.02, "time": 0}},
+		{"gigabit", "python-1", "python-2", "go", fast, earlier, aims{"time": 1.05}},
+		{"large", "python-1", "python-2", "large", updatesLink, earlier, aims{"memory": 0, "bytes": 0, "time": 0}},
 	}
 }
 
@@ -105,7 +108,7 @@ func (r *rig) gzipRound(ctx context.Context, c gzipCase, who string, s series) e
 	switch who {
 	case skopeo:
 		return l.withRegistry(ctx, to, c.link)
-	case beforeSeries:
+	case earlier:
 		l.binary = r.before
 	}
 	return l.withKeeper(ctx, from, to, c.link)

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -139,9 +140,11 @@ func TestPlainBuildsUpdateThroughKeeper(t *testing.T) {
 	tut.placeholders = []string{"bafkrei…", author, "server.example", server.addr.String()}
 	tut.step(steps[0])
 	tut.step(steps[1])
+	// To run containers, Docker and its containerd must share their mounts.
+	bob.env = append(bob.env, "DOCKER_HOST="+tool.StartEngine(t, home.WithinNet(), "none", "{}").Args[1])
 	bob.run("dockchain run --detach --bootstrap " + server.addr.String())
-	job.run(`mkdir root && cp --parents /bin/cat $(ldd /bin/cat /usr/bin/apt-get | grep -o '/lib[^ ]*' | sort -u) root`)
-	job.run(`printf 'FROM scratch\nCOPY root /\nCMD ["/bin/cat", "/a-version"]\n' > Dockerfile`)
+	job.run(`mkdir root && cp /bin/cat root && cp --parents $(ldd /bin/cat /usr/bin/apt-get | grep -o '/lib[^ ]*' | sort -u) root`)
+	job.run(`printf 'FROM scratch\nCOPY root /\nCMD ["/cat", "/a-version"]\n' > Dockerfile`)
 
 	release := func(version string) (uploaded, pulled uint64) {
 		up, down, name := runner.Sent(), home.Received(), "localhost:5000/"+author+"/app:"+version

@@ -292,7 +292,7 @@ func publishedView(p api.Published) view {
 	if p.ToUpdate > 0 {
 		line := fmt.Sprintf("update from the last release: %s of %s", units.Bytes(p.ToUpdate), units.Bytes(p.Size))
 		if p.CompressedToUpdate > 0 {
-			line += " at most"
+			line += " at most; gzip layers with small changes cost far less"
 		}
 		lines = append(lines, line)
 	}

@@ -52,7 +52,8 @@ func gzipRows() (rows []plannedRow) {
 			for _, way := range []string{"fetch", "upload"} {
 				suffix := "/" + way + "/" + measure
 				row := plannedRow{
-					name: c.series("updates") + suffix, what: fmt.Sprintf("%s at %.0f Mbit/s: %s %s", c.name, 8*c.link.Rate/1e6, way, measure),
+					name: c.series("updates") + suffix,
+					what: fmt.Sprintf("%s at %.0f Mbit/s: %s %s", c.name, 8*c.link.Rate/1e6, way, measure),
 					unit: "MB", digits: 2, ours: c.series(ours) + suffix, who: c.baseline, peer: c.series(c.baseline) + suffix,
 				}
 				if measure == "time" {

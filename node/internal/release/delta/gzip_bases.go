@@ -24,8 +24,9 @@ const (
 	listShare, minReuse = 0.04, 0.2
 	// A fill takes fillCost times as long as a sketch of its base.
 	fillCost = 2
-	// Further bases are sketched only while that has taken less than sketchShare of the download's time.
-	sketchShare = 0.1
+	// Further bases are sketched only while that has taken less than sketchShare of the download's time, or less
+	// than minSketchSeconds. The layers of an image share their sketches.
+	sketchShare, minSketchSeconds = 0.1, 0.25
 )
 
 // GzipBases returns the gzip layers of a repository's newest unrevoked releases. No other layer may be a base, because
@@ -86,7 +87,8 @@ func (u *Updater) ChooseGzipBases(ctx context.Context, g gzipupdate.Layer, sampl
 		return nil
 	}
 	var bases []sketchedBase
-	download, budget := float64(g.Size)/g.LinkRate, sketchShare*float64(g.Size)/g.LinkRate
+	download := float64(g.Size) / g.LinkRate
+	budget := max(sketchShare*download, min(minSketchSeconds, download/2))
 	for lacked, all := wanted, u.candidates(ctx, g); len(all) > 0; all = all[1:] {
 		scan := float64(all[0].Size) / u.rates.scanSpeed()
 		b := sketchedBase{all[0].Digest, u.cachedSketch(all[0].Digest), fillCost * scan / download}

@@ -72,6 +72,9 @@ func (u *Updater) fillGzipLayer(ctx context.Context, l WantedLayer) (Filled, err
 		return Filled{}, err
 	}
 	defer closeStream()
+	if len(l.Holders) > 1 {
+		c.timeout = min(maxSilence, heartbeatInterval+time.Second+timeFor(8*progressStep, rate))
+	}
 	bases, err := u.askForBases(ctx, c, gzipupdate.Layer{Author: l.Author, Repo: l.Repo, Size: l.Blob.Size, LinkRate: rate})
 	if len(bases) == 0 {
 		return Filled{}, err
@@ -130,6 +133,32 @@ func (u *Updater) linkRate(ctx context.Context, p peer.ID, b image.TorrentBlob) 
 	if known := u.rates.recent(p); known > 0 {
 		return known, nil
 	}
+	unlock, err := u.gzip.probing.Lock(ctx, p.String()) // the layers of an image share one probe
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+	if last, _ := u.gzip.probes.Get(p); time.Since(last.at) < probeTTL && b.Size <= 2*last.size {
+		return last.bytesPerSecond, nil
+	}
+	rate, err := u.probe(ctx, p, b)
+	if err != nil {
+		rate = 0
+	}
+	if ctx.Err() == nil {
+		u.gzip.probes.Set(p, probeResult{peerRate{rate, time.Now()}, b.Size})
+	}
+	return rate, err
+}
+
+const probeTTL = 10 * time.Second
+
+type probeResult struct {
+	peerRate
+	size int64 // of the layer; a larger one allows a better measurement
+}
+
+func (u *Updater) probe(ctx context.Context, p peer.ID, b image.TorrentBlob) (float64, error) {
 	c, closeStream, err := u.openGzip(ctx, p, b.Digest)
 	if err != nil {
 		return 0, err

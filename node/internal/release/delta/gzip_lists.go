@@ -9,11 +9,14 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/release/gzipchunks"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 const (
@@ -35,6 +38,8 @@ type gzipState struct {
 	fillMemory      *semaphore.Weighted
 	peerWork        *rate.Limiter
 	streams         chan net.Conn
+	probing         transfers.KeyedMutex // by peer
+	probes          *cache.LRU[peer.ID, probeResult]
 }
 
 func newGzipState(dir string) *gzipState {
@@ -43,6 +48,7 @@ func newGzipState(dir string) *gzipState {
 		fillMemory: semaphore.NewWeighted(int64(gzipchunks.MaxList(math.MaxInt64))),
 		peerWork:   rate.NewLimiter(listRate, listBurst),
 		streams:    make(chan net.Conn),
+		probes:     cache.New[peer.ID, probeResult](maxRates),
 	}
 	if dir != "" {
 		s.lists.dir, s.lists.maxBytes = filepath.Join(dir, "gzip"), maxGzipListBytes

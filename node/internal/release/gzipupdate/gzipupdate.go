@@ -24,7 +24,7 @@ const (
 	minFastProbe = 256 << 10
 	// minProbeTime is how much longer than two round trips a probe must take to show the link's limit.
 	minProbeTime = 40 * time.Millisecond
-	// maxProbeShare limits a probe, relative to the layer.
+	// maxProbeShare limits a probe, relative to the layer, unless the link seems fast.
 	maxProbeShare = 0.01
 )
 
@@ -37,12 +37,18 @@ func Measure(size int64, enough float64, exchange func(n int) error) (rate float
 		return max(time.Since(began), time.Microsecond), err
 	}
 	roundTrip, err := timed(1)
-	limit := int(min(max(maxProbeShare*float64(size), minProbe), MaxProbe))
-	for n := minProbe; err == nil; n = min(4*n, limit) {
+	if err == nil && roundTrip < minProbeTime { // the first exchange may have waited for the CPU
+		var again time.Duration
+		again, err = timed(1)
+		roundTrip = min(roundTrip, again)
+	}
+	limit := int(min(maxProbeShare*float64(size), MaxProbe))
+	for n := minProbe; err == nil; n = min(4*n, max(limit, minFastProbe)) {
 		var took time.Duration
 		took, err = timed(n)
 		rate = float64(n) / max(took-roundTrip, took/4).Seconds()
-		if n == limit || took > 2*roundTrip+minProbeTime || n >= minFastProbe && rate >= enough {
+		mayBeBurst := n < minFastProbe && rate > enough/4
+		if took > 2*roundTrip+minProbeTime || !mayBeBurst && (n >= limit || rate >= enough) {
 			break
 		}
 	}

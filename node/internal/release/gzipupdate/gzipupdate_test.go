@@ -26,6 +26,18 @@ func TestMeasure(t *testing.T) {
 	})
 }
 
+func TestMeasureSeesPastABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		got, _ := Measure(1e6, 25e6, func(n int) error {
+			time.Sleep(time.Millisecond + time.Duration(max(0, n-64_000))*time.Second/2_500_000)
+			return nil
+		})
+		if got > 4e6 {
+			t.Errorf("got %v", got)
+		}
+	})
+}
+
 func FuzzUnpackRuns(f *testing.F) {
 	for _, seed := range []string{"\x00\x05\x07\x01", "\x00\x00", "\xff\x7f\x01", "\x01"} {
 		f.Add([]byte(seed))

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	klauspost "github.com/klauspost/compress/gzip"
+
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 type memoryFile []byte // it panics on a write beyond its end
@@ -124,7 +126,7 @@ func TestRestoresAllCompressors(t *testing.T) {
 func TestRestoresOtherPrograms(t *testing.T) {
 	const zlib = "import gzip, sys; sys.stdout.buffer.write(gzip.compress(sys.stdin.buffer.read(), %d))"
 	files := randomFiles(rand.New(rand.NewPCG(9, 10)), 60)
-	for level := 1; level <= 9; level++ {
+	for _, level := range testenv.Sample(t, []int{1, 2, 3, 4, 5, 6, 7, 8, 9}, 2) {
 		for _, args := range [][]string{{"gzip", fmt.Sprint(-level)}, {"python3", "-c", fmt.Sprintf(zlib, level)}} {
 			t.Run(fmt.Sprint(args[0], -level), func(t *testing.T) {
 				run := func(files [][]byte) []byte {

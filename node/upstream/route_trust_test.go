@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 // afterSetup returns a Client that has got hosts for registry, and can look up only myreg and real.example.
@@ -91,5 +92,28 @@ func TestMissingAtAliasIsNoOutage(t *testing.T) {
 	}
 	if !c.mayForward(host) || c.mayForward("real.example") {
 		t.Error("only requests for the alias can loop")
+	}
+}
+
+func TestFailingMirrorNeitherStallsNorDeletes(t *testing.T) {
+	t.Parallel()
+	registry := httptest.NewServer(http.NotFoundHandler())
+	defer registry.Close()
+	for name, handler := range map[string]http.HandlerFunc{
+		"silent":  func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() },
+		"failing": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
+	} {
+		mirror := httptest.NewServer(handler)
+		c := afterSetup(t, Config{}, "real.example", "server = '"+registry.URL+"'\n[host.'"+mirror.URL+"']")
+		ref := Ref{Host: "real.example", Repo: "app"}
+		r, _ := c.routeOf(ref)
+		r.server.ns = "" // it stands for the registry itself
+		ctx, cancel := context.WithTimeout(t.Context(), mirrorTimeout/2)
+		_, err := c.askRoute(ctx, r, ref, apiCall{method: http.MethodHead, kind: "manifests", what: "1", header: http.Header{}})
+		if got := response.Of(err); got.Status != http.StatusNotFound || !got.FromMirror {
+			t.Errorf("%s: got %v, %+v", name, err, got)
+		}
+		cancel()
+		mirror.Close()
 	}
 }

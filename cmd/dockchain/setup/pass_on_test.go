@@ -14,6 +14,9 @@ func TestPassOn(t *testing.T) {
 	const alias = "server = 'https://other.lan'\n"
 	const bundle = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" +
 		"-----BEGIN PRIVATE KEY-----\nsecretAA\n-----END PRIVATE KEY-----\n"
+	private := func(o *Options) {
+		must(t, os.Chmod(filepath.Join(o.Root, "etc/docker/certs.d/own.lan/hosts.toml"), 0o600))
+	}
 	strict := func(o *Options) { o.Strict = true }
 	for name, c := range map[string]struct {
 		hosts, insecure, containerds string
@@ -31,6 +34,8 @@ func TestPassOn(t *testing.T) {
 		"header":           {hosts: alias + "header.a = 'secret'", note: "without the node"},
 		"strict, header":   {hosts: alias + "header.a = 'secret'", change: strict, passed: "other.lan", note: "a login"},
 		"strict, key":      {hosts: "client = '/etc/bundle.pem'", change: strict, note: "NAME.key"},
+		"private path":     {hosts: "server = 'https://other.lan/secret'", change: private, note: "without the node"},
+		"registry-mirrors": {insecure: `], "registry-mirrors": ["https://mirror.lan"`, passed: "mirror.lan"},
 		"agreement":        {hosts: alias, containerds: alias, passed: "other.lan"},
 		"conflict":         {hosts: alias, containerds: "server = 'third.lan'", note: "follows containerd"},
 		"remote node":      {hosts: alias, change: func(o *Options) { o.NodeElsewhere = true }, note: "upstream.instead"},

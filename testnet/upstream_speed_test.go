@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
@@ -68,9 +69,12 @@ func TestSlowNeighbourIsTheLastResort(t *testing.T) {
 				holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
 				holder.Pull(name + ":1.0")
 				holder.WantAllBlobs(name, l)
+				var requests atomic.Int64
 				o.Set(func() { // the registry wins the comparison, but does not send the rest
 					o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
-						isRest := r.URL.Path == layer && strings.HasSuffix(r.Header.Get("Range"), fmt.Sprint(size-1))
+						var from, to int
+						_, _ = fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-%d", &from, &to)
+						isRest := r.URL.Path == layer && to-from > 100_000 && requests.Add(1) > 1
 						if isRest {
 							handler.ServeHTTP(w, r)
 						}

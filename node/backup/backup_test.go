@@ -237,6 +237,10 @@ func FuzzArchive(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, b []byte) {
 		_, _ = read(bytes.NewReader(b), &memory{})
 		_, _ = Pass(io.Discard, bytes.NewReader(b))
+		_, _ = ReadRecords(bytes.NewReader(b), "", func(next func() (string, []byte, error)) error {
+			_, _, err := next()
+			return err
+		})
 	})
 }
 

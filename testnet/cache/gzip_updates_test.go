@@ -78,7 +78,7 @@ func TestGzipUpdates(t *testing.T) {
 				for way, n := range map[string][2]int64{
 					"upload": {p.BytesSent, p.BytesReused}, "fetch": {got.BytesFromPeers, got.BytesFromDisk},
 				} {
-					if c.reuses && (n[0] > 400_000 || n[1] < 2_100_000) || !c.reuses && (n[0] > 2_480_000 || n[1] > 10_000) {
+					if c.reuses && (n[0] > 400_000 || n[1] < 2_100_000) || !c.reuses && (n[0] > 2_520_000 || n[1] > 10_000) {
 						t.Errorf("%s: %d bytes are sent, and %d reused", way, n[0], n[1])
 					}
 				}

@@ -143,6 +143,18 @@ func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
 	return keys
 }
 
+// isLimited reports whether host has asked a followed tag to wait. Unlike the client's own limits, that survives a restart.
+func (p *pinList) isLimited(host string, now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key, f := range p.follows {
+		if strings.HasPrefix(key, host+"/") && f.RetryAfter > 0 && !hasElapsed(f.Asked, f.RetryAfter, now) {
+			return true
+		}
+	}
+	return false
+}
+
 // hasElapsed reports whether pause has passed since began. It is also true if the clock was set back.
 func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 	since := now.Sub(began)

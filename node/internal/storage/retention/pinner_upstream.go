@@ -164,7 +164,7 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 		return nil
 	}
 	if _, whole := pn.measure(ctx, rec); whole {
-		if pn.deps.Metadata != nil {
+		if pn.deps.Metadata != nil && !pn.deps.PinState.Pins.isLimited(ref.Host, pn.deps.Clock.Now()) {
 			pn.deps.Metadata.Renew(ctx, ref.Name(), rec.Digest)
 		}
 		return nil

@@ -116,7 +116,8 @@ func (r *recentImages) flush(bucket kv.Bucket) error {
 	r.dirty = map[string]bool{}
 	r.mu.Unlock()
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(dirty)), 500) { // a transaction holds about 1 MB
-		if err := bucket.Update(func(tx kv.Txn) error { return r.write(tx, keys) }); err != nil {
+		// Names change while their pulls run, which a sync would slow down.
+		if err := kv.UpdateUnsynced(bucket, func(tx kv.Txn) error { return r.write(tx, keys) }); err != nil {
 			r.mu.Lock()
 			maps.Copy(r.dirty, dirty)
 			r.mu.Unlock()

@@ -53,9 +53,8 @@ func TestTagsStayWithTheirAlias(t *testing.T) {
 		aliased.pull(t, app, "two")
 		r.set(func(r *registry) { r.fails = refuses })
 		plain.pull(t, app, "one")
-		time.Sleep(time.Hour)
-		aliased.deps.Routes = nil
-		if last, _ := aliased.recall(local, app); last != nil {
+		withoutAlias := &Resolver{memory: aliased.memory}
+		if last := withoutAlias.answerFor(app).Image; last != nil {
 			t.Errorf("the image of the former alias is still known: %v", last)
 		}
 	})

@@ -145,7 +145,7 @@ func faultOf(err error) fault {
 	return noFault
 }
 
-// mayBeErrorPage reports whether only the answer to /v2/ shows who has sent err, the registry or a proxy.
+// mayBeErrorPage reports whether err may come from a proxy instead of the registry. A request for /v2/ tells which.
 func mayBeErrorPage(err error) bool {
 	res, o := response.Of(err), outcomeOf(err)
 	return o == missing || o == refused && res.Status == http.StatusForbidden && res.Form != response.JSON

@@ -79,7 +79,7 @@ func (m *Mender) wantedLogs(logs salvaged.Logs) (map[ledger.AuthorID]salvaged.Lo
 	return wanted, err
 }
 
-// requireLookUps makes a pure cache ask the DHT again for what it may have forgotten. Nobody is there to accept a doubt.
+// requireLookUps makes a pure cache repeat the DHT lookups whose results may be lost, because its repair is unattended.
 func (m *Mender) requireLookUps(logs salvaged.Logs) error {
 	if !m.lost.IsPureCache || m.lost.Stage != loss.Found {
 		return nil

@@ -5,8 +5,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // backend implements [api.Backend]. It adds the methods that only the HTTP API has. It overrides none, so that the Go

@@ -19,7 +19,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/members"
+	"github.com/dockchains/dockchain/node/internal/private/members"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p"

@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/members"
+	"github.com/dockchains/dockchain/node/internal/private/members"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 

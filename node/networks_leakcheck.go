@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/leakcheck"
+	"github.com/dockchains/dockchain/node/internal/private/leakcheck"
 )
 
 // layerList locates the file that lists the layer digests seen in this network. It returns the directory, which all

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/network/multinet"
+	"github.com/dockchains/dockchain/node/internal/private/multinet"
 )
 
 // first returns the node of the primary network, which may be n.

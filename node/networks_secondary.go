@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/events/news"
-	"github.com/dockchains/dockchain/node/internal/network/members"
+	"github.com/dockchains/dockchain/node/internal/private/members"
 	"github.com/dockchains/dockchain/node/internal/serve/listeners"
 )
 

@@ -18,7 +18,7 @@ var trusted = map[string]string{
 	"cmd/release.parseChoices":                     "compares a developer's flag with a fixed list",
 	"node/exchange.Judge":                          "forwards to ValidateGossip",
 	"node/exchange.JudgeEvidence":                  "forwards to ValidateEvidence",
-	"node/internal/network/members.readNewerEntry": "hands on to ledger.DecodeProved",
+	"node/internal/private/members.readNewerEntry": "hands on to ledger.DecodeProved",
 	"node/internal/search/imagesearch.Readme":      "finds the release of a name",
 	"cmd/dockchain.readProof":                      "reads a file",
 	"node/internal/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",

@@ -187,9 +187,9 @@ var groups = []struct {
 		{"node/internal/release/keeper", 3, "uploads to the node that keeps an author's releases, and turns at signing", base + `
 			node/chunks ~keeperstate
 			~gzipchunks ~gzipupdate`},
-		{"node/internal/storage/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
+		{"node/internal/author/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
 		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
-		{"node/internal/search/descriptions", 3, "finds the title, description and README that a release inherits", base},
+		{"node/internal/author/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/internal/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
 			ledger typed`},
@@ -201,16 +201,16 @@ var groups = []struct {
 			ledger`},
 		{"node/internal/author/authorkeys", 4, "the author's key files, also for several key holders", `
 			ledger node/journal typed ~authorlog ~identity ~keeperstate`},
-		{"node/internal/author/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
+		{"node/internal/trust/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
 			p2p/reach ~authorlog ~machine ~pulled ~signing`},
 		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
 			ledger typed`},
 		{"internal/intoto", 0, "finds in-toto statements in DSSE envelopes and Sigstore bundles", ""},
-		{"node/internal/author/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
+		{"node/internal/trust/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
 			node/journal ~authorlog ~signing ~views`},
 		{"node/internal/events/talk", 3, "questions and answers about repositories: who sees which, and private texts", base + `
 			~attachments ~authorlog ~signing`},
-		{"node/internal/author/sealing", 3, "seals, opens and discloses documents and the days of journals", base + `
+		{"node/internal/trust/sealing", 3, "seals, opens and discloses documents and the days of journals", base + `
 			node/journal ~attachments ~authorlog ~sealed ~signing`},
 		{"node/internal/author/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", `
 			ledger`},
@@ -218,19 +218,19 @@ var groups = []struct {
 			reputation ~docfetch ~errdefs ~peers`},
 	}},
 	{"Trust and privacy", []rule{
-		{"node/internal/author/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
+		{"node/internal/trust/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
 			node/transport ~authorlog ~fetch ~mirror ~pull ~remotesearch ~seed ~signing`},
 		{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", `
 			ledger node/image node/upstream typed`},
 		{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", `
 			ledger typed`},
 		{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", ""},
-		{"node/internal/network/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
+		{"node/internal/private/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
 			~authorlog ~signing`},
-		{"node/internal/network/multinet", 3, "finds the network of a digest or an id, and applies blocks to all networks", `
+		{"node/internal/private/multinet", 3, "finds the network of a digest or an id, and applies blocks to all networks", `
 			ledger node/blobs node/image node/store p2p/swarm/metainfo typed ~authorlog ~errdefs ~retention ~signing
 			~talk ~trustpolicy`},
-		{"node/internal/network/leakcheck", 4, "keeps layers of private networks from being published", `
+		{"node/internal/private/leakcheck", 4, "keeps layers of private networks from being published", `
 			node/blobs ~errdefs ~members ~retention`},
 	}},
 	{"Network", []rule{

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/claims"
+	"github.com/dockchains/dockchain/node/internal/trust/claims"
 )
 
 // Types for name claims, which link an author to a domain or an account.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/network/multinet"
+	"github.com/dockchains/dockchain/node/internal/private/multinet"
 )
 
 // Types for finding which of a node's networks has a digest or an id.

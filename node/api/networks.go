@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/members"
+	"github.com/dockchains/dockchain/node/internal/private/members"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 

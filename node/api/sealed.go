@@ -5,9 +5,9 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/sealing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/trust/sealing"
 	"github.com/dockchains/dockchain/node/journal"
 )
 

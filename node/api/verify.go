@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // Request and response types for verifying images.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/transport"
 )
 

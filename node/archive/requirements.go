@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger/openpgp"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/people"
 )
 

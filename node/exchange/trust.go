@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // Types for the user's trust policy: who is trusted, and which signatures images need.

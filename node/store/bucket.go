@@ -19,7 +19,7 @@ import (
 //	bandwidth/…  bandwidth limits set at run time
 //	storage/…    retention: pins, followed repositories, times of last use
 //	sharing/…    node/internal/cache/mirror: shared images from other registries
-//	standing/…   node/internal/author/trustpolicy: authors of the images that ran locally
+//	standing/…   node/internal/trust/trustpolicy: authors of the images that ran locally
 const (
 	registryPrefix = "registry/"
 	notifyPrefix   = "notify/"

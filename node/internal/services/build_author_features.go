@@ -3,10 +3,10 @@ package services
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/author/sealing"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/author/timestamps"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
+	"github.com/dockchains/dockchain/node/internal/trust/sealing"
+	"github.com/dockchains/dockchain/node/internal/trust/timestamps"
 )
 
 // buildAuthorFeatures builds the services for timestamps, encrypted documents and discussion threads.

@@ -3,8 +3,8 @@ package services
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/author/claims"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/trust/claims"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // buildPolicyFile builds the reader of trust.toml, which has the user's names for people as well as the rules.

@@ -10,11 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/claims"
-	"github.com/dockchains/dockchain/node/internal/author/sealing"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/author/timestamps"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
@@ -27,8 +23,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
-	"github.com/dockchains/dockchain/node/internal/network/members"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/private/members"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
@@ -49,6 +45,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/storage/scrub"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trust/claims"
+	"github.com/dockchains/dockchain/node/internal/trust/sealing"
+	"github.com/dockchains/dockchain/node/internal/trust/timestamps"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // Services are the services of one node in one network.

@@ -5,7 +5,6 @@ package compat
 import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/seeders"
 	"github.com/dockchains/dockchain/node/internal/cache/share"
@@ -23,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // Rooms holds a node's internal services under the field names that earlier versions of the API exported, for backward

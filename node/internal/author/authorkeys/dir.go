@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
+	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 )
 
 // The files in a Dir. All have mode 0600.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/descriptions"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/search/descriptions"
 	"github.com/dockchains/dockchain/node/store"
 )
 

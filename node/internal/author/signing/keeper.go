@@ -11,9 +11,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
-	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 	"github.com/dockchains/dockchain/node/kv"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/search/descriptions"
+	"github.com/dockchains/dockchain/node/internal/author/descriptions"
 )
 
 // A release without a README shows that of an earlier image of its repository. The document is stored and requested

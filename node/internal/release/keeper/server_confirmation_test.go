@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
+	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 )
 
 func TestWhoConfirmsAShortenedLog(t *testing.T) {

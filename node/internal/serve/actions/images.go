@@ -8,7 +8,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/claims"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
 	"github.com/dockchains/dockchain/node/internal/release/imagediff"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
@@ -17,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/guests"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trust/claims"
 )
 
 // ImagesDeps are the services that Images uses.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
 // LogsDeps are the services that Logs uses.

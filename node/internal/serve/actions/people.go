@@ -10,9 +10,9 @@ import (
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/claims"
-	"github.com/dockchains/dockchain/node/internal/author/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/trust/claims"
+	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/timestamps"
+	"github.com/dockchains/dockchain/node/internal/trust/timestamps"
 )
 
 func limitsTable(read func() authorlog.LimitStatus) prometheus.Collector {

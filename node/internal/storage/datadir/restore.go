@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/backup"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 	"github.com/dockchains/dockchain/node/internal/storage/healing"
-	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 )
 
 var (

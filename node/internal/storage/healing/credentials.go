@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
+	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/typed"
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 	"github.com/dockchains/dockchain/node/internal/author/salvaged"
-	"github.com/dockchains/dockchain/node/internal/storage/keeperstate"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
 	"github.com/dockchains/dockchain/node/store"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/members"
+	"github.com/dockchains/dockchain/node/internal/private/members"
 )
 
 // minDigits is the fewest hex digits with which a user may abbreviate a layer's digest. Docker prints that many.

@@ -17,7 +17,7 @@ type requesterAdapter struct {
 func (a requesterAdapter) RelaysLogins() bool { return a.node.cfg.RegistryCA != "" }
 
 func (a requesterAdapter) Challenge(_ context.Context, who access.Requester, err error) string {
-	return a.node.services.Puller.Challenge(who, err)
+	return a.node.services.RegistryClient.Challenge(who, err)
 }
 
 // Prepare starts images early only in the primary network.

@@ -23,7 +23,7 @@ var trusted = map[string]string{
 	"cmd/dockchain.readProof":                      "reads a file",
 	"node/internal/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",
 	"node/internal/cache/listing.HandleCached":     "hands on to decodeCachedRequest",
-	"node/internal/cache/mirror.HandleCopies":      "hands on to peers.DecodeMessage",
+	"node/internal/cache/copies.HandleCopies":      "hands on to peers.DecodeMessage",
 	"p2p/swarm.handlePreamble":                     "hands on to readPreamble",
 	"index.DecodeValue":                            "gives it back as it is",
 	"node/exchange.Readme":                         "finds the release of a name",

@@ -62,7 +62,7 @@ var groups = []struct {
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch
 			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
 			~notices ~overview ~preheat ~publish ~pull ~pulled ~remotesearch ~retention ~scrub ~sealing ~seed ~seeders
-			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views`},
+			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views ~completion ~copies`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~mirror ~preheat ~publish
 			~pull ~retention ~seed ~seeders ~services ~share ~signatures ~signing ~site ~tags ~trustpolicy ~views`},
@@ -119,9 +119,13 @@ var groups = []struct {
 			~authorlog ~descriptions ~docfetch ~seed ~signing`},
 		{"node/internal/release/seed", 3, "lists the stored images, announces them and serves them to peers", base + `
 			~authorlog ~contentstore`},
-		{"node/internal/cache/mirror", 3, "the pull-through cache for other registries: access checks, downloads, whole images and their copies", base + `
-			~authorlog ~blobfetch ~contentstore ~fetch ~listing ~login ~machine ~pulled ~relay ~response ~seed ~seeders
+		{"node/internal/cache/mirror", 3, "the pull-through cache for other registries: access checks and downloads", base + `
+			~authorlog ~blobfetch ~contentstore ~fetch ~listing ~login ~pulled ~relay ~response ~seed ~seeders
 			~signatures ~site ~tags`},
+		{"node/internal/cache/completion", 3, "gets the layers, manifests and signatures that cached images lack", base + `
+			~contentstore ~listing ~mirror ~pulled ~signatures ~tags`},
+		{"node/internal/cache/copies", 3, "keeps the images that a site uses on several members", base + `
+			~completion ~contentstore ~listing ~pulled ~seed ~signatures ~site ~tags`},
 		{"node/internal/cache/site", 3, "members and neighbours, and the blobs that they exchange", base + `
 			~blobfetch ~contentstore ~pulled ~relay ~seed ~signatures ~tags`},
 		{"node/internal/cache/tags", 3, "resolves tags, detects outages, and decides what a pull gets in one", base + `
@@ -258,7 +262,8 @@ var groups = []struct {
 	}},
 	{"Storage", []rule{
 		{"node/internal/storage/retention", 3, "pins, garbage collection, background fetches, loading into Docker", base + `
-			~authorlog ~contentstore ~fetch ~listing ~mirror ~publish ~pull ~pulled ~seed ~seeders ~trustpolicy`},
+			~authorlog ~completion ~contentstore ~fetch ~listing ~mirror ~publish ~pull ~pulled ~seed ~seeders
+			~trustpolicy`},
 		{"node/internal/storage/donation", 3, "fills donated space with shared images that few nodes hold", base + `
 			~authorlog ~fetch ~pull ~seed`},
 		{"node/internal/storage/preheat", 3, "has the members of a site fetch images before a rollout", base + `

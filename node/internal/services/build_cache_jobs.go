@@ -1,37 +1,61 @@
 package services
 
 import (
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/completion"
+	"github.com/dockchains/dockchain/node/internal/cache/copies"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // buildCacheJobs builds the services that complete cached images, and copy them between members.
 func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
-	s.SiteCopier = mirror.NewCopier(cfg.Site.Copies, mirror.CopierDeps{
+	parts := completion.NewParts(s.Pulled, s.Layers, s.Puller)
+	s.SiteCopier = copies.NewCopier(cfg.Site.Copies, copies.CopierDeps{
 		Clock:      deps.Clock,
 		Net:        deps.Net,
 		Pause:      deps.Pause,
 		Site:       s.Site,
 		Pulled:     s.Pulled,
+		Blobs:      deps.Blobs,
+		Layers:     s.Layers,
+		Registries: deps.Registries,
+		Restricted: s.Restricted,
+		Transfers:  s.Transfers,
+		Seeder:     s.Seeder,
+		Tags:       s.Tags,
+		Waivers:    s.Waivers,
 		Puller:     s.Puller,
+		Parts:      parts,
 		Cache:      s.Cache,
 		Signatures: s.SignatureFinder,
 		Names:      s.namesInUse,
 	}, s.Log)
-	s.Metadata = mirror.NewMetadataKeeper(s.Puller, s.SignatureFinder)
-	s.Completer = mirror.NewCompleter(mirror.CompleterDeps{
-		Clock:     deps.Clock,
-		Clients:   s.Transfers.PullList,
-		Pulled:    s.Pulled,
-		Puller:    s.Puller,
-		Cache:     s.Cache,
-		Copier:    s.SiteCopier,
-		CheckOpen: s.Approver.CheckOpen,
+	s.Metadata = completion.NewMetadataKeeper(completion.MetadataKeeperDeps{
+		IsOffline:  deps.Registries == nil,
+		Pulled:     s.Pulled,
+		Tags:       s.Tags,
+		Puller:     s.Puller,
+		Parts:      parts,
+		Signatures: s.SignatureFinder,
+	}, s.Log)
+	s.Completer = completion.NewCompleter(completion.CompleterDeps{
+		Clock:      deps.Clock,
+		Clients:    s.Transfers.PullList,
+		Pulled:     s.Pulled,
+		Blobs:      deps.Blobs,
+		Layers:     s.Layers,
+		Restricted: s.Restricted,
+		Client:     s.RegistryClient,
+		Tags:       s.Tags,
+		Puller:     s.Puller,
+		Parts:      parts,
+		Cache:      s.Cache,
+		CopyBlob:   s.SiteCopier.CopyBlob,
+		CheckOpen:  s.Approver.CheckOpen,
 	})
 	return nil
 }
 
-func (s *Services) cacheJobs(makeSpace mirror.MakeSpace) []mirror.Job {
+func (s *Services) cacheJobs(makeSpace completion.MakeSpace) []completion.Job {
 	return append(s.Completer.Jobs(makeSpace), s.SiteCopier.Jobs(makeSpace)...)
 }
 

@@ -72,8 +72,8 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
+	s.buildTags(cfg, deps, answers)
 	s.Puller = mirror.NewPuller(mirror.PullerDeps{
-		Machine:      deps.Machine,
 		Me:           deps.Me,
 		Store:        deps.Store,
 		Blobs:        deps.Blobs,
@@ -98,14 +98,13 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		HolderFinder: s.HolderFinder,
 		Answers:      answers,
 		Waivers:      s.Waivers,
-		LoginValid:   site.LoginValid(cfg.Site),
+		Client:       s.RegistryClient,
+		Tags:         s.Tags,
 		Restricted:   s.Restricted,
-		IsPinned:     s.PinState.IsTagPinned,
 	}, s.Log)
 	if err := s.Puller.Migrate(cfg.WasStrict); err != nil { // a full disk must not stop the node
 		s.Log.Warn("cannot convert the cache of an earlier version; the next start tries again", "err", err)
 	}
-	s.Tags = s.Puller.Tags()
 	s.Sharer = share.New(share.Deps{
 		Me:         deps.Me,
 		Store:      deps.Store,
@@ -123,6 +122,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Publisher:  s.Publisher,
 		Pulled:     s.Pulled,
 		Puller:     s.Puller,
+		Client:     s.RegistryClient,
 	}, s.Log)
 	s.SignatureFinder = signatures.NewFinder(signatures.FinderDeps{
 		Store:      deps.Store,
@@ -132,6 +132,37 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 		Site:       s.Site,
 	}, s.Log)
 	return nil
+}
+
+// buildTags builds the client of other registries, and the resolver of their tags.
+func (s *Services) buildTags(cfg Config, deps Deps, answers *tags.Answers) {
+	s.RegistryClient = mirror.NewClient(mirror.ClientDeps{
+		Clock:      deps.Clock,
+		Registries: deps.Registries,
+		Restricted: s.Restricted,
+		Origins:    s.Transfers.Origins,
+		Pulled:     s.Pulled,
+		Answers:    answers,
+	})
+	s.Tags = tags.NewResolver(tags.Deps{
+		Records:     deps.Store.Upstream(),
+		Answers:     answers,
+		Waivers:     s.Waivers,
+		Restricted:  s.Restricted,
+		LoginValid:  site.LoginValid(cfg.Site),
+		Clock:       deps.Clock,
+		Net:         deps.Net,
+		Transfers:   s.Transfers,
+		Catalog:     s.Catalog,
+		Source:      s.RegistryClient,
+		Documents:   func() tags.Documents { return s.Puller },
+		Site:        s.Site,
+		Machine:     deps.Machine,
+		Routes:      deps.Registries,
+		IsPinned:    s.PinState.IsTagPinned,
+		SavePermit:  mirror.SetPermit,
+		DropPermits: mirror.DropPermits,
+	}, s.Log)
 }
 
 // buildCache builds the service that describes cached images.

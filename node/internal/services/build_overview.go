@@ -36,7 +36,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Unchecked:     s.Puller.Unchecked,
 		IsPinned:      s.PinState.IsPinned,
 		Names:         s.namesInUse,
-		IsThisMachine: s.Puller.IsThisMachine,
+		IsThisMachine: s.RegistryClient.IsThisMachine,
 		GlobalName:    s.globalName,
 		Now:           deps.Clock.Now,
 	})

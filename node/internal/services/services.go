@@ -11,6 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/internal/cache/completion"
+	"github.com/dockchains/dockchain/node/internal/cache/copies"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
@@ -97,9 +99,10 @@ type Services struct {
 	Waivers         *tags.Waivers // nil if every client may read everything in the cache
 	Puller          *mirror.Puller
 	Cache           *listing.Cache
-	Metadata        *mirror.MetadataKeeper
-	Completer       *mirror.Completer
-	SiteCopier      *mirror.Copier
+	RegistryClient  *mirror.Client
+	Metadata        *completion.MetadataKeeper
+	Completer       *completion.Completer
+	SiteCopier      *copies.Copier
 	Tags            *tags.Resolver
 	Sharer          *share.Sharer
 	SignatureFinder *signatures.Finder

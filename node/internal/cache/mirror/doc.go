@@ -2,7 +2,7 @@
 // downloads of a blob, and gives package blobfetch the registry, the neighbours and the swarm as sources.
 //
 // Package tags resolves its tags and defines outages. Package site defines neighbours and members, and reaches them.
-// Package pulled records what it has served.
+// Package pulled records what it has served. Packages completion and copies make its images whole, and spread them.
 //
 // If no neighbour has a released or shared layer, a pull races its seeders against the registry. A fetch of a shared
 // image does not.
@@ -21,9 +21,4 @@
 //
 // Layers that containerd had before the node came may be private, so they need a sample. None can be taken in an
 // outage, or of an uncompressed layer. The manifests and configs of such images come from the registry.
-//
-// # Whole images
-//
-// A [Completer] gets the layers that a client skipped, and a [Copier] keeps copies of the site's images on several
-// members. Both only list jobs, which the queue of package retention runs.
 package mirror

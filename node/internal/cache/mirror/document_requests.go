@@ -29,7 +29,7 @@ func (doc fetchedDocument) isFromNamedRepository() bool {
 
 // requestDocument downloads a manifest or index from ref's registry on behalf of who.
 func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (fetchedDocument, error) {
-	if !who.Identity().Node && !p.IsKnownPrivate(ref) && p.HasLogin(ref) {
+	if !who.Identity().Node && !p.deps.Client.IsKnownPrivate(ref) && p.deps.Client.HasLogin(ref) {
 		doc, err := p.requestPublicDocument(ctx, ref)
 		if err == nil {
 			return doc, nil
@@ -38,7 +38,7 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 			return fetchedDocument{}, errdefs.UpstreamError(err)
 		}
 	}
-	doc, err := p.getDocument(ctx, p.identities(who, ref), ref)
+	doc, err := p.getDocument(ctx, p.deps.Client.identities(who, ref), ref)
 	if ref.Digest != "" && p.usesNodePermits(who, ref) {
 		p.recordAccess(ref, err)
 	}
@@ -74,7 +74,7 @@ func (p *Puller) requestPublicDocument(ctx context.Context, ref upstream.Ref) (f
 func (p *Puller) getDocument(
 	ctx context.Context, ids []login.Identity, ref upstream.Ref,
 ) (doc fetchedDocument, err error) {
-	sent, err := p.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) (err error) {
+	sent, err := p.deps.Client.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) (err error) {
 		doc.Descriptor, doc.data, err = r.Manifest(ctx, ref)
 		return err
 	})
@@ -82,7 +82,7 @@ func (p *Puller) getDocument(
 		return doc, err
 	}
 	if sent == 0 {
-		p.ForgetPrivate(ref)
+		p.deps.Client.ForgetPrivate(ref)
 	}
 	p.countUpstream(ref, doc.Size)
 	doc.origin, doc.sent = access.OriginOf(ctx, p.deps.Registries, ref, sent), sent

@@ -44,6 +44,8 @@ func newFixture(t testing.TB) fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
+	answers, restricted := tags.LoadAnswers(l.Store.Upstream(), time.Now, log), new(access.Repositories)
+	client := NewClient(ClientDeps{Restricted: restricted, Origins: l.Transfers.Origins, Pulled: index, Answers: answers})
 	puller := NewPuller(PullerDeps{
 		Me:         l.Me,
 		Store:      l.Store,
@@ -57,9 +59,11 @@ func newFixture(t testing.TB) fixture {
 		Seeder:     seeder,
 		Pulled:     index,
 		Site:       neighbours,
-		Answers:    tags.LoadAnswers(l.Store.Upstream(), time.Now, log),
+		Answers:    answers,
+		Client:     client,
+		Tags:       tags.NewResolver(tags.Deps{Transfers: l.Transfers, Answers: answers, Restricted: restricted, Source: client}, log),
 		Waivers:    tags.NewWaivers(nil, tags.WaiversDeps{}),
-		Restricted: new(access.Repositories),
+		Restricted: restricted,
 	}, log)
 	return fixture{l, puller}
 }

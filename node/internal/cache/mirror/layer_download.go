@@ -133,7 +133,7 @@ func (l *layerDownload) claimPartial(ctx context.Context) error {
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
 		o, ok := x.origins.OfPartial(d)
 		// If the blob has an origin, the file is not an earlier version's: a power cut may have undone its move.
-		if !ok && !x.HasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
+		if !ok && !x.deps.Client.HasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
 			o = access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()}
 			return l.addOrigin(o)
 		}

@@ -64,8 +64,8 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 		MayWaive:   who.Role == access.Local,
 		TakeSample: func(ctx context.Context) (*site.Sample, error) { return p.takeSample(ctx, who, ref, blob) },
 	}
-	if pulled.IsDocument(blob) && who.Identity().Node && p.IsKnownPrivate(ref) ||
-		!pulled.IsDocument(blob) && p.expectsLogin(who, ref, blob.Digest) {
+	if pulled.IsDocument(blob) && who.Identity().Node && p.deps.Client.IsKnownPrivate(ref) ||
+		!pulled.IsDocument(blob) && p.deps.Client.expectsLogin(who, ref, blob.Digest) {
 		t.Expected = loginOrigin(who, ref)
 	}
 	t.Authorize = func(ctx context.Context, upstreamDown bool, scope site.Scope) (offer *site.Permit, ok bool) {
@@ -91,12 +91,12 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 func (p *Puller) approvalPermit(
 	ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess,
 ) *site.Permit {
-	if q.isDocument || !p.hasCredentials(who, ref) {
+	if q.isDocument || !p.deps.Client.HasCredentials(who, ref) {
 		return nil
 	}
 	offer := site.NewPermit(ref.Name(), ref.Digest, 0, loginOrigin(who, ref))
 	confirm := func(ctx context.Context) *site.Permit {
-		if err := p.tags.Approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.IsDown(ref)); err != nil {
+		if err := p.deps.Tags.Approve(ctx, who, ref, access.ReadBlob, p.deps.Waivers.IsDown(ref)); err != nil {
 			p.log.Debug("no permit for a blob behind a login", "ref", ref, "err", err)
 			return nil
 		}
@@ -111,7 +111,7 @@ func (p *Puller) approvalPermit(
 // usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
 // repositories have their own checks.
 func (p *Puller) usesNodePermits(who access.Requester, ref upstream.Ref) bool {
-	return p.deps.Site.HasSecret() && access.IsNode(who, ref) && !p.deps.Restricted.Has(ref) && p.HasLogin(ref)
+	return p.deps.Site.HasSecret() && access.IsNode(who, ref) && !p.deps.Restricted.Has(ref) && p.deps.Client.HasLogin(ref)
 }
 
 // offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -72,7 +73,7 @@ func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 		if len(images) == 0 {
 			continue
 		}
-		withdrawn := digestsOf(p.deps.Pulled.ManifestsWith(ref.Name(), digest.Digest(what)))
+		withdrawn := pulled.Digests(p.deps.Pulled.ManifestsWith(ref.Name(), digest.Digest(what)))
 		images = slices.DeleteFunc(images, func(m image.Descriptor) bool { return slices.Contains(withdrawn, m.Digest) })
 		if len(images) == 0 {
 			return true

@@ -32,9 +32,9 @@ func permitPrefix(ref upstream.Ref) string { return permitKey + ref.Repository()
 
 func decodePermit(b []byte) (time.Time, error) { return time.Parse(time.RFC3339Nano, string(b)) }
 
-// setPermit records that ref's registry let this node read the manifest root. It deletes any record that the registry
+// SetPermit records that ref's registry let this node read the manifest root. It deletes any record that the registry
 // denies access to all manifests of the repository.
-func setPermit(tx kv.Txn, ref upstream.Ref, root digest.Digest, at time.Time) error {
+func SetPermit(tx kv.Txn, ref upstream.Ref, root digest.Digest, at time.Time) error {
 	if err := tx.Delete(refusalPrefix(ref) + allManifests); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 }
 
 func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
-	err := kv.UpdateUnsynced(p.deps.Store.Upstream(), func(tx kv.Txn) error { return setPermit(tx, ref, a.root, a.at) })
+	err := kv.UpdateUnsynced(p.deps.Store.Upstream(), func(tx kv.Txn) error { return SetPermit(tx, ref, a.root, a.at) })
 	if err != nil {
 		return fmt.Errorf("saving a registry access check: %w", err)
 	}
@@ -69,10 +69,11 @@ func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 // revokePermit deletes the record that this node's login may read manifest root in ref's repository. If root is "", it
 // deletes all such records for the repository, and records that the registry denied access.
 func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
-	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root, p.deps.Clock.Now()) })
+	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return DropPermits(tx, ref, root, p.deps.Clock.Now()) })
 }
 
-func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time) error {
+// DropPermits is [Puller.revokePermit] within a transaction.
+func DropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time) error {
 	prefix := permitPrefix(ref)
 	if root != "" {
 		return tx.Delete(prefix + root.String())

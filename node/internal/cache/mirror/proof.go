@@ -105,8 +105,8 @@ func (p *Puller) approve(
 ) access.Requester {
 	who = p.deps.Waivers.Apply(ctx, who, ref, origins...)
 	if access.Decide(who, ref.Repository(), origins...) == access.Prove &&
-		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.hasCredentials(who, ref) {
-		err := p.tags.Approve(ctx, who, ref, kind, p.deps.Waivers.IsDown(ref))
+		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.deps.Client.HasCredentials(who, ref) {
+		err := p.deps.Tags.Approve(ctx, who, ref, kind, p.deps.Waivers.IsDown(ref))
 		who.Approved = err == nil
 	}
 	return who
@@ -195,7 +195,7 @@ func (p *Puller) confirmOpen(ctx context.Context, ref upstream.Ref) error {
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), site.SampleTimeout)
 	defer cancel()
-	_, err := p.CheckOpen(ctx, ref)
+	_, err := p.deps.Client.CheckOpen(ctx, ref)
 	if err == nil {
 		p.addOrigin(ref.Digest, access.OriginOf(ctx, p.deps.Registries, ref, 0))
 	}

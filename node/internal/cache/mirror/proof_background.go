@@ -87,7 +87,7 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 	for _, a := range all {
 		ref, err := upstream.ParseRef(a.Name)
 		who, ok := repositories[ref.Repository()]
-		if err != nil || !ok || p.IsKnownPrivate(ref) {
+		if err != nil || !ok || p.deps.Client.IsKnownPrivate(ref) {
 			continue
 		}
 		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !access.IsRefusal(err) {
@@ -119,7 +119,7 @@ func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.D
 		if pulled.IsDocument(blob) || p.isInOpenImage(ctx, ref) {
 			_ = p.proveAll(ctx, p.audience(p.deps.Site.HasMereNeighbours()), ref, blob) // the next pull tries again
 		}
-		if who.Role == access.Local && !who.Login.IsFor(ref.Repository()) && !p.IsOpenIn(ref, blob.Digest) {
+		if who.Role == access.Local && !who.Login.IsFor(ref.Repository()) && !p.deps.Client.IsOpenIn(ref, blob.Digest) {
 			_ = p.proveAll(ctx, who, ref, blob)
 		}
 		return nil
@@ -140,7 +140,7 @@ func (p *Puller) proveAll(ctx context.Context, who access.Requester, ref upstrea
 	if err := p.proveOnce(ctx, who, ref, root); err != nil || !image.IsManifest(root.MediaType) {
 		return err
 	}
-	for _, blob := range p.listedBy(root) {
+	for _, blob := range p.deps.Pulled.ListedBy(root) {
 		if err := p.proveOnce(ctx, who, ref, blob); err != nil && !access.IsRefusal(err) {
 			return err
 		}
@@ -160,7 +160,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 	ref.Digest = blob.Digest
 	key, now := access.RequestKey(who, ref), p.deps.Clock.Now()
 	if at, ok := p.failedProofs.Get(key); ok && now.Sub(at).Abs() < proofRetry ||
-		!who.Identity().Node && p.IsKnownPrivate(ref) {
+		!who.Identity().Node && p.deps.Client.IsKnownPrivate(ref) {
 		return upstream.ErrDenied
 	}
 	if p.isUnreachable(ref) {

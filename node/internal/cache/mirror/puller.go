@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/relay"
 	"github.com/dockchains/dockchain/node/internal/cache/seeders"
@@ -29,7 +28,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // PullerDeps are the dependencies of [Puller].
@@ -37,7 +35,6 @@ type PullerDeps struct {
 	Me           *identity.Author
 	Store        *store.Store
 	Blobs        *blobs.Store
-	Machine      machine.Dir           // empty outside of a pod
 	Layers       *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger       *ledger.Ledger
 	Index        *index.Index
@@ -54,11 +51,11 @@ type PullerDeps struct {
 	Pulled       *pulled.Index
 	Site         *site.Site
 	HolderFinder *seeders.Finder
+	Client       *Client
 	Answers      *tags.Answers
+	Tags         *tags.Resolver
 	Waivers      *tags.Waivers
-	LoginValid   time.Duration // see [site.Config.LoginValid]
 	Restricted   *access.Repositories
-	IsPinned     func(tag upstream.Ref, d digest.Digest) bool
 	RelaysLogins bool  // clients can bring their own logins
 	ServesOthers bool  // guests or machines without a node pull from the cache
 	Scale        int64 // if above 1, it divides the sizes and rates of the download policy, for simulations
@@ -68,7 +65,6 @@ type PullerDeps struct {
 // each only once however many clients ask.
 type Puller struct {
 	deps          PullerDeps
-	tags          *tags.Resolver
 	log           *slog.Logger
 	layers        *transfers.Tasks[*layerDownload]
 	policy        blobfetch.Policy
@@ -85,13 +81,11 @@ type Puller struct {
 	arrivals      chan image.Descriptor
 	documentLocks transfers.KeyedMutex
 
-	gate             *access.Gate
-	origins          *access.Origins
-	proofs           *transfers.Tasks[any]
-	unchecked        atomic.Pointer[[]string]
-	failedProofs     *cache.LRU[string, time.Time] // by blob and identity
-	refusedAnonymous *cache.LRU[string, time.Time] // by repository
-	mirrorLogins     *cache.LRU[string, bool]      // registries whose mirror takes credentials
+	gate         *access.Gate
+	origins      *access.Origins
+	proofs       *transfers.Tasks[any]
+	unchecked    atomic.Pointer[[]string]
+	failedProofs *cache.LRU[string, time.Time] // by blob and identity
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -102,47 +96,23 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 	}
 	defaults := blobfetch.DefaultPolicy()
 	policy := defaults.ScaledDown(max(deps.Scale, 1))
-	p := &Puller{
-		deps:             deps,
-		log:              log,
-		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
-		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
-		policy:           policy,
-		connections:      blobfetch.NewPool(policy, perRegistry),
-		checksums:        newChecksumCache(),
-		probedLayers:     cache.New[string, struct{}](maxPermits),
-		gate:             access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
-		origins:          deps.Transfers.Origins,
-		proofs:           transfers.NewTasks[any](maxProofs, proofLinger),
-		failedProofs:     cache.New[string, time.Time](maxHints),
-		refusedAnonymous: cache.New[string, time.Time](maxHints),
-		mirrorLogins:     cache.New[string, bool](maxHints),
-		probes:           transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
-		arrivals:         make(chan image.Descriptor, maxArrivals),
+	return &Puller{
+		deps:         deps,
+		log:          log,
+		layers:       transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
+		available:    availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
+		policy:       policy,
+		connections:  blobfetch.NewPool(policy, perRegistry),
+		checksums:    newChecksumCache(),
+		probedLayers: cache.New[string, struct{}](maxPermits),
+		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
+		origins:      deps.Transfers.Origins,
+		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),
+		failedProofs: cache.New[string, time.Time](maxHints),
+		probes:       transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
+		arrivals:     make(chan image.Descriptor, maxArrivals),
 	}
-	p.tags = tags.NewResolver(tags.Deps{
-		IsPinned:    deps.IsPinned,
-		Clock:       deps.Clock,
-		Net:         deps.Net,
-		Transfers:   deps.Transfers,
-		Catalog:     deps.Catalog,
-		Site:        deps.Site,
-		SavePermit:  setPermit,
-		DropPermits: dropPermits,
-		Source:      p,
-		Routes:      deps.Registries,
-		Answers:     deps.Answers,
-		Waivers:     deps.Waivers,
-		Restricted:  deps.Restricted,
-		LoginValid:  deps.LoginValid,
-		Machine:     deps.Machine,
-		Records:     deps.Store.Upstream(),
-	}, log)
-	return p
 }
-
-// Tags returns the Puller's tag resolver.
-func (p *Puller) Tags() *tags.Resolver { return p.tags }
 
 // Stop cancels all downloads and proofs.
 func (p *Puller) Stop() {

@@ -43,11 +43,11 @@ func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blo
 		return false
 	}
 	if !isRestricted {
-		return !p.expectsLogin(who, ref, blob.Digest)
+		return !p.deps.Client.expectsLogin(who, ref, blob.Digest)
 	}
 	return slices.ContainsFunc(p.deps.Pulled.ManifestsWith(ref.Name(), blob.Digest), func(m image.Descriptor) bool {
 		ref.Digest = m.Digest
-		return p.tags.HasApproval(who, ref, site.MaxLoginValid)
+		return p.deps.Tags.HasApproval(who, ref, site.MaxLoginValid)
 	})
 }
 
@@ -62,8 +62,8 @@ func accessKind(d image.Descriptor) access.Kind {
 func (p *Puller) checkAccess(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
-	who, err := p.tags.Admit(ctx, who, ref, kind)
-	if err != nil && !p.deps.Restricted.Has(ref) && p.tags.IsPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
+	who, err := p.deps.Tags.Admit(ctx, who, ref, kind)
+	if err != nil && !p.deps.Restricted.Has(ref) && p.deps.Answers.IsPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
 		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
 	}
 	if err != nil {
@@ -71,15 +71,10 @@ func (p *Puller) checkAccess(
 	}
 	if kind == access.Resolve && !who.Approved && !who.Waived {
 		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Pulled.IndexesWith(ref.Name(), ref.Digest)...) {
-			err = cmp.Or(err, p.tags.CheckForbidden(ctx, who, access.WithDigest(ref, d)))
+			err = cmp.Or(err, p.deps.Tags.CheckForbidden(ctx, who, access.WithDigest(ref, d)))
 		}
 	}
 	return who, err
-}
-
-// Challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
-func (p *Puller) Challenge(who access.Requester, err error) string {
-	return access.Challenge(p.deps.Registries, who, err)
 }
 
 // explainDenial says why the node's logins did not help who.
@@ -104,7 +99,7 @@ func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error)
 	}
 	what := "tags"
 	if ref.Digest != "" {
-		if what = "private images"; !p.IsKnownPrivate(ref) && !p.deps.Registries.IsInner(ctx, ref) {
+		if what = "private images"; !p.deps.Client.IsKnownPrivate(ref) && !p.deps.Registries.IsInner(ctx, ref) {
 			return err
 		}
 	}

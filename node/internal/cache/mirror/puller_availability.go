@@ -69,7 +69,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upst
 	}
 	asking, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.searchInterval(ref), search)
 	err := p.checkBlobs(asking, who, ref, got.Root, false)
-	if stop(); isFound || !isDown && p.tags.IsPartOfOutage(ref, err) && search(ctx) {
+	if stop(); isFound || !isDown && p.deps.Answers.IsPartOfOutage(ref, err) && search(ctx) {
 		return nil
 	}
 	return err
@@ -83,7 +83,7 @@ func (p *Puller) isAvailableOffline(
 	defer cancel()
 	candidates := []image.Descriptor{root} // this machine's platform
 	if image.IsIndex(root.MediaType) {
-		for _, m := range p.listedBy(root) {
+		for _, m := range p.deps.Pulled.ListedBy(root) {
 			if isAttestation := m.Platform != nil && m.Platform.OS == "unknown"; !isAttestation {
 				candidates = append(candidates, m)
 			}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -13,7 +12,7 @@ import (
 // Document returns the descriptor of a manifest or index that who may read. It downloads the document unless it is
 // stored with an origin that allows who. It does not fail for lack of space: see [seed.Seeder.PutDocument].
 func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (d image.Descriptor, err error) {
-	err = p.retryLimited(ctx, who, func() error {
+	err = p.deps.Client.retryLimited(ctx, who, func() error {
 		d, err = p.documentOnce(ctx, who, ref)
 		return err
 	})
@@ -81,7 +80,7 @@ func (p *Puller) downloadDocument(
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer p.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
-	openDigest := p.startOpenCheck(ctx, who, ref)
+	openDigest := p.deps.Client.startOpenCheck(ctx, who, ref)
 	if ref.Digest == "" {
 		doc, err = p.requestDocument(ctx, who, ref)
 	} else {
@@ -111,23 +110,4 @@ func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 		return nil
 	}
 	return err
-}
-
-// listedBy returns the blobs that the document d lists, if it is stored. It does not mark d as used.
-func (p *Puller) listedBy(d image.Descriptor) []image.Descriptor {
-	if !pulled.IsDocument(d) {
-		return nil
-	}
-	b, err := p.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
-	if err != nil {
-		return nil
-	}
-	doc, err := image.Parse(d.MediaType, b)
-	switch {
-	case err != nil:
-		return nil
-	case doc.Config == nil:
-		return doc.Manifests
-	}
-	return append(doc.Layers, *doc.Config)
 }

@@ -42,7 +42,7 @@ func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, 
 const hedgeDelay = time.Second
 
 // isUnreachable reports whether ref's registry is known to be unresponsive.
-func (p *Puller) isUnreachable(ref upstream.Ref) bool { return p.tags.IsUnreachable(ref) }
+func (p *Puller) isUnreachable(ref upstream.Ref) bool { return p.deps.Tags.IsUnreachable(ref) }
 
 // fetchDocumentHedged requests a manifest or index from the registry. If the registry is slow or fails, it also
 // queries the seeders of public images that contain it. The first success wins, which is safe because the digest is
@@ -82,7 +82,7 @@ func (p *Puller) fetchDocumentHedged(
 			switch {
 			case a.err == nil:
 				if a.byHolders && (refused == nil || upstream.IsAway(refused)) && !p.isUnreachable(ref) {
-					p.tags.RecordSilence(who, ref, sentAt, cmp.Or(refused, tags.ErrRegistrySilent))
+					p.deps.Tags.RecordSilence(who, ref, sentAt, cmp.Or(refused, tags.ErrRegistrySilent))
 				}
 				return a.fetchedDocument, nil
 			case !a.byHolders:

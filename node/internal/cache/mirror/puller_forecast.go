@@ -3,6 +3,8 @@ package mirror
 import (
 	"slices"
 
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -20,10 +22,14 @@ func (p *Puller) forecast(q blobRequest) {
 		if root.Digest != pulled {
 			continue
 		}
-		for _, s := range p.storedPlatforms(append(p.listedBy(root), root)) {
-			listed := p.listedBy(s.manifest)
-			if i := slices.Index(s.layers, q.desc.Digest); i >= 0 && listed != nil {
-				p.deps.Layers.Forecast.Add(pulled, s.manifest.Digest, listed[i:len(s.layers)])
+		for _, m := range append(p.deps.Pulled.ListedBy(root), root) {
+			if b := listing.BlobOf(m); !b.IsManifest || b.IsAttestation {
+				continue
+			}
+			listed := p.deps.Pulled.ListedBy(m)
+			layers := listed[:max(len(listed)-1, 0)]
+			if i := slices.IndexFunc(layers, func(d image.Descriptor) bool { return d.Digest == q.desc.Digest }); i >= 0 {
+				p.deps.Layers.Forecast.Add(pulled, m.Digest, layers[i:])
 				return
 			}
 		}

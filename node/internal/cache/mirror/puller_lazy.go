@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
@@ -108,30 +107,13 @@ func (p *Puller) OpenArrival(ctx context.Context, d image.Descriptor) (io.ReadCl
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}
-		return yieldingReader{f, p.deps.Transfers}, nil
+		return p.deps.Transfers.PullList.Yielding(f), nil
 	}
 	leave()
 	result := func() error { return task.Err }
 	c := p.deps.Transfers.OpenPartial(ctx, d.Digest, d.Size, p.ownRead(d.Digest), task.Done, result, func() {})
 	c.DisablePriority()
-	return yieldingReader{c, p.deps.Transfers}, nil
-}
-
-// yieldRate limits a yieldingReader, in bytes per second. Indexing at this rate takes a third of a core.
-const yieldRate = 32 << 20
-
-// A yieldingReader slows down while clients are pulling.
-type yieldingReader struct {
-	io.ReadCloser
-	transfers *transfers.Transfers
-}
-
-func (r yieldingReader) Read(b []byte) (int, error) {
-	n, err := r.ReadCloser.Read(b)
-	if r.transfers.PullList.HasActiveClients() {
-		time.Sleep(time.Duration(n) * time.Second / yieldRate)
-	}
-	return n, err
+	return p.deps.Transfers.PullList.Yielding(c), nil
 }
 
 // ownRead lets the node read blob d for itself.

@@ -16,7 +16,7 @@ import (
 
 // Migrate gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
 func (p *Puller) Migrate(wasStrict bool) error {
-	defer p.tags.RememberCachedTags() // after the origins, which show the public ones
+	defer p.deps.Tags.RememberCachedTags() // after the origins, which show the public ones
 
 	if p.deps.Registries == nil || !p.origins.NeedsMigration() { // offline, the node's logins are unknown
 		return nil
@@ -87,7 +87,7 @@ func (p *Puller) storedBelow(roots []image.Descriptor) (stored []digest.Digest) 
 		}
 		seen[d.Digest] = true
 		if _, err := p.deps.Layers.Stat(d.Digest); err == nil {
-			stored, next = append(stored, d.Digest), append(next, p.listedBy(d)...)
+			stored, next = append(stored, d.Digest), append(next, p.deps.Pulled.ListedBy(d)...)
 		}
 	}
 	return stored

@@ -29,7 +29,7 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 		got, err := p.pullUpstream(ctx, access.As(access.Local), transfers.PullRequest{Target: ref.String()})
 		return got.Root.Digest, wrapTimeout(ctx, err)
 	}
-	root, err := p.tags.ResolveUpstream(ctx, access.As(access.Local), ref)
+	root, err := p.deps.Tags.ResolveUpstream(ctx, access.As(access.Local), ref)
 	if err == nil {
 		return root.Digest, p.deps.Pulled.Add(ref.Name(), root)
 	}
@@ -63,7 +63,7 @@ func (p *Puller) NamesOf(d digest.Digest) (names []string, err error) {
 
 // CachedTag returns the last known result of resolving ref's tag.
 func (p *Puller) CachedTag(ref upstream.Ref) (pulled.TagRecord, bool) {
-	return p.tags.Cached(ref)
+	return p.deps.Tags.Cached(ref)
 }
 
 // ServedCounter returns a function that adds n bytes served from repository name to the pull statistics. cached says

@@ -176,7 +176,7 @@ func (p *Puller) readCheck(
 				who = p.approve(ctx, who, ref, access.ReadBlob, o)
 				// Another registry could spoil the pull of a private image with wrong bytes.
 				isForeign := o.Source == access.FromRegistry && o.Host() != access.HostOf(ref) &&
-					p.expectsLogin(who, ref, blob.Digest)
+					p.deps.Client.expectsLogin(who, ref, blob.Digest)
 				last, ok = o, !isForeign && access.Decide(who, ref.Repository(), o) == access.Allow
 			}
 			return ok

@@ -50,7 +50,7 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 			if err != nil || !p.gate.Allows(context.Background(), access.As(access.Guest), repository, a.Root.Digest) {
 				continue
 			}
-			if ref, _ := upstream.ParseRef(name); !p.IsOpenIn(ref, a.Root.Digest) && tags[a.Root.Digest] == nil {
+			if ref, _ := upstream.ParseRef(name); !p.deps.Client.IsOpenIn(ref, a.Root.Digest) && tags[a.Root.Digest] == nil {
 				continue // a private repository may have a copy of a public image
 			}
 			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {
@@ -69,7 +69,7 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 func (p *Puller) publicTags(tx kv.Txn, ref upstream.Ref) map[digest.Digest][]PublicImage {
 	tags := map[digest.Digest][]PublicImage{}
 	for tag, b := range tx.Each(pulled.TagKey+ref.Repository()+":", "") {
-		if a, err := pulled.DecodeTagRecord(b); err == nil && p.tags.IsOpen(ref, a) {
+		if a, err := pulled.DecodeTagRecord(b); err == nil && p.deps.Tags.IsOpen(ref, a) {
 			tags[a.Root.Digest] = append(tags[a.Root.Digest], PublicImage{Tag: tag, Checked: a.Checked})
 		}
 	}

@@ -35,7 +35,7 @@ func (p *Puller) PullUpstream(
 	endPhase()
 	err = p.explainOutage(ctx, ref, explainDenial(who, name, err))
 	switch {
-	case canLogIn && p.Challenge(who, err) != "":
+	case canLogIn && p.deps.Client.Challenge(who, err) != "":
 	case req.Peek && req.Client != transfers.SelfClient && err != nil && transfers.CauseOf("", err).IsFault():
 		o = p.deps.Transfers.PullList.Begin(req, name) // containerd's pull ends with this HEAD
 	case canLogIn:

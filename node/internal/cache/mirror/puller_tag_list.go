@@ -28,19 +28,19 @@ func (p *Puller) ListTags(
 	var cached []string
 	hasCached := func(ctx context.Context) bool {
 		if cached == nil && !p.deps.Restricted.Has(ref) {
-			cached = p.tags.ServableTags(ctx, who, ref)
+			cached = p.deps.Tags.ServableTags(ctx, who, ref)
 		}
 		return cached != nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	asking, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.tags.Patience(ref), hasCached)
+	asking, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.deps.Tags.Patience(ref), hasCached)
 	names, next, err = p.deps.Registries.As(who.Identity(), nil).Tags(asking, ref, query)
 	if stop(); err == nil {
 		return names, next, nil
 	}
 	err = errdefs.UpstreamError(wrapTimeout(asking, err))
-	if !p.tags.AllowsOldAnswer(ctx, who, ref, err, hasCached) {
+	if !p.deps.Tags.AllowsOldAnswer(ctx, who, ref, err, hasCached) {
 		return nil, nil, err
 	}
 	names, next = tagPage(cached, query)

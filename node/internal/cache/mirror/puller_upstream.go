@@ -61,7 +61,7 @@ func (p *Puller) pullUpstream(
 			return got, nil
 		}
 	}
-	got, err := p.tags.Resolve(ctx, who, ref)
+	got, err := p.deps.Tags.Resolve(ctx, who, ref)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}

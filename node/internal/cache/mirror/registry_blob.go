@@ -69,7 +69,7 @@ func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blob
 	return res, nil
 }
 
-// ask is like [Puller.ask], but keeps to the identity that worked until it is refused, or limited for long. Otherwise
+// ask is like [Client.ask], but keeps to the identity that worked until it is refused, or limited for long. Otherwise
 // one failure among many ranges would bring in a login, and make a public layer private.
 func (b *registryBlob) ask(ctx context.Context, send func(context.Context, access.Registry) error) (login.Sent, error) {
 	p, ref := b.puller, b.download.Ref
@@ -77,9 +77,9 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 	ids := b.ids
 	b.mu.Unlock()
 	if ids == nil {
-		ids = p.blobIdentities(b.who, ref, ref.Digest)
+		ids = p.deps.Client.blobIdentities(b.who, ref, ref.Digest)
 	} else {
-		sent, err := p.ask(ctx, ids[:1], ref, send)
+		sent, err := p.deps.Client.ask(ctx, ids[:1], ref, send)
 		limit, isLimited := errors.AsType[*upstream.RateError](err)
 		isOver := access.IsRefusal(err) || tags.IsHelperFailure(err) ||
 			isLimited && limit.Until.Sub(p.deps.Clock.Now()) > maxLimitWait
@@ -88,7 +88,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 		}
 	}
 	tried := 0
-	sent, err := p.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) error {
+	sent, err := p.deps.Client.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) error {
 		tried++
 		if ids[tried-1].Node || tried == len(ids) {
 			return send(ctx, r)
@@ -96,7 +96,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 		return p.tryTwice(ctx, func() error { return send(ctx, r) })
 	})
 	if tried == len(ids) && (b.who.Login.IsFor(ref.Repository()) || p.deps.Restricted.Has(ref)) {
-		p.tags.RecordApproval(b.who, ref, err)
+		p.deps.Tags.RecordApproval(b.who, ref, err)
 	}
 	if err == nil {
 		b.mu.Lock()

@@ -47,7 +47,7 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	p := s.puller
 	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.Note
 	job.Registry = newRegistrySource(s)
-	job.LoginExpires = s.who.Login.IsFor(s.ref.Repository()) || p.expectsLogin(s.who, s.ref, s.desc.Digest)
+	job.LoginExpires = s.who.Login.IsFor(s.ref.Repository()) || p.deps.Client.expectsLogin(s.who, s.ref, s.desc.Digest)
 	job.Queued = func() func() { return s.Stats.StartPhase(transfers.PhaseQueue) }
 	pull := s.ref.Name()
 	if s.pull != nil {

@@ -75,7 +75,7 @@ func (s *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 		return errdefs.ErrOffline
 	}
 	asking, cancel := context.WithTimeoutCause(ctx, s.deps.Transfers.PullConfig.Patience, errdefs.ErrUpstream)
-	d, _, err := s.deps.Puller.Head(asking, access.As(access.Local), ref)
+	d, _, err := s.deps.Client.Head(asking, access.As(access.Local), ref)
 	cancel()
 	if err != nil {
 		return errdefs.UpstreamError(err)

@@ -39,6 +39,7 @@ type Deps struct {
 	Publisher  *publish.Publisher
 	Pulled     *pulled.Index
 	Puller     *mirror.Puller
+	Client     *mirror.Client
 }
 
 // A Sharer makes chosen images of other registries available to everyone: it downloads them, records their tags in

@@ -118,8 +118,8 @@ func (ts *Resolver) askControls(ctx context.Context, controls []upstream.Ref) (s
 }
 
 // rejectingFor returns how long ref's registry has rejected all tokens.
-func (ts *Resolver) rejectingFor(ref upstream.Ref) time.Duration {
-	return ts.deps.Clock.Now().Sub(ts.memory.get(access.HostOf(ref)).Rejecting).Abs()
+func (m *Answers) rejectingFor(ref upstream.Ref) time.Duration {
+	return m.now().Sub(m.get(access.HostOf(ref)).Rejecting).Abs()
 }
 
 // recordHealth updates the state of ref's registry with the result of a request.

@@ -228,6 +228,7 @@ func world(t testing.TB, n int, r *registry) []*node {
 			Transfers:   &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
 			Site:        x,
 			Source:      x,
+			Documents:   func() Documents { return x },
 			Records:     records,
 			Answers:     LoadAnswers(records, time.Now, nodetest.DiscardLogger),
 			Waivers:     NewWaivers(nil, WaiversDeps{}),

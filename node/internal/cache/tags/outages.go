@@ -10,9 +10,9 @@ import (
 )
 
 // IsPartOfOutage reports whether err says nothing about ref, as far as that is known without a further request.
-func (ts *Resolver) IsPartOfOutage(ref upstream.Ref, err error) bool {
+func (m *Answers) IsPartOfOutage(ref upstream.Ref, err error) bool {
 	if response.Of(err).RejectsToken() {
-		return ts.rejectingFor(ref) <= maxRejection && ts.memory.get(ref.Repository()).Anonymous == nil
+		return m.rejectingFor(ref) <= maxRejection && m.get(ref.Repository()).Anonymous == nil
 	}
 	return outcomeOf(err).isOutage()
 }

@@ -206,7 +206,7 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 		q.hasDigest.Store(true)
 		who := q.who
 		q.isOpen, who.Approved = isOpen, ts.deps.Restricted.Has(ref)
-		q.root, err = ts.deps.Source.Document(ctx, who, access.WithDigest(ref, d))
+		q.root, err = ts.deps.Documents().Document(ctx, who, access.WithDigest(ref, d))
 		return err
 	}
 	if q.byTag != t.task {
@@ -226,7 +226,7 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 			cancel()
 		}
 	}
-	q.root, err = ts.deps.Source.Document(ctx, q.who, ref)
+	q.root, err = ts.deps.Documents().Document(ctx, q.who, ref)
 	return err
 }
 

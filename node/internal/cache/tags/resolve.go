@@ -165,7 +165,7 @@ func (ts *Resolver) withAccess(
 func (ts *Resolver) registryFacts(who access.Requester, ref upstream.Ref, r result) tagFacts {
 	return tagFacts{
 		registry:       r.outcome,
-		rejectingFor:   ts.rejectingFor(ref),
+		rejectingFor:   ts.memory.rejectingFor(ref),
 		mayBeLoggedOut: mayBeLoggedOut(r.err),
 		mayLogIn: r.outcome.isOutage() && !who.Login.IsFor(ref.Repository()) &&
 			strings.HasPrefix(ts.deps.Source.Challenge(who, r.err), "Bearer "),
@@ -251,7 +251,7 @@ func (ts *Resolver) fresh(who access.Requester, ref upstream.Ref) (pulled.TagRec
 
 // hasDocument reports whether this node has the manifest or index d, and who may read it.
 func (ts *Resolver) hasDocument(who access.Requester, ref upstream.Ref, d image.Descriptor) bool {
-	return ts.deps.Source.HasBlob(d) && ts.deps.Source.MayRead(context.Background(), who, ref, d.Digest)
+	return ts.deps.Documents().HasBlob(d) && ts.deps.Documents().MayRead(context.Background(), who, ref, d.Digest)
 }
 
 // oldDocumentTimeout limits the download of an old answer's manifest.
@@ -265,7 +265,7 @@ func (ts *Resolver) fetchDocument(
 	if rec.FromMember != "" || rec.By != nil || !ts.hasDocument(who, ref, rec.Root) {
 		ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), oldDocumentTimeout)
 		defer cancel()
-		rec.Root, err = ts.deps.Source.Document(ctx, who, access.WithDigest(ref, rec.Root.Digest))
+		rec.Root, err = ts.deps.Documents().Document(ctx, who, access.WithDigest(ref, rec.Root.Digest))
 	}
 	if err == nil && rec.By == nil {
 		ts.cache(ref, rec)

@@ -22,20 +22,24 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A Source asks registries on behalf of a requester, and knows what that requester may read. mirror.Puller implements it.
+// A Source asks registries on behalf of a requester. mirror.Client implements it.
 type Source interface {
-	Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error)
 	Head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error)
 	Check(context.Context, login.Identity, upstream.Ref, access.Kind) (d digest.Digest, isOpen bool, err error)
 	HasOrigin(d digest.Digest) bool
 	Ping(ctx context.Context, ref upstream.Ref) error
-	HasBlob(d image.Descriptor) bool
-	MayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool
 	IsOpenIn(ref upstream.Ref, d digest.Digest) bool
 	IsKnownPrivate(ref upstream.Ref) bool
 	ForgetPrivate(ref upstream.Ref)
 	HasLogin(ref upstream.Ref) bool
 	Challenge(who access.Requester, err error) string
+}
+
+// Documents downloads and stores manifests and indexes, and knows who may read them. mirror.Puller implements it.
+type Documents interface {
+	Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error)
+	HasBlob(d image.Descriptor) bool
+	MayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool
 }
 
 // TrustedTagLookup resolves a tag (HOST/REPO:TAG) without its registry, from the digests that trusted authors signed
@@ -67,6 +71,7 @@ type Deps struct {
 	Transfers  *transfers.Transfers
 	Catalog    *authorlog.Catalog
 	Source     Source
+	Documents  func() Documents // built later, because a download needs the Resolver's approvals
 	Site       Members
 	Machine    machine.Dir
 	Routes     Routes // nil if the node is offline

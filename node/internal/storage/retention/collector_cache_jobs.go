@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -16,7 +16,7 @@ import (
 const cacheJobsInterval = time.Second
 
 // A CacheJobs returns the downloads that the pull-through cache wants now: missing layers, and copies for the site.
-type CacheJobs func(mirror.MakeSpace) []mirror.Job
+type CacheJobs func(completion.MakeSpace) []completion.Job
 
 // runCacheJobs hands the jobs of the cache to the queue, until ctx is done.
 func (gc *Collector) runCacheJobs(ctx context.Context) {
@@ -32,7 +32,7 @@ func (gc *Collector) runCacheJobs(ctx context.Context) {
 	}
 }
 
-// makeSpace implements [mirror.MakeSpace].
+// makeSpace implements [completion.MakeSpace].
 func (gc *Collector) makeSpace(ctx context.Context, need int64, usedAt time.Time) error {
 	short := shortfall(gc.deps.Blobs.Usage(), need)
 	if need == 0 || short == 0 {

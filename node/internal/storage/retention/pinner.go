@@ -59,7 +59,7 @@ type PinnerDeps struct {
 	Metadata   metadataKeeper // may be nil
 }
 
-// A metadataKeeper stores the signatures and other manifests of a pin. [mirror.MetadataKeeper] implements it.
+// A metadataKeeper stores the signatures and other manifests of a pin. [completion.MetadataKeeper] implements it.
 type metadataKeeper interface {
 	Renew(ctx context.Context, name string, root digest.Digest)
 }

@@ -1,4 +1,4 @@
-package mirror
+package copies
 
 import (
 	"context"
@@ -29,19 +29,14 @@ func (img copiedImage) timeOf(c clock.Source, age int64) time.Time {
 }
 
 // mayCopy reports whether neither this node's settings nor a registry's refusal keep d from moving between members.
-func (p *Puller) mayCopy(ref upstream.Ref, d digest.Digest) bool {
-	return p.deps.Registries != nil && !p.deps.Registries.IsPrivate(ref) && p.deps.Pulled.BlockOf(ref.Name(), d) == nil &&
-		!p.tags.IsBanned(ref, d)
-}
-
-// IsThisMachine reports whether ref means another registry on each machine.
-func (p *Puller) IsThisMachine(ctx context.Context, ref upstream.Ref) bool {
-	return p.deps.Registries != nil && p.deps.Registries.IsThisMachine(ctx, ref)
+func (c *Copier) mayCopy(ref upstream.Ref, d digest.Digest) bool {
+	return c.deps.Registries != nil && !c.deps.Registries.IsPrivate(ref) && c.deps.Pulled.BlockOf(ref.Name(), d) == nil &&
+		!c.deps.Tags.IsBanned(ref, d)
 }
 
 // awaitDownload waits until no download of d runs, such as that of an early start.
-func (p *Puller) awaitDownload(ctx context.Context, d digest.Digest) error {
-	unlock, err := p.deps.Transfers.BlobLock.Lock(ctx, d.String())
+func (c *Copier) awaitDownload(ctx context.Context, d digest.Digest) error {
+	unlock, err := c.deps.Transfers.BlobLock.Lock(ctx, d.String())
 	if err == nil {
 		unlock()
 	}
@@ -49,23 +44,23 @@ func (p *Puller) awaitDownload(ctx context.Context, d digest.Digest) error {
 }
 
 // describeCopy describes the platform of img that has this manifest.
-func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) copyDescription {
-	now, ref := p.deps.Clock.Now(), img.PulledAs
+func (c *Copier) describeCopy(img listing.CachedImage, manifest digest.Digest) copyDescription {
+	now, ref := c.deps.Clock.Now(), img.PulledAs
 	d := copyDescription{
 		Name:       ref.Name(),
-		Renamed:    p.tags.Renamed(ref),
+		Renamed:    c.deps.Tags.Renamed(ref),
 		Root:       img.Root,
 		Age:        copyAge(now, img.LastPull),
-		Restricted: p.deps.Restricted.Has(ref),
+		Restricted: c.deps.Restricted.Has(ref),
 		TagSet:     tagSetOf(img),
 	}
-	for _, m := range append(p.listedBy(img.Root), img.Root) {
+	for _, m := range append(c.deps.Pulled.ListedBy(img.Root), img.Root) {
 		if m.Digest == manifest {
 			d.Manifest = seed.PartOf(m).Descriptor()
 		}
 	}
 	for _, ref.Tag = range img.Tags[:min(len(img.Tags), maxCopyTags)] {
-		if t, ok := p.tags.Describe(ref, img.Root.Digest); ok {
+		if t, ok := c.deps.Tags.Describe(ref, img.Root.Digest); ok {
 			t.Anonymous = t.Anonymous && !d.Restricted
 			if len(d.Tags) < listing.MaxMemberTags && !t.Unverified {
 				d.Tags = append(d.Tags, t)
@@ -74,8 +69,8 @@ func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) c
 			}
 		}
 	}
-	for b := range p.metadataOf(img.Root) {
-		if p.deps.Site.HasForCopy(img.Repository, b.Digest, b.Size) {
+	for b := range c.deps.Parts.MetadataOf(img.Root) {
+		if c.deps.Site.HasForCopy(img.Repository, b.Digest, b.Size) {
 			d.Metadata = append(d.Metadata, b.Digest)
 		}
 	}
@@ -83,25 +78,30 @@ func (p *Puller) describeCopy(img listing.CachedImage, manifest digest.Digest) c
 }
 
 // recordCopy lists img among the cached images. It gets the holder's time of use, because a copy is not a use.
-func (p *Puller) recordCopy(img copiedImage) error {
+func (c *Copier) recordCopy(img copiedImage) error {
 	if img.Restricted {
-		if err := p.deps.Restricted.Add(img.ref); err != nil {
+		if err := c.deps.Restricted.Add(img.ref); err != nil {
 			return err
 		}
 	}
-	usedAt := img.timeOf(p.deps.Clock, img.Age)
+	usedAt := img.timeOf(c.deps.Clock, img.Age)
 	for _, d := range []image.Descriptor{img.Root, img.Manifest} {
-		if p.deps.Seeder.LastAccess(d.Digest, time.Time{}).Before(usedAt) {
-			p.deps.Seeder.TouchAt(d.Digest, usedAt)
+		if c.deps.Seeder.LastAccess(d.Digest, time.Time{}).Before(usedAt) {
+			c.deps.Seeder.TouchAt(d.Digest, usedAt)
 		}
-		if err := p.deps.Pulled.AddAt(img.Name, d, usedAt); err != nil {
+		if err := c.deps.Pulled.AddAt(img.Name, d, usedAt); err != nil {
 			return err
 		}
 	}
-	if img.Renamed == p.tags.Renamed(img.ref) { // or the tags stand for other images there
+	if img.Renamed == c.deps.Tags.Renamed(img.ref) { // or the tags stand for other images there
 		for _, t := range slices.Concat(img.Tags, img.MoreTags) {
-			p.tags.AddCopy(img.ref, t, img.Root, img.holder, img.timeOf(p.deps.Clock, t.Age))
+			c.deps.Tags.AddCopy(img.ref, t, img.Root, img.holder, img.timeOf(c.deps.Clock, t.Age))
 		}
 	}
 	return nil
+}
+
+// isThisMachine reports whether ref means another registry on each machine.
+func (c *Copier) isThisMachine(ctx context.Context, ref upstream.Ref) bool {
+	return c.deps.Registries != nil && c.deps.Registries.IsThisMachine(ctx, ref)
 }

@@ -1,4 +1,4 @@
-package mirror
+package copies
 
 import (
 	"cmp"
@@ -60,7 +60,7 @@ func (c *Copier) images(ctx context.Context) ([]listing.CachedImage, error) {
 	isLocal := map[string]bool{}
 	for _, img := range all {
 		if _, ok := isLocal[img.PulledAs.Host]; !ok {
-			isLocal[img.PulledAs.Host] = c.deps.Puller.IsThisMachine(ctx, img.PulledAs)
+			isLocal[img.PulledAs.Host] = c.isThisMachine(ctx, img.PulledAs)
 		}
 	}
 	return slices.DeleteFunc(all, func(img listing.CachedImage) bool { return isLocal[img.PulledAs.Host] }), err
@@ -133,13 +133,13 @@ func (c *Copier) manifestsOf(img listing.CachedImage) []listing.Blob {
 // isOffered reports whether a member could copy all of img's platform m from this node.
 func (c *Copier) isOffered(img listing.CachedImage, m listing.Blob) bool {
 	// A private repository may have only public blobs. Its name and tags are private all the same.
-	if img.Private && !c.deps.Puller.deps.Waivers.Opens(img.Repository) {
+	if img.Private && !c.deps.Waivers.Opens(img.Repository) {
 		return false
 	}
 	isMissing := func(b listing.Blob) bool {
 		return !c.deps.Site.HasForCopy(img.Repository, b.Digest, b.Size)
 	}
-	if isMissing(m) || isMissing(listing.BlobOf(img.Root)) || !c.deps.Puller.mayCopy(img.PulledAs, img.Root.Digest) {
+	if isMissing(m) || isMissing(listing.BlobOf(img.Root)) || !c.mayCopy(img.PulledAs, img.Root.Digest) {
 		return false
 	}
 	listed, ok := c.deps.Cache.Outline(m.Digest)
@@ -148,7 +148,7 @@ func (c *Copier) isOffered(img listing.CachedImage, m listing.Blob) bool {
 
 // borrowedLayers returns the layers of manifest m that only containerd stores, or may soon.
 func (c *Copier) borrowedLayers(m listing.Blob) []listing.Blob {
-	layers := c.deps.Puller.deps.Layers
+	layers := c.deps.Layers
 	if !layers.IsEnabled() {
 		return nil
 	}
@@ -177,5 +177,5 @@ func (c *Copier) describe(ctx context.Context, key string) (copyDescription, err
 	if err != nil {
 		return copyDescription{}, err
 	}
-	return c.deps.Puller.describeCopy(img, m.Digest), nil
+	return c.describeCopy(img, m.Digest), nil
 }

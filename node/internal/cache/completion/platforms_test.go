@@ -1,4 +1,4 @@
-package mirror
+package completion
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -34,7 +35,7 @@ func TestPulledPlatforms(t *testing.T) {
 		for d := range strings.FieldsSeq(test.read) {
 			a.Read[digest.Digest(d)] = true
 		}
-		if got := fmt.Sprint(digestsOf(pulledPlatforms(transfers.EngineOf(test.agent), all, a, nil))); got != test.want {
+		if got := fmt.Sprint(pulled.Digests(pulledPlatforms(transfers.EngineOf(test.agent), all, a, nil))); got != test.want {
 			t.Errorf("%+v: got %s", test, got)
 		}
 	}

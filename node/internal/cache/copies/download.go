@@ -1,4 +1,4 @@
-package mirror
+package copies
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
@@ -28,7 +29,7 @@ import (
 
 // take carries out an order. It turns to all of its holders, because each may know other tags.
 func (c *Copier) take(
-	ctx context.Context, o copyOrder, makeSpace MakeSpace, onProgress func(int64),
+	ctx context.Context, o copyOrder, makeSpace completion.MakeSpace, onProgress func(int64),
 ) (heldImage, error) {
 	err, isHeld := site.ErrNoCopy, false
 	var copied []copiedImage
@@ -40,7 +41,7 @@ func (c *Copier) take(
 			isHeld = true
 			continue
 		}
-		dl := copyDownload{puller: c.deps.Puller, holder: holder, onProgress: onProgress}
+		dl := copyDownload{copier: c, holder: holder, onProgress: onProgress}
 		var img copiedImage
 		if img, err = c.askHolder(ctx, holder, o.Key); err == nil {
 			dl.ref = img.ref
@@ -63,22 +64,22 @@ func (c *Copier) take(
 }
 
 // keep makes the held image with this key independent of containerd. The kubelets may all remove it at the same time.
-func (c *Copier) keep(ctx context.Context, key string, makeSpace MakeSpace) (heldImage, error) {
+func (c *Copier) keep(ctx context.Context, key string, makeSpace completion.MakeSpace) (heldImage, error) {
 	img, m, err := c.find(ctx, key)
 	if err != nil {
 		return heldImage{}, err
 	}
-	deps, borrowed := &c.deps.Puller.deps, c.borrowedLayers(m)
+	borrowed := c.borrowedLayers(m)
 	var need int64
 	for _, b := range borrowed {
-		stored, _ := deps.Blobs.Stat(b.Digest) // 0 if it is missing
+		stored, _ := c.deps.Blobs.Stat(b.Digest) // 0 if it is missing
 		need += b.Size - stored
 	}
 	if err := makeSpace(ctx, need, img.LastPull); err != nil {
 		return heldImage{}, err
 	}
 	for _, b := range borrowed {
-		if err := deps.Layers.Keep(ctx, b.Digest); err != nil {
+		if err := c.deps.Layers.Keep(ctx, b.Digest); err != nil {
 			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
 		}
 	}
@@ -105,19 +106,18 @@ func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (cop
 	return copiedImage{copyDescription: d, ref: ref, holder: holder, sentAt: sentAt}, err
 }
 
-// takeFromAny copies one blob of ref's repository from the first member that sends it.
-func (c *Copier) takeFromAny(
+// CopyBlob copies one blob of ref's repository from the first member that sends it.
+func (c *Copier) CopyBlob(
 	ctx context.Context, ref upstream.Ref, blob image.Descriptor, onProgress func(int64),
 ) error {
-	p := c.deps.Puller
-	if err := p.awaitDownload(ctx, blob.Digest); err != nil || p.missingOf(ref, []image.Descriptor{blob}) == nil {
+	if err := c.awaitDownload(ctx, blob.Digest); err != nil || c.deps.Parts.MissingOf(ref, []image.Descriptor{blob}) == nil {
 		return err
 	}
-	if !p.mayCopy(ref, blob.Digest) {
+	if !c.mayCopy(ref, blob.Digest) {
 		return site.ErrNoCopy
 	}
 	for _, holder := range c.deps.Site.Members() {
-		dl := copyDownload{puller: p, ref: ref, holder: holder, onProgress: onProgress}
+		dl := copyDownload{copier: c, ref: ref, holder: holder, onProgress: onProgress}
 		if err := dl.storeBlob(ctx, blob); err == nil || errdefs.IsFull(err) {
 			return err
 		}
@@ -127,27 +127,27 @@ func (c *Copier) takeFromAny(
 
 // A copyDownload copies blobs of one repository from one member.
 type copyDownload struct {
-	puller     *Puller
+	copier     *Copier
 	ref        upstream.Ref
 	holder     peer.ID
 	onProgress func(int64)
 }
 
 // storeImage stores the missing blobs of img, and then its records. After a crash, the blobs are garbage.
-func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpace MakeSpace) error {
-	p := dl.puller
-	if !p.mayCopy(dl.ref, img.Root.Digest) || !p.mayCopy(dl.ref, img.Manifest.Digest) || p.IsThisMachine(ctx, dl.ref) {
+func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpace completion.MakeSpace) error {
+	c := dl.copier
+	if !c.mayCopy(dl.ref, img.Root.Digest) || !c.mayCopy(dl.ref, img.Manifest.Digest) || c.isThisMachine(ctx, dl.ref) {
 		return errors.New("this node does not keep that image")
 	}
-	lease := p.deps.Blobs.NewLease()
+	lease := c.deps.Blobs.NewLease()
 	defer lease.Release()
 	storeAll := func(all ...image.Descriptor) error {
-		lease.Add(digestsOf(all)...)
+		lease.Add(pulled.Digests(all)...)
 		missing := slices.DeleteFunc(all, func(b image.Descriptor) bool {
-			return image.IsForeign(b.MediaType) || p.deps.Site.HasForCopy(dl.ref.Repository(), b.Digest, b.Size)
+			return image.IsForeign(b.MediaType) || c.deps.Site.HasForCopy(dl.ref.Repository(), b.Digest, b.Size)
 		})
 		for i, blob := range missing { // pulls may take the space meanwhile
-			if err := makeSpace(ctx, p.spaceFor(missing[i:]), img.timeOf(p.deps.Clock, img.Age)); err != nil {
+			if err := makeSpace(ctx, c.deps.Parts.SpaceFor(missing[i:]), img.timeOf(c.deps.Clock, img.Age)); err != nil {
 				return err
 			}
 			if err := dl.storeBlob(ctx, blob); err != nil {
@@ -159,43 +159,46 @@ func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpac
 	if err := storeAll(img.Root, img.Manifest); err != nil {
 		return err
 	}
-	if err := storeAll(p.listedBy(img.Manifest)...); err != nil {
+	if err := storeAll(c.deps.Pulled.ListedBy(img.Manifest)...); err != nil {
 		return err
 	}
-	for b := range p.metadataOf(img.Root) {
-		if !slices.Contains(img.Metadata, b.Digest) || !p.mayCopy(dl.ref, b.Digest) {
+	for b := range c.deps.Parts.MetadataOf(img.Root) {
+		if !slices.Contains(img.Metadata, b.Digest) || !c.mayCopy(dl.ref, b.Digest) {
 			continue
 		}
 		if err := storeAll(b); err != nil {
 			return err
 		}
 	}
-	return p.recordCopy(img)
+	return c.recordCopy(img)
 }
 
 // storeBlob stores blob with the holder's origin. If its bytes are on this machine, it takes only the origin.
 func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) error {
-	p := dl.puller
+	c := dl.copier
 	if blob.Size == 0 {
-		defer p.addOrigin(blob.Digest, access.Origin{Source: access.FromRegistry, Scope: access.Public})
-		return p.deps.Blobs.Put(ctx, blob.Digest, 0, bytes.NewReader(nil))
+		if err := c.deps.Blobs.Put(ctx, blob.Digest, 0, bytes.NewReader(nil)); err != nil {
+			return err
+		}
+		public := access.Origin{Source: access.FromRegistry, Scope: access.Public}
+		return c.deps.Transfers.Origins.AddUnsynced(blob.Digest, public)
 	}
 	var from int64
-	if p.hasBytes(blob) && !pulled.IsDocument(blob) {
+	if c.deps.Puller.HasBytes(blob) && !pulled.IsDocument(blob) {
 		from = blob.Size
 	}
-	origin, err := p.deps.Site.Copy(ctx, dl.holder, dl.ref.Repository(), blob, from, func(r io.ReadCloser) (err error) {
+	origin, err := c.deps.Site.Copy(ctx, dl.holder, dl.ref.Repository(), blob, from, func(r io.ReadCloser) (err error) {
 		switch {
 		case from == 0:
-			body := io.TeeReader(yieldingReader{r, p.deps.Transfers}, transfers.ProgressWriter(dl.onProgress))
-			err = seed.PutCached(ctx, p.deps.Blobs, blob.Digest, blob.Size, body)
-		case !p.HasLayer(blob):
-			err = p.deps.Layers.Link(blob.Digest, blob.Size)
+			body := io.TeeReader(c.deps.Transfers.PullList.Yielding(r), transfers.ProgressWriter(dl.onProgress))
+			err = seed.PutCached(ctx, c.deps.Blobs, blob.Digest, blob.Size, body)
+		case !c.deps.Puller.HasLayer(blob):
+			err = c.deps.Layers.Link(blob.Digest, blob.Size)
 		}
 		return errdefs.SpaceError(err)
 	})
 	if err != nil {
 		return err
 	}
-	return p.origins.Add(blob.Digest, origin)
+	return c.deps.Transfers.Origins.Add(blob.Digest, origin)
 }

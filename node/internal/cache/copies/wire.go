@@ -1,4 +1,4 @@
-package mirror
+package copies
 
 import (
 	"crypto/sha256"
@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
@@ -98,7 +99,7 @@ func (d copyDescription) Validate() error {
 	}
 	if isBad(tags.Copy{Tag: image.DefaultTag, Age: d.Age}) ||
 		len(d.Tags) > listing.MaxMemberTags || slices.ContainsFunc(d.Tags, isBad) ||
-		len(d.MoreTags) > maxCopyTags || slices.ContainsFunc(d.MoreTags, isBad) || len(d.Metadata) > maxMetadata ||
+		len(d.MoreTags) > maxCopyTags || slices.ContainsFunc(d.MoreTags, isBad) || len(d.Metadata) > completion.MaxMetadata ||
 		!pulled.IsDocument(d.Root) || !image.IsManifest(d.Manifest.MediaType) ||
 		max(d.Root.Size, d.Manifest.Size) > image.MaxManifest {
 		return errors.New("invalid description of a copy")

@@ -1,4 +1,4 @@
-package mirror
+package copies
 
 import (
 	"context"
@@ -12,13 +12,20 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/signatures"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -36,14 +43,26 @@ type CopierDeps struct {
 	Pause      peers.Pause
 	Site       *site.Site
 	Pulled     *pulled.Index
-	Puller     *Puller
+	Blobs      *blobs.Store
+	Layers     *contentstore.Overlay
+	Registries access.Registries // nil if the node is offline
+	Restricted *access.Repositories
+	Transfers  *transfers.Transfers
+	Seeder     *seed.Seeder
+	Tags       *tags.Resolver
+	Waivers    *tags.Waivers
+	Puller     storedBlobs
+	Parts      *completion.Parts
 	Cache      *listing.Cache
 	Signatures *signatures.Finder
 	Names      func() []transfers.RecentImage // the record of names in use
 }
 
-// A MakeSpace makes sure that need more bytes fit. It evicts only images whose last use was before usedAt.
-type MakeSpace func(ctx context.Context, need int64, usedAt time.Time) error
+// storedBlobs knows which blobs are on this machine. mirror.Puller implements it.
+type storedBlobs interface {
+	HasLayer(blob image.Descriptor) bool
+	HasBytes(blob image.Descriptor) bool
+}
 
 // A Copier keeps [site.Config.Copies] copies of the images that the site uses. One member, the planner, asks all others what
 // they hold, and orders the missing copies. Every member plans until one with a lower ID asks it, so a lost planner is
@@ -160,16 +179,16 @@ func (c *Copier) accept(orders []copyOrder) {
 
 // Jobs returns the job that takes the ordered copies, if there are any. It takes one at a time, so that no two count on
 // the same free space.
-func (c *Copier) Jobs(makeSpace MakeSpace) []Job {
+func (c *Copier) Jobs(makeSpace completion.MakeSpace) []completion.Job {
 	o, ok := c.nextOrder()
 	if !ok {
 		return nil
 	}
-	return []Job{{Key: "copy " + o.Key, Run: func(ctx context.Context, report func(transfers.Progress)) error {
+	return []completion.Job{{Key: "copy " + o.Key, Run: func(ctx context.Context, report func(transfers.Progress)) error {
 		if next, _ := c.nextOrder(); next.Key != o.Key {
 			return nil // the queue has repeated a finished job
 		}
-		held, err := c.take(ctx, o, makeSpace, progressTo(report))
+		held, err := c.take(ctx, o, makeSpace, completion.ProgressTo(report))
 		c.finish(o, held, err)
 		if errdefs.IsFull(err) {
 			return nil // full is normal, and the planner turns to another member

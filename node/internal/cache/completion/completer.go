@@ -1,4 +1,4 @@
-package mirror
+package completion
 
 import (
 	"context"
@@ -11,12 +11,16 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -30,20 +34,21 @@ const (
 	maxCompletions = 1000
 )
 
-// A Job is background work that the cache wants done. It is repeated for as long as it is listed.
-type Job struct {
-	Key string
-	Run func(context.Context, func(transfers.Progress)) error
-}
-
 // CompleterDeps are the dependencies of [Completer].
 type CompleterDeps struct {
-	Clock   clock.Source
-	Clients *transfers.PullList
-	Pulled  *pulled.Index
-	Puller  *Puller
-	Cache   *listing.Cache
-	Copier  *Copier
+	Clock      clock.Source
+	Clients    *transfers.PullList
+	Pulled     *pulled.Index
+	Blobs      *blobs.Store
+	Layers     *contentstore.Overlay
+	Restricted *access.Repositories
+	Client     *mirror.Client
+	Tags       *tags.Resolver
+	Puller     Puller
+	Parts      *Parts
+	Cache      *listing.Cache
+	// CopyBlob gets a blob from a member.
+	CopyBlob func(ctx context.Context, ref upstream.Ref, blob image.Descriptor, onProgress func(int64)) error
 	// CheckOpen applies the user's rules to a blob.
 	CheckOpen func(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 }
@@ -112,17 +117,17 @@ func (c *Completer) countRequest(key pullKey, n int) {
 func (c *Completer) add(who access.Requester, req transfers.PullRequest, ref upstream.Ref, root image.Descriptor) {
 	documents := []image.Descriptor{root}
 	if image.IsIndex(root.MediaType) {
-		documents = append(documents, c.deps.Puller.listedBy(root)...)
+		documents = append(documents, c.deps.Pulled.ListedBy(root)...)
 	}
 	if who.Login.IsFor(ref.Repository()) && transfers.EngineOf(req.Client) == transfers.ContainerdEngine {
-		c.deps.Puller.claimSkipped(who, ref, documents)
+		c.claimSkipped(who, ref, documents)
 	}
 	now, key := c.deps.Clock.Now(), pullKey{req.Client, ref.Name(), root.Digest}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.pending {
 		isSame := e.manifests == nil && e.agent == key.agent && e.name == key.name
-		if isSame && slices.Contains(digestsOf(e.documents), root.Digest) {
+		if isSame && slices.Contains(pulled.Digests(e.documents), root.Digest) {
 			e.last = now
 			return
 		}
@@ -133,13 +138,6 @@ func (c *Completer) add(who access.Requester, req transfers.PullRequest, ref ups
 			role: who.Role, documents: documents, began: now, last: now,
 		}
 	}
-}
-
-func digestsOf(all []image.Descriptor) (digests []digest.Digest) {
-	for _, d := range all {
-		digests = append(digests, d.Digest)
-	}
-	return digests
 }
 
 // Jobs returns a job for each finished pull whose image is still cached, and incomplete.
@@ -170,11 +168,11 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 	if manifests != nil {
 		return manifests, true
 	}
-	a, now := c.deps.Clients.ActivityOf(e.agent, e.name, digestsOf(e.documents), e.began), c.deps.Clock.Now()
+	a, now := c.deps.Clients.ActivityOf(e.agent, e.name, pulled.Digests(e.documents), e.began), c.deps.Clock.Now()
 	if isWaiting || a.IsRunning || now.Sub(last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
 		return nil, false
 	}
-	platforms := c.deps.Puller.storedPlatforms(e.documents)
+	platforms := c.deps.Parts.storedPlatforms(e.documents)
 	isUpToDate := !slices.ContainsFunc(platforms, func(s storedPlatform) bool {
 		return slices.ContainsFunc(s.layers, func(d digest.Digest) bool { return a.Read[d] })
 	})
@@ -191,7 +189,7 @@ func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinis
 			c.deps.Clients.RecordPlatform(e.target, image.FormatPlatform(*m.Platform))
 		}
 		// If a blob that the client read is missing, the node had no space for it.
-		missing := c.deps.Puller.missingOfPlatform(e.ref, m)
+		missing := c.deps.Parts.missingOfPlatform(e.ref, m)
 		if len(missing) > 0 && !slices.ContainsFunc(missing, func(b image.Descriptor) bool { return a.Read[b.Digest] }) {
 			manifests = append(manifests, m)
 		}
@@ -225,14 +223,14 @@ func (c *Completer) attempt(
 	if !isPending {
 		return nil // the queue has repeated a finished job
 	}
-	run := completion{deps: c.deps, pull: e, makeSpace: c.spaceRule(e, makeSpace), onProgress: progressTo(report)}
+	run := completion{deps: c.deps, pull: e, makeSpace: c.spaceRule(e, makeSpace), onProgress: ProgressTo(report)}
 	for _, m := range manifests {
 		err = errors.Join(err, run.complete(transfers.WithBackground(ctx), m))
 	}
 	if err == nil && run.hasDownloaded {
 		c.deps.Clients.RecordCompleted(e.target, e.root)
 	}
-	if err == nil || isLast || isPermanent(err) || isLocalError(err) {
+	if err == nil || isLast || mirror.IsFinal(err) {
 		c.forget(e)
 	}
 	if e.isUpToDate && errdefs.IsFull(err) {
@@ -254,63 +252,4 @@ func (c *Completer) spaceRule(e *enginePull, makeSpace MakeSpace) func(ctx conte
 		}
 		return makeSpace(ctx, need, c.deps.Clock.Now().Add(-transfers.UseWindow))
 	}
-}
-
-// progressTo returns a function that adds up bytes, and reports the sum.
-func progressTo(report func(transfers.Progress)) func(int64) {
-	var done int64
-	return func(n int64) {
-		done += n
-		report(transfers.Progress{Step: "import", Done: done})
-	}
-}
-
-// A completion is one attempt at the image of a pull.
-type completion struct {
-	deps          CompleterDeps
-	pull          *enginePull
-	makeSpace     func(ctx context.Context, need int64) error
-	onProgress    func(int64)
-	hasDownloaded bool
-}
-
-// complete gets the missing blobs of a manifest, unless a member has them all.
-func (c *completion) complete(ctx context.Context, m image.Descriptor) error {
-	p, ref := c.deps.Puller, c.pull.ref
-	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{Repository: ref.Repository(), Digest: m.Digest}})
-	if err != nil || len(holders.Of[0]) > 0 && !p.IsThisMachine(ctx, ref) {
-		return err
-	}
-	if err := c.obtainAll(ctx, p.missingOf(ref, []image.Descriptor{m})); err != nil {
-		return err
-	}
-	return c.obtainAll(ctx, p.missingOfPlatform(ref, m))
-}
-
-func (c *completion) obtainAll(ctx context.Context, missing []image.Descriptor) error {
-	p, e, who := c.deps.Puller, c.pull, access.As(c.pull.role)
-	need := p.spaceFor(missing)
-	if err := c.makeSpace(ctx, need); err != nil {
-		return err
-	}
-	c.hasDownloaded = c.hasDownloaded || need > 0
-	release, err := p.prepareSpace(ctx, e.root, missing)
-	if err != nil {
-		return err
-	}
-	defer release()
-	for _, blob := range missing {
-		if !c.deps.Pulled.IsRecorded(e.name, e.root) {
-			return nil
-		}
-		if p.IsKnownPrivate(e.ref) && !p.hasCredentials(who, e.ref) {
-			err = c.deps.Copier.takeFromAny(ctx, e.ref, blob, c.onProgress)
-		} else if err = c.deps.CheckOpen(ctx, who, e.name, blob.Digest); err == nil {
-			err = p.obtain(ctx, who, e.name, blob, c.onProgress)
-		}
-		if err != nil {
-			return fmt.Errorf("getting %s: %w", blob.Digest, err)
-		}
-	}
-	return nil
 }

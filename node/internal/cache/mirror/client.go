@@ -1,0 +1,261 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/cache/tags"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// privateTTL is how long a repository that refused an anonymous request is asked only with credentials, on behalf
+	// of those who have some.
+	privateTTL = time.Hour
+	// openCheckWait is how long a pull waits to learn whether a manifest is public.
+	openCheckWait = time.Second
+	// maxLimitWait is how long a request waits for rate limits to end.
+	maxLimitWait = 10 * time.Second
+	// maxHints limits each cache of what registries answered.
+	maxHints = 10_000
+)
+
+// ClientDeps are the dependencies of [Client].
+type ClientDeps struct {
+	Clock      clock.Source
+	Registries access.Registries // nil if the node is offline
+	Restricted *access.Repositories
+	Origins    *access.Origins
+	Pulled     *pulled.Index
+	Answers    *tags.Answers
+}
+
+// A Client asks registries on behalf of requesters. It chooses the login, and remembers which repositories need one.
+type Client struct {
+	deps             ClientDeps
+	refusedAnonymous *cache.LRU[string, time.Time] // by repository
+	mirrorLogins     *cache.LRU[string, bool]      // registries whose mirror takes credentials
+}
+
+// NewClient returns a Client.
+func NewClient(deps ClientDeps) *Client {
+	return &Client{
+		deps:             deps,
+		refusedAnonymous: cache.New[string, time.Time](maxHints),
+		mirrorLogins:     cache.New[string, bool](maxHints),
+	}
+}
+
+// HasCredentials reports whether requests to ref's registry on behalf of who may carry credentials.
+func (c *Client) HasCredentials(who access.Requester, ref upstream.Ref) bool {
+	return who.Login.IsFor(ref.Repository()) || who.Identity().Node && c.HasLogin(ref)
+}
+
+// HasLogin reports whether the node has a login for ref's registry.
+func (c *Client) HasLogin(ref upstream.Ref) bool {
+	return c.deps.Registries != nil && c.deps.Registries.HasLogin(ref)
+}
+
+// identities returns the identities with which to ask ref's registry on behalf of who, in turn. A client's login comes
+// last, because what it fetches is shared least.
+func (c *Client) identities(who access.Requester, ref upstream.Ref) []login.Identity {
+	if who.Login.IsFor(ref.Repository()) && !c.deps.Restricted.Has(ref) {
+		return []login.Identity{{Node: true}, who.Identity()}
+	}
+	return []login.Identity{who.Identity()}
+}
+
+// ask calls send with each identity, until ref's registry neither refuses nor limits it. It returns what the successful
+// request has sent.
+func (c *Client) ask(
+	ctx context.Context, ids []login.Identity, ref upstream.Ref, send func(context.Context, access.Registry) error,
+) (sent login.Sent, err error) {
+	if c.deps.Registries == nil {
+		return 0, errdefs.ErrOffline
+	}
+	for i, id := range ids {
+		ctx := ctx
+		if i < len(ids)-1 {
+			ctx = upstream.Promptly(ctx)
+		}
+		var trace login.Trace
+		err = send(ctx, c.deps.Registries.As(id, &trace))
+		if sent = trace.Sent(); sent&login.SentToMirror != 0 {
+			c.mirrorLogins.Set(access.HostOf(ref), true)
+		}
+		isPolicy := response.Of(err).Status == http.StatusPreconditionFailed
+		if !id.Node && tags.IsDenial(err) && !isPolicy && !c.deps.Answers.IsPartOfOutage(ref, err) {
+			c.refusedAnonymous.Set(ref.Repository(), c.deps.Clock.Now())
+		}
+		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
+		if err == nil || upstream.IsAway(err) || id.Node && !isPermanent(err) {
+			break
+		}
+	}
+	return sent, err
+}
+
+// retryLimited calls try, which requests a manifest, and repeats it after rate limits that end within maxLimitWait. A
+// client that can get its own token does not wait, because its login may have a higher limit.
+func (c *Client) retryLimited(ctx context.Context, who access.Requester, try func() error) error {
+	for began := time.Now(); ; {
+		err := try()
+		limit, ok := errors.AsType[*upstream.RateError](err)
+		if !ok || upstream.IsPrompt(ctx) || strings.HasPrefix(c.Challenge(who, err), "Bearer ") {
+			return err
+		}
+		wait := max(limit.Until.Sub(c.deps.Clock.Now()), time.Second)
+		if wait > maxLimitWait-time.Since(began) || !retry.Sleep(ctx, wait) {
+			return err
+		}
+	}
+}
+
+// IsKnownPrivate reports whether ref's repository is expected to refuse anonymous requests. It only saves requests.
+func (c *Client) IsKnownPrivate(ref upstream.Ref) bool {
+	at, ok := c.refusedAnonymous.Get(ref.Repository())
+	return ok && c.deps.Clock.Now().Sub(at).Abs() < privateTTL || c.deps.Restricted.Has(ref)
+}
+
+// ForgetPrivate forgets that ref's repository has refused a request without a login.
+func (c *Client) ForgetPrivate(ref upstream.Ref) { c.refusedAnonymous.Delete(ref.Repository()) }
+
+// Ping checks that ref's host answers as a registry.
+func (c *Client) Ping(ctx context.Context, ref upstream.Ref) error {
+	return c.deps.Registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
+}
+
+// Check asks ref's registry whether id may read ref, and returns its digest. isOpen means that it took no credentials.
+func (c *Client) Check(
+	ctx context.Context, id login.Identity, ref upstream.Ref, kind access.Kind,
+) (d digest.Digest, isOpen bool, err error) {
+	if c.deps.Registries == nil {
+		return "", false, fmt.Errorf("%w: the node is offline", upstream.ErrUnreachable)
+	}
+	var trace login.Trace
+	if registry := c.deps.Registries.As(id, &trace); kind == access.ReadBlob {
+		d, err = ref.Digest, registry.CheckBlob(ctx, ref)
+	} else {
+		d, err = registry.CheckManifest(ctx, ref)
+	}
+	return d, err == nil && trace.Sent() == 0, err
+}
+
+// HasOrigin reports whether the node knows where blob d came from.
+func (c *Client) HasOrigin(d digest.Digest) bool { return c.deps.Origins.Of(d) != nil }
+
+// IsOpenIn reports whether ref's repository has served blob d without credentials, as far as this node knows.
+func (c *Client) IsOpenIn(ref upstream.Ref, d digest.Digest) bool {
+	return slices.ContainsFunc(c.deps.Origins.Of(d), func(o access.Origin) bool {
+		return (!o.NeedsLogin() || o.Source == access.FromOldMark) && o.Repository == ref.Repository()
+	})
+}
+
+// expectsLogin reports whether who's download of the layer or config d will probably need credentials. It goes by the
+// manifests that list d, so it only chooses whom to ask first.
+func (c *Client) expectsLogin(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
+	if !who.Identity().Node {
+		return false
+	}
+	isOpen, isRedirected := false, false
+	for _, m := range c.deps.Pulled.ManifestsWith(ref.Name(), d) {
+		isOpen = isOpen || c.IsOpenIn(ref, m.Digest)
+		for _, o := range c.deps.Origins.Of(m.Digest) {
+			isRedirected = isRedirected || o.Source == access.FromRedirect && o.Repository == ref.Repository()
+		}
+	}
+	if !c.HasCredentials(who, ref) {
+		return isRedirected && !isOpen
+	}
+	mirrorNeedsLogin, _ := c.mirrorLogins.Get(access.HostOf(ref))
+	return !isOpen || mirrorNeedsLogin || c.IsKnownPrivate(ref)
+}
+
+// blobIdentities is like identities, for blob d. The layers of a public image are requested without credentials, so
+// that neighbours may have them. Registries count only manifests against that.
+func (c *Client) blobIdentities(who access.Requester, ref upstream.Ref, d digest.Digest) []login.Identity {
+	ids := c.identities(who, ref)
+	if who.Identity().Node && c.HasLogin(ref) && !c.expectsLogin(who, ref, d) {
+		ids = slices.Insert(ids, 0, login.Identity{})
+	}
+	return ids
+}
+
+// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+func (c *Client) Head(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (d digest.Digest, isOpen bool, err error) {
+	var sent login.Sent
+	err = c.retryLimited(ctx, who, func() error {
+		sent, err = c.ask(ctx, c.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
+			d, err = r.Head(ctx, ref)
+			return err
+		})
+		return err
+	})
+	if isOpen = d != "" && sent == 0; isOpen {
+		c.ForgetPrivate(ref)
+	}
+	return d, isOpen, err
+}
+
+// CheckOpen returns the digest of the manifest that ref's registry offers without credentials.
+func (c *Client) CheckOpen(ctx context.Context, ref upstream.Ref) (d digest.Digest, err error) {
+	_, err = c.ask(ctx, []login.Identity{{}}, ref, func(ctx context.Context, r access.Registry) (err error) {
+		d, err = r.CheckManifest(ctx, ref)
+		return err
+	})
+	if err == nil {
+		c.ForgetPrivate(ref)
+	}
+	return d, err
+}
+
+// startOpenCheck runs checkOpen beside who's download of a manifest, if that may use credentials. result waits at most
+// openCheckWait, and returns "" unless the manifest is public. The caller must cancel ctx eventually.
+func (c *Client) startOpenCheck(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (result func() digest.Digest) {
+	if !c.HasCredentials(who, ref) || c.IsKnownPrivate(ref) {
+		return func() digest.Digest { return "" }
+	}
+	var d digest.Digest
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		d, _ = c.CheckOpen(upstream.Promptly(ctx), ref)
+	}()
+	return func() digest.Digest {
+		select {
+		case <-done:
+			return d
+		case <-time.After(openCheckWait):
+			return ""
+		}
+	}
+}
+
+// Challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
+func (c *Client) Challenge(who access.Requester, err error) string {
+	return access.Challenge(c.deps.Registries, who, err)
+}
+
+// IsThisMachine reports whether ref means another registry on each machine.
+func (c *Client) IsThisMachine(ctx context.Context, ref upstream.Ref) bool {
+	return c.deps.Registries != nil && c.deps.Registries.IsThisMachine(ctx, ref)
+}

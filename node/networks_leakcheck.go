@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/private/leakcheck"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // layerList locates the file that lists the layer digests seen in this network. It returns the directory, which all
@@ -50,7 +51,7 @@ func (n *Node) leakcheckNetwork() leakcheck.Network {
 		Name:       name,
 		Private:    n.private != nil,
 		Blobs:      n.blobs,
-		Layers:     n.services.Seeder,
+		Layers:     storedLayers{n.services.Gates, n.services.Tars},
 		EachImage:  n.eachImage,
 		EachPushed: n.eachPushed,
 	}
@@ -72,4 +73,10 @@ func (n *Node) eachPushed(ctx context.Context, do func(api.ImageHere)) error {
 		}
 	}
 	return nil
+}
+
+// storedLayers implements [leakcheck.Layers].
+type storedLayers struct {
+	*seed.Gates
+	*seed.Tars
 }

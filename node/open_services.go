@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
@@ -113,7 +114,7 @@ func (n *Node) servicesDeps() services.Deps {
 		Runs:            n.tally,
 		Members:         n.members,
 		InviteAddresses: func() []string { return linkhints.Load(n.cfg.linksFile()).Nodes },
-		Importers:       imageio.Importers(n.blobs, n.upstream, func() *seed.Seeder { return n.services.Seeder }),
+		Importers:       imageio.Importers(n.blobs, n.upstream, n.newImportStore),
 		Exporters:       imageio.Exporters(),
 		Engine:          imageio.Engine{},
 		EngineNames:     imageio.Engine{}.Names,
@@ -237,4 +238,8 @@ func (n *Node) guestsEnvironment() (*guests.Environment, error) {
 		env.IsUser = users.Has
 	}
 	return &env, nil
+}
+
+func (n *Node) newImportStore(lease *blobs.Lease) *seed.ImportStore {
+	return seed.NewImportStore(n.blobs, n.services.Gates, n.services.Tars, lease)
 }

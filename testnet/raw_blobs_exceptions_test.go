@@ -7,7 +7,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/access", `^Open:`, "the gate itself"},
 	{"node/registry/manifest.go", `^opener:`, "wraps the store"},
 	{"node/internal/storage/contentstore", `^Open:`, "wraps the store"},
-	{"node/internal/release/seed/torrents.go", `^(ReadBlob|ReadDocument|ImageSources|LayoutSources):`, "wrap the store"},
+	{"node/internal/release/seed/content.go", `^(ReadBlob|ReadDocument|ImageSources|LayoutSources):`, "wrap the store"},
 	{"node/internal/release/seed/tars.go", `.`, "unpacks layers, and caches their file indexes"},
 	{"node/internal/release/seed/seekable_copies.go", `^scanZstd:`, "records the copy of a layer"},
 	{"node/internal/lazypull", `^(copyTar|checkTar|verifyStored|removePieces|lockNameableFiles):`, "verify downloads, and clean up"},

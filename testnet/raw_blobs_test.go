@@ -74,7 +74,7 @@ var (
 	// rawByName matches the other functions that hand on a blob's content without a check.
 	rawByName = regexp.MustCompile(
 		`^(ReadBlob|ReadDocument|ImageSources|LayoutSources|IndexOf|TarOf|SavedTar|ExportLocal)$`)
-	rawOwners = regexp.MustCompile(`(?i)(blobs|layers|store|seeder|indexer|transfers)$`)
+	rawOwners = regexp.MustCompile(`(?i)(blobs|layers|store|content|tars|indexer|transfers)$`)
 	rawStores = regexp.MustCompile(`\b(blobs\.Store|contentstore\.Overlay)$`)
 )
 

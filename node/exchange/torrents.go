@@ -30,7 +30,7 @@ func AddWebSeed(torrent []byte, webSeed string) ([]byte, error) {
 
 // OpenBlob opens a blob for serving. It refuses blobs that belong to no accepted release.
 func (x *Exchange) OpenBlob(d digest.Digest) (*os.File, error) {
-	return x.services().Seeder.OpenBlob(d)
+	return x.services().Gates.OpenBlob(d)
 }
 
 // OpenLayout opens a file in the OCI layout of a seeded image. name is the torrent's name, and path is the file's path

@@ -18,13 +18,3 @@ func BlockedReason(name, reason string) ledger.Reason {
 		Text: fmt.Sprintf("The owner of this node has blocked %s: %s", name, reason),
 	}
 }
-
-// IsBlocked reports whether v rejects an image because of the blocklist.
-func IsBlocked(v ledger.Verdict) bool {
-	for _, r := range v.Reasons {
-		if r.Rule == RuleAllowed && !r.OK {
-			return true
-		}
-	}
-	return false
-}

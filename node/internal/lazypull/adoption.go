@@ -24,10 +24,10 @@ func (s *Starter) adoptMetadata(ctx context.Context, c *pendingLayer) error {
 		return err
 	}
 	t := &seed.Tar{Digest: c.digest, Size: c.Size, Adopted: c.points.Points, Ends: c.points.Ends}
-	if t.Index, err = s.deps.Seeder.ReadBlob(digest.Digest(c.Index), layerindex.MaxSize); err != nil {
+	if t.Index, err = s.deps.Content.ReadBlob(digest.Digest(c.Index), layerindex.MaxSize); err != nil {
 		return err
 	}
-	if t.Info, err = s.deps.Seeder.ReadBlob(c.info, metainfo.MaxInfo); err != nil {
+	if t.Info, err = s.deps.Content.ReadBlob(c.info, metainfo.MaxInfo); err != nil {
 		return err
 	}
 	if own := claimAbout(c.blob(), t); own.Index.String() != c.Index || own.Pieces != c.Pieces {

@@ -41,7 +41,9 @@ type Deps struct {
 	ReadPriority *transfers.ReadPriority
 	BlobLock     *transfers.KeyedMutex
 	Catalog      namer
-	Seeder       seeder
+	Content      imageContent
+	Gates        releaseGates
+	Seeder       imageSeeder
 	Indexer      indexer
 	Documents    documentGetter
 	Pulls        fetcher
@@ -64,6 +66,23 @@ type Deps struct {
 	LoopFiles func() []string
 }
 
+// These are the methods of package seed that this package uses.
+type (
+	imageContent interface {
+		CacheBytes(ctx context.Context, b []byte) (digest.Digest, error)
+		KnownLayer(d digest.Digest) (store.Torrent, error)
+		ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+		ReadDocument(ctx context.Context, d image.Descriptor) ([]byte, error)
+	}
+	releaseGates interface {
+		Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin
+		ReleaseGate(listed []image.TorrentBlob) *access.Gate
+	}
+	imageSeeder interface {
+		RecordUpload(to peer.ID, d digest.Digest)
+	}
+)
+
 // A Swarm opens streams to the peers that have pieces, and bans those that send corrupt ones.
 type Swarm interface {
 	OpenBeside(ctx context.Context, peer string) (net.Conn, error)
@@ -81,17 +100,6 @@ type peerSet interface {
 type namer interface {
 	ParseTarget(string) (authorlog.Target, error)
 	RefOf(author ledger.AuthorID, repo, tag string) string
-}
-
-// A seeder reads and writes small blobs, and knows which blobs peers may download.
-type seeder interface {
-	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
-	ReadDocument(context.Context, image.Descriptor) ([]byte, error)
-	RecordUpload(to peer.ID, d digest.Digest)
-	CacheBytes(context.Context, []byte) (digest.Digest, error)
-	Origins(ctx context.Context, repository string, d digest.Digest) []access.Origin
-	ReleaseGate([]image.TorrentBlob) *access.Gate
-	KnownLayer(digest.Digest) (store.Torrent, error)
 }
 
 // An indexer computes the file indexes of local layers, and the seek points of those that are gzip files.

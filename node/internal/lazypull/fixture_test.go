@@ -190,6 +190,8 @@ func (n *testNode) restart() {
 		ReadPriority: new(transfers.ReadPriority),
 		BlobLock:     new(transfers.KeyedMutex),
 		Catalog:      fakeCatalog{f},
+		Content:      fakeSeeder{n},
+		Gates:        fakeSeeder{n},
 		Seeder:       fakeSeeder{n},
 		Indexer:      fakeSeeder{n},
 		Documents:    fakeCatalog{f},

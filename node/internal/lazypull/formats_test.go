@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -33,7 +34,7 @@ type realHolder struct {
 	t       *testing.T
 	id      peer.ID
 	starter *Starter
-	seeder  *seed.Seeder
+	seeder  seedtest.Services
 	blobs   *blobs.Store
 	denies  atomic.Bool
 }
@@ -48,7 +49,7 @@ func newRealHolder(t *testing.T) *realHolder {
 	h.seeder, err = seed.NewSeeder(seed.SeederConfig{CacheDir: t.TempDir()},
 		seed.SeederDeps{Store: stores.Store, Blobs: h.blobs}, nodetest.DiscardLogger)
 	must(t, err)
-	deps := Deps{Store: new(kv.Mem), Blobs: h.blobs, Seeder: h.seeder, Indexer: h.seeder, Upstream: h, Site: h, Key: key}
+	deps := Deps{Store: new(kv.Mem), Blobs: h.blobs, Content: h.seeder, Gates: h.seeder, Seeder: h.seeder, Indexer: h.seeder, Upstream: h, Site: h, Key: key}
 	h.starter, err = New(Config{Site: true}, deps, nodetest.DiscardLogger)
 	must(t, err)
 	h.stream = pipeTo(t, h.starter)

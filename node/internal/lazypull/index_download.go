@@ -127,7 +127,7 @@ func (s *Starter) storeMetadata(
 	c, err := newPendingLayer(l, info, index)
 	for _, b := range [][]byte{info, index} {
 		if err == nil {
-			_, err = s.deps.Seeder.CacheBytes(ctx, b)
+			_, err = s.deps.Content.CacheBytes(ctx, b)
 		}
 	}
 	return c, err

@@ -146,8 +146,8 @@ func (s *Starter) resume() {
 	for _, all := range byManifest {
 		st := newLazyFetch(all[0], all)
 		for _, l := range all {
-			info, err := s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
-			index, _ := s.deps.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize) // only read-ahead needs it
+			info, err := s.deps.Content.ReadBlob(l.Info, metainfo.MaxInfo)
+			index, _ := s.deps.Content.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize) // only read-ahead needs it
 			c, badInfo := newPendingLayer(l, info, index)
 			if err != nil || badInfo != nil { // reads wait for the whole layer
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))

@@ -176,10 +176,10 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 		src.Index = found.index
 		return src, err
 	}
-	if src.Index, err = s.deps.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize); err != nil {
+	if src.Index, err = s.deps.Content.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize); err != nil {
 		return src, err
 	}
-	src.Info, err = s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
+	src.Info, err = s.deps.Content.ReadBlob(l.Info, metainfo.MaxInfo)
 	return src, err
 }
 

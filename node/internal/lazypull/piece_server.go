@@ -74,7 +74,7 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	ss := &serverStream{
 		starter:  s,
 		to:       to,
-		released: access.NewGate(s.deps.Blobs, s.deps.Seeder.Origins),
+		released: access.NewGate(s.deps.Blobs, s.deps.Gates.Origins),
 		layers:   map[digest.Digest]*servedLayer{},
 	}
 	defer ss.closeLayers()
@@ -225,7 +225,7 @@ func (ss *serverStream) formatOf(d digest.Digest) (layerindex.Compression, int64
 // infoOf returns the info dictionary of a stored layer's tar.
 func (s *Starter) infoOf(d digest.Digest, format layerindex.Compression) ([]byte, error) {
 	if format == layerindex.Uncompressed {
-		if t, err := s.deps.Seeder.KnownLayer(d); err == nil {
+		if t, err := s.deps.Content.KnownLayer(d); err == nil {
 			return t.Info, nil
 		}
 	}

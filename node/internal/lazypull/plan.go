@@ -135,7 +135,7 @@ func (s *Starter) readLayers(ctx context.Context, p *mountPlan, manifest image.D
 }
 
 func (s *Starter) readManifest(ctx context.Context, d image.Descriptor) (*image.Document, error) {
-	b, err := s.deps.Seeder.ReadDocument(ctx, d)
+	b, err := s.deps.Content.ReadDocument(ctx, d)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +143,7 @@ func (s *Starter) readManifest(ctx context.Context, d image.Descriptor) (*image.
 }
 
 func (s *Starter) readConfig(ctx context.Context, p *mountPlan, d image.Descriptor) ([]byte, error) {
-	if b, err := s.deps.Seeder.ReadDocument(ctx, d); err == nil || !p.isUpstream() {
+	if b, err := s.deps.Content.ReadDocument(ctx, d); err == nil || !p.isUpstream() {
 		return b, err
 	}
 	defer s.deps.ReadPriority.BeginRead()() // a container may soon wait for it

@@ -57,7 +57,7 @@ func (s *Starter) checkProven(ctx context.Context, p *mountPlan, layers []*layer
 	for _, l := range layers { // a tar may outlast its gzip file
 		signed = append(signed, image.TorrentBlob{Digest: l.digest(), Size: l.Size, Infohash: l.Pieces})
 	}
-	gate := s.deps.Seeder.ReleaseGate(signed)
+	gate := s.deps.Gates.ReleaseGate(signed)
 	for _, l := range layers {
 		if l.Whole && !gate.Allows(ctx, p.who, "", l.blob()) && !gate.Allows(ctx, p.who, "", l.digest()) {
 			return errPieceMismatch

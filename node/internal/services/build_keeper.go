@@ -18,13 +18,16 @@ func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 		Rules:   s.Pinner,
 		Hints:   cfg.Links.Peers,
 		Images: publish.NewReceiver(publish.ReceiverDeps{
-			Store:     deps.Store,
-			Ledger:    deps.Ledger,
-			Blocks:    s.Validator.Blocks,
-			Quotas:    s.Quotas,
-			Seeder:    s.Seeder,
-			Updater:   s.Updater,
-			Documents: s.Documents,
+			Store:       deps.Store,
+			Ledger:      deps.Ledger,
+			Blocks:      s.Validator.Blocks,
+			Quotas:      s.Quotas,
+			Content:     s.Content,
+			Gates:       s.Gates,
+			LocalImages: s.LocalImages,
+			Seeder:      s.Seeder,
+			Updater:     s.Updater,
+			Documents:   s.Documents,
 		}),
 	}, s.Log)
 	return nil

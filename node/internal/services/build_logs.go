@@ -195,7 +195,7 @@ func (s *Services) buildMembers(_ Config, deps Deps) error {
 		Signer:    s.Signer,
 		NameOf:    s.Catalog.NameOf,
 		Addresses: deps.InviteAddresses,
-		HasImage:  s.Seeder.Inventory.HasComplete,
+		HasImage:  s.Inventory.HasComplete,
 	})
 	return nil
 }

@@ -106,5 +106,5 @@ func (s *Services) flush() {
 	if err := s.Collector.CreditReads(context.Background()); err != nil {
 		s.Log.Warn("cannot work out which images were used", "err", err)
 	}
-	s.Seeder.FlushAccessTimes()
+	s.LocalImages.FlushAccessTimes()
 }

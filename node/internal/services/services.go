@@ -84,6 +84,11 @@ type Services struct {
 	IndexClient   *remotesearch.Client
 	RecentResults *remotesearch.Recent
 
+	Inventory      *seed.Inventory
+	Content        *seed.Content
+	Gates          *seed.Gates
+	LocalImages    *seed.LocalImages
+	Tars           *seed.Tars
 	Seeder         *seed.Seeder
 	Updater        *delta.Updater
 	Documents      *documents.Service

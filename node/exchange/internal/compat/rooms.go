@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/internal/storage/donation"
 	"github.com/dockchains/dockchain/node/internal/storage/preheat"
@@ -41,7 +40,6 @@ type Rooms struct {
 	Copies      *authorlog.CopyFinder
 	Signing     *signing.Signer
 	Dates       *authorlog.Dates
-	Seeding     *seed.Seeder
 	Updates     *delta.Updater
 	Documents   *documents.Service
 	Fetch       *fetch.Fetcher
@@ -81,7 +79,6 @@ func NewRooms(s *services.Services) *Rooms {
 		Copies:      s.CopyFinder,
 		Signing:     s.Signer,
 		Dates:       s.Dates,
-		Seeding:     s.Seeder,
 		Updates:     s.Updater,
 		Documents:   s.Documents,
 		Fetch:       s.Fetcher,

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -24,7 +25,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -38,24 +38,30 @@ const (
 
 // CopierDeps are the dependencies of [Copier].
 type CopierDeps struct {
-	Clock      clock.Source
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Pause      peers.Pause
-	Site       *site.Site
-	Pulled     *pulled.Index
-	Blobs      *blobs.Store
-	Layers     *contentstore.Overlay
-	Registries access.Registries // nil if the node is offline
-	Restricted *access.Repositories
-	Transfers  *transfers.Transfers
-	Seeder     *seed.Seeder
-	Tags       *tags.Resolver
-	Waivers    *tags.Waivers
-	Puller     storedBlobs
-	Parts      *completion.Parts
-	Cache      *listing.Cache
-	Signatures *signatures.Finder
-	Names      func() []transfers.RecentImage // the record of names in use
+	Clock       clock.Source
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Pause       peers.Pause
+	Site        *site.Site
+	Pulled      *pulled.Index
+	Blobs       *blobs.Store
+	Layers      *contentstore.Overlay
+	Registries  access.Registries // nil if the node is offline
+	Restricted  *access.Repositories
+	Transfers   *transfers.Transfers
+	LocalImages imageRecords
+	Tags        *tags.Resolver
+	Waivers     *tags.Waivers
+	Puller      storedBlobs
+	Parts       *completion.Parts
+	Cache       *listing.Cache
+	Signatures  *signatures.Finder
+	Names       func() []transfers.RecentImage // the record of names in use
+}
+
+// imageRecords has the methods of package seed that this package uses.
+type imageRecords interface {
+	LastAccess(root digest.Digest, otherwise time.Time) time.Time
+	TouchAt(root digest.Digest, at time.Time)
 }
 
 // storedBlobs knows which blobs are on this machine. mirror.Puller implements it.

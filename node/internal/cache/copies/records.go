@@ -86,8 +86,8 @@ func (c *Copier) recordCopy(img copiedImage) error {
 	}
 	usedAt := img.timeOf(c.deps.Clock, img.Age)
 	for _, d := range []image.Descriptor{img.Root, img.Manifest} {
-		if c.deps.Seeder.LastAccess(d.Digest, time.Time{}).Before(usedAt) {
-			c.deps.Seeder.TouchAt(d.Digest, usedAt)
+		if c.deps.LocalImages.LastAccess(d.Digest, time.Time{}).Before(usedAt) {
+			c.deps.LocalImages.TouchAt(d.Digest, usedAt)
 		}
 		if err := c.deps.Pulled.AddAt(img.Name, d, usedAt); err != nil {
 			return err

@@ -24,24 +24,32 @@ import (
 
 // Deps are the dependencies of [Cache].
 type Deps struct {
-	Records   kv.Bucket             // store.Upstream
-	Layers    *contentstore.Overlay // the node's blobs, and the cached layers that only containerd stores
-	Origins   *access.Origins
-	Seeder    cacheSeeder
-	Inventory *seed.Inventory
-	Site      *site.Site
-	IsPinned  func(root digest.Digest) bool
+	Records     kv.Bucket             // store.Upstream
+	Layers      *contentstore.Overlay // the node's blobs, and the cached layers that only containerd stores
+	Origins     *access.Origins
+	Content     imageContent
+	Gates       releaseGates
+	LocalImages imageRecords
+	Inventory   *seed.Inventory
+	Site        *site.Site
+	IsPinned    func(root digest.Digest) bool
 	// IsRestricted reports whether a repository has needed a client's login.
 	IsRestricted func(upstream.Ref) bool
 	BlockOf      func(name string, d digest.Digest) *authorlog.Block
 }
 
-// cacheSeeder is the part of seed.Seeder that a Cache uses.
-type cacheSeeder interface {
-	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
-	LastAccess(root digest.Digest, otherwise time.Time) time.Time
-	Origins(ctx context.Context, repository string, d digest.Digest) []access.Origin
-}
+// These are the methods of package seed that this package uses.
+type (
+	imageContent interface {
+		ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+	}
+	releaseGates interface {
+		Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin
+	}
+	imageRecords interface {
+		LastAccess(root digest.Digest, otherwise time.Time) time.Time
+	}
+)
 
 // A Cache describes the images that were pulled from other registries. It asks no registry, and marks nothing as used.
 // Its results include private names, so they are only for the node's owner.
@@ -56,7 +64,7 @@ type Cache struct {
 func New(deps Deps) *Cache {
 	return &Cache{
 		deps:     deps,
-		gate:     access.NewGate(deps.Layers, deps.Origins.Lookup, deps.Seeder.Origins),
+		gate:     access.NewGate(deps.Layers, deps.Origins.Lookup, deps.Gates.Origins),
 		outlines: cache.New[digest.Digest, []Blob](maxOutlines),
 		configs:  cache.New[digest.Digest, configSummary](maxOutlines),
 	}
@@ -122,7 +130,7 @@ func (c *Cache) List() ([]CachedImage, error) {
 	all := make([]CachedImage, 0, len(byID))
 	for _, img := range byID {
 		for _, d := range append(slices.Clip(img.manifests), img.Root.Digest) {
-			if at := c.deps.Seeder.LastAccess(d, img.LastPull); at.After(img.LastPull) {
+			if at := c.deps.LocalImages.LastAccess(d, img.LastPull); at.After(img.LastPull) {
 				img.LastPull = at.UTC()
 			}
 		}

@@ -36,7 +36,9 @@ func newCacheFixture(t *testing.T) *cacheFixture {
 	f.Cache = New(Deps{
 		Records:      records,
 		Origins:      origins,
-		Seeder:       f,
+		Content:      f,
+		Gates:        f,
+		LocalImages:  f,
 		IsPinned:     func(digest.Digest) bool { return false },
 		IsRestricted: func(ref upstream.Ref) bool { return ref.Repo == "restricted" },
 	})

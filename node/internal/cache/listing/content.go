@@ -72,7 +72,7 @@ func (c *Cache) Documents(img CachedImage) image.Getter {
 	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
 		who := access.Requester{Role: access.Local, Approved: pulled.IsDocument(d)}
 		if c.gate.Allows(ctx, who, img.Repository, d.Digest) {
-			if b, err := c.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest); err == nil {
+			if b, err := c.deps.Content.ReadBlob(d.Digest, image.MaxManifest); err == nil {
 				return b, nil
 			}
 		}
@@ -215,7 +215,7 @@ func (c *Cache) Outline(d digest.Digest) (listed []Blob, ok bool) {
 	if listed, ok = c.outlines.Get(d); ok {
 		return listed, true
 	}
-	b, err := c.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := c.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return nil, false
 	}
@@ -248,7 +248,7 @@ func (c *Cache) config(d digest.Digest) configSummary {
 	if ok {
 		return summary
 	}
-	if b, err := c.deps.Seeder.ReadBlob(d, image.MaxManifest); err == nil {
+	if b, err := c.deps.Content.ReadBlob(d, image.MaxManifest); err == nil {
 		summary = decodeConfigSummary(b)
 		c.configs.Set(d, summary)
 	}
@@ -273,7 +273,7 @@ func decodeConfigSummary(b []byte) configSummary {
 // WholePlatforms returns the platforms of image d that this node has completely for who. An artifact has
 // the platform "".
 func (c *Cache) WholePlatforms(who access.Requester, repository string, d digest.Digest) []string {
-	b, err := c.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := c.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return nil
 	}

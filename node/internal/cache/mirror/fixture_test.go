@@ -26,10 +26,12 @@ func newFixture(t testing.TB) fixture {
 	log := nodetest.DiscardLogger
 	seeder := seedtest.NewSeeder(t, l)
 	index := pulled.NewIndex(pulled.Deps{
-		Store:  l.Store,
-		Blobs:  l.Blobs,
-		Blocks: l.Validator.Blocks,
-		Seeder: seeder,
+		Store:       l.Store,
+		Blobs:       l.Blobs,
+		Blocks:      l.Validator.Blocks,
+		Content:     seeder.Content,
+		Gates:       seeder.Gates,
+		LocalImages: seeder.LocalImages,
 	}, log)
 	layers := contentstore.NewOverlay("", l.Blobs, nil, log)
 	neighbours, err := site.New(site.Config{}, site.Deps{
@@ -38,7 +40,7 @@ func newFixture(t testing.TB) fixture {
 		Layers:    layers,
 		Ledger:    l.Ledger,
 		Transfers: l.Transfers,
-		Seeder:    seeder,
+		Content:   seeder.Content,
 		Pulled:    index,
 	}, log)
 	if err != nil {
@@ -56,7 +58,8 @@ func newFixture(t testing.TB) fixture {
 		Peers:      l.Peers,
 		Transfers:  l.Transfers,
 		Catalog:    l.Catalog,
-		Seeder:     seeder,
+		Content:    seeder.Content,
+		Gates:      seeder.Gates,
 		Pulled:     index,
 		Site:       neighbours,
 		Answers:    answers,

@@ -239,7 +239,7 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 		if err != nil || len(records) == 0 {
 			continue
 		}
-		img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+		img, err := image.Walk(ctx, root, p.deps.Content.ReadDocument)
 		if err != nil || !covers(img, d) || !p.isComplete(img) {
 			continue
 		}

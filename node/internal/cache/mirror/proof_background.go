@@ -204,7 +204,7 @@ func (p *Puller) pruneOrigins() {
 			return
 		}
 		defer unlock()
-		if p.deps.Seeder.InOverflow(d) {
+		if p.deps.Content.InOverflow(d) {
 			return
 		}
 		_, partialErr := os.Stat(p.deps.Blobs.Partial(d))

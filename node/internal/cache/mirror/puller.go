@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"context"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -46,7 +47,8 @@ type PullerDeps struct {
 	Peers        *peers.Peers
 	Transfers    *transfers.Transfers
 	Catalog      *authorlog.Catalog
-	Seeder       *seed.Seeder
+	Content      imageContent
+	Gates        releaseGates
 	Fetcher      *fetch.Fetcher
 	Pulled       *pulled.Index
 	Site         *site.Site
@@ -60,6 +62,24 @@ type PullerDeps struct {
 	ServesOthers bool  // guests or machines without a node pull from the cache
 	Scale        int64 // if above 1, it divides the sizes and rates of the download policy, for simulations
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	imageContent interface {
+		CacheDocument(ctx context.Context, d digest.Digest, b []byte) error
+		FlushDocument(ctx context.Context, d digest.Digest) error
+		HasDocument(d image.Descriptor) bool
+		InOverflow(d digest.Digest) bool
+		OpenDocument(
+			ctx context.Context, gate *access.Gate, who access.Requester, repository string, d digest.Digest,
+		) (transfers.Content, error)
+		ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+		ReadDocument(ctx context.Context, d image.Descriptor) ([]byte, error)
+	}
+	releaseGates interface {
+		Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin
+	}
+)
 
 // A Puller is the pull-through cache for other registries. It takes layers from peers where it can, and downloads
 // each only once however many clients ask.
@@ -105,7 +125,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		connections:  blobfetch.NewPool(policy, perRegistry),
 		checksums:    newChecksumCache(),
 		probedLayers: cache.New[string, struct{}](maxPermits),
-		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Seeder.Origins),
+		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
 		origins:      deps.Transfers.Origins,
 		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),
 		failedProofs: cache.New[string, time.Time](maxHints),

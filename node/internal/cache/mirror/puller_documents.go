@@ -10,7 +10,7 @@ import (
 )
 
 // Document returns the descriptor of a manifest or index that who may read. It downloads the document unless it is
-// stored with an origin that allows who. It does not fail for lack of space: see [seed.Seeder.PutDocument].
+// stored with an origin that allows who. It does not fail for lack of space: see [seed.Content.PutDocument].
 func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (d image.Descriptor, err error) {
 	err = p.deps.Client.retryLimited(ctx, who, func() error {
 		d, err = p.documentOnce(ctx, who, ref)
@@ -57,7 +57,7 @@ func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref ups
 
 // storedDocument describes the manifest or index ref.Digest, if it is stored intact and who may read it.
 func (p *Puller) storedDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, bool) {
-	b, err := p.deps.Seeder.ReadBlob(ref.Digest, image.MaxManifest)
+	b, err := p.deps.Content.ReadBlob(ref.Digest, image.MaxManifest)
 	if err != nil {
 		return image.Descriptor{}, false
 	}
@@ -103,7 +103,7 @@ func (p *Puller) downloadDocument(
 
 func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 	p.addOrigin(doc.Digest, doc.origin) // first, so that no request finds the document without it
-	err := p.deps.Seeder.CacheDocument(ctx, doc.Digest, doc.data)
+	err := p.deps.Content.CacheDocument(ctx, doc.Digest, doc.data)
 	p.addOrigin(doc.Digest, doc.origin) // it may have been pruned in between
 	if errdefs.IsFull(err) {
 		p.log.Warn("passing on a blob without saving it", "digest", doc.Digest, "err", err)

@@ -21,7 +21,7 @@ import (
 // index may be only in memory.
 func (p *Puller) HasBlob(d image.Descriptor) bool {
 	if pulled.IsDocument(d) {
-		return p.deps.Seeder.HasDocument(d)
+		return p.deps.Content.HasDocument(d)
 	}
 	return p.IsStored(d)
 }
@@ -81,8 +81,8 @@ func (p *Puller) openDocument(
 	if err := p.deps.Pulled.Add(ref.Name(), want); err != nil {
 		return nil, err
 	}
-	_ = p.deps.Seeder.FlushDocument(ctx, want.Digest) // there may be space by now
-	return p.deps.Seeder.OpenDocument(ctx, p.gate, who, ref.Repository(), want.Digest)
+	_ = p.deps.Content.FlushDocument(ctx, want.Digest) // there may be space by now
+	return p.deps.Content.OpenDocument(ctx, p.gate, who, ref.Repository(), want.Digest)
 }
 
 // openBlob opens the layer or config want of ref's repository. It starts a download if the blob is missing.

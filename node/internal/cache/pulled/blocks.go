@@ -43,7 +43,7 @@ func (g *Index) isInUnblockedImage(name string, d digest.Digest) bool {
 // IsOnlyInBlocked reports whether every image that contains blob d is on the blocklist. It checks all repositories,
 // because nearby nodes request blobs by digest alone.
 func (g *Index) IsOnlyInBlocked(d digest.Digest) bool {
-	if g.deps.Blocks.OfBlob(d) == nil || g.deps.Seeder.MayServeBlob(context.Background(), d) {
+	if g.deps.Blocks.OfBlob(d) == nil || g.deps.Gates.MayServeBlob(context.Background(), d) {
 		return false
 	}
 	names := map[string]bool{}

@@ -11,7 +11,7 @@ func (g *Index) ListedBy(d image.Descriptor) []image.Descriptor {
 	if !IsDocument(d) {
 		return nil
 	}
-	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	b, err := g.deps.Content.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package pulled
 
 import (
+	"context"
 	"log/slog"
 	"slices"
 	"sync"
@@ -22,12 +23,28 @@ import (
 
 // Deps are the dependencies of [Index].
 type Deps struct {
-	Store  *store.Store
-	Blobs  *blobs.Store
-	Clock  clock.Source
-	Blocks *authorlog.Blocks
-	Seeder *seed.Seeder
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Clock       clock.Source
+	Blocks      *authorlog.Blocks
+	Content     imageContent
+	Gates       releaseGates
+	LocalImages imageRecords
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	imageContent interface {
+		InOverflow(d digest.Digest) bool
+		ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+	}
+	releaseGates interface {
+		MayServeBlob(ctx context.Context, d digest.Digest) bool
+	}
+	imageRecords interface {
+		Touch(root digest.Digest)
+	}
+)
 
 // Index is an in-memory index of the blobs that each upstream repository's pulled manifests and indexes list. It does
 // not decide who may read them.
@@ -102,7 +119,7 @@ func (g *Index) Forget(name string, root digest.Digest) {
 // Add records that the manifest or index root was pulled from repository name, and indexes its blobs. It refuses a new
 // image that exceeds the limits of publishing, with an error that wraps [image.ErrTooLarge].
 func (g *Index) Add(name string, root image.Descriptor) error {
-	g.deps.Seeder.Touch(root.Digest)
+	g.deps.LocalImages.Touch(root.Digest)
 	return g.AddAt(name, root, g.deps.Clock.Now())
 }
 

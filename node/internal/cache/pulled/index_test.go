@@ -36,10 +36,12 @@ func newIndexFixture(t *testing.T) indexFixture {
 	log := nodetest.DiscardLogger
 	seeder := seedtest.NewSeeder(t, l)
 	index := NewIndex(Deps{
-		Store:  l.Store,
-		Blobs:  l.Blobs,
-		Blocks: l.Validator.Blocks,
-		Seeder: seeder,
+		Store:       l.Store,
+		Blobs:       l.Blobs,
+		Blocks:      l.Validator.Blocks,
+		Content:     seeder.Content,
+		Gates:       seeder.Gates,
+		LocalImages: seeder.LocalImages,
 	}, log)
 	return indexFixture{index, t, image.Documents{}}
 }

@@ -84,10 +84,10 @@ func (g *Index) readDocument(d image.Descriptor) ([]byte, error) {
 		size, err := g.deps.Blobs.Stat(d.Digest)
 		return err == nil && size == d.Size
 	}
-	if d.Size > image.MaxManifest || !g.deps.Seeder.InOverflow(d.Digest) && !isHere() {
+	if d.Size > image.MaxManifest || !g.deps.Content.InOverflow(d.Digest) && !isHere() {
 		return nil, nil
 	}
-	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	b, err := g.deps.Content.ReadBlob(d.Digest, image.MaxManifest)
 	if int64(len(b)) != d.Size && !isHere() {
 		return nil, nil // quarantined or dropped; opening it downloads it again
 	}

@@ -1,14 +1,18 @@
 package seeders
 
 import (
+	"context"
 	"errors"
 	"log/slog"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // Deps are the dependencies of [Finder].
@@ -19,8 +23,20 @@ type Deps struct {
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers
 	Catalog   *authorlog.Catalog
-	Seeder    *seed.Seeder
+	Inventory *seed.Inventory
+	Content   imageContent
+	Gates     releaseGates
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	imageContent interface {
+		KnownLayer(d digest.Digest) (store.Torrent, error)
+	}
+	releaseGates interface {
+		MayServeBlob(ctx context.Context, d digest.Digest) bool
+	}
+)
 
 // A Finder finds the peers that have a blob of a released or shared image. Its queries reveal the digest, so
 // use it only for public images.

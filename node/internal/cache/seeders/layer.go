@@ -30,7 +30,7 @@ type LayerTorrent struct {
 // only briefly for slower peers.
 func (h *Finder) Layer(ctx context.Context, want image.Descriptor, budget time.Duration, wrong []metainfo.Infohash) (LayerTorrent, error) {
 	var f LayerTorrent
-	if t, err := h.deps.Seeder.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
+	if t, err := h.deps.Content.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
 		if ih, err := metainfo.ParseInfohash(t.Infohash); err == nil {
 			f = LayerTorrent{Infohash: ih, Info: t.Info, Trusted: true}
 		}
@@ -143,10 +143,10 @@ func (h *Finder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) ([]byte
 	if err := image.CheckDigest(q.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !h.deps.Seeder.MayServeBlob(ctx, q.Digest) || h.deps.Seeder.Inventory.IsPartialRoot(q.Digest) {
+	if !h.deps.Gates.MayServeBlob(ctx, q.Digest) || h.deps.Inventory.IsPartialRoot(q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
-	t, err := h.deps.Seeder.KnownLayer(q.Digest)
+	t, err := h.deps.Content.KnownLayer(q.Digest)
 	if err != nil {
 		return nil, errdefs.ErrNotFound
 	}

@@ -28,7 +28,7 @@ func FuzzHandleLayer(f *testing.F) {
 	n := seedtest.NewNode(f, seedtest.OpenLogs(f))
 	f.Add(peers.Encode(LayerRequest{Digest: n.Layer.Digest}))
 	f.Add([]byte(`{"digest":"sha256:../x"}`))
-	finder := &Finder{deps: Deps{Seeder: n.Seeder}}
+	finder := &Finder{deps: Deps{Inventory: n.Seeder.Inventory, Content: n.Seeder.Content, Gates: n.Seeder.Gates}}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if got, err := finder.HandleLayer(t.Context(), "stranger", b); err == nil {
 			t.Errorf("%q gets %s", b, got)

@@ -71,7 +71,7 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 // save stores documents and their records, which a pull on a full node keeps only in memory.
 func (b *imageDownload) save(ctx context.Context, documents ...image.Descriptor) error {
 	for _, d := range documents {
-		if err := b.sharer.deps.Seeder.FlushDocument(ctx, d.Digest); err != nil {
+		if err := b.sharer.deps.Content.FlushDocument(ctx, d.Digest); err != nil {
 			return err
 		}
 		if err := b.sharer.deps.Pulled.RecordImage(b.ref.Name(), d, b.sharer.deps.Clock.Now()); err != nil {
@@ -104,7 +104,7 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	if err := b.sharer.deps.Layers.Restore(ctx, d.Digest); err != nil { // c may be containerd's file
 		return err
 	}
-	if err := b.sharer.deps.Seeder.FlushDocument(ctx, d.Digest); err != nil {
+	if err := b.sharer.deps.Content.FlushDocument(ctx, d.Digest); err != nil {
 		return err
 	}
 	if b.sharer.deps.Puller.IsStored(d) {

@@ -273,7 +273,7 @@ func (s *Sharer) FetchUpstream(
 	if err != nil {
 		return got, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
-	s.deps.Seeder.Touch(d) // the download may have taken long
+	s.deps.LocalImages.Touch(d) // the download may have taken long
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
 		got.Sources = map[string]int64{ref.Host: rest}
 	}

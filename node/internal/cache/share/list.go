@@ -59,7 +59,7 @@ func (s *Sharer) describe(e shareEntry) (Shared, error) {
 				out.Platform = said.Share.Platforms[0]
 			}
 		}
-		_, out.Given = s.deps.Seeder.Inventory.Complete(ih)
+		_, out.Given = s.deps.Inventory.Complete(ih)
 		return out, nil
 	}
 	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", errdefs.ErrNotFound, e.name)

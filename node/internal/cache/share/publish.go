@@ -31,16 +31,16 @@ type taggedImage struct {
 // entry needs other people's signatures, publish saves it as a proposal instead, and keeps the image stored until they
 // have signed.
 func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
-	d, err := s.deps.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
+	d, err := s.deps.Content.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
 		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return out, fmt.Errorf("deriving torrents: %w", err)
 	}
 	defer s.deps.Blobs.NewLease().Add(digest.FromBytes(d.MapBytes)).Release()
-	mapDigest, err := s.deps.Seeder.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := s.deps.Content.PutBytes(ctx, d.MapBytes)
 	if err == nil {
-		err = errdefs.SpaceError(s.deps.Seeder.RecordTorrent(d))
+		err = errdefs.SpaceError(s.deps.Content.RecordTorrent(d))
 	}
 	if err != nil {
 		return out, fmt.Errorf("storing the torrent map: %w", err)
@@ -72,8 +72,8 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 		}, nil
 	}
 	s.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	s.deps.Seeder.RecordName(seed.NamedImage{Author: s.deps.Me.ID, Release: &share.Release, Share: share})
-	s.deps.Seeder.AddParentIndex(d.Infohash, share)
+	s.deps.LocalImages.RecordName(seed.NamedImage{Author: s.deps.Me.ID, Release: &share.Release, Share: share})
+	s.deps.LocalImages.AddParentIndex(d.Infohash, share)
 	b.report(transfers.Progress{Step: "announce", Item: share.Infohash})
 	s.deps.Seeder.Announce(ctx, d.Infohash, d.Map, p)
 	e, _, err := s.find(share.Name(), t.platform)
@@ -112,7 +112,7 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	if err != nil {
 		return err
 	}
-	hold, here := s.deps.Seeder.Inventory.Complete(ih)
+	hold, here := s.deps.Inventory.Complete(ih)
 	if !here {
 		return fmt.Errorf("%w: the content of %s; share it again", errdefs.ErrNotFound, share.Name())
 	}

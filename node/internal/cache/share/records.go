@@ -11,7 +11,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -149,8 +148,8 @@ func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 		for _, at := range releases {
 			kept[g.Infohash] = kept[g.Infohash] || at.Author == s.deps.Me.ID
 		}
-		img, complete := s.deps.Seeder.Inventory.Complete(ih)
-		pinned := complete && (s.deps.Seeder.IsPinned(g.Root) || s.deps.Seeder.IsPinned(img.Record.Root.Digest))
+		img, complete := s.deps.Inventory.Complete(ih)
+		pinned := complete && (s.deps.LocalImages.IsPinned(g.Root) || s.deps.LocalImages.IsPinned(img.Record.Root.Digest))
 		if pinned || kept[g.Infohash] {
 			continue
 		}
@@ -182,9 +181,9 @@ func (s *Sharer) HoldShared(ctx context.Context) error {
 				s.log.Debug("skipping a revoked share", "name", e.name, "err", err)
 				continue
 			}
-			seed.RestoreOwn(ctx, s.deps.Seeder, &said.Share.Release)
+			s.deps.Seeder.RestoreOwn(ctx, &said.Share.Release)
 			if ih, err := metainfo.ParseInfohash(g.Infohash); err == nil {
-				s.deps.Seeder.AddParentIndex(ih, said.Share)
+				s.deps.LocalImages.AddParentIndex(ih, said.Share)
 			}
 		}
 	}

@@ -100,7 +100,7 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, 
 	if err := b.downloadAll(ctx, t.img); err != nil {
 		return Shared{}, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
-	if err := image.CheckLayers(ctx, t.img.Root, s.deps.Seeder.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, t.img.Root, s.deps.Content.ReadDocument); err != nil {
 		return Shared{}, err
 	}
 	if s.deps.Registries.IsInner(ctx, ref) { // layers from a public registry cannot leak
@@ -184,7 +184,7 @@ func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, 
 		if one, err = image.Select(ctx, root, want, b.read); err != nil {
 			return t, err
 		}
-		if one.Digest != root.Digest && b.sharer.deps.Seeder.CheckIndexContains(root.Digest, one.Digest) != nil { // the manifest is in a nested index
+		if one.Digest != root.Digest && b.sharer.deps.Content.CheckIndexContains(root.Digest, one.Digest) != nil { // the manifest is in a nested index
 			one, t.platform = root, allPlatforms
 		}
 	}

@@ -55,7 +55,6 @@ func (s *Finder) CosignSignatures(
 		}
 	}
 	if !last.Checked.IsZero() {
-		s.stale.Add(1)
 		s.log.Warn("cannot get signatures from a registry; using cached signatures", "ref", ref, "since", last.Checked, "err", err)
 		return found.all(), nil
 	}

@@ -3,7 +3,6 @@ package signatures
 import (
 	"context"
 	"log/slog"
-	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
@@ -39,7 +38,6 @@ type Finder struct {
 	pullConfig transfers.PullConfig
 	searches   *transfers.Tasks[*signatureSearch]
 	cooldown   transfers.Cooldown
-	stale      atomic.Int64
 }
 
 // NewFinder returns a Finder.
@@ -51,9 +49,6 @@ func NewFinder(deps FinderDeps, log *slog.Logger) *Finder {
 		searches:   transfers.NewTasks[*signatureSearch](maxSearches, deps.Transfers.PullConfig.Linger),
 	}
 }
-
-// StaleCount returns how often cached signatures were used because a registry was unavailable.
-func (s *Finder) StaleCount() int64 { return s.stale.Load() }
 
 // Stop cancels all running signature searches.
 func (s *Finder) Stop() { s.searches.StopAll() }

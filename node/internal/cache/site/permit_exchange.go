@@ -161,7 +161,7 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 		return nil, errdefs.ErrNotFound
 	}
 	if len(q.Document) == 0 && !q.Blob {
-		if b, err := s.deps.Seeder.ReadBlob(q.Digest, image.MaxManifest); err == nil {
+		if b, err := s.deps.Content.ReadBlob(q.Digest, image.MaxManifest); err == nil {
 			named, _ = blobsIn(b) // an invalid manifest lists no blobs
 		}
 	}

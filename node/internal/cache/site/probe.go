@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -14,11 +12,6 @@ import (
 // probeOffset is sent as seekRequest.Offset to say that the sender only wants to know whether the peer has a blob, and
 // is not about to download it.
 const probeOffset = -1
-
-// NeighbourHas reports whether any neighbour, even a slow one, has all of blob d.
-func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
-	return s.hasSource(ctx, sourceQuery{digest: d, states: []string{BlobComplete}}, AllNeighbours)
-}
 
 // Probe reports whether a neighbour in scope would send blob on these terms, and has it in one of the given states.
 func (s *Site) Probe(ctx context.Context, blob image.Descriptor, t Terms, scope Scope, states ...string) bool {

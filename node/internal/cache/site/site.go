@@ -18,7 +18,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -50,7 +49,7 @@ type Deps struct {
 	SiteNetwork Network       // identifies and reaches nearby nodes; nil if the node is offline
 	Pause       peers.Pause
 	Transfers   *transfers.Transfers
-	Seeder      *seed.Seeder
+	Content     imageContent
 	Pulled      *pulled.Index
 	Waivers     *tags.Waivers // nil for none
 	// Credit records verified bytes from a neighbour. It may be nil.
@@ -59,6 +58,11 @@ type Deps struct {
 	IsHere func(peer.ID) bool
 	// LocalStatus returns the status that this node reports to the other nodes of its site. It may be nil.
 	LocalStatus func(context.Context) MemberStatus
+}
+
+// imageContent has the methods of package seed that this package uses.
+type imageContent interface {
+	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
 }
 
 // A Site exchanges cached blobs with this node's neighbours. Neighbours are nodes on the local network, or nodes

@@ -156,7 +156,7 @@ func TestHolderUnknownToTrackersIsFound(t *testing.T) {
 	seeds(t, 4, func(t *testing.T, seed uint64) {
 		v := newSimulatedSite(t, seed, 16, 20_000)
 		v.all[v.ids()[seed]].hold()
-		if !v.all[v.ids()[15]].site.NeighbourHas(t.Context(), v.blob.Digest) {
+		if !v.all[v.ids()[15]].site.Probe(t.Context(), v.blob, termsWith(nil), AllNeighbours, BlobComplete) {
 			t.Error("a probe does not find the holder")
 		}
 		v.pull(3*time.Second, startSpreads[seed])

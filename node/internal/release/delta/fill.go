@@ -17,7 +17,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // fillTimeout limits the time spent finding the parts of a new layer that local layers already contain, and copying
@@ -144,7 +143,7 @@ func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.Lis
 	if l, ok := f.updater.cachedList(d, size); ok {
 		return l
 	}
-	old, err := f.updater.deps.Seeder.OpenReusable(ctx, d)
+	old, err := f.updater.deps.Gates.OpenReusable(ctx, d)
 	if err != nil {
 		return nil
 	}
@@ -166,7 +165,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	if len(all) == 0 {
 		return nil
 	}
-	old, err := f.updater.deps.Seeder.OpenReusable(ctx, d) // an open file survives garbage collection
+	old, err := f.updater.deps.Gates.OpenReusable(ctx, d) // an open file survives garbage collection
 	if err != nil {
 		for _, c := range all {
 			f.wanted.Lacks(c)
@@ -193,7 +192,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	if damaged > 0 {
 		f.updater.log.Warn("a layer on the disk is damaged", "digest", d, "chunks", damaged)
 		f.updater.lists.drop(d)
-		seed.MarkSuspect(f.updater.deps.Seeder, image.TorrentBlob{Digest: d})
+		f.updater.deps.LocalImages.MarkSuspect(image.TorrentBlob{Digest: d})
 	}
 	return nil
 }

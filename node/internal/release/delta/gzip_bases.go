@@ -48,7 +48,7 @@ func (u *Updater) GzipBases(ctx context.Context, author ledger.AuthorID, repo st
 }
 
 func (u *Updater) isServed(ctx context.Context, d digest.Digest) bool {
-	return u.deps.Seeder.ServedGate().Allows(ctx, access.As(access.Stranger), "", d)
+	return u.deps.Gates.ServedGate().Allows(ctx, access.As(access.Stranger), "", d)
 }
 
 func (u *Updater) isUnrevokedIn(author ledger.AuthorID, repo string, root digest.Digest) bool {

@@ -40,7 +40,7 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 	if u.updateNames(ctx, author) != nil {
 		return nil
 	}
-	for _, hold := range u.deps.Seeder.Inventory.All() {
+	for _, hold := range u.deps.Inventory.All() {
 		names, ok := known.byInfohash[hold.Record.Infohash]
 		if !ok {
 			var err error

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 
@@ -14,6 +15,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
@@ -22,15 +25,28 @@ import (
 
 // UpdaterDeps are the dependencies of [Updater].
 type UpdaterDeps struct {
-	Store      *store.Store
-	Blobs      *blobs.Store
-	Ledger     *ledger.Ledger
-	Reputation *reputation.Book
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Pause      peers.Pause
-	Seeder     *seed.Seeder
-	OpenStream func(context.Context, peer.ID) (net.Conn, error) // within the rate limits; may be nil
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Reputation  *reputation.Book
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Pause       peers.Pause
+	Inventory   *seed.Inventory
+	Gates       releaseGates
+	LocalImages imageRecords
+	OpenStream  func(context.Context, peer.ID) (net.Conn, error) // within the rate limits; may be nil
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	releaseGates interface {
+		OpenReusable(ctx context.Context, d digest.Digest) (*os.File, error)
+		ServedGate() *access.Gate
+	}
+	imageRecords interface {
+		MarkSuspect(all ...image.TorrentBlob)
+	}
+)
 
 // An Updater performs delta updates: it fills a layer download with the chunks that local layers already contain.
 type Updater struct {

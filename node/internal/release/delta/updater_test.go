@@ -70,12 +70,14 @@ func newTestUpdater(t *testing.T, here []byte, say func() ([]byte, error)) (*Upd
 	t.Helper()
 	l := seedtest.OpenLogs(t)
 	x := NewUpdater(filepath.Join(t.TempDir(), "chunks"), UpdaterDeps{
-		Store:      l.Store,
-		Blobs:      l.Blobs,
-		Ledger:     l.Ledger,
-		Reputation: l.Reputation,
-		Net:        answers{say: say},
-		Seeder:     seedtest.NewSeeder(t, l),
+		Store:       l.Store,
+		Blobs:       l.Blobs,
+		Ledger:      l.Ledger,
+		Reputation:  l.Reputation,
+		Net:         answers{say: say},
+		Inventory:   seedtest.NewSeeder(t, l).Inventory,
+		Gates:       seedtest.NewSeeder(t, l).Gates,
+		LocalImages: seedtest.NewSeeder(t, l).LocalImages,
 	}, nodetest.DiscardLogger)
 	of := digest.FromBytes(here)
 	if err := l.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {

@@ -63,7 +63,7 @@ func (r *Service) heirs() (map[digest.Digest][]digest.Digest, error) {
 		return nil, err
 	}
 	heirs := map[digest.Digest][]digest.Digest{}
-	for _, hold := range r.deps.Seeder.Inventory.All() {
+	for _, hold := range r.deps.Inventory.All() {
 		image := hold.Map.Image.Digest
 		places, err := r.deps.Store.ReleasesOfDigest(image)
 		if err != nil {

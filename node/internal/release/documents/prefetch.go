@@ -76,8 +76,8 @@ func (r *Service) OnEntries(entries []*ledger.Entry) {
 
 // localImage returns the infohash of the local image with the given root digest, if there is one.
 func (r *Service) localImage(image digest.Digest) (infohash string, held bool) {
-	for _, ih := range r.deps.Seeder.Inventory.WithBlob(image) {
-		if hold, ok := r.deps.Seeder.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {
+	for _, ih := range r.deps.Inventory.WithBlob(image) {
+		if hold, ok := r.deps.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {
 			return ih.String(), true
 		}
 	}

@@ -1,10 +1,14 @@
 package documents
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -32,8 +36,25 @@ type Deps struct {
 	Peers     *peers.Peers
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
-	Seeder    *seed.Seeder
+	Inventory *seed.Inventory
+	Content   imageContent
+	Gates     releaseGates
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	imageContent interface {
+		CacheBytes(ctx context.Context, b []byte) (digest.Digest, error)
+		PutBytes(ctx context.Context, b []byte) (digest.Digest, error)
+		ReadBehind(
+			ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest, limit int64,
+		) ([]byte, error)
+		ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+	}
+	releaseGates interface {
+		GateTo(isReleased func(context.Context, digest.Digest) bool) *access.Gate
+	}
+)
 
 // Service stores, fetches and serves the documents that authors attach to their images, such as READMEs.
 type Service struct {

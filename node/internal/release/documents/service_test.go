@@ -33,7 +33,9 @@ func newTestDocuments(t testing.TB) testDocuments {
 		Peers:     l.Peers,
 		Validator: l.Validator,
 		Catalog:   l.Catalog,
-		Seeder:    seedtest.NewSeeder(t, l),
+		Inventory: seedtest.NewSeeder(t, l).Inventory,
+		Content:   seedtest.NewSeeder(t, l).Content,
+		Gates:     seedtest.NewSeeder(t, l).Gates,
 	}, nodetest.DiscardLogger), l.Ledger}
 }
 

@@ -33,9 +33,9 @@ func (k *Kind) backupKey(image digest.Digest) string {
 // save stores document as a blob, and records which image and author it belongs to.
 func (r *Service) save(ctx context.Context, s Signed, document []byte) error {
 	defer r.deps.Blobs.NewLease().Add(digest.FromBytes(document)).Release()
-	put := r.deps.Seeder.CacheBytes
+	put := r.deps.Content.CacheBytes
 	if s.Author == r.deps.Me.ID {
-		put = r.deps.Seeder.PutBytes
+		put = r.deps.Content.PutBytes
 	}
 	if _, err := put(ctx, document); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (r *Service) save(ctx context.Context, s Signed, document []byte) error {
 func (r *Service) Adopt(
 	ctx context.Context, author ledger.AuthorID, image digest.Digest, uploaded map[digest.Digest]bool,
 ) error {
-	gate := r.deps.Seeder.GateTo(func(_ context.Context, d digest.Digest) bool { return uploaded[d] })
+	gate := r.deps.Gates.GateTo(func(_ context.Context, d digest.Digest) bool { return uploaded[d] })
 	for _, kind := range kinds {
 		s, err := r.Of(kind, author, image)
 		if err != nil {
@@ -63,7 +63,7 @@ func (r *Service) Adopt(
 		if s == nil || !uploaded[s.Document.Digest] {
 			continue
 		}
-		b, err := r.deps.Seeder.ReadBehind(ctx, gate, access.As(access.Local), s.Document.Digest, kind.limit)
+		b, err := r.deps.Content.ReadBehind(ctx, gate, access.As(access.Local), s.Document.Digest, kind.limit)
 		if err == nil {
 			err = r.save(ctx, *s, b)
 		}
@@ -92,7 +92,7 @@ func (r *Service) restore(
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.deps.Seeder.PutBytes(context.Background(), text); err != nil {
+	if _, err := r.deps.Content.PutBytes(context.Background(), text); err != nil {
 		r.log.Warn("cannot restore the file of a document; using the copy", "image", image, "err", err)
 	}
 	return text, nil
@@ -111,7 +111,7 @@ func (r *Service) backUpOwn(kind *Kind, needs map[digest.Digest][]digest.Digest)
 			if _, err := tx.Get(kind.backupKey(image)); !errors.Is(err, kv.ErrNotFound) {
 				continue
 			}
-			if b, err := r.deps.Seeder.ReadBlob(digest.Digest(document), kind.limit); err == nil {
+			if b, err := r.deps.Content.ReadBlob(digest.Digest(document), kind.limit); err == nil {
 				missing[kind.backupKey(image)] = b
 			}
 		}
@@ -143,8 +143,8 @@ func (r *Service) load(kind *Kind, author ledger.AuthorID, image, document diges
 		return r.restore(kind, author, image, document)
 	}
 	// Only save writes the record, and only with the document's bytes in hand.
-	saved := r.deps.Seeder.GateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
-	b, err := r.deps.Seeder.ReadBehind(context.Background(), saved, access.As(access.Stranger), document, kind.limit)
+	saved := r.deps.Gates.GateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
+	b, err := r.deps.Content.ReadBehind(context.Background(), saved, access.As(access.Stranger), document, kind.limit)
 	return b, ignoreMissing(err)
 }
 

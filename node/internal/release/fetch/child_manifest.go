@@ -55,7 +55,7 @@ func (f *Fetcher) platformOf(
 	if err != nil {
 		return t, "", false
 	}
-	d, err := pick(ctx, c.root(), f.deps.Seeder.DocumentsBehind(s.gate))
+	d, err := pick(ctx, c.root(), f.deps.Content.DocumentsBehind(s.gate))
 	return in, s.platforms[i].Platforms[0], err == nil && d == t.Ref.Digest
 }
 
@@ -169,7 +169,7 @@ func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d di
 // torrentMap returns the torrent map (the blob list) of r. It fetches a missing map from peers and caches it in the
 // blob store.
 func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
-	if m, err = f.deps.Seeder.ReadMap(r.Torrents.Digest); err == nil || f.deps.Net == nil {
+	if m, err = f.deps.Content.ReadMap(r.Torrents.Digest); err == nil || f.deps.Net == nil {
 		return m, err
 	}
 	ih, err := infohashOf(r)
@@ -179,7 +179,7 @@ func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.To
 	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
 	from := &documentGetter{
-		stored: f.deps.Seeder.DocumentsBehind(f.deps.Seeder.ServedGate()), peers: f.deps.Peers, net: f.deps.Net,
+		stored: f.deps.Content.DocumentsBehind(f.deps.Gates.ServedGate()), peers: f.deps.Peers, net: f.deps.Net,
 		ih: ih, budget: image.MaxManifest,
 	}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})
@@ -187,7 +187,7 @@ func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.To
 		return m, err
 	}
 	if m, err = image.ParseTorrentMap(b); err == nil {
-		_ = f.deps.Seeder.PutDocument(ctx, r.Torrents.Digest, b) // it only saves the next request
+		_ = f.deps.Content.PutDocument(ctx, r.Torrents.Digest, b) // it only saves the next request
 	}
 	return m, err
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -41,7 +40,8 @@ type ContentsReaderDeps struct {
 	Peers   *peers.Peers
 	Catalog *authorlog.Catalog
 	Syncer  *authorlog.Syncer
-	Seeder  *seed.Seeder
+	Content contentsReaderContent
+	Gates   contentsReaderGates
 	Fetcher *Fetcher
 }
 
@@ -112,7 +112,7 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 
 // documentsOf returns a getter of the manifests and configs of release, whose infohash is ih.
 func (r *ContentsReader) documentsOf(release *ledger.Release, ih metainfo.Infohash) *documentGetter {
-	stored := r.deps.Seeder.DocumentsBehind(r.deps.Seeder.GateOf(release))
+	stored := r.deps.Content.DocumentsBehind(r.deps.Gates.GateOf(release))
 	return &documentGetter{stored: stored, peers: r.deps.Peers, net: r.deps.Net, ih: ih, budget: MaxContentsBytes}
 }
 

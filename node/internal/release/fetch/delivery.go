@@ -218,7 +218,7 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 	for _, b := range m.Blobs {
 		listed[b.Digest] = b
 	}
-	stored := d.fetcher.deps.Seeder.DocumentsBehind(d.fetcher.deps.Seeder.ReleaseGate(m.Blobs))
+	stored := d.fetcher.deps.Content.DocumentsBehind(d.fetcher.deps.Gates.ReleaseGate(m.Blobs))
 	get := func(ctx context.Context, want image.Descriptor) ([]byte, error) {
 		b, ok := listed[want.Digest]
 		if !ok {

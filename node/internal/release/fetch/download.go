@@ -101,7 +101,7 @@ func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.Tor
 	if err := d.fetchDirect(ctx, want.Digest, want.Size); err != nil {
 		return image.TorrentMap{}, "", err
 	}
-	m, err := d.fetcher.deps.Seeder.ReadMap(want.Digest)
+	m, err := d.fetcher.deps.Content.ReadMap(want.Digest)
 	matches := m.Infohash == c.Release.Infohash && m.Image.Digest == c.Release.Image.Digest && m.Size == c.Release.Size
 	if err == nil && !matches || errors.Is(err, image.ErrBadManifest) { // the parser's error may quote a private blob
 		err = errors.New("it does not describe the released image")
@@ -122,7 +122,7 @@ func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.Torre
 	if err := d.fetcher.ensureLog(ctx, c, d.holders); err != nil {
 		return m, "", fmt.Errorf("fetching the author's log: %w", err)
 	}
-	if d.hashing, err = d.fetcher.deps.Seeder.NewImageHashing(c.root(), m); err != nil {
+	if d.hashing, err = d.fetcher.deps.Content.NewImageHashing(c.root(), m); err != nil {
 		return m, "", d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
 	}
 	return m, mapDigest, nil

@@ -79,9 +79,9 @@ func (d *download) storeBlob(ctx context.Context, want digest.Digest, doc docfet
 	d.countPeerBytes(doc.Peer, size)
 	d.holders.Prefer(doc.Peer)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	err := d.fetcher.deps.Seeder.PutDocument(ctx, want, doc.Data)
+	err := d.fetcher.deps.Content.PutDocument(ctx, want, doc.Data)
 	if errdefs.IsFull(err) && !d.onlyCached {
-		err = d.fetcher.deps.Seeder.FlushDocument(ctx, want)
+		err = d.fetcher.deps.Content.FlushDocument(ctx, want)
 	}
 	if !d.mayOverflow || !errdefs.IsFull(err) {
 		return err

@@ -179,7 +179,7 @@ func (d *download) fetchImageTorrent(
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
 		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
-		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Seeder.GateOf(c.Release), info) },
+		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Gates.GateOf(c.Release), info) },
 		Progress: func(p swarmdefs.Progress) {
 			report(transfers.Progress{
 				Step:  "fetch",
@@ -279,7 +279,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarmdefs.Resul
 		return err
 	}
 	defer f.Close()
-	store := seed.NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Seeder, d.lease)
+	store := seed.NewImportStore(d.fetcher.deps.Blobs, d.fetcher.deps.Gates, d.fetcher.deps.Tars, d.lease)
 	for _, file := range files {
 		err := store.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {
@@ -308,24 +308,24 @@ func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte, get
 	if err != nil {
 		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
-	hasher, err := metainfo.NewImageHasher(image.LayoutName(c.root().Digest), d.fetcher.deps.Seeder.LayoutSources(img))
+	hasher, err := metainfo.NewImageHasher(image.LayoutName(c.root().Digest), d.fetcher.deps.Content.LayoutSources(img))
 	if err == nil {
 		err = hasher.Believe(info)
 	}
 	if err != nil {
 		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not that of the image: %w", err))
 	}
-	got, err := d.fetcher.deps.Seeder.DeriveTorrents(ctx, img, hasher, nil)
+	got, err := d.fetcher.deps.Content.DeriveTorrents(ctx, img, hasher, nil)
 	if err != nil {
 		return err
 	}
 	if want := c.Release.Torrents; digest.FromBytes(got.MapBytes) != want.Digest {
 		return d.fetcher.rejectContent(ctx, c, "", seed.ErrTorrentMismatch)
 	}
-	if err := d.fetcher.deps.Seeder.RecordTorrent(got); err != nil {
+	if err := d.fetcher.deps.Content.RecordTorrent(got); err != nil {
 		return err
 	}
-	_, err = d.fetcher.deps.Seeder.PutBytes(ctx, got.MapBytes)
+	_, err = d.fetcher.deps.Content.PutBytes(ctx, got.MapBytes)
 	return err
 }
 

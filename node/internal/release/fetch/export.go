@@ -48,8 +48,8 @@ func (f *Fetcher) newStreamingExport(
 
 // exportSource returns the stored blobs that an export of c may contain. fetchParentIndex must have accepted c.
 func (f *Fetcher) exportSource(ctx context.Context, c *Candidate, m image.TorrentMap) Source {
-	proven := f.deps.Seeder.ReleaseGate(m.Blobs)
-	return sourceBehind(ctx, f.deps.Seeder.GateTo(func(ctx context.Context, d digest.Digest) bool {
+	proven := f.deps.Gates.ReleaseGate(m.Blobs)
+	return sourceBehind(ctx, f.deps.Gates.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		return hasParentIndex(c.NamedImage, d) || proven.Allows(ctx, self, "", d)
 	}))
 }
@@ -91,7 +91,7 @@ func ExportLocal(
 	ctx context.Context, x *Fetcher, req FetchRequest, c seed.NamedImage, root image.Descriptor,
 	report func(transfers.Progress),
 ) (ExportResult, error) {
-	img, err := image.Walk(ctx, root, x.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, root, x.deps.Content.ReadDocument)
 	if err != nil {
 		return ExportResult{}, err
 	}
@@ -99,8 +99,8 @@ func ExportLocal(
 	for _, b := range img.Blobs {
 		downloaded[b.Digest] = true
 	}
-	gate := x.deps.Seeder.GateTo(func(ctx context.Context, d digest.Digest) bool {
-		return downloaded[d] || hasParentIndex(c, d) || x.deps.Seeder.IsPublic(ctx, d)
+	gate := x.deps.Gates.GateTo(func(ctx context.Context, d digest.Digest) bool {
+		return downloaded[d] || hasParentIndex(c, d) || x.deps.Gates.IsPublic(ctx, d)
 	})
 	named := &Candidate{NamedImage: c, name: upstreamName(req.Target, c.Share)}
 	return x.deliver(ctx, req, named, root, sourceBehind(ctx, gate), report)
@@ -123,10 +123,10 @@ func (f *Fetcher) load(
 		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
 	}
 	into := loader{log: f.log, deps: loaderDeps{
-		Store:   f.deps.Store,
-		Catalog: f.deps.Catalog,
-		Seeder:  f.deps.Seeder,
-		Engine:  f.deps.Engine,
+		Store:     f.deps.Store,
+		Catalog:   f.deps.Catalog,
+		Inventory: f.deps.Inventory,
+		Engine:    f.deps.Engine,
 	}}
 	if req.LoadAs != "" || c.ByName { // the user chose the name
 		return into.Load(ctx, c.Repo(), root, src, l)

@@ -95,7 +95,7 @@ func (f *Fetcher) FetchTarget(
 		return res, &errdefs.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
 	stall.Stop() // the remaining steps need no network
-	f.deps.Seeder.AddParentIndex(got.infohash, c.Share)
+	f.deps.LocalImages.AddParentIndex(got.infohash, c.Share)
 	f.deps.Quotas.Touch(c.Author, true)
 	if !req.Behind {
 		f.recordName(ctx, c.NamedImage)
@@ -103,7 +103,7 @@ func (f *Fetcher) FetchTarget(
 			f.deps.Transfers.PullList.RecordFetch(c.FullName(), c.Release.Image.Digest, c.Release.Infohash)
 		}
 	}
-	if res.Foreign, err = f.deps.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
+	if res.Foreign, err = f.deps.Gates.CountForeignLayers(ctx, got.local.Map); err != nil {
 		return res, err
 	}
 	handed, begun, err := got.export.Commit()
@@ -111,7 +111,7 @@ func (f *Fetcher) FetchTarget(
 		handed, err = f.deliver(ctx, req, c, seed.RootOf(got.local.Map), f.exportSource(ctx, c, got.local.Map), report)
 	}
 	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
-		seed.MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
+		f.deps.LocalImages.MarkSuspect(got.local.Map.Blobs...)
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
 	res.Seconds = time.Since(start).Seconds()
@@ -140,18 +140,18 @@ func (f *Fetcher) ensureContent(
 		return nil, err
 	}
 	defer c.addTo(f.deps.Blobs.NewLease()).Release() // until the image is registered
-	if held, ok := f.deps.Seeder.Inventory.Get(ih); ok && WantsLocalCheck(ctx) {
-		if f.deps.Seeder.CheckLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
+	if held, ok := f.deps.Inventory.Get(ih); ok && WantsLocalCheck(ctx) {
+		if f.deps.Content.CheckLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
 			f.deps.Seeder.IsIntact(ctx, ih, held) // unregisters the damaged image, even if the download fails
 		}
 	}
-	if held, ok := seed.UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
+	if held, ok := f.deps.Seeder.UseIntact(ctx, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
-	if f.deps.Seeder.Inventory.IsLost(ih) {
+	if f.deps.Inventory.IsLost(ih) {
 		pick = nil
 	}
-	if held, ok := f.deps.Seeder.SelectLocal(ctx, c.Release, c.root(), ih, pick); ok {
+	if held, ok := f.deps.LocalImages.SelectLocal(ctx, c.Release, c.root(), ih, pick); ok {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, f.checkFirstUse(ctx, t, c)
 	}
 	err = f.download(ctx, t, c, ih, onlyCached, report, func(ctx context.Context, dl *download) error {
@@ -201,11 +201,11 @@ func (f *Fetcher) download(
 	}
 	if err != nil && dl.lacksHolders(ctx, err) {
 		f.log.Debug("no holder answers", "infohash", ih, "err", err)
-		f.deps.Seeder.RecordAvailability(ih, false)
+		f.deps.LocalImages.RecordAvailability(ih, false)
 		return errdefs.ErrNoHolderAnswers
 	}
 	if err == nil {
-		f.deps.Seeder.RecordAvailability(ih, true)
+		f.deps.LocalImages.RecordAvailability(ih, true)
 		dl.close()
 		if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
 			f.log.Warn("cannot remove the partial download of the image torrent", "err", err)
@@ -229,7 +229,7 @@ func (f *Fetcher) downloadContent(
 		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return nil, err
 		}
-		if picked, err = f.deps.Seeder.SelectPlatform(ctx, c.root(), m, pick); err != nil {
+		if picked, err = f.deps.LocalImages.SelectPlatform(ctx, c.root(), m, pick); err != nil {
 			return nil, err
 		}
 	}
@@ -238,7 +238,7 @@ func (f *Fetcher) downloadContent(
 		dl.lease.Add(b.Digest) // a layer may arrive before its manifest
 	}
 	if WantsLocalCheck(ctx) {
-		f.deps.Seeder.CheckLocal(ctx, want.Blobs, report)
+		f.deps.Content.CheckLocal(ctx, want.Blobs, report)
 	}
 	unreserve, err := dl.reserve(ctx, seed.WantsOf(want)...)
 	if err != nil {
@@ -260,10 +260,10 @@ func (f *Fetcher) downloadContent(
 	if err := dl.checkNotices(ctx); err != nil {
 		return nil, err
 	}
-	if err := f.deps.Seeder.SyncBlobs(want); err != nil {
+	if err := f.deps.Content.SyncBlobs(want); err != nil {
 		return nil, err
 	}
-	held, err := f.deps.Seeder.RegisterSelection(ctx, m, mapDigest, picked)
+	held, err := f.deps.LocalImages.RegisterSelection(ctx, m, mapDigest, picked)
 	if errors.Is(err, seed.ErrTorrentMismatch) {
 		return nil, f.rejectContent(ctx, c, "", err)
 	}
@@ -297,26 +297,26 @@ func (f *Fetcher) verifyContent(
 	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *seed.ImageHashing, mapDigest digest.Digest,
 	report func(transfers.Progress),
 ) (*seed.LocalImage, error) {
-	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.DocumentsBehind(f.deps.Seeder.ReleaseGate(m.Blobs)))
+	img, err := image.Walk(ctx, c.root(), f.deps.Content.DocumentsBehind(f.deps.Gates.ReleaseGate(m.Blobs)))
 	if err != nil {
 		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
 	if !seed.SameBlobs(img, m) {
 		return nil, f.rejectContent(ctx, c, "", seed.ErrMapMismatch)
 	}
-	d, err := f.deps.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
+	d, err := f.deps.Content.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("verifying the content: %w", err)
 	}
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
-		if f.deps.Seeder.CheckLocal(ctx, m.Blobs, report) {
+		if f.deps.Content.CheckLocal(ctx, m.Blobs, report) {
 			return nil, errdefs.ErrDamaged // this disk is at fault, not the author
 		}
 		return nil, f.rejectContent(ctx, c, d.Infohash.String(), seed.ErrTorrentMismatch)
 	}
-	if err := f.deps.Seeder.RecordTorrent(d); err != nil {
+	if err := f.deps.Content.RecordTorrent(d); err != nil {
 		return nil, err
 	}
 	return f.deps.Seeder.Register(ctx, d.Map, mapDigest)

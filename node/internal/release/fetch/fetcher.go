@@ -20,29 +20,34 @@ import (
 
 // FetcherDeps are the dependencies of [Fetcher].
 type FetcherDeps struct {
-	Me         *identity.Author
-	Store      *store.Store
-	Blobs      *blobs.Store
-	Ledger     *ledger.Ledger
-	Reputation *reputation.Book
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm      seed.Swarm    // the BitTorrent client; nil if the node is offline
-	Pause      peers.Pause
-	Engine     Engine              // loads images into Docker; nil without a Docker Engine
-	Exporters  map[string]Exporter // write images to files; keyed by transport name, such as "oci"
-	Peers      *peers.Peers
-	Transfers  *transfers.Transfers
-	Validator  *authorlog.Validator
-	Blocks     *authorlog.Blocks
-	Catalog    *authorlog.Catalog
-	Quotas     *authorlog.Quotas
-	Forks      *authorlog.Forks
-	Syncer     *authorlog.Syncer
-	Remote     *remotesearch.Client // knows the heads that index nodes have proven; may be nil
-	Witnesses  *authorlog.Witnesses
-	Seeder     *seed.Seeder
-	Updater    *delta.Updater
-	Documents  *documents.Service
+	Me          *identity.Author
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Reputation  *reputation.Book
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm       seed.Swarm    // the BitTorrent client; nil if the node is offline
+	Pause       peers.Pause
+	Engine      Engine              // loads images into Docker; nil without a Docker Engine
+	Exporters   map[string]Exporter // write images to files; keyed by transport name, such as "oci"
+	Peers       *peers.Peers
+	Transfers   *transfers.Transfers
+	Validator   *authorlog.Validator
+	Blocks      *authorlog.Blocks
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Forks       *authorlog.Forks
+	Syncer      *authorlog.Syncer
+	Remote      *remotesearch.Client // knows the heads that index nodes have proven; may be nil
+	Witnesses   *authorlog.Witnesses
+	Inventory   *seed.Inventory
+	Content     *seed.Content
+	Gates       *seed.Gates
+	LocalImages *seed.LocalImages
+	Tars        *seed.Tars
+	Seeder      *seed.Seeder
+	Updater     *delta.Updater
+	Documents   *documents.Service
 
 	LayerOpener LayerOpener // passes on layers that do not fit; nil if the node is offline
 }

@@ -55,10 +55,10 @@ type Exporter func(
 
 // loaderDeps are the dependencies of [loader].
 type loaderDeps struct {
-	Store   *store.Store
-	Engine  Engine // loads images into Docker; nil without a Docker Engine
-	Catalog *authorlog.Catalog
-	Seeder  *seed.Seeder
+	Store     *store.Store
+	Engine    Engine // loads images into Docker; nil without a Docker Engine
+	Catalog   *authorlog.Catalog
+	Inventory *seed.Inventory
 }
 
 // A loader loads images into the Docker Engine, and records where the names there came from.
@@ -120,7 +120,7 @@ func (l *loader) isRelease(ctx context.Context, repo seed.Repo, name string, dig
 		if err == nil && l.anyOfRepo(ctx, repo, at) {
 			return true
 		}
-		for _, ih := range l.deps.Seeder.Inventory.WithBlob(d) {
+		for _, ih := range l.deps.Inventory.WithBlob(d) {
 			if at, err := l.deps.Store.ReleasesOf(ih.String()); err == nil && l.anyOfRepo(ctx, repo, at) ||
 				l.isShared(repo, ih.String()) {
 				return true

@@ -104,7 +104,7 @@ func (f *Fetcher) hasMovedOn(ctx context.Context, c seed.NamedImage) bool {
 
 // recordName saves the name of c for its image, unless it would take that name from a newer one.
 func (f *Fetcher) recordName(ctx context.Context, c seed.NamedImage) {
-	if had := f.deps.Seeder.LookupName(c.FullName()); had == "" || had != c.Release.Infohash && !f.hasMovedOn(ctx, c) {
-		f.deps.Seeder.RecordName(c)
+	if had := f.deps.LocalImages.LookupName(c.FullName()); had == "" || had != c.Release.Infohash && !f.hasMovedOn(ctx, c) {
+		f.deps.LocalImages.RecordName(c)
 	}
 }

@@ -256,12 +256,12 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 	if head, err := f.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
 		return nil, errors.Join(err, errdefs.ErrNotFound)
 	}
-	m, err := f.deps.Seeder.ReadMap(c.Release.Torrents.Digest)
+	m, err := f.deps.Content.ReadMap(c.Release.Torrents.Digest)
 	if err != nil {
 		return nil, err
 	}
-	gate := f.deps.Seeder.ReleaseGate(m.Blobs)
-	get := f.deps.Seeder.DocumentsBehind(gate)
+	gate := f.deps.Gates.ReleaseGate(m.Blobs)
+	get := f.deps.Content.DocumentsBehind(gate)
 	img, err := image.Walk(ctx, c.root(), get)
 	if err != nil {
 		return nil, err
@@ -277,7 +277,7 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 		if b.Role == image.RoleLayer {
 			continue
 		}
-		if !f.deps.Seeder.HasDocument(b.Descriptor) {
+		if !f.deps.Content.HasDocument(b.Descriptor) {
 			return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, b.Digest)
 		}
 		s.documents[b.Digest] = b.Size
@@ -299,12 +299,12 @@ type Previewed struct {
 func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
 	if s, ok := f.previews.find(name, manifest); ok {
 		_, c := s.release()
-		isWithheld := func(b image.TorrentBlob) bool { return f.deps.Seeder.IsWithheld(ctx, s.gate, self, b.Digest) }
+		isWithheld := func(b image.TorrentBlob) bool { return f.deps.Gates.IsWithheld(ctx, s.gate, self, b.Digest) }
 		ok = c.Share == nil && !slices.ContainsFunc(s.torrents.Blobs, isWithheld)
 		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, ok
 	}
-	for _, ih := range f.deps.Seeder.Inventory.WithBlob(manifest) {
-		hold, ok := f.deps.Seeder.Inventory.Get(ih)
+	for _, ih := range f.deps.Inventory.WithBlob(manifest) {
+		hold, ok := f.deps.Inventory.Get(ih)
 		places, err := f.deps.Store.ReleasesOf(ih.String())
 		if !ok || err != nil {
 			continue

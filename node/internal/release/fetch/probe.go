@@ -20,10 +20,10 @@ import (
 const probeTimeout = 2400 * time.Millisecond
 
 // ProbeHolders asks peers for the manifest root of image ih, unless the image is stored here.
-// [seed.Seeder.FillLocalStatus] reports the outcome. A DHT record would prove nothing, because it outlives its node and
+// [seed.LocalImages.FillLocalStatus] reports the outcome. A DHT record would prove nothing, because it outlives its node and
 // the node's copy.
 func (f *Fetcher) ProbeHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) {
-	if _, here := f.deps.Seeder.Inventory.Get(ih); here || f.deps.Net == nil || f.deps.Pause.Active() {
+	if _, here := f.deps.Inventory.Get(ih); here || f.deps.Net == nil || f.deps.Pause.Active() {
 		return
 	}
 	probe, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -36,7 +36,7 @@ func (f *Fetcher) ProbeHolders(ctx context.Context, ih metainfo.Infohash, root d
 		Penalty: reputation.BrokenPromise,
 	}, docfetch.Once, peers.InfohashKey(ih))
 	if ctx.Err() == nil {
-		f.deps.Seeder.RecordAvailability(ih, err == nil)
+		f.deps.LocalImages.RecordAvailability(ih, err == nil)
 	}
 }
 

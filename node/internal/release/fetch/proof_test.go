@@ -43,13 +43,18 @@ func newListingNode(t *testing.T, l *authorlogtest.Logs) *listingNode {
 	t.Helper()
 	n := &listingNode{t: t, Node: seedtest.NewNode(t, l)}
 	n.Fetcher = NewFetcher(FetcherDeps{
-		Me:        l.Me,
-		Blobs:     l.Blobs,
-		Ledger:    l.Ledger,
-		Catalog:   l.Catalog,
-		Transfers: l.Transfers,
-		Blocks:    l.Validator.Blocks,
-		Seeder:    n.Seeder,
+		Me:          l.Me,
+		Blobs:       l.Blobs,
+		Ledger:      l.Ledger,
+		Catalog:     l.Catalog,
+		Transfers:   l.Transfers,
+		Blocks:      l.Validator.Blocks,
+		Inventory:   n.Seeder.Inventory,
+		Content:     n.Seeder.Content,
+		Gates:       n.Seeder.Gates,
+		LocalImages: n.Seeder.LocalImages,
+		Tars:        n.Seeder.Tars,
+		Seeder:      n.Seeder.Seeder,
 	}, nodetest.DiscardLogger)
 	t.Cleanup(n.Stop)
 	return n
@@ -109,7 +114,7 @@ func TestListedBlobNeedsProof(t *testing.T) {
 	for way, opens := range map[string]func(*listingNode, *Candidate, *seed.DerivedTorrents) bool{
 		"config in a preview": func(n *listingNode, c *Candidate, _ *seed.DerivedTorrents) bool { return n.pull(c) == nil },
 		"config in the contents": func(n *listingNode, c *Candidate, _ *seed.DerivedTorrents) bool {
-			reader := ContentsReader{deps: ContentsReaderDeps{Seeder: n.Seeder}}
+			reader := ContentsReader{deps: ContentsReaderDeps{Content: n.Seeder.Content, Gates: n.Seeder.Gates}}
 			_, err := reader.documentsOf(c.Release, metainfo.Infohash{}).get(ctx, n.Config)
 			return err == nil
 		},

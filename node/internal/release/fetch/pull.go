@@ -91,7 +91,7 @@ func (f *Fetcher) pullCurrent(
 		return f.pullChildManifest(ctx, req, asked, o, err)
 	}
 	if t.IsByTag() { // clients resolve the tag, then pull by digest
-		defer f.deps.Seeder.RecordName(c.NamedImage)
+		defer f.deps.LocalImages.RecordName(c.NamedImage)
 	}
 	if root, held, err := f.localRoot(ctx, t, c); held || err != nil {
 		if err == nil {
@@ -147,7 +147,7 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 	if err != nil {
 		return image.Descriptor{}, false, err
 	}
-	held, ok := seed.UseIntact(ctx, f.deps.Seeder, ih)
+	held, ok := f.deps.Seeder.UseIntact(ctx, ih)
 	if !ok || held.Map.Image.Digest != c.Release.Image.Digest {
 		return image.Descriptor{}, false, nil
 	}
@@ -192,7 +192,7 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 // isInValidRelease reports whether the manifest that t names by digest is part of an unrevoked release in t's
 // repository. It may be on this node for another repository's sake.
 func (f *Fetcher) isInValidRelease(ctx context.Context, t authorlog.Target) bool {
-	images := slices.Clone(f.deps.Seeder.Inventory.WithBlob(t.Ref.Digest))
+	images := slices.Clone(f.deps.Inventory.WithBlob(t.Ref.Digest))
 	if s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest); ok {
 		if ih, err := metainfo.ParseInfohash(s.torrents.Infohash); err == nil {
 			images = append(images, ih)
@@ -212,8 +212,8 @@ func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d dige
 	if o == nil {
 		return
 	}
-	for _, ih := range f.deps.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := f.deps.Seeder.Inventory.Get(ih); ok && hold.HasManifest(d) {
+	for _, ih := range f.deps.Inventory.WithBlob(d) {
+		if hold, ok := f.deps.Inventory.Get(ih); ok && hold.HasManifest(d) {
 			f.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 				if o.FromDisk+o.FromPeers == 0 {
 					o.FromDisk = hold.Map.Size
@@ -242,7 +242,7 @@ func (f *Fetcher) OpenReleased(
 	if !peek {
 		pull = f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if c, err := f.deps.Seeder.OpenServed(ctx, who, d); !errors.Is(err, errdefs.ErrNotFound) {
+	if c, err := f.deps.Gates.OpenServed(ctx, who, d); !errors.Is(err, errdefs.ErrNotFound) {
 		f.deps.Transfers.Reads.Record(d)
 		return c, err
 	}
@@ -257,7 +257,7 @@ func (f *Fetcher) OpenReleased(
 	if _, ok := s.documents[d]; ok {
 		return f.openDocument(ctx, who, s, d)
 	}
-	if f.deps.Seeder.IsWithheld(ctx, s.gate, who, d) {
+	if f.deps.Gates.IsWithheld(ctx, s.gate, who, d) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	e, leave, err := f.joinDelivery(s, d)
@@ -295,22 +295,21 @@ func (f *Fetcher) openDocument(
 	if !f.deps.Validator.MayServe(ctx, ih) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
-	if !f.deps.Seeder.HasDocument(image.Descriptor{Digest: d, Size: s.documents[d]}) {
+	if !f.deps.Content.HasDocument(image.Descriptor{Digest: d, Size: s.documents[d]}) {
 		if _, err := f.preview(ctx, t, c); err != nil {
 			return nil, err
 		}
 	}
-	content, err := f.deps.Seeder.OpenDocument(ctx, s.gate, who, "", d)
+	content, err := f.deps.Content.OpenDocument(ctx, s.gate, who, "", d)
 	return content, seed.AsNotFound(d, err)
 }
 
 // canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from
 // disk or by downloading them on demand.
 func (f *Fetcher) canDeliver(t authorlog.Target) bool {
-	seeder := f.deps.Seeder
-	all := seeder.Inventory.WithBlob(t.Ref.Digest)
+	all := f.deps.Inventory.WithBlob(t.Ref.Digest)
 	for _, ih := range all {
-		if hold, ok := seeder.Inventory.Get(ih); ok && seeder.CheckBlobsExist(hold.Map.Blobs) == nil {
+		if hold, ok := f.deps.Inventory.Get(ih); ok && f.deps.Content.CheckBlobsExist(hold.Map.Blobs) == nil {
 			return true
 		}
 	}

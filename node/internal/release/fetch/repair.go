@@ -27,13 +27,12 @@ func (f *Fetcher) Refetch(ctx context.Context, all []metainfo.Infohash) error {
 }
 
 func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
-	seeder := f.deps.Seeder
-	hold, held := seeder.Inventory.Complete(ih)
-	if !held && !seeder.Inventory.IsLost(ih) || !f.deps.Validator.MayServe(ctx, ih) {
+	hold, held := f.deps.Inventory.Complete(ih)
+	if !held && !f.deps.Inventory.IsLost(ih) || !f.deps.Validator.MayServe(ctx, ih) {
 		return nil // the image was removed, revoked or blocked
 	}
-	if held && seeder.IsIntact(ctx, ih, hold) {
-		return seeder.Seed(ctx, hold)
+	if held && f.deps.Seeder.IsIntact(ctx, ih, hold) {
+		return f.deps.Seeder.Seed(ctx, hold)
 	}
 	// The image is only stored and seeded as before, so the user's rules do not apply.
 	req := FetchRequest{Target: metainfo.Magnet{Infohash: ih}.String(), Behind: true}

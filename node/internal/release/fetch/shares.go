@@ -50,7 +50,7 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 	// The index has no infohash, so only a download shows that another author has it.
 	isHere := func() bool {
 		size, err := f.deps.Blobs.Use(index.Digest)
-		return err == nil && size == index.Size && (c.Author == f.deps.Me.ID || f.deps.Seeder.IsPublic(ctx, index.Digest))
+		return err == nil && size == index.Size && (c.Author == f.deps.Me.ID || f.deps.Gates.IsPublic(ctx, index.Digest))
 	}
 	if !isHere() {
 		if f.deps.Net == nil {
@@ -66,7 +66,7 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 			return fmt.Errorf("fetching the tag's index: %w", err)
 		}
 	}
-	if err := f.deps.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
+	if err := f.deps.Content.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
 		return refuse(err)
 	}
 	return nil

@@ -38,7 +38,7 @@ type Deps struct {
 	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Catalog   *authorlog.Catalog
 	Syncer    *authorlog.Syncer
-	Seeder    *seed.Seeder
+	Inventory *seed.Inventory
 	Publisher *publish.Publisher
 	Pulled    *pulled.Index
 	Puller    *mirror.Puller
@@ -183,7 +183,7 @@ func (c *Comparer) findLocal(ctx context.Context, t authorlog.Target) (openImage
 	r := records[0]
 	img := openImage{open: c.openLocalBlob, name: string(r.Author) + "/" + r.Repo, release: &r}
 	if infohash, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		if held, ok := c.deps.Seeder.Inventory.Complete(infohash); ok {
+		if held, ok := c.deps.Inventory.Complete(infohash); ok {
 			img.root = held.Record.Root
 		}
 	}

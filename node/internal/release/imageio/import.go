@@ -26,9 +26,9 @@ type progressFunc = func(item string, done, total int64)
 // Importers returns the importers into store, keyed by skopeo's transport names. They reach registries with the same
 // logins, mirrors and limits as pulls through this node.
 func Importers(
-	store *blobs.Store, registries *upstream.Client, seeder func() *seed.Seeder,
+	store *blobs.Store, registries *upstream.Client, newStore func(*blobs.Lease) *seed.ImportStore,
 ) map[string]publish.LeasingImporter {
-	im := importer{store, registries, seeder}
+	im := importer{store, registries, newStore}
 	return map[string]publish.LeasingImporter{
 		"oci":                   im.fromLayout,
 		"oci-archive":           im.fromOCIArchive,
@@ -42,14 +42,14 @@ func Importers(
 type importer struct {
 	blobs      *blobs.Store
 	registries *upstream.Client
-	seeder     func() *seed.Seeder // knows which stored blobs are public; it is built later
+	newStore   func(*blobs.Lease) *seed.ImportStore
 }
 
 func (im importer) fromLayout(
 	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, dir, name := resolvePath(ctx, ref)
-	dst := seed.NewImportStore(im.blobs, im.seeder(), lease)
+	dst := im.newStore(lease)
 	root, err := transport.ReadLayout(ctx, dir, name, dst, report)
 	if err != nil {
 		return root, err
@@ -61,7 +61,7 @@ func (im importer) fromOCIArchive(
 	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	dst := seed.NewImportStore(im.blobs, im.seeder(), lease)
+	dst := im.newStore(lease)
 	root, err := transport.ReadArchive(ctx, path, name, dst, report)
 	if err != nil {
 		return root, err
@@ -73,7 +73,7 @@ func (im importer) fromDockerArchive(
 	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
-	return transport.ReadArchive(ctx, path, name, seed.NewImportStore(im.blobs, im.seeder(), lease), report)
+	return transport.ReadArchive(ctx, path, name, im.newStore(lease), report)
 }
 
 func (im importer) fromBlobs(
@@ -87,7 +87,7 @@ func (im importer) fromRegistry(
 	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
-	return transport.ReadRegistry(ctx, ref, opts, seed.NewImportStore(im.blobs, im.seeder(), lease), report)
+	return transport.ReadRegistry(ctx, ref, opts, im.newStore(lease), report)
 }
 
 func (im importer) fromEngine(
@@ -97,7 +97,7 @@ func (im importer) fromEngine(
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	dst := seed.NewImportStore(im.blobs, im.seeder(), lease)
+	dst := im.newStore(lease)
 	e, err := openForExport(ctx, dst.Borrow, im.registries)
 	if err != nil {
 		return image.Descriptor{}, err

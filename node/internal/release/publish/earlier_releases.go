@@ -71,7 +71,7 @@ func (p *Publisher) releaseWith(ctx context.Context, repo string, d digest.Diges
 		if r == nil || repo != "" && r.Repo != repo || !image.IsIndex(r.Image.MediaType) {
 			return nil
 		}
-		m, _ := p.deps.Seeder.ReadMap(r.Torrents.Digest) // a client that has read d has caused its download
+		m, _ := p.deps.Content.ReadMap(r.Torrents.Digest) // a client that has read d has caused its download
 		if slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d }) {
 			valid, _ := p.validEntry(e.Index) // it was just read
 			found = cmp.Or(valid, found)
@@ -83,7 +83,7 @@ func (p *Publisher) releaseWith(ctx context.Context, repo string, d digest.Diges
 
 // isStored reports whether all blobs of the image root are here.
 func (p *Publisher) isStored(ctx context.Context, root image.Descriptor) bool {
-	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, root, p.deps.Content.ReadDocument)
 	return err == nil && !slices.ContainsFunc(img.Blobs, func(b image.Blob) bool {
 		_, err := p.deps.Blobs.Stat(b.Digest)
 		return err != nil
@@ -93,10 +93,10 @@ func (p *Publisher) isStored(ctx context.Context, root image.Descriptor) bool {
 // isProven reports whether the signer of r has had those of its blobs that are here. A job could otherwise name a
 // private layer of this node by its digest, for this node to publish.
 func (p *Publisher) isProven(ctx context.Context, r *ledger.Release) bool {
-	gate := p.deps.Seeder.GateOf(r)
-	img, err := image.Walk(ctx, rootOf(r), p.deps.Seeder.DocumentsBehind(gate))
+	gate := p.deps.Gates.GateOf(r)
+	img, err := image.Walk(ctx, rootOf(r), p.deps.Content.DocumentsBehind(gate))
 	return err == nil && !slices.ContainsFunc(img.Blobs, func(b image.Blob) bool {
-		return p.deps.Seeder.IsWithheld(ctx, gate, access.As(access.Local), b.Digest)
+		return p.deps.Gates.IsWithheld(ctx, gate, access.As(access.Local), b.Digest)
 	})
 }
 
@@ -104,8 +104,8 @@ func (p *Publisher) isProven(ctx context.Context, r *ledger.Release) bool {
 func (pub *publication) fetchDocuments(ctx context.Context, r *ledger.Release) error {
 	deps := &pub.publisher.deps
 	pub.lease.AddImage(r.Image.Digest).Add(r.Torrents.Digest)
-	_, mapErr := deps.Seeder.ReadMap(r.Torrents.Digest)
-	if _, err := image.Walk(ctx, rootOf(r), deps.Seeder.DocumentsBehind(deps.Seeder.GateOf(r))); err == nil && mapErr == nil {
+	_, mapErr := deps.Content.ReadMap(r.Torrents.Digest)
+	if _, err := image.Walk(ctx, rootOf(r), deps.Content.DocumentsBehind(deps.Gates.GateOf(r))); err == nil && mapErr == nil {
 		return nil
 	}
 	return pub.download(ctx, r, deps.Fetcher.FetchDocuments)
@@ -180,7 +180,7 @@ func (pub *publication) promote(ctx context.Context, img *image.Image) (*seed.De
 	if err := pub.fetchDocuments(ctx, e.Release); err != nil {
 		return nil, err
 	}
-	m, err := p.deps.Seeder.ReadMap(e.Release.Torrents.Digest)
+	m, err := p.deps.Content.ReadMap(e.Release.Torrents.Digest)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -40,7 +39,7 @@ func (p *Publisher) startIndexing(
 				continue
 			}
 			g.Go(func() error {
-				index, tar, err := indexLayer(ctx, p.deps.Seeder, b.Digest)
+				index, tar, err := p.indexLayer(ctx, b.Digest)
 				if err != nil {
 					p.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
 					return nil
@@ -70,15 +69,15 @@ func (p *Publisher) startIndexing(
 }
 
 // indexLayer builds the file index of a layer. For a gzip layer, it also describes the uncompressed tar.
-func indexLayer(
-	ctx context.Context, s *seed.Seeder, layer digest.Digest,
+func (p *Publisher) indexLayer(
+	ctx context.Context, layer digest.Digest,
 ) (index []byte, _ documents.SignedTar, err error) {
-	if format, _, _ := s.CompressionOf(layer); format != layerindex.Gzip { // IndexOf reports errors
-		index, err = s.IndexOf(ctx, layer)
+	if format, _, _ := p.deps.Tars.CompressionOf(layer); format != layerindex.Gzip { // IndexOf reports errors
+		index, err = p.deps.Tars.IndexOf(ctx, layer)
 		return index, documents.SignedTar{}, err
 	}
-	s.ForgetAdopted(layer) // its streams must be counted
-	t, err := s.TarOf(ctx, layer)
+	p.deps.Tars.ForgetAdopted(layer) // its streams must be counted
+	t, err := p.deps.Tars.TarOf(ctx, layer)
 	if err != nil {
 		return nil, documents.SignedTar{}, err
 	}

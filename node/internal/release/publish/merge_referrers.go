@@ -42,7 +42,7 @@ func (p *Publisher) extend(ctx context.Context, pub *publication, ref image.Ref,
 		a.Root, err = merge(rootOf(e.Release))
 	}
 	if err == nil && a.Root.Digest != "" {
-		a.img, err = image.Walk(ctx, a.Root, p.deps.Seeder.ReadDocument)
+		a.img, err = image.Walk(ctx, a.Root, p.deps.Content.ReadDocument)
 	}
 	return a, err
 }
@@ -110,7 +110,7 @@ func (p *Publisher) mergeIndex(
 		if slices.ContainsFunc(all, func(b image.Descriptor) bool { return b.Digest == d.Digest }) {
 			continue
 		}
-		if _, err := image.Walk(ctx, d, p.deps.Seeder.ReadDocument); ctx.Err() != nil {
+		if _, err := image.Walk(ctx, d, p.deps.Content.ReadDocument); ctx.Err() != nil {
 			return base, context.Cause(ctx)
 		} else if err != nil {
 			p.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "tag", ref.Tag, "err", err)
@@ -136,7 +136,7 @@ func (p *Publisher) listedIn(index image.Descriptor) []image.Descriptor {
 	if !image.IsIndex(index.MediaType) {
 		return nil
 	}
-	b, _ := p.deps.Seeder.ReadBlob(index.Digest, image.MaxManifest) // parsing fails too
+	b, _ := p.deps.Content.ReadBlob(index.Digest, image.MaxManifest) // parsing fails too
 	doc, err := image.Parse(index.MediaType, b)
 	if err != nil {
 		return nil

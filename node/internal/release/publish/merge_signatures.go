@@ -75,7 +75,7 @@ type signatureManifest struct {
 }
 
 func (p *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManifest, err error) {
-	b, err := p.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	b, err := p.deps.Content.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return m, err
 	}
@@ -85,7 +85,7 @@ func (p *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManife
 	if err := json.Unmarshal(b, &m.Manifest); err != nil {
 		return m, err
 	}
-	if b, err = p.deps.Seeder.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
+	if b, err = p.deps.Content.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
 		return m, err
 	}
 	if err := json.Unmarshal(b, &m.config); err != nil {
@@ -114,6 +114,6 @@ func (p *Publisher) putJSON(
 		return image.Descriptor{}, err
 	}
 	lease.Add(digest.FromBytes(b))
-	d, err := p.deps.Seeder.PutBytes(ctx, b)
+	d, err := p.deps.Content.PutBytes(ctx, b)
 	return image.Descriptor{MediaType: mediaType, Digest: d, Size: int64(len(b))}, err
 }

@@ -55,7 +55,7 @@ func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved
 	if err != nil {
 		return err
 	}
-	hold, ok := p.deps.Seeder.Inventory.Complete(ih)
+	hold, ok := p.deps.Inventory.Complete(ih)
 	if !ok {
 		p.deps.Signer.Gossip(ctx, proved)
 		return fmt.Errorf("%w: the content of %s:%s; publish it again", errdefs.ErrNotFound, e.Release.Repo, e.Release.Tag)

@@ -81,7 +81,7 @@ func (pub *publication) addContent(img *image.Image) {
 // addImageOf lets the next upload send the stored image of r, under r's name.
 func (pub *publication) addImageOf(ctx context.Context, r *ledger.Release) error {
 	pub.lease.AddImage(r.Image.Digest)
-	img, err := image.Walk(ctx, rootOf(r), pub.publisher.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, rootOf(r), pub.publisher.deps.Content.ReadDocument)
 	if err != nil {
 		return fmt.Errorf("reading the image of %s:%s: %w", r.Repo, r.Tag, err)
 	}
@@ -164,14 +164,14 @@ func (pub *publication) commit(ctx context.Context) error {
 
 // announce tells the network of the releases. A keeper does that itself, so nothing needs to wait then.
 func (pub *publication) announce(ctx context.Context) {
-	seeder := pub.publisher.deps.Seeder
+	deps := &pub.publisher.deps
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, r := range pub.releases {
 		if d := r.torrents; pub.keeper == nil {
-			wg.Go(func() { seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
+			wg.Go(func() { deps.Seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
 		} else if r.isStored() {
-			seeder.Provide(ctx, d.Infohash, d.Map)
+			deps.Seeder.Provide(ctx, d.Infohash, d.Map)
 		}
 	}
 }

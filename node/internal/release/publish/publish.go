@@ -80,7 +80,7 @@ func (p *Publisher) Publish(
 		return Published{}, err
 	}
 	for _, r := range named {
-		p.deps.Seeder.RecordName(seed.NamedImage{Author: p.deps.Me.ID, Release: &r.release})
+		p.deps.LocalImages.RecordName(seed.NamedImage{Author: p.deps.Me.ID, Release: &r.release})
 	}
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
 	pub.announce(ctx)
@@ -145,7 +145,7 @@ func (p *Publisher) prepare(
 	g.Go(func() error { return pub.upload(working) })
 	g.Go(func() (err error) {
 		indexing := p.startIndexing(working, img)
-		d, _, err = p.deps.Seeder.StoreTorrents(working, pub.lease, img, report)
+		d, _, err = p.deps.Content.StoreTorrents(working, pub.lease, img, report)
 		indexes = indexing(report)
 		return err
 	})

@@ -33,17 +33,22 @@ type PublisherDeps struct {
 	Clock  clock.Source
 	Pushed Pushed // finds pushed signatures and SBOMs; nil without a local registry
 	// Unclaimed returns the blobs whose records were lost to damage. It may be nil.
-	Unclaimed func() (map[digest.Digest]bool, error)
-	Importers map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
-	Blocks    *authorlog.Blocks
-	Catalog   *authorlog.Catalog
-	Signer    *signing.Signer
-	Seeder    *seed.Seeder
-	Updater   *delta.Updater
-	Documents *documents.Service
-	Fetcher   *fetch.Fetcher
-	Net       peers.Network           // nil if the node is offline
-	OnKept    func(metainfo.Infohash) // called for each image that a keeper has confirmed
+	Unclaimed   func() (map[digest.Digest]bool, error)
+	Importers   map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
+	Blocks      *authorlog.Blocks
+	Catalog     *authorlog.Catalog
+	Signer      *signing.Signer
+	Inventory   *seed.Inventory
+	Content     publisherContent
+	Gates       publisherGates
+	LocalImages publisherImages
+	Tars        publisherTars
+	Seeder      publisherSeeder
+	Updater     *delta.Updater
+	Documents   *documents.Service
+	Fetcher     *fetch.Fetcher
+	Net         peers.Network           // nil if the node is offline
+	OnKept      func(metainfo.Infohash) // called for each image that a keeper has confirmed
 }
 
 // A Publisher imports an image, derives its torrents, and signs and announces its release.

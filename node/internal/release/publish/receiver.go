@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -24,13 +23,16 @@ import (
 
 // ReceiverDeps are the dependencies of [Receiver].
 type ReceiverDeps struct {
-	Store     *store.Store
-	Ledger    *ledger.Ledger
-	Blocks    *authorlog.Blocks
-	Quotas    *authorlog.Quotas
-	Seeder    *seed.Seeder
-	Updater   *delta.Updater
-	Documents *documents.Service
+	Store       *store.Store
+	Ledger      *ledger.Ledger
+	Blocks      *authorlog.Blocks
+	Quotas      *authorlog.Quotas
+	Content     receiverContent
+	Gates       receiverGates
+	LocalImages receiverImages
+	Seeder      receiverSeeder
+	Updater     *delta.Updater
+	Documents   *documents.Service
 }
 
 // A Receiver takes in the images that authors upload to their keeper. It implements [keeper.Images].
@@ -41,7 +43,7 @@ func NewReceiver(deps ReceiverDeps) *Receiver { return &Receiver{deps} }
 
 // IsPublic implements [keeper.Images].
 func (r *Receiver) IsPublic(ctx context.Context, d digest.Digest) bool {
-	return r.deps.Seeder.IsPublic(ctx, d)
+	return r.deps.Gates.IsPublic(ctx, d)
 }
 
 // Bases implements [keeper.Images].
@@ -59,8 +61,8 @@ func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, r
 	if cmp.Or(r.deps.Blocks.Of(root.Digest.String()), r.deps.Blocks.OfRepository(u.Author, repo)) != nil {
 		return fmt.Errorf("%w: its operator has blocked this image", errdefs.ErrKeeperRefused)
 	}
-	uploaded := r.deps.Seeder.GateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
-	img, err := image.Walk(ctx, root, r.deps.Seeder.DocumentsBehind(uploaded))
+	uploaded := r.deps.Gates.GateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
+	img, err := image.Walk(ctx, root, r.deps.Content.DocumentsBehind(uploaded))
 	if err != nil {
 		return err
 	}
@@ -70,7 +72,7 @@ func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, r
 		}
 	}
 	u.Lease.AddImage(root.Digest)
-	d, mapDigest, err := r.deps.Seeder.StoreTorrents(ctx, u.Lease, img, transfers.Reporter(nil))
+	d, mapDigest, err := r.deps.Content.StoreTorrents(ctx, u.Lease, img, transfers.Reporter(nil))
 	if err == nil {
 		u.Images[mapDigest] = d.Map
 	}
@@ -86,11 +88,11 @@ func (r *Receiver) Prepare(u *keeper.Uploads, e *ledger.Entry) error {
 	m, ok := u.Images[e.Release.Torrents.Digest]
 	if !ok || m.Infohash != e.Release.Infohash || m.Image.Digest != e.Release.Image.Digest {
 		for _, m := range u.Images {
-			seed.MarkSuspect(r.deps.Seeder, m.Blobs...)
+			r.deps.LocalImages.MarkSuspect(m.Blobs...)
 		}
 		return fmt.Errorf("its files do not match %s:%s; it checks them now, so try again", e.Release.Repo, e.Release.Tag)
 	}
-	return r.deps.Store.PutHeld(r.deps.Seeder.RecordOf(m, e.Release.Torrents.Digest))
+	return r.deps.Store.PutHeld(r.deps.LocalImages.RecordOf(m, e.Release.Torrents.Digest))
 }
 
 // Adopt implements [keeper.Images].

@@ -128,8 +128,8 @@ func (p *Publisher) commitWithReferrers(
 // isManifestReleased reports whether a manifest is in an image that was released in a repository.
 func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
 	roots := []digest.Digest{d}
-	for _, ih := range p.deps.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := p.deps.Seeder.Inventory.Complete(ih); ok {
+	for _, ih := range p.deps.Inventory.WithBlob(d) {
+		if hold, ok := p.deps.Inventory.Complete(ih); ok {
 			roots = append(roots, hold.Map.Image.Digest)
 		}
 	}
@@ -195,7 +195,7 @@ func (p *Publisher) addAttachment(
 	ctx context.Context, pub *publication, ref image.Ref, a attachment,
 ) (plannedRelease, error) {
 	ref.Tag = a.Tag
-	d, mapDigest, err := p.deps.Seeder.StoreTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
+	d, mapDigest, err := p.deps.Content.StoreTorrents(ctx, pub.lease, a.img, transfers.Reporter(nil))
 	if err != nil {
 		return plannedRelease{}, fmt.Errorf("publishing %s: %w", ref, err)
 	}
@@ -227,7 +227,7 @@ func (p *Publisher) attachedTo(
 	}
 	var all []attachment
 	for _, t := range pushed.Tags {
-		if _, err := image.Walk(ctx, t.Root, p.deps.Seeder.ReadDocument); err != nil {
+		if _, err := image.Walk(ctx, t.Root, p.deps.Content.ReadDocument); err != nil {
 			p.log.Warn("a tag attached to an image was not published with it", "tag", t.Tag, "err", err)
 			continue
 		}

@@ -32,11 +32,11 @@ func (p *Publisher) readSource(ctx context.Context, pub *publication, req Publis
 		return src, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
 	}
 	pub.lease.AddImage(root.Digest) // with the documents that are attached to it
-	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, root, p.deps.Content.ReadDocument)
 	if err != nil {
 		return src, fmt.Errorf("reading the image: %w", err)
 	}
-	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, root, p.deps.Content.ReadDocument); err != nil {
 		return src, err
 	}
 	for _, ref := range pub.refs {
@@ -132,7 +132,7 @@ func (p *Publisher) selectPlatform(
 	if err != nil {
 		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	return image.Select(ctx, root, parsed, p.deps.Seeder.ReadDocument)
+	return image.Select(ctx, root, parsed, p.deps.Content.ReadDocument)
 }
 
 // splitSource splits "transport:name"; a source without a known transport is the

@@ -23,14 +23,14 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 			return err // a push must supply its blobs
 		}
 	}
-	gate, hasOrigin, err := p.deps.Seeder.OriginGate(named)
+	gate, hasOrigin, err := p.deps.Gates.OriginGate(named)
 	if err != nil {
 		return err
 	}
 	if !hasOrigin {
 		return p.checkImported(named) // so must an import
 	}
-	img, err := image.Walk(ctx, root, p.deps.Seeder.DocumentsBehind(gate))
+	img, err := image.Walk(ctx, root, p.deps.Content.DocumentsBehind(gate))
 	if err != nil {
 		return err
 	}

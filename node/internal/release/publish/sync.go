@@ -79,7 +79,7 @@ func (pub *publication) handOver(ctx context.Context, from uint64) error {
 	deps := &pub.publisher.deps
 	err := deps.Ledger.EntriesOf(ctx, deps.Me.ID, from, func(e *ledger.Entry) error {
 		r := e.Release
-		if r == nil || !deps.Seeder.Inventory.HasComplete(r.Infohash) {
+		if r == nil || !deps.Inventory.HasComplete(r.Infohash) {
 			return nil
 		}
 		return pub.addImageOf(ctx, r)

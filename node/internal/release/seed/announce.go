@@ -112,7 +112,7 @@ func (s *Seeder) Provide(ctx context.Context, ih metainfo.Infohash, m image.Torr
 // announceAll seeds and announces the stored images at startup.
 func (s *Seeder) announceAll(ctx context.Context) {
 	var given []*LocalImage
-	for _, hold := range s.Inventory.All() {
+	for _, hold := range s.deps.Inventory.All() {
 		if ctx.Err() != nil {
 			return
 		}
@@ -121,12 +121,12 @@ func (s *Seeder) announceAll(ctx context.Context) {
 			continue // loadInventory parsed it
 		}
 		// Mark the image first, because its validity may change during the check.
-		s.Inventory.setWithdrawn(ih, true)
+		s.deps.Inventory.setWithdrawn(ih, true)
 		if !s.deps.Validator.MayServe(ctx, ih) {
 			s.log.Info("an image is not seeded, because none of its releases is accepted", "infohash", ih)
 			continue
 		}
-		if s.Inventory.setWithdrawn(ih, false) && s.startServing(ctx, ih, hold) {
+		if s.deps.Inventory.setWithdrawn(ih, false) && s.startServing(ctx, ih, hold) {
 			given = append(given, hold)
 		}
 	}
@@ -185,7 +185,7 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 			if err != nil {
 				continue
 			}
-			if hold, ok := s.Inventory.Get(ih); ok { // it may have been removed
+			if hold, ok := s.deps.Inventory.Get(ih); ok { // it may have been removed
 				s.Provide(ctx, ih, hold.Map)
 			}
 		}

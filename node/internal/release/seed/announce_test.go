@@ -29,7 +29,7 @@ func TestAnnounceLoop(t *testing.T) {
 	t.Parallel()
 	s := newTestSeeder(t, authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{}))
 	dht := &recordingDHT{}
-	s.deps.Net = dht
+	s.Seeder.deps.Net = dht
 	partial, removed := metainfo.Infohash{1}, metainfo.Infohash{2}
 	local := subsetOf(store.Held{Infohash: partial.String()}, image.TorrentMap{}, nil, nil)
 	s.Inventory.Add(partial, local)

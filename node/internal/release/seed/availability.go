@@ -24,11 +24,11 @@ func newAvailability() availability {
 }
 
 // RecordAvailability notes whether any holder of image ih answered a probe or a download.
-func (s *Seeder) RecordAvailability(ih metainfo.Infohash, answered bool) {
+func (li *LocalImages) RecordAvailability(ih metainfo.Infohash, answered bool) {
 	if answered {
-		s.availability.unansweredAt.Delete(ih)
+		li.availability.unansweredAt.Delete(ih)
 	} else {
-		s.availability.unansweredAt.Set(ih, time.Now())
+		li.availability.unansweredAt.Set(ih, time.Now())
 	}
 }
 

@@ -21,8 +21,8 @@ func PutCached(ctx context.Context, store *blobs.Store, d digest.Digest, size in
 	return store.Put(ctx, d, size, r)
 }
 
-// CacheBytes is [Seeder.PutBytes] for such a blob.
-func (s *Seeder) CacheBytes(ctx context.Context, b []byte) (digest.Digest, error) {
+// CacheBytes is [Content.PutBytes] for such a blob.
+func (c *Content) CacheBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
-	return d, errdefs.SpaceError(PutCached(ctx, s.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
+	return d, errdefs.SpaceError(PutCached(ctx, c.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
 }

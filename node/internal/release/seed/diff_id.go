@@ -11,11 +11,11 @@ import (
 )
 
 // HasDiffID reports whether the stored layer unpacks to a tar with the digest diffID. A config may claim any.
-func (s *Seeder) HasDiffID(ctx context.Context, layer, diffID digest.Digest) bool {
+func (x *Tars) HasDiffID(ctx context.Context, layer, diffID digest.Digest) bool {
 	if layer == diffID {
 		return true
 	}
-	f, err := s.OpenLayer(layer)
+	f, err := x.OpenLayer(layer)
 	if err != nil {
 		return false
 	}

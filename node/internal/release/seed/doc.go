@@ -1,8 +1,10 @@
 // Package seed keeps track of the images that this node stores, and serves them to peers.
 //
-// A [Seeder] announces and seeds an image as long as one of its releases is accepted. Its [Inventory] lists the stored
-// images. Packages publish and fetch add an image in two steps: they derive its torrents, and then register it
-// (torrents.go).
+// From the bottom up: the [Inventory] lists the stored images in memory, [Content] reads and writes their blobs, [Gates]
+// decides who may read those, and [LocalImages] keeps their records. [Tars] looks into layers. None of these uses the
+// network. A [Seeder] announces and seeds an image as long as one of its releases is accepted.
+//
+// Packages publish and fetch add an image in two steps: they derive its torrents, and then register it.
 //
 // The package uses these terms:
 //

@@ -8,75 +8,97 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // stranger is the requester for peers, BitTorrent clients and users of web seeds. self is this node.
 var stranger, self = access.As(access.Stranger), access.As(access.Local)
 
-// Origins is an [access.Lookup]. It returns an origin if blob d belongs to a local image that has a valid release.
-func (s *Seeder) Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin {
-	return s.releaseOriginIf(s.MayServeBlob(ctx, d))
+// GatesDeps are the dependencies of [Gates].
+type GatesDeps struct {
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Origins   *access.Origins
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	Inventory *Inventory
+	Content   *Content
 }
 
-func (s *Seeder) releaseOriginIf(ok bool) []access.Origin {
+// Gates makes the gates to the blobs of releases.
+type Gates struct {
+	deps     GatesDeps
+	released *access.Gate // opens the blobs of valid releases
+	reusable *access.Gate // opens the layers from which downloads may copy chunks
+}
+
+// NewGates returns a Gates.
+func NewGates(deps GatesDeps) *Gates {
+	g := &Gates{deps: deps}
+	g.released, g.reusable = g.GateTo(g.MayServeBlob), g.GateTo(g.isReusable)
+	return g
+}
+
+// Origins is an [access.Lookup]. It returns an origin if blob d belongs to a local image that has a valid release.
+func (g *Gates) Origins(ctx context.Context, _ string, d digest.Digest) []access.Origin {
+	return g.releaseOriginIf(g.MayServeBlob(ctx, d))
+}
+
+func (g *Gates) releaseOriginIf(ok bool) []access.Origin {
 	if !ok {
 		return nil
 	}
-	return []access.Origin{s.deps.Origins.Release()}
+	return []access.Origin{g.deps.Origins.Release()}
 }
 
 // GateTo returns a gate that treats the blobs for which isReleased returns true as parts of a release.
-func (s *Seeder) GateTo(isReleased func(context.Context, digest.Digest) bool) *access.Gate {
-	return access.NewGate(s.deps.Blobs, func(ctx context.Context, _ string, d digest.Digest) []access.Origin {
-		return s.releaseOriginIf(isReleased(ctx, d))
+func (g *Gates) GateTo(isReleased func(context.Context, digest.Digest) bool) *access.Gate {
+	return access.NewGate(g.deps.Blobs, func(ctx context.Context, _ string, d digest.Digest) []access.Origin {
+		return g.releaseOriginIf(isReleased(ctx, d))
 	})
 }
 
 // IsPublic reports whether every node of this network can get blob d: from a valid release or a public registry.
-func (s *Seeder) IsPublic(ctx context.Context, d digest.Digest) bool {
-	return access.Decide(access.As(access.Guest), "", s.deps.Origins.Of(d)...) == access.Allow || s.MayServeBlob(ctx, d)
+func (g *Gates) IsPublic(ctx context.Context, d digest.Digest) bool {
+	return access.Decide(access.As(access.Guest), "", g.deps.Origins.Of(d)...) == access.Allow || g.MayServeBlob(ctx, d)
 }
 
 // isReusable reports whether chunks of layer d may be copied into a download. Peers see which chunks that saves, and
 // may request them, so d must not be private.
-func (s *Seeder) isReusable(ctx context.Context, d digest.Digest) bool {
-	return len(s.Inventory.WithBlob(d)) > 0 || s.IsPublic(ctx, d)
+func (g *Gates) isReusable(ctx context.Context, d digest.Digest) bool {
+	return len(g.deps.Inventory.WithBlob(d)) > 0 || g.IsPublic(ctx, d)
 }
 
 // OpenBlob opens a blob for serving. It returns ErrNotFound unless the blob belongs to a valid release.
-func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
+func (g *Gates) OpenBlob(d digest.Digest) (*os.File, error) {
 	if err := d.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	f, err := openFor(context.Background(), s.released, stranger)(d)
+	f, err := openFor(context.Background(), g.released, stranger)(d)
 	if err != nil {
 		return nil, AsNotFound(d, err)
 	}
-	s.deps.Blobs.CheckLater(d)
+	g.deps.Blobs.CheckLater(d)
 	return f, nil
 }
 
 // ServedGate returns the gate to the blobs of the local images that have a valid release.
-func (s *Seeder) ServedGate() *access.Gate { return s.released }
+func (g *Gates) ServedGate() *access.Gate { return g.released }
 
-// OpenServed opens blob d for who. It returns ErrNotFound unless [Seeder.ServedGate] lets who read it.
-func (s *Seeder) OpenServed(ctx context.Context, who access.Requester, d digest.Digest) (transfers.Content, error) {
-	return openFor(ctx, s.released, who).content(d)
+// OpenServed opens blob d for who. It returns ErrNotFound unless [Gates.ServedGate] lets who read it.
+func (g *Gates) OpenServed(ctx context.Context, who access.Requester, d digest.Digest) (transfers.Content, error) {
+	return openFor(ctx, g.released, who).content(d)
 }
 
 // OpenReusable opens layer d if its chunks may be copied into a download.
-func (s *Seeder) OpenReusable(ctx context.Context, d digest.Digest) (*os.File, error) {
-	return s.reusable.Open(ctx, stranger, "", d)
-}
-
-// ReadBehind is like [Seeder.ReadBlob], but reads a stored blob only if gate lets who read it.
-func (s *Seeder) ReadBehind(
-	ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest, limit int64,
-) ([]byte, error) {
-	return s.readVerified(openFor(ctx, gate, who), d, limit)
+func (g *Gates) OpenReusable(ctx context.Context, d digest.Digest) (*os.File, error) {
+	return g.reusable.Open(ctx, stranger, "", d)
 }
 
 // AsNotFound returns the same ErrNotFound for a missing blob and a withheld one. It leaves other errors unchanged.
@@ -109,4 +131,23 @@ func contentOf(f *os.File) (transfers.Content, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return transfers.FileContent(f, info.Size()), nil
+}
+
+// MayServeBlob reports whether blob d belongs to a local image that has a valid release.
+func (g *Gates) MayServeBlob(ctx context.Context, d digest.Digest) bool {
+	for _, ih := range g.deps.Inventory.WithBlob(d) {
+		if g.deps.Validator.MayServe(ctx, ih) {
+			return true
+		}
+	}
+	return false
+}
+
+// CountForeignLayers counts the non-distributable layers of a local image. Nodes never store these.
+func (g *Gates) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
+	img, err := image.Walk(ctx, RootOf(m), g.deps.Content.DocumentsBehind(g.ReleaseGate(m.Blobs)))
+	if err != nil {
+		return 0, err
+	}
+	return len(img.Foreign), nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -20,7 +21,7 @@ func (s *Seeder) HandleBlob(ctx context.Context, from peer.ID, req []byte) ([]by
 	if err := q.Digest.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	b, err := s.ReadBehind(ctx, s.released, stranger, q.Digest, peers.MaxDirectBlob)
+	b, err := s.deps.Content.ReadBehind(ctx, s.deps.Gates.ServedGate(), stranger, q.Digest, peers.MaxDirectBlob)
 	if errdefs.IsNotFound(err) {
 		return nil, errdefs.ErrNotFound
 	}
@@ -40,7 +41,7 @@ func (s *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte,
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if _, held := s.Inventory.Complete(ih); !held || !s.deps.Validator.MayServe(ctx, ih) {
+	if _, held := s.deps.Inventory.Complete(ih); !held || !s.deps.Validator.MayServe(ctx, ih) {
 		return nil, errdefs.ErrNotFound
 	}
 	t, err := s.deps.Store.Torrent(ih.String())
@@ -58,15 +59,32 @@ func (s *Seeder) ResolveTorrent(ih metainfo.Infohash) (info []byte, files []meta
 		return nil, nil, false
 	}
 	ctx := context.Background()
-	if d, isLayer := s.Inventory.LayerBlob(ih); isLayer && s.released.Allows(ctx, stranger, "", d) {
+	if d, isLayer := s.deps.Inventory.LayerBlob(ih); isLayer && s.deps.Gates.ServedGate().Allows(ctx, stranger, "", d) {
 		size, err := s.deps.Blobs.Stat(d)
 		if err != nil {
 			return nil, nil, false
 		}
-		return t.Info, []metainfo.Source{blobSource(openFor(ctx, s.released, stranger), nil, d, size)}, true
+		return t.Info, []metainfo.Source{blobSource(openFor(ctx, s.deps.Gates.ServedGate(), stranger), nil, d, size)}, true
 	}
-	if hold, isImage := s.Inventory.Complete(ih); isImage && s.deps.Validator.MayServe(ctx, ih) {
+	if hold, isImage := s.deps.Inventory.Complete(ih); isImage && s.deps.Validator.MayServe(ctx, ih) {
 		return t.Info, s.seededSources(hold.Map), true
 	}
 	return nil, nil, false
+}
+
+// RecordUpload counts the sending of blob d as a use. to is "" if the receiver is not a node.
+func (s *Seeder) RecordUpload(to peer.ID, d digest.Digest) {
+	if s.deps.OnUpload != nil {
+		s.deps.OnUpload(to, d)
+	}
+}
+
+// OnUploading is [Seeder.RecordUpload] for the torrent of a layer or an image.
+func (s *Seeder) OnUploading(to string, ih metainfo.Infohash) {
+	id, _ := peer.Decode(to) // a standard client has none
+	if d, ok := s.deps.Inventory.LayerBlob(ih); ok {
+		s.RecordUpload(id, d)
+	} else if hold, ok := s.deps.Inventory.Complete(ih); ok {
+		s.RecordUpload(id, hold.Map.Image.Digest)
+	}
 }

@@ -15,7 +15,7 @@ type ImageHashing struct {
 }
 
 // NewImageHashing returns an ImageHashing for the blobs listed in m. The caller must verify m later.
-func (s *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*ImageHashing, error) {
+func (c *Content) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*ImageHashing, error) {
 	img := &image.Image{Root: root}
 	for _, b := range m.Blobs {
 		img.Blobs = append(img.Blobs, image.Blob{Descriptor: image.Descriptor{Digest: b.Digest, Size: b.Size}})
@@ -27,7 +27,7 @@ func (s *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*Im
 		}
 	}
 	var err error
-	h.Torrent, err = metainfo.NewImageHasher(image.LayoutName(root.Digest), s.LayoutSources(img))
+	h.Torrent, err = metainfo.NewImageHasher(image.LayoutName(root.Digest), c.LayoutSources(img))
 	return h, err
 }
 

@@ -20,9 +20,10 @@ import (
 // An ImportStore is the blob store as one import sees it. A source that lists the digest of a stored private blob must
 // still supply the bytes. It implements transport.Blobs.
 type ImportStore struct {
-	store  *blobs.Store
-	seeder *Seeder
-	lease  *blobs.Lease
+	store *blobs.Store
+	gates *Gates
+	tars  *Tars
+	lease *blobs.Lease
 
 	mu       sync.Mutex
 	supplied map[digest.Digest]bool
@@ -30,10 +31,11 @@ type ImportStore struct {
 }
 
 // NewImportStore returns the store into which an import copies one image. It adds the image's blobs to lease.
-func NewImportStore(store *blobs.Store, seeder *Seeder, lease *blobs.Lease) *ImportStore {
+func NewImportStore(store *blobs.Store, gates *Gates, tars *Tars, lease *blobs.Lease) *ImportStore {
 	return &ImportStore{
 		store:    store,
-		seeder:   seeder,
+		gates:    gates,
+		tars:     tars,
 		lease:    lease,
 		supplied: map[digest.Digest]bool{},
 		borrowed: map[digest.Digest]bool{},
@@ -140,7 +142,7 @@ func (s *ImportStore) checkLayers(ctx context.Context, manifest image.Descriptor
 		if !s.has(s.borrowed, l.Digest) || s.isPublic(ctx, l.Digest) {
 			continue
 		}
-		if ids := config.RootFS.DiffIDs; i >= len(ids) || !s.seeder.HasDiffID(ctx, l.Digest, ids[i]) {
+		if ids := config.RootFS.DiffIDs; i >= len(ids) || !s.tars.HasDiffID(ctx, l.Digest, ids[i]) {
 			return fmt.Errorf("%w: layer %s differs from the one in Docker", image.ErrBadManifest, l.Digest)
 		}
 	}
@@ -158,7 +160,7 @@ func (s *ImportStore) Document(_ context.Context, d image.Descriptor) ([]byte, e
 }
 
 func (s *ImportStore) isPublic(ctx context.Context, d digest.Digest) bool {
-	return s.seeder.IsPublic(ctx, d)
+	return s.gates.IsPublic(ctx, d)
 }
 
 func (s *ImportStore) add(set map[digest.Digest]bool, d digest.Digest) {

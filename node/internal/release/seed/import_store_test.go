@@ -24,7 +24,7 @@ func TestImportMustSupplyPrivateBlob(t *testing.T) {
 	t.Parallel()
 	n := seedtest.NewNode(t, seedtest.OpenLogs(t))
 	put := func(r io.Reader) error {
-		store := seed.NewImportStore(n.Logs.Blobs, n.Seeder, n.Logs.Blobs.NewLease())
+		store := seed.NewImportStore(n.Logs.Blobs, n.Seeder.Gates, n.Seeder.Tars, n.Logs.Blobs.NewLease())
 		return store.Put(t.Context(), n.Layer.Digest, n.Layer.Size, r)
 	}
 	missing := iotest.ErrReader(errdefs.ErrNotFound)
@@ -52,7 +52,7 @@ func TestBorrowedLayerMustMatchDiffID(t *testing.T) {
 		for inDocker, want := range map[string]error{"secret": nil, "a public base": image.ErrBadManifest} {
 			layer := n.Put(ocispec.MediaTypeImageLayer, content)
 			manifest, config := n.PutManifest(layer, digest.FromString(inDocker))
-			store := seed.NewImportStore(n.Logs.Blobs, n.Seeder, n.Logs.Blobs.NewLease())
+			store := seed.NewImportStore(n.Logs.Blobs, n.Seeder.Gates, n.Seeder.Tars, n.Logs.Blobs.NewLease())
 			for _, d := range []image.Descriptor{layer, config, manifest} {
 				f, err := store.Borrow(d.Digest)
 				must(t, err)

@@ -1,8 +1,6 @@
 package seed
 
 import (
-	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -10,20 +8,10 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
-
-// UseLocal records a use of image ih, and returns the image if it is stored completely.
-func (s *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
-	held, ok := s.Inventory.Use(ih, s.deps.Clock.Now())
-	if part, here := s.Inventory.Get(ih); here {
-		s.Touch(part.Map.Image.Digest)
-	}
-	return held, ok
-}
 
 // SameBlobs reports whether img consists of exactly the blobs that m lists.
 func SameBlobs(img *image.Image, m image.TorrentMap) bool {
@@ -293,113 +281,4 @@ func (h *Inventory) Partial() []*LocalImage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return slices.Collect(maps.Values(h.partial))
-}
-
-// loadInventory fills the in-memory index of stored images from the database at startup. It skips, with a warning,
-// images whose blob list or blobs are missing. They can be fetched again.
-func (s *Seeder) loadInventory() error {
-	records, err := s.deps.Store.AllHeld()
-	if err != nil {
-		return err
-	}
-	for _, rec := range records {
-		hold, ih, err := s.ReadLocalImage(rec)
-		if err != nil {
-			s.log.Warn("an image is incomplete on the disk", "digest", rec.Root.Digest, "err", err)
-			s.Inventory.SetLost(ih, true)
-			continue
-		}
-		s.Inventory.Add(ih, hold)
-		if at := s.LastAccess(rec.Root.Digest, rec.Added); at.After(rec.Added) {
-			s.Inventory.Use(ih, at)
-		}
-	}
-	if err := s.loadSubsets(); err != nil {
-		return err
-	}
-	return loadParentIndexes(s)
-}
-
-// RestoreOwnReleases registers this author's released images that are on disk but not in the inventory, as after a
-// crash between signing and registering.
-func (s *Seeder) RestoreOwnReleases(ctx context.Context) error {
-	return s.deps.Ledger.EntriesOf(ctx, s.deps.Me.ID, 0, func(e *ledger.Entry) error {
-		if e.Release != nil {
-			RestoreOwn(ctx, s, e.Release)
-		}
-		return nil
-	})
-}
-
-// RestoreOwn adds an image that this author released or shared to the inventory. It skips an image that is already
-// registered, is incomplete, or was removed by the user.
-func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
-	if x.Inventory.HasComplete(r.Infohash) || x.IsRemoved(r.Infohash) {
-		return
-	}
-	rec := store.Held{
-		Infohash: r.Infohash, Map: r.Torrents.Digest, Size: r.Size,
-		Root: image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size},
-	}
-	hold, _, err := x.ReadLocalImage(rec)
-	if err != nil {
-		x.log.Debug("own image is incomplete on the disk", "digest", rec.Root.Digest, "err", err)
-		return
-	}
-	if _, err := x.Register(ctx, hold.Map, rec.Map); err != nil {
-		x.log.Warn("cannot seed your own image", "digest", rec.Root.Digest, "err", err)
-	}
-}
-
-// Unregister removes an image from the inventory. Its files stay until their disk space is needed.
-func (s *Seeder) Unregister(ctx context.Context, ih metainfo.Infohash) error {
-	hold, held := s.Inventory.Get(ih)
-	if !held {
-		return nil
-	}
-	if err := s.DeleteRecord(hold); err != nil {
-		return fmt.Errorf("removing the record of an image: %w", err)
-	}
-	s.Inventory.Remove(ih)
-	if s.deps.Net != nil && s.deps.Swarm != nil {
-		s.Unseed(ctx, ih, hold)
-	}
-	return nil
-}
-
-// ReadLocalImage returns the stored image that the database record rec describes, and its infohash. It fails if the
-// image's blob list or any of its blobs is missing.
-func (s *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash, error) {
-	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil {
-		return nil, ih, err
-	}
-	m, err := s.ReadMap(rec.Map)
-	if err != nil {
-		return nil, ih, fmt.Errorf("reading its torrent map: %w", err)
-	}
-	return &LocalImage{Record: rec, Map: m}, ih, s.CheckBlobsExist(m.Blobs)
-}
-
-// CheckBlobsExist returns an error unless all blobs are stored and have the expected size.
-func (s *Seeder) CheckBlobsExist(blobs []image.TorrentBlob) error {
-	for _, b := range blobs {
-		size, err := s.deps.Blobs.Stat(b.Digest)
-		if err != nil {
-			return fmt.Errorf("looking for blob %s: %w", b.Digest, err)
-		}
-		if size != b.Size {
-			return fmt.Errorf("blob %s has %d bytes instead of %d", b.Digest, size, b.Size)
-		}
-	}
-	return nil
-}
-
-// ReadMap reads blob d and parses it as a torrent map, the list of an image's blobs and their torrents.
-func (s *Seeder) ReadMap(d digest.Digest) (image.TorrentMap, error) {
-	b, err := s.ReadBlob(d, image.MaxManifest)
-	if err != nil {
-		return image.TorrentMap{}, err
-	}
-	return image.ParseTorrentMap(b)
 }

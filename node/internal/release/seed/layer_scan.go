@@ -51,13 +51,13 @@ func (c *layerScan) Write(b []byte) (int, error) {
 }
 
 // scanLayer describes the tar in a layer of any format. The result lacks its Info if that takes a second pass.
-func (s *Seeder) scanLayer(c *layerScan) (t *Tar, err error) {
+func (x *Tars) scanLayer(c *layerScan) (t *Tar, err error) {
 	r := bufio.NewReader(c)
 	switch format, _ := layerindex.Detect(r); format { // c keeps the error
 	case layerindex.Gzip:
 		t, err = c.scanGzip(r)
 	case layerindex.Zstd:
-		t, err = s.scanZstd(c, r)
+		t, err = x.scanZstd(c, r)
 	default:
 		if t, err = c.scanTar(r, c.size); err == nil && t.Digest != c.layer {
 			err = blobs.ErrDigestMismatch

@@ -45,7 +45,7 @@ func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
 // FindHolders briefly searches the DHT for nodes that have an image, so that HoldersOf can return them. It does
 // nothing if the image is local or a holder is known.
 func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
-	if _, here := s.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 ||
+	if _, here := s.deps.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 ||
 		len(s.HoldersOf(ih, 1)) > 0 {
 		return
 	}
@@ -58,16 +58,16 @@ func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
 // LinkTo returns a magnet link for an image that need not be local. The link names known holders, and this node,
 // through which more can be found. It has this node's BitTorrent addresses and web seeds only if the image is local.
 func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
-	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: s.Links.Trackers}
+	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: s.links.Trackers}
 	if s.deps.Catalog.IsPrivate() {
 		m.Network = s.deps.Ledger.Network()
 	}
-	if s.Links.Peers != nil {
-		m.Addrs, m.Peers = s.Links.Peers()
+	if s.links.Peers != nil {
+		m.Addrs, m.Peers = s.links.Peers()
 	}
 	others := s.HoldersOf(ih, maxLinkOthers)
-	if _, here := s.Inventory.Complete(ih); here {
-		m.WebSeeds = s.Links.WebSeeds
+	if _, here := s.deps.Inventory.Complete(ih); here {
+		m.WebSeeds = s.links.WebSeeds
 		m.Addrs = slices.Concat(m.Addrs, others)
 		m = withTracker(m)
 	} else {
@@ -80,7 +80,7 @@ func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name strin
 
 // LinkVia returns m with another node's libp2p address and BitTorrent addresses in place of those that it had.
 func (s *Seeder) LinkVia(m metainfo.Magnet, address string, bittorrent []string) metainfo.Magnet {
-	m.Addrs, m.Peers, m.Trackers = []string{address}, nil, s.Links.Trackers
+	m.Addrs, m.Peers, m.Trackers = []string{address}, nil, s.links.Trackers
 	for _, text := range bittorrent {
 		if at, err := netip.ParseAddrPort(text); err == nil && at.Addr().Zone() == "" && len(m.Peers) < maxLinkNodes {
 			m.Peers = append(m.Peers, at.String())

@@ -166,7 +166,7 @@ func (a *logAnnouncer) addAuthorsInUse(to map[ledger.AuthorID]bool, releases []s
 // Publishers returns the authors from whom the user has fetched the stored images, including revoked ones.
 func (s *Seeder) Publishers() map[ledger.AuthorID]bool {
 	all := map[ledger.AuthorID]bool{}
-	for _, hold := range s.Inventory.All() {
+	for _, hold := range s.deps.Inventory.All() {
 		s.logs.addAuthorsInUse(all, s.logs.releasesOf(hold.Record.Infohash))
 	}
 	return all

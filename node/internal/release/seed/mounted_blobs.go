@@ -18,8 +18,8 @@ const MountedKey = "mounted/"
 const HeldKey = "loop-held/"
 
 // MountedBlobs lists the blobs that podman's mounted layers need. They stay on disk even if their images are removed.
-func (s *Seeder) MountedBlobs() (all []digest.Digest, err error) {
-	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (li *LocalImages) MountedBlobs() (all []digest.Digest, err error) {
+	err = li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for d := range kv.Keys(tx, HeldKey, "") {
 			all = append(all, digest.Digest(d))
 		}

@@ -16,38 +16,38 @@ const nameKey = "name/"
 func (c NamedImage) FullName() string { return c.Repo().String() + ":" + c.Release.Tag }
 
 // RecordName saves c's name as a local name of its image. A failure only loses that name, and is logged.
-func (s *Seeder) RecordName(c NamedImage) {
+func (li *LocalImages) RecordName(c NamedImage) {
 	key, infohash := nameKey+c.FullName(), c.Release.Infohash
-	if c.Release.Tag == "" || s.LookupName(c.FullName()) == infohash {
+	if c.Release.Tag == "" || li.LookupName(c.FullName()) == infohash {
 		return
 	}
-	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
-		s.log.Warn("cannot save the name of an image", "infohash", infohash, "err", err)
+	if err := li.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
+		li.log.Warn("cannot save the name of an image", "infohash", infohash, "err", err)
 	}
 }
 
 // LookupName returns the infohash of the image with the given local name, or "".
-func (s *Seeder) LookupName(name string) (infohash string) {
-	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (li *LocalImages) LookupName(name string) (infohash string) {
+	err := li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(nameKey + name)
 		infohash = string(b)
 		return err
 	})
 	if err != nil && !errors.Is(err, kv.ErrNotFound) {
-		s.log.Warn("cannot read the saved name of an image", "err", err)
+		li.log.Warn("cannot read the saved name of an image", "err", err)
 	}
 	return infohash
 }
 
 // NamesOf returns the local names of an image.
-func (s *Seeder) NamesOf(infohash string) (names []string, err error) {
-	return s.names(func(of string) bool { return of == infohash })
+func (li *LocalImages) NamesOf(infohash string) (names []string, err error) {
+	return li.names(func(of string) bool { return of == infohash })
 }
 
 // AllNames returns a map from each local image name to its infohash.
-func (s *Seeder) AllNames() (infohashes map[string]string, err error) {
+func (li *LocalImages) AllNames() (infohashes map[string]string, err error) {
 	infohashes = map[string]string{}
-	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err = li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for name, infohash := range tx.Each(nameKey, "") {
 			infohashes[name] = string(infohash)
 		}
@@ -56,8 +56,8 @@ func (s *Seeder) AllNames() (infohashes map[string]string, err error) {
 	return infohashes, err
 }
 
-func (s *Seeder) names(is func(infohash string) bool) (names []string, err error) {
-	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (li *LocalImages) names(is func(infohash string) bool) (names []string, err error) {
+	err = li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for name, infohash := range tx.Each(nameKey, "") {
 			if is(string(infohash)) {
 				names = append(names, name)
@@ -69,9 +69,9 @@ func (s *Seeder) names(is func(infohash string) bool) (names []string, err error
 }
 
 // RemoveNames deletes local image names. The images stay.
-func (s *Seeder) RemoveNames(names ...string) error {
+func (li *LocalImages) RemoveNames(names ...string) error {
 	for some := range slices.Chunk(names, 1000) { // stay within the transaction size limit
-		err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error {
+		err := kv.MakeRoom(li.deps.Store.Storage(), func(tx kv.Txn) error {
 			var errs []error
 			for _, name := range some {
 				errs = append(errs, tx.Delete(nameKey+name))
@@ -86,10 +86,10 @@ func (s *Seeder) RemoveNames(names ...string) error {
 }
 
 // PruneNames deletes the names of images that are not stored completely.
-func (s *Seeder) PruneNames() error {
-	names, err := s.names(func(infohash string) bool { return !s.Inventory.HasComplete(infohash) })
+func (li *LocalImages) PruneNames() error {
+	names, err := li.names(func(infohash string) bool { return !li.deps.Inventory.HasComplete(infohash) })
 	if err != nil {
 		return err
 	}
-	return s.RemoveNames(names...)
+	return li.RemoveNames(names...)
 }

@@ -71,56 +71,56 @@ func (o *overflow) remove(d digest.Digest) {
 }
 
 // PutDocument caches b as the small blob d. If the error satisfies [errdefs.IsFull], b is in the overflow instead.
-func (s *Seeder) PutDocument(ctx context.Context, d digest.Digest, b []byte) error {
-	return s.afterPut(d, b, PutCached(ctx, s.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
+func (c *Content) PutDocument(ctx context.Context, d digest.Digest, b []byte) error {
+	return c.afterPut(d, b, PutCached(ctx, c.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
 }
 
-// CacheDocument is [Seeder.PutDocument], but does not wait for the disk. Record d's origin first.
-func (s *Seeder) CacheDocument(ctx context.Context, d digest.Digest, b []byte) error {
-	return s.afterPut(d, b, s.deps.Blobs.PutUnsynced(ctx, d, b))
+// CacheDocument is [Content.PutDocument], but does not wait for the disk. Record d's origin first.
+func (c *Content) CacheDocument(ctx context.Context, d digest.Digest, b []byte) error {
+	return c.afterPut(d, b, c.deps.Blobs.PutUnsynced(ctx, d, b))
 }
 
 // afterPut updates the overflow with err, the result of storing b as d.
-func (s *Seeder) afterPut(d digest.Digest, b []byte, err error) error {
+func (c *Content) afterPut(d digest.Digest, b []byte, err error) error {
 	switch {
 	case err == nil:
-		s.overflow.remove(d)
+		c.overflow.remove(d)
 	case errdefs.IsFull(err) && d.Algorithm().FromBytes(b) != d:
 		return blobs.ErrDigestMismatch
 	case errdefs.IsFull(err):
-		s.overflow.add(d, b)
+		c.overflow.add(d, b)
 	}
 	return errdefs.SpaceError(err)
 }
 
 // FlushDocument moves d into the store, if it is in the overflow.
-func (s *Seeder) FlushDocument(ctx context.Context, d digest.Digest) error {
-	if b, ok := s.overflow.get(d); ok {
-		if err := s.deps.Blobs.Sync(); err != nil { // its origin first
+func (c *Content) FlushDocument(ctx context.Context, d digest.Digest) error {
+	if b, ok := c.overflow.get(d); ok {
+		if err := c.deps.Blobs.Sync(); err != nil { // its origin first
 			return errdefs.SpaceError(err)
 		}
-		return s.afterPut(d, b, s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+		return c.afterPut(d, b, c.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 	}
 	return nil
 }
 
 // InOverflow reports whether d is in the overflow. It does not mark d as used.
-func (s *Seeder) InOverflow(d digest.Digest) bool { return s.overflow.has(d) }
+func (c *Content) InOverflow(d digest.Digest) bool { return c.overflow.has(d) }
 
 // HasDocument reports whether d is in the store or the overflow with the expected size, and marks it as used.
-func (s *Seeder) HasDocument(d image.Descriptor) bool {
-	if b, ok := s.overflow.get(d.Digest); ok {
+func (c *Content) HasDocument(d image.Descriptor) bool {
+	if b, ok := c.overflow.get(d.Digest); ok {
 		return int64(len(b)) == d.Size
 	}
-	size, err := s.deps.Blobs.Use(d.Digest)
+	size, err := c.deps.Blobs.Use(d.Digest)
 	return err == nil && size == d.Size
 }
 
 // OpenDocument is [access.Gate.Open] for a blob that may be in the overflow.
-func (s *Seeder) OpenDocument(
+func (c *Content) OpenDocument(
 	ctx context.Context, gate *access.Gate, who access.Requester, repository string, d digest.Digest,
 ) (transfers.Content, error) {
-	return s.overflow.open(func(d digest.Digest) (*os.File, error) { return gate.Open(ctx, who, repository, d) }, d)
+	return c.overflow.open(func(d digest.Digest) (*os.File, error) { return gate.Open(ctx, who, repository, d) }, d)
 }
 
 // open opens d with stored. It uses the overflow only if stored allows the read, but finds no file.

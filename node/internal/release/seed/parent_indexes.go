@@ -1,14 +1,12 @@
 package seed
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -19,41 +17,28 @@ import (
 const parentIndexKey = "beside/"
 
 // AddParentIndex records the upstream index named in share, if any, so that it is kept and served with image ih.
-func (s *Seeder) AddParentIndex(ih metainfo.Infohash, share *ledger.Share) {
-	if share == nil || share.Index == nil || !s.Inventory.addParentIndex(ih, share.Index.Digest) {
+func (li *LocalImages) AddParentIndex(ih metainfo.Infohash, share *ledger.Share) {
+	if share == nil || share.Index == nil || !li.deps.Inventory.addParentIndex(ih, share.Index.Digest) {
 		return
 	}
 	key := parentIndexKey + ih.String() + "/" + share.Index.Digest.String()
-	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
-		s.log.Warn("cannot save the index of a shared tag; the node will not share it after a restart",
+	if err := li.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
+		li.log.Warn("cannot save the index of a shared tag; the node will not share it after a restart",
 			"infohash", ih, "err", err)
 	}
 }
 
-// CheckIndexContains returns an error unless the locally stored index lists manifest d.
-func (s *Seeder) CheckIndexContains(index, d digest.Digest) error {
-	b, err := s.ReadBlob(index, image.MaxManifest)
-	if err != nil {
-		return err
-	}
-	doc, err := image.Parse("", b)
-	if err == nil && !slices.ContainsFunc(doc.Manifests, func(m image.Descriptor) bool { return m.Digest == d }) {
-		err = fmt.Errorf("%s is not in it", d)
-	}
-	return err
-}
-
 // loadParentIndexes reads from the database which upstream multi-platform indexes list each local image. It deletes
 // the records of removed images.
-func loadParentIndexes(x *Seeder) error {
+func (li *LocalImages) loadParentIndexes() error {
 	var stale []string
-	err := x.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key := range tx.Each(parentIndexKey, "") {
 			of, d, _ := strings.Cut(key, "/")
 			ih, err := metainfo.ParseInfohash(of)
 			if err == nil {
-				if _, held := x.Inventory.Get(ih); held {
-					x.Inventory.addParentIndex(ih, digest.Digest(d))
+				if _, held := li.deps.Inventory.Get(ih); held {
+					li.deps.Inventory.addParentIndex(ih, digest.Digest(d))
 					continue
 				}
 			}
@@ -64,7 +49,7 @@ func loadParentIndexes(x *Seeder) error {
 	if err != nil {
 		return err
 	}
-	return DeleteKeys(x.deps.Store.Storage(), stale)
+	return DeleteKeys(li.deps.Store.Storage(), stale)
 }
 
 // keysPerTxn is how many small records are written in one transaction, whose size is limited.

@@ -12,8 +12,8 @@ import (
 const PinKey = "pin/"
 
 // IsPinned reports whether the user pinned the image with the given root digest. It returns true after a read error.
-func (s *Seeder) IsPinned(root digest.Digest) bool {
-	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (li *LocalImages) IsPinned(root digest.Digest) bool {
+	err := li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(PinKey + root.String())
 		return err
 	})

@@ -58,13 +58,13 @@ func (p *Selection) Filter(m image.TorrentMap) image.TorrentMap {
 }
 
 // SelectPlatform applies pick to an image whose manifests are local. It returns nil if the whole image is needed.
-func (s *Seeder) SelectPlatform(
+func (li *LocalImages) SelectPlatform(
 	ctx context.Context, root image.Descriptor, m image.TorrentMap, pick Picker,
 ) (*Selection, error) {
 	if pick == nil {
 		return nil, nil
 	}
-	get := s.DocumentsBehind(s.ReleaseGate(m.Blobs))
+	get := li.deps.Content.DocumentsBehind(li.deps.Gates.ReleaseGate(m.Blobs))
 	d, err := pick(ctx, root, get)
 	if err != nil {
 		return nil, err
@@ -83,31 +83,31 @@ func (s *Seeder) SelectPlatform(
 
 // SelectLocal returns the partially stored image ih, if it includes the platform that pick selects. r is the
 // image's release, and root its index.
-func (s *Seeder) SelectLocal(
+func (li *LocalImages) SelectLocal(
 	ctx context.Context, r *ledger.Release, root image.Descriptor, ih metainfo.Infohash, pick Picker,
 ) (*LocalImage, bool) {
-	if hold, ok := s.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != r.Image.Digest {
+	if hold, ok := li.deps.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != r.Image.Digest {
 		return nil, false
 	}
-	d, err := pick(ctx, root, s.DocumentsBehind(s.GateOf(r)))
+	d, err := pick(ctx, root, li.deps.Content.DocumentsBehind(li.deps.Gates.GateOf(r)))
 	if err != nil {
 		return nil, false
 	}
-	return s.localSubset(ctx, ih, d)
+	return li.localSubset(ctx, ih, d)
 }
 
 // RegisterSelection adds the downloaded platform p of an image to the inventory. The caller has verified the blobs'
 // digests. RegisterSelection also checks their infohashes against m, because peers request layers by infohash. If all
 // platforms are now stored, it returns nil and the caller must register the whole image. A wrong infohash is an
 // [ErrTorrentMismatch].
-func (s *Seeder) RegisterSelection(
+func (li *LocalImages) RegisterSelection(
 	ctx context.Context, m image.TorrentMap, mapDigest digest.Digest, p *Selection,
 ) (*LocalImage, error) {
-	if p == nil || s.CheckBlobsExist(m.Blobs) == nil {
+	if p == nil || li.deps.Content.CheckBlobsExist(m.Blobs) == nil {
 		return nil, nil
 	}
 	for _, b := range p.Filter(m).Blobs {
-		ih, err := s.layerTorrent(ctx, b.Digest, b.Size)
+		ih, err := li.deps.Content.layerTorrent(ctx, b.Digest, b.Size)
 		if err != nil {
 			return nil, fmt.Errorf("verifying %s: %w", b.Digest, err)
 		}
@@ -115,5 +115,5 @@ func (s *Seeder) RegisterSelection(
 			return nil, ErrTorrentMismatch
 		}
 	}
-	return s.registerPlatform(m, mapDigest, p.platforms, p.manifest)
+	return li.registerPlatform(m, mapDigest, p.platforms, p.manifest)
 }

@@ -89,17 +89,17 @@ func (li *LocalImage) HasManifest(manifest digest.Digest) bool {
 
 // FillLocalStatus sets f.Local if image ih is complete, or f.LocalPlatforms if it is partially stored. Otherwise it
 // sets f.NoHolder from what the node remembers. It sends no request.
-func (s *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
-	hold, ok := s.Inventory.Get(ih)
-	f.NoHolder = !ok && s.availability.isUnanswered(ih)
+func (li *LocalImages) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
+	hold, ok := li.deps.Inventory.Get(ih)
+	f.NoHolder = !ok && li.availability.isUnanswered(ih)
 	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
 		f.LocalPlatforms = hold.Subset.Platforms
 	}
 }
 
 // HasPlatform reports whether image ih is stored for platform, matching the platform as a fetch would.
-func (s *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool {
-	hold, ok := s.Inventory.Get(ih)
+func (li *LocalImages) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool {
+	hold, ok := li.deps.Inventory.Get(ih)
 	if !ok || hold.Subset == nil {
 		return ok
 	}
@@ -107,37 +107,37 @@ func (s *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform
 	if err != nil || pick == nil {
 		return false
 	}
-	d, err := pick(ctx, RootOf(hold.Map), s.ReadDocument)
+	d, err := pick(ctx, RootOf(hold.Map), li.deps.Content.ReadDocument)
 	return err == nil && hold.HasManifest(d)
 }
 
 // IsSubsetIntact reports whether a partially stored image still has all its recorded blobs. If not, it must be fetched
 // again.
-func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool {
-	hold, ok := s.Inventory.Get(ih)
+func (li *LocalImages) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool {
+	hold, ok := li.deps.Inventory.Get(ih)
 	if !ok {
 		return false
 	}
-	s.verifySuspects(ctx, hold.Map.Blobs)
-	return s.CheckBlobsExist(hold.Map.Blobs) == nil
+	li.verifySuspects(ctx, hold.Map.Blobs)
+	return li.deps.Content.CheckBlobsExist(hold.Map.Blobs) == nil
 }
 
 // registerPlatform records, in memory and in the database, that the platform with the given manifest is stored. m is
 // the verified image's blob list, and the slice all describes every platform. The caller must have stored the
 // platform's blobs and torrents, and must hold a lease that protects them from garbage collection.
-func (s *Seeder) registerPlatform(
+func (li *LocalImages) registerPlatform(
 	m image.TorrentMap, mapDigest digest.Digest, all []PlatformManifest, manifest digest.Digest,
 ) (*LocalImage, error) {
-	s.subsetMu.Lock()
-	defer s.subsetMu.Unlock()
+	li.subsetMu.Lock()
+	defer li.subsetMu.Unlock()
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
 	}
 	manifests := []digest.Digest{manifest}
-	if old, here := s.Inventory.Get(ih); here {
+	if old, here := li.deps.Inventory.Get(ih); here {
 		if old.HasManifest(manifest) {
-			s.UseLocal(ih)
+			li.UseLocal(ih)
 			return old, nil
 		}
 		// The infohash of a partial image is unverified. Another map may add unproven blobs to the same manifests.
@@ -145,30 +145,30 @@ func (s *Seeder) registerPlatform(
 			manifests = append(manifests, old.Subset.manifests...)
 		}
 	}
-	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC()}
+	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: li.deps.Clock.Now().UTC()}
 	hold := subsetOf(rec, m, all, manifests)
 	b := peers.Encode(subsetRecord{Held: rec, Manifests: manifests})
-	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
+	if err := li.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
 		return nil, fmt.Errorf("recording a part of the image: %w", errdefs.SpaceError(err))
 	}
-	s.Inventory.Add(ih, hold)
-	s.UseLocal(ih)
-	s.clearRemoved(m.Infohash)
+	li.deps.Inventory.Add(ih, hold)
+	li.UseLocal(ih)
+	li.clearRemoved(m.Infohash)
 	return hold, nil
 }
 
 // localSubset returns the partially stored image ih if it has all blobs that manifest needs. It reports false if any
 // were lost, so that they are fetched again.
-func (s *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
-	hold, ok := s.Inventory.Get(ih)
+func (li *LocalImages) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
+	hold, ok := li.deps.Inventory.Get(ih)
 	if !ok || hold.Subset == nil || !hold.HasManifest(manifest) {
 		return nil, false
 	}
-	s.UseLocal(ih)
+	li.UseLocal(ih)
 	needed := filterBlobs(hold.Subset.FullMap, hold.Subset.platformManifests, []digest.Digest{manifest})
-	s.verifySuspects(ctx, needed)
-	if err := s.CheckBlobsExist(needed); err != nil {
-		s.log.Warn("a part of an image was lost", "infohash", ih, "err", err)
+	li.verifySuspects(ctx, needed)
+	if err := li.deps.Content.CheckBlobsExist(needed); err != nil {
+		li.log.Warn("a part of an image was lost", "infohash", ih, "err", err)
 		return nil, false
 	}
 	return hold, true
@@ -176,12 +176,12 @@ func (s *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest
 
 // loadSubsets adds the partially stored images to the inventory at startup. It skips platforms with missing files,
 // which can be fetched again.
-func (s *Seeder) loadSubsets() error {
+func (li *LocalImages) loadSubsets() error {
 	var stale []string
-	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(subsetKey, "") {
-			if err := s.loadSubset(b); err != nil {
-				s.log.Warn("files are missing from an image that is partly here", "infohash", key, "err", err)
+			if err := li.loadSubset(b); err != nil {
+				li.log.Warn("files are missing from an image that is partly here", "infohash", key, "err", err)
 				stale = append(stale, subsetKey+key)
 			}
 		}
@@ -190,15 +190,15 @@ func (s *Seeder) loadSubsets() error {
 	if err != nil {
 		return err
 	}
-	return DeleteKeys(s.deps.Store.Storage(), stale)
+	return DeleteKeys(li.deps.Store.Storage(), stale)
 }
 
-func (s *Seeder) loadSubset(b []byte) error {
+func (li *LocalImages) loadSubset(b []byte) error {
 	rec, err := decodeSubset(b)
 	if err != nil {
 		return err
 	}
-	hold, err := s.readSubset(rec)
+	hold, err := li.readSubset(rec)
 	if err != nil {
 		return err
 	}
@@ -206,26 +206,26 @@ func (s *Seeder) loadSubset(b []byte) error {
 	if err != nil {
 		return err
 	}
-	s.Inventory.Add(ih, hold) // no effect if the image is complete and a crash left this record behind
-	if at := s.LastAccess(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
-		s.Inventory.Use(ih, at)
+	li.deps.Inventory.Add(ih, hold) // no effect if the image is complete and a crash left this record behind
+	if at := li.LastAccess(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
+		li.deps.Inventory.Use(ih, at)
 	}
 	return nil
 }
 
 // readSubset returns the image of rec, limited to the platforms whose blobs are all still on disk.
-func (s *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
-	m, err := s.ReadMap(rec.Held.Map)
+func (li *LocalImages) readSubset(rec subsetRecord) (*LocalImage, error) {
+	m, err := li.deps.Content.ReadMap(rec.Held.Map)
 	if err != nil {
 		return nil, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	all, err := PlatformManifests(context.Background(), RootOf(m), s.ReadDocument)
+	all, err := PlatformManifests(context.Background(), RootOf(m), li.deps.Content.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
 	var whole []digest.Digest
 	for _, manifest := range rec.Manifests {
-		if err = s.CheckBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
+		if err = li.deps.Content.CheckBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
 			whole = append(whole, manifest)
 		}
 	}
@@ -236,9 +236,9 @@ func (s *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 }
 
 // DeleteRecord deletes the database record of a local image.
-func (s *Seeder) DeleteRecord(hold *LocalImage) error {
+func (li *LocalImages) DeleteRecord(hold *LocalImage) error {
 	if hold.Subset == nil {
-		return s.deps.Store.DeleteHeld(hold.Record.Infohash)
+		return li.deps.Store.DeleteHeld(hold.Record.Infohash)
 	}
-	return DeleteKeys(s.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
+	return DeleteKeys(li.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
 }

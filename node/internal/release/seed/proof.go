@@ -21,45 +21,45 @@ import (
 // which cannot be computed from the digest.
 
 // ReleaseGate returns a gate to the stored blobs of an unverified release, whose torrent map has the blobs listed.
-func (s *Seeder) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
+func (g *Gates) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
 	byDigest := make(map[digest.Digest]image.TorrentBlob, len(listed))
 	for _, b := range listed {
 		byDigest[b.Digest] = b
 	}
-	return s.GateTo(func(ctx context.Context, d digest.Digest) bool {
+	return g.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		b, ok := byDigest[d]
-		return s.IsPublic(ctx, d) || ok && s.matchesStored(ctx, b)
+		return g.IsPublic(ctx, d) || ok && g.matchesStored(ctx, b)
 	})
 }
 
-// GateOf is [Seeder.ReleaseGate] for a release whose torrent map may be missing.
-func (s *Seeder) GateOf(r *ledger.Release) *access.Gate {
-	m, _ := s.ReadMap(r.Torrents.Digest) // without it, only public blobs open
-	return s.ReleaseGate(m.Blobs)
+// GateOf is [Gates.ReleaseGate] for a release whose torrent map may be missing.
+func (g *Gates) GateOf(r *ledger.Release) *access.Gate {
+	m, _ := g.deps.Content.ReadMap(r.Torrents.Digest) // without it, only public blobs open
+	return g.ReleaseGate(m.Blobs)
 }
 
 // gateOfAny returns a gate to the stored blobs that any of the releases proves.
-func (s *Seeder) gateOfAny(releases []*ledger.Release) *access.Gate {
-	gates := []*access.Gate{s.GateTo(s.IsPublic)}
+func (g *Gates) gateOfAny(releases []*ledger.Release) *access.Gate {
+	gates := []*access.Gate{g.GateTo(g.IsPublic)}
 	for _, r := range releases {
-		gates = append(gates, s.GateOf(r))
+		gates = append(gates, g.GateOf(r))
 	}
-	return s.GateTo(func(ctx context.Context, d digest.Digest) bool {
-		return slices.ContainsFunc(gates, func(g *access.Gate) bool { return g.Allows(ctx, self, "", d) })
+	return g.GateTo(func(ctx context.Context, d digest.Digest) bool {
+		return slices.ContainsFunc(gates, func(gate *access.Gate) bool { return gate.Allows(ctx, self, "", d) })
 	})
 }
 
 // OriginGate returns a gate to the stored blobs that came with the image root from a registry, or that one of its
 // releases proves. It reports false if root came from neither a registry nor a release.
-func (s *Seeder) OriginGate(root digest.Digest) (_ *access.Gate, ok bool, _ error) {
-	from := s.deps.Origins.Of(root)
-	releases, err := s.releasesOf(root)
+func (g *Gates) OriginGate(root digest.Digest) (_ *access.Gate, ok bool, _ error) {
+	from := g.deps.Origins.Of(root)
+	releases, err := g.releasesOf(root)
 	if err != nil || len(from)+len(releases) == 0 {
 		return nil, false, err
 	}
-	proven := s.gateOfAny(releases)
-	return s.GateTo(func(ctx context.Context, d digest.Digest) bool {
-		return cameAlong(from, s.deps.Origins.Of(d)) || proven.Allows(ctx, self, "", d)
+	proven := g.gateOfAny(releases)
+	return g.GateTo(func(ctx context.Context, d digest.Digest) bool {
+		return cameAlong(from, g.deps.Origins.Of(d)) || proven.Allows(ctx, self, "", d)
 	}), true, nil
 }
 
@@ -72,14 +72,14 @@ func cameAlong(manifest, blob []access.Origin) bool {
 }
 
 // releasesOf returns one release of image root for each torrent map that the local logs have for it.
-func (s *Seeder) releasesOf(root digest.Digest) ([]*ledger.Release, error) {
-	places, err := s.deps.Store.ReleasesOfDigest(root)
+func (g *Gates) releasesOf(root digest.Digest) ([]*ledger.Release, error) {
+	places, err := g.deps.Store.ReleasesOfDigest(root)
 	if err != nil {
 		return nil, err
 	}
 	byMap := map[digest.Digest]*ledger.Release{}
 	for _, at := range places {
-		e, _, err := s.deps.Catalog.EntryAt(store.EntryAt(at))
+		e, _, err := g.deps.Catalog.EntryAt(store.EntryAt(at))
 		if err != nil {
 			return nil, err
 		}
@@ -91,28 +91,28 @@ func (s *Seeder) releasesOf(root digest.Digest) ([]*ledger.Release, error) {
 }
 
 // ReadReleased reads the stored blob d, of at most limit bytes, if it is public or a release of image root proves it.
-func (s *Seeder) ReadReleased(ctx context.Context, root, d digest.Digest, limit int64) (_ []byte, err error) {
+func (g *Gates) ReadReleased(ctx context.Context, root, d digest.Digest, limit int64) (_ []byte, err error) {
 	var releases []*ledger.Release
-	if !s.IsPublic(ctx, d) {
-		if releases, err = s.releasesOf(root); err != nil {
+	if !g.IsPublic(ctx, d) {
+		if releases, err = g.releasesOf(root); err != nil {
 			return nil, err
 		}
 	}
-	return s.ReadBehind(ctx, s.gateOfAny(releases), self, d, limit)
+	return g.deps.Content.ReadBehind(ctx, g.gateOfAny(releases), self, d, limit)
 }
 
 // matchesStored reports whether b has the size and infohash of the stored blob with its digest.
-func (s *Seeder) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
-	inMemory := s.InOverflow(b.Digest)
-	if size, err := s.deps.Blobs.Stat(b.Digest); !inMemory && (err != nil || size != b.Size) {
+func (g *Gates) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
+	inMemory := g.deps.Content.InOverflow(b.Digest)
+	if size, err := g.deps.Blobs.Stat(b.Digest); !inMemory && (err != nil || size != b.Size) {
 		return false
 	}
 	if b.Size > peers.MaxDirectLayer && !inMemory {
-		infohash, _ := s.layerTorrent(ctx, b.Digest, b.Size) // it counts even if it cannot be saved
+		infohash, _ := g.deps.Content.layerTorrent(ctx, b.Digest, b.Size) // it counts even if it cannot be saved
 		return infohash != "" && infohash == b.Infohash
 	}
 	// Hashing a small blob costs less than saving its torrent.
-	content, err := s.ReadBlob(b.Digest, b.Size)
+	content, err := g.deps.Content.ReadBlob(b.Digest, b.Size)
 	if ok := err == nil && int64(len(content)) == b.Size; !ok || b.Size == 0 {
 		return ok
 	}
@@ -121,14 +121,7 @@ func (s *Seeder) matchesStored(ctx context.Context, b image.TorrentBlob) bool {
 }
 
 // IsWithheld reports whether blob d is stored, but gate does not let who read it.
-func (s *Seeder) IsWithheld(ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest) bool {
-	isStored := func() bool { _, err := s.deps.Blobs.Stat(d); return err == nil }
+func (g *Gates) IsWithheld(ctx context.Context, gate *access.Gate, who access.Requester, d digest.Digest) bool {
+	isStored := func() bool { _, err := g.deps.Blobs.Stat(d); return err == nil }
 	return isStored() && !gate.Allows(ctx, who, "", d) && isStored() // the proof quarantines a damaged blob
-}
-
-// DocumentsBehind returns a getter of the manifests and configs that gate lets this node read.
-func (s *Seeder) DocumentsBehind(gate *access.Gate) image.Getter {
-	return func(ctx context.Context, d image.Descriptor) ([]byte, error) {
-		return s.ReadBehind(ctx, gate, self, d.Digest, image.MaxManifest)
-	}
 }

@@ -1,42 +1,12 @@
 package seed
 
 import (
-	"context"
-	"errors"
-	"runtime"
-	"sync/atomic"
-
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
-
-// CheckLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
-// damaged.
-func (s *Seeder) CheckLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
-	var damaged atomic.Bool
-	var g errgroup.Group
-	g.SetLimit(runtime.GOMAXPROCS(0))
-	for _, b := range all {
-		g.Go(func() error {
-			switch err := s.deps.Blobs.CheckCached(ctx, b.Digest, checkProgress(b, report)); {
-			case errors.Is(err, blobs.ErrDigestMismatch):
-				damaged.Store(true)
-			case !errors.Is(err, blobs.ErrNotFound):
-				return err
-			}
-			return nil
-		})
-	}
-	if err := g.Wait(); err != nil && ctx.Err() == nil {
-		s.log.Warn("cannot check a blob", "err", err)
-	}
-	return damaged.Load()
-}
 
 // checkProgressStep is how many bytes of stored blobs are verified between two progress reports. The reports also keep
 // a fetch from timing out.
@@ -54,9 +24,9 @@ func checkProgress(b image.TorrentBlob, report func(transfers.Progress)) func(n 
 
 // OnTorrentRequested schedules a check for disk corruption in the blobs of torrent ih, which a peer has requested.
 func (s *Seeder) OnTorrentRequested(ih metainfo.Infohash) {
-	if d, ok := s.Inventory.LayerBlob(ih); ok {
+	if d, ok := s.deps.Inventory.LayerBlob(ih); ok {
 		s.deps.Blobs.CheckLater(d)
-	} else if hold, ok := s.Inventory.Complete(ih); ok {
+	} else if hold, ok := s.deps.Inventory.Complete(ih); ok {
 		for _, b := range hold.Map.Blobs {
 			s.deps.Blobs.CheckLater(b.Digest)
 		}
@@ -70,13 +40,13 @@ func (s *Seeder) WithdrawBlob(d digest.Digest) (incomplete []metainfo.Infohash) 
 	if s.deps.Swarm == nil {
 		return nil
 	}
-	if t, err := s.KnownLayer(d); err == nil {
+	if t, err := s.deps.Content.KnownLayer(d); err == nil {
 		if ih, err := metainfo.ParseInfohash(t.Infohash); err == nil {
 			s.deps.Swarm.Unseed(ih)
 		}
 	}
-	for _, ih := range s.Inventory.WithBlob(d) {
-		if _, ok := s.Inventory.Complete(ih); ok {
+	for _, ih := range s.deps.Inventory.WithBlob(d) {
+		if _, ok := s.deps.Inventory.Complete(ih); ok {
 			s.deps.Swarm.Unseed(ih)
 			incomplete = append(incomplete, ih)
 		}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -14,16 +12,6 @@ import (
 
 // A stored image was valid when it arrived, but its author may later revoke it or be proven to have forked the log. So
 // every server rechecks validity before serving a blob, and invalid images are no longer seeded or announced.
-
-// MayServeBlob reports whether blob d belongs to a local image that has a valid release.
-func (s *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
-	for _, ih := range s.Inventory.WithBlob(d) {
-		if s.deps.Validator.MayServe(ctx, ih) {
-			return true
-		}
-	}
-	return false
-}
 
 // OnEntries triggers a revalidation of the local images, if any of the new log entries could affect them.
 func (s *Seeder) OnEntries(entries []*ledger.Entry) {
@@ -35,7 +23,7 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 		released := authorlog.ReleaseIn(e)
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
-			if released == nil || !s.Inventory.HasComplete(released.Infohash) {
+			if released == nil || !s.deps.Inventory.HasComplete(released.Infohash) {
 				continue
 			}
 		}
@@ -74,7 +62,7 @@ func (s *Seeder) reviewLoop(ctx context.Context) {
 			s.deps.Validator.Verdicts.Invalidate()
 		case <-s.deps.Validator.Verdicts.Changed:
 		}
-		for _, hold := range s.Inventory.All() {
+		for _, hold := range s.deps.Inventory.All() {
 			if ctx.Err() != nil {
 				return
 			}
@@ -90,7 +78,7 @@ func (s *Seeder) review(ctx context.Context, hold *LocalImage) {
 		return // loadInventory parsed it
 	}
 	may := s.deps.Validator.MayServe(ctx, ih)
-	if ctx.Err() != nil || !s.Inventory.setWithdrawn(ih, !may) {
+	if ctx.Err() != nil || !s.deps.Inventory.setWithdrawn(ih, !may) {
 		return
 	}
 	if !may {
@@ -122,7 +110,7 @@ func (s *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalIm
 	s.logs.removeImage(ih)
 	s.stopRecords(ih)
 	for _, b := range hold.Map.Blobs {
-		if s.MayServeBlob(ctx, b.Digest) {
+		if s.deps.Gates.MayServeBlob(ctx, b.Digest) {
 			continue
 		}
 		s.deps.Net.StopProvide(peers.BlobKey(b.Digest))
@@ -138,7 +126,7 @@ func (s *Seeder) WithdrawBlocked(ctx context.Context) {
 	if s.deps.Swarm == nil || s.deps.Net == nil {
 		return
 	}
-	for _, hold := range s.Inventory.All() {
+	for _, hold := range s.deps.Inventory.All() {
 		if s.deps.Validator.HasBlockedEntry(hold.Record.Infohash) {
 			s.review(ctx, hold)
 		}

@@ -2,9 +2,7 @@ package seed
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
-	"path/filepath"
 	"sync"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -12,63 +10,43 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// SeederConfig configures a [Seeder].
-type SeederConfig struct {
-	// Links has the addresses that go into magnet links.
-	Links Links
-	// CacheDir is the directory for [Tar] files, which can be recreated. Without it, compressed layers get no index.
-	CacheDir string
-}
-
 // SeederDeps are the dependencies of [Seeder].
 type SeederDeps struct {
-	Me        *identity.Author
-	Store     *store.Store
-	Blobs     *blobs.Store
-	Layers    *contentstore.Overlay // Blobs, and the cached layers that only containerd stores; may be nil
-	Origins   *access.Origins
-	Ledger    *ledger.Ledger
-	Clock     clock.Source
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm     Swarm         // the BitTorrent client; nil if the node is offline
-	Pause     peers.Pause
-	Validator *authorlog.Validator
-	Catalog   *authorlog.Catalog
-	Quotas    *authorlog.Quotas
-	Syncer    *authorlog.Syncer
-	OnUpload  func(to peer.ID, d digest.Digest) // see Seeder.RecordUpload; may be nil
+	Me          *identity.Author
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm       Swarm         // the BitTorrent client; nil if the node is offline
+	Pause       peers.Pause
+	Validator   *authorlog.Validator
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Syncer      *authorlog.Syncer
+	Inventory   *Inventory
+	Content     *Content
+	Gates       *Gates
+	LocalImages *LocalImages
+	OnUpload    func(to peer.ID, d digest.Digest) // see Seeder.RecordUpload; may be nil
 	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
 	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
 }
 
-// A Seeder tracks the locally stored images, announces them and serves them to peers.
+// A Seeder announces the stored images, and serves them to peers.
 type Seeder struct {
 	deps          SeederDeps
 	log           *slog.Logger
-	Links         Links // the addresses to put in magnet links
-	Inventory     *Inventory
+	links         Links
 	announceQueue chan *LocalImage // fetched images to be announced
-	released      *access.Gate     // opens the blobs of valid releases
-	reusable      *access.Gate     // opens the layers from which downloads may copy chunks
-	overflow      *overflow
-	availability  availability
-	hashes        hashCache
-	accessTimes   accessTimes
 	dhtRecords    dhtRecords
 	logs          *logAnnouncer
-	suspects      suspectBlobs
-	tars          tarCache
-	subsetMu      sync.Mutex // serializes adding platforms to partially stored images
 }
 
 // Links holds the peer, tracker and web seed addresses for magnet links.
@@ -82,29 +60,16 @@ type Links struct {
 // maxAnnounceQueue bounds the fetched images that wait to be announced.
 const maxAnnounceQueue = 1024
 
-// NewSeeder returns a Seeder for the images that are already stored.
-func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, error) {
-	x := &Seeder{
+// NewSeeder returns a Seeder that puts the given addresses into magnet links.
+func NewSeeder(links Links, deps SeederDeps, log *slog.Logger) *Seeder {
+	return &Seeder{
 		deps:          deps,
 		log:           log,
-		Links:         cfg.Links,
-		Inventory:     NewInventory(),
+		links:         links,
 		announceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
-		overflow:      newOverflow(maxOverflowBytes),
-		availability:  newAvailability(),
 		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
-		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}
-	x.released, x.reusable = x.GateTo(x.MayServeBlob), x.GateTo(x.isReusable)
-	if cfg.CacheDir != "" {
-		x.tars.dir = filepath.Join(cfg.CacheDir, "tars")
-	}
-	deps.Blobs.HashBy(&x.hashes)
-	if err := x.loadInventory(); err != nil {
-		return nil, fmt.Errorf("loading the list of local images: %w", err)
-	}
-	return x, nil
 }
 
 // Run seeds and announces the local images that have a valid release, until ctx ends.

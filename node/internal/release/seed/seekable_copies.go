@@ -29,11 +29,11 @@ const (
 )
 
 // scanZstd describes the tar in the zstd layer r, and stores its seekable copy.
-func (s *Seeder) scanZstd(c *layerScan, r io.Reader) (*Tar, error) {
-	lease := s.deps.Blobs.NewLease().Add(c.layer)
+func (x *Tars) scanZstd(c *layerScan, r io.Reader) (*Tar, error) {
+	lease := x.deps.Blobs.NewLease().Add(c.layer)
 	defer lease.Release()
 	space := blobs.Want{Digest: digest.FromString(c.layer.String() + copySuffix), Size: c.size}
-	unreserve, err := s.deps.Blobs.ReserveCached(c.ctx, space)
+	unreserve, err := x.deps.Blobs.ReserveCached(c.ctx, space)
 	if c.ioErr = err; err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (s *Seeder) scanZstd(c *layerScan, r io.Reader) (*Tar, error) {
 		if err != nil {
 			return err
 		}
-		return durable.Write(s.TarFile(c.layer)+copySuffix, []byte(seekable), 0o600)
+		return durable.Write(x.TarFile(c.layer)+copySuffix, []byte(seekable), 0o600)
 	})
 	c.out = to
 	w := gzipat.NewWriter(c, rand.Text())
@@ -70,18 +70,18 @@ func (s *Seeder) scanZstd(c *layerScan, r io.Reader) (*Tar, error) {
 }
 
 // useCopy keeps a seekable copy until space is short. It returns false if the copy has been evicted.
-func (s *Seeder) useCopy(seekable digest.Digest) bool {
-	_, err := s.deps.Blobs.Use(seekable)
+func (x *Tars) useCopy(seekable digest.Digest) bool {
+	_, err := x.deps.Blobs.Use(seekable)
 	return seekable == "" || err == nil
 }
 
 // SeekableCopies returns the digests of the seekable copies, by layer. Some may have been evicted.
-func (s *Seeder) SeekableCopies() map[digest.Digest]digest.Digest {
+func (x *Tars) SeekableCopies() map[digest.Digest]digest.Digest {
 	copies := map[digest.Digest]digest.Digest{}
-	all, _ := os.ReadDir(s.tars.dir) // the directory may not exist
+	all, _ := os.ReadDir(x.dir) // the directory may not exist
 	for _, e := range all {
 		if layer, ok := strings.CutSuffix(e.Name(), copySuffix); ok {
-			if b, err := os.ReadFile(filepath.Join(s.tars.dir, e.Name())); err == nil {
+			if b, err := os.ReadFile(filepath.Join(x.dir, e.Name())); err == nil {
 				copies[digest.NewDigestFromEncoded(digest.SHA256, layer)] = digest.Digest(b)
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -57,28 +58,44 @@ func (t *Tar) Map() gzipat.Map {
 	return gzipat.Map{Points: t.Places, Ends: t.Ends}
 }
 
-// tarCache is the directory of cached [Tar] descriptions, with one lock per layer.
-type tarCache struct {
+// TarsDeps are the dependencies of [Tars].
+type TarsDeps struct {
+	Blobs  *blobs.Store
+	Layers *contentstore.Overlay // Blobs, and the cached layers that only containerd stores; may be nil
+}
+
+// Tars indexes the files in layers, and caches a [Tar] for each compressed one.
+type Tars struct {
+	deps  TarsDeps
 	dir   string
 	locks transfers.KeyedMutex
 }
 
+// NewTars returns a Tars whose files in cacheDir can be recreated. Without cacheDir, compressed layers get no index.
+func NewTars(cacheDir string, deps TarsDeps) *Tars {
+	x := &Tars{deps: deps}
+	if cacheDir != "" {
+		x.dir = filepath.Join(cacheDir, "tars")
+	}
+	return x
+}
+
 // TarFile returns the path of the cache file that describes a layer's uncompressed content; see [Tar].
-func (s *Seeder) TarFile(layer digest.Digest) string {
-	return filepath.Join(s.tars.dir, layer.Encoded())
+func (x *Tars) TarFile(layer digest.Digest) string {
+	return filepath.Join(x.dir, layer.Encoded())
 }
 
 // OpenLayer opens a stored layer. The file may be containerd's.
-func (s *Seeder) OpenLayer(layer digest.Digest) (*os.File, error) {
-	if s.deps.Layers != nil {
-		return s.deps.Layers.Open(layer)
+func (x *Tars) OpenLayer(layer digest.Digest) (*os.File, error) {
+	if x.deps.Layers != nil {
+		return x.deps.Layers.Open(layer)
 	}
-	return s.deps.Blobs.Open(layer)
+	return x.deps.Blobs.Open(layer)
 }
 
 // CompressionOf returns the format and the size of a stored layer.
-func (s *Seeder) CompressionOf(layer digest.Digest) (_ layerindex.Compression, size int64, _ error) {
-	f, err := s.OpenLayer(layer)
+func (x *Tars) CompressionOf(layer digest.Digest) (_ layerindex.Compression, size int64, _ error) {
+	f, err := x.OpenLayer(layer)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -92,8 +109,8 @@ func (s *Seeder) CompressionOf(layer digest.Digest) (_ layerindex.Compression, s
 }
 
 // TarOf returns the [Tar] of a local layer, computing it if it is not cached.
-func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
-	f, err := s.OpenLayer(layer)
+func (x *Tars) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
+	f, err := x.OpenLayer(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -102,24 +119,24 @@ func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.TarFrom(ctx, layer, info.Size(), f)
+	return x.TarFrom(ctx, layer, info.Size(), f)
 }
 
-// TarFrom is like [Seeder.TarOf], but reads the layer's size bytes from r, so the layer may still be downloading.
-func (s *Seeder) TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*Tar, error) {
-	return s.saveTar(ctx, layer, func(windows io.Writer) (*Tar, int64, error) {
+// TarFrom is like [Tars.TarOf], but reads the layer's size bytes from r, so the layer may still be downloading.
+func (x *Tars) TarFrom(ctx context.Context, layer digest.Digest, size int64, r io.Reader) (*Tar, error) {
+	return x.saveTar(ctx, layer, func(windows io.Writer) (*Tar, int64, error) {
 		scan := &layerScan{ctx: ctx, layer: layer, size: size, source: r, out: windows}
-		t, err := s.scanLayer(scan)
+		t, err := x.scanLayer(scan)
 		if err == nil && t.Info == nil {
-			t.Info, err = s.hashPieces(ctx, layer, t)
+			t.Info, err = x.hashPieces(ctx, layer, t)
 		}
 		return t, scan.windowBytes, err
 	})
 }
 
 // AdoptTar caches t, with the windows of its Places. The caller has verified its digest, size, index and piece hashes.
-func (s *Seeder) AdoptTar(ctx context.Context, layer digest.Digest, t *Tar, windows []byte) error {
-	_, err := s.saveTar(ctx, layer, func(w io.Writer) (*Tar, int64, error) {
+func (x *Tars) AdoptTar(ctx context.Context, layer digest.Digest, t *Tar, windows []byte) error {
+	_, err := x.saveTar(ctx, layer, func(w io.Writer) (*Tar, int64, error) {
 		n, err := w.Write(windows)
 		return t, int64(n), err
 	})
@@ -127,33 +144,33 @@ func (s *Seeder) AdoptTar(ctx context.Context, layer digest.Digest, t *Tar, wind
 }
 
 // ForgetAdopted deletes the cached [Tar] of a layer if it has adopted points, and reports whether it did.
-func (s *Seeder) ForgetAdopted(layer digest.Digest) bool {
-	if t, err := readTar(s.TarFile(layer)); err != nil || len(t.Adopted) == 0 {
+func (x *Tars) ForgetAdopted(layer digest.Digest) bool {
+	if t, err := readTar(x.TarFile(layer)); err != nil || len(t.Adopted) == 0 {
 		return false
 	}
-	return os.Remove(s.TarFile(layer)) == nil
+	return os.Remove(x.TarFile(layer)) == nil
 }
 
 // saveTar returns the cached [Tar] of a layer, or else caches the one from describe.
-func (s *Seeder) saveTar(
+func (x *Tars) saveTar(
 	ctx context.Context, layer digest.Digest, describe func(windows io.Writer) (_ *Tar, written int64, _ error),
 ) (*Tar, error) {
-	if s.tars.dir == "" {
+	if x.dir == "" {
 		return nil, errNoCacheDir
 	}
-	unlock, err := s.tars.locks.Lock(ctx, layer.String())
+	unlock, err := x.locks.Lock(ctx, layer.String())
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	if t, ok := s.SavedTar(layer); ok {
+	if t, ok := x.SavedTar(layer); ok {
 		return t, nil
 	}
-	if err := os.MkdirAll(s.tars.dir, 0o700); err != nil {
+	if err := os.MkdirAll(x.dir, 0o700); err != nil {
 		return nil, err
 	}
 	var t *Tar
-	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(file io.Writer) (err error) {
+	err = durable.WriteFunc(x.TarFile(layer), 0o600, func(file io.Writer) (err error) {
 		sum := crc32.NewIEEE()
 		summed := io.MultiWriter(file, sum)
 		var windowBytes int64
@@ -171,9 +188,9 @@ func (s *Seeder) saveTar(
 }
 
 // SavedTar returns the cached [Tar] of a layer, unless its seekable copy has been evicted.
-func (s *Seeder) SavedTar(layer digest.Digest) (*Tar, bool) {
-	t, err := readTar(s.TarFile(layer))
-	return t, err == nil && s.useCopy(t.Copy)
+func (x *Tars) SavedTar(layer digest.Digest) (*Tar, bool) {
+	t, err := readTar(x.TarFile(layer))
+	return t, err == nil && x.useCopy(t.Copy)
 }
 
 func readTar(path string) (*Tar, error) {
@@ -206,8 +223,8 @@ func checkCRC(r *io.SectionReader) error {
 }
 
 // hashPieces decompresses a stored layer a second time, and returns the info dictionary of its tar t.
-func (s *Seeder) hashPieces(ctx context.Context, layer digest.Digest, t *Tar) ([]byte, error) {
-	f, err := s.OpenLayer(layer)
+func (x *Tars) hashPieces(ctx context.Context, layer digest.Digest, t *Tar) ([]byte, error) {
+	f, err := x.OpenLayer(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -222,32 +239,32 @@ func (s *Seeder) hashPieces(ctx context.Context, layer digest.Digest, t *Tar) ([
 }
 
 // PruneTars deletes the cached [Tar] files and the seekable copies of layers that are no longer stored.
-func (s *Seeder) PruneTars() {
-	all, _ := os.ReadDir(s.tars.dir) // the directory may not exist
+func (x *Tars) PruneTars() {
+	all, _ := os.ReadDir(x.dir) // the directory may not exist
 	for _, e := range all {
-		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil && s.isGone(d) {
-			_ = os.Remove(s.TarFile(d)) // the next call retries
+		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil && x.isGone(d) {
+			_ = os.Remove(x.TarFile(d)) // the next call retries
 		}
 	}
-	for layer, seekable := range s.SeekableCopies() {
-		if unlock, ok := s.tars.locks.TryLock(layer.String()); ok {
-			if s.useCopy(seekable); s.isGone(layer) {
-				_ = s.deps.Blobs.Delete(seekable) // on failure, garbage collection removes it
-				_ = os.Remove(s.TarFile(layer) + copySuffix)
+	for layer, seekable := range x.SeekableCopies() {
+		if unlock, ok := x.locks.TryLock(layer.String()); ok {
+			if x.useCopy(seekable); x.isGone(layer) {
+				_ = x.deps.Blobs.Delete(seekable) // on failure, garbage collection removes it
+				_ = os.Remove(x.TarFile(layer) + copySuffix)
 			}
 			unlock()
 		}
 	}
 }
 
-func (s *Seeder) isGone(layer digest.Digest) bool {
-	_, _, err := s.CompressionOf(layer)
+func (x *Tars) isGone(layer digest.Digest) bool {
+	_, _, err := x.CompressionOf(layer)
 	return errors.Is(err, blobs.ErrNotFound)
 }
 
 // IndexOf builds the file index of a local, uncompressed layer.
-func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
-	f, err := s.OpenLayer(layer)
+func (x *Tars) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
+	f, err := x.OpenLayer(layer)
 	if err != nil {
 		return nil, err
 	}

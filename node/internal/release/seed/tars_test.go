@@ -29,18 +29,18 @@ func emptyLayers() map[string][]byte {
 	}
 }
 
-func newTarSeeder(t testing.TB) *Seeder {
+func newTarSeeder(t testing.TB) testServices {
 	store, err := blobs.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Seeder{deps: SeederDeps{Blobs: store}, tars: tarCache{dir: t.TempDir()}}
+	return testServices{Content: &Content{deps: ContentDeps{Blobs: store}}, Tars: NewTars(t.TempDir(), TarsDeps{Blobs: store})}
 }
 
 func TestNoTarWithoutDirectory(t *testing.T) {
 	t.Parallel()
 	s := newTarSeeder(t)
-	s.tars.dir = ""
+	s.dir = ""
 	for format, layer := range emptyLayers() {
 		d, err := s.PutBytes(t.Context(), layer)
 		if err != nil {

@@ -17,8 +17,8 @@ const removedKey = "removed/"
 const maxRemoved = 10_000
 
 // MarkRemoved remembers that the user removed an image.
-func (s *Seeder) MarkRemoved(infohash string) error {
-	err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error {
+func (li *LocalImages) MarkRemoved(infohash string) error {
+	err := kv.MakeRoom(li.deps.Store.Storage(), func(tx kv.Txn) error {
 		n, oldest, first := 0, "", ""
 		for key, at := range tx.Each(removedKey, "") {
 			if n++; oldest == "" || string(at) < first {
@@ -33,7 +33,7 @@ func (s *Seeder) MarkRemoved(infohash string) error {
 				return err
 			}
 		}
-		return tx.Set(removedKey+infohash, s.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
+		return tx.Set(removedKey+infohash, li.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
 	})
 	if err != nil {
 		return fmt.Errorf("recording that an image is removed: %w", errdefs.SpaceError(err))
@@ -42,8 +42,8 @@ func (s *Seeder) MarkRemoved(infohash string) error {
 }
 
 // IsRemoved reports whether the user removed an image, and did not ask for it since.
-func (s *Seeder) IsRemoved(infohash string) bool {
-	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (li *LocalImages) IsRemoved(infohash string) bool {
+	err := li.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(removedKey + infohash)
 		return err
 	})
@@ -51,12 +51,12 @@ func (s *Seeder) IsRemoved(infohash string) bool {
 }
 
 // clearRemoved deletes the record that the user removed an image, once the image is stored again.
-func (s *Seeder) clearRemoved(infohash string) {
-	if !s.IsRemoved(infohash) {
+func (li *LocalImages) clearRemoved(infohash string) {
+	if !li.IsRemoved(infohash) {
 		return
 	}
-	err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(removedKey + infohash) })
+	err := kv.MakeRoom(li.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(removedKey + infohash) })
 	if err != nil {
-		s.log.Warn("cannot clear the removal record of an image", "infohash", infohash, "err", err)
+		li.log.Warn("cannot clear the removal record of an image", "infohash", infohash, "err", err)
 	}
 }

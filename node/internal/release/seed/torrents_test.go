@@ -17,7 +17,7 @@ import (
 func TestEarlierTorrents(t *testing.T) {
 	t.Parallel()
 	d := nodetest.OpenStores(t)
-	x := &Seeder{deps: SeederDeps{Store: d.Store, Blobs: d.Blobs}, overflow: newOverflow(0)}
+	x := &Content{deps: ContentDeps{Store: d.Store, Blobs: d.Blobs}, overflow: newOverflow(0)}
 	data := []byte("a layer")
 	layer := digest.FromBytes(data)
 	if err := d.Blobs.Put(t.Context(), layer, int64(len(data)), bytes.NewReader(data)); err != nil {

@@ -27,8 +27,8 @@ func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, e
 	if !ok || image.CheckDigest(root) != nil {
 		return nil, fmt.Errorf("%w: no image is called %.140q", errdefs.ErrNotFound, name)
 	}
-	for _, ih := range s.Inventory.WithBlob(root) {
-		hold, held := s.Inventory.Complete(ih)
+	for _, ih := range s.deps.Inventory.WithBlob(root) {
+		hold, held := s.deps.Inventory.Complete(ih)
 		if !held || hold.Map.Image.Digest != root {
 			continue
 		}
@@ -56,7 +56,7 @@ func (s *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile,
 		if f.Digest == "" {
 			return LayoutFile{ReadSeekCloser: memoryFile{bytes.NewReader(f.Data)}}, nil
 		}
-		blob, err := s.released.Open(ctx, stranger, "", f.Digest)
+		blob, err := s.deps.Gates.ServedGate().Open(ctx, stranger, "", f.Digest)
 		if err != nil {
 			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}
@@ -81,5 +81,5 @@ func (s *Seeder) TorrentFile(ctx context.Context, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return metainfo.TorrentFile(t.Info, s.Links.Trackers, s.Links.WebSeeds), nil
+	return metainfo.TorrentFile(t.Info, s.links.Trackers, s.links.WebSeeds), nil
 }

@@ -31,25 +31,39 @@ type Config struct {
 
 // Deps are the dependencies of [Service].
 type Deps struct {
-	Ledger     *ledger.Ledger
-	Index      *index.Index
-	Validator  *authorlog.Validator
-	Catalog    *authorlog.Catalog
-	Quotas     *authorlog.Quotas
-	Syncer     *authorlog.Syncer
-	Seeder     *seed.Seeder
-	Fetcher    *fetch.Fetcher
-	Documents  *documents.Service
-	Approver   *trustpolicy.Approver
-	Rater      *trustpolicy.Rater
-	Remote     *remotesearch.Client
-	Recent     *remotesearch.Recent
-	Cache      *listing.Cache
-	Signatures *signatures.Finder
-	Contents   *fetch.ContentsReader
+	Ledger      *ledger.Ledger
+	Index       *index.Index
+	Validator   *authorlog.Validator
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Syncer      *authorlog.Syncer
+	Inventory   *seed.Inventory
+	LocalImages imageRecords
+	Seeder      imageSeeder
+	Fetcher     *fetch.Fetcher
+	Documents   *documents.Service
+	Approver    *trustpolicy.Approver
+	Rater       *trustpolicy.Rater
+	Remote      *remotesearch.Client
+	Recent      *remotesearch.Recent
+	Cache       *listing.Cache
+	Signatures  *signatures.Finder
+	Contents    *fetch.ContentsReader
 	// NamesPrivate reports whether a search term refers to another network that is private. It may be nil.
 	NamesPrivate func(ctx context.Context, terms []string) bool
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	imageRecords interface {
+		FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found)
+	}
+	imageSeeder interface {
+		FindHolders(ctx context.Context, ih metainfo.Infohash)
+		HoldersOf(ih metainfo.Infohash, max int) []string
+		LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+	}
+)
 
 // Service searches and describes the images that this node knows of.
 type Service struct {
@@ -222,7 +236,7 @@ func (x Service) releaseResult(ctx context.Context, r index.Record) authorlog.Fo
 	f.Signer, f.SignerName = x.deps.Approver.SignerOf(r.Author)
 	f.SignedBy = x.deps.Approver.SignedBy(ctx, r.Ref(), r.Digest)
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		x.deps.Seeder.FillLocalStatus(ih, &f)
+		x.deps.LocalImages.FillLocalStatus(ih, &f)
 		f.Magnet = x.deps.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
 	}
 	return f

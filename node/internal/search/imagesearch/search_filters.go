@@ -29,7 +29,7 @@ func (x Service) addLocalFilters(ctx context.Context, q *index.Query, req author
 // localImages returns a search filter for the images stored locally for platform. An empty platform matches all.
 func (x Service) localImages(ctx context.Context, platform string) (*index.Among, error) {
 	among, held := &index.Among{}, map[string]bool{}
-	for _, hold := range x.deps.Seeder.Inventory.All() {
+	for _, hold := range x.deps.Inventory.All() {
 		if hold.Subset == nil || matchesPlatform(platform, hold.Subset.Platforms) {
 			among.Infohashes, held[hold.Record.Infohash] = append(among.Infohashes, hold.Record.Infohash), true
 		}

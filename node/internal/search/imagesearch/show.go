@@ -73,7 +73,7 @@ func (x Service) Show(ctx context.Context, text string) (authorlog.Shown, error)
 	if s.Readme, err = x.deps.Documents.ReadmeRef(rec); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if hold, ok := x.deps.Seeder.Inventory.Get(ih); ok {
+	if hold, ok := x.deps.Inventory.Get(ih); ok {
 		for _, b := range hold.SignedMap().Blobs {
 			s.Blobs = append(s.Blobs, x.deps.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
 		}
@@ -118,7 +118,7 @@ func (x Service) sharedResult(ctx context.Context, name string, k *authorlog.Kno
 	f.Digest, f.Magnet, f.Size, f.Platforms = f.Shared.Digests[0].Digest, f.Shared.Digests[0].Magnet, k.Said[0].Size, k.Said[0].Platforms
 	f.SignedBy = x.deps.Approver.SignedBy(ctx, name, k.Said[0].Digest)
 	if ih, err := metainfo.ParseInfohash(k.Said[0].Infohash); err == nil {
-		x.deps.Seeder.FillLocalStatus(ih, &f)
+		x.deps.LocalImages.FillLocalStatus(ih, &f)
 	}
 	return f
 }
@@ -135,7 +135,7 @@ func (x Service) showShared(ctx context.Context, name string, k *authorlog.Known
 	}
 	x.deps.Seeder.FindHolders(ctx, ih)
 	s.Holders = x.deps.Seeder.HoldersOf(ih, maxShown)
-	if hold, ok := x.deps.Seeder.Inventory.Get(ih); ok {
+	if hold, ok := x.deps.Inventory.Get(ih); ok {
 		s.MediaType = hold.Map.Image.MediaType
 		for _, b := range hold.SignedMap().Blobs {
 			s.Blobs = append(s.Blobs, x.deps.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
@@ -167,7 +167,7 @@ func (x Service) askNetwork(ctx context.Context, s *authorlog.Shown, r index.Rec
 	}
 	err := x.showReputation(ctx, s, r, ih)
 	probe.Wait()
-	x.deps.Seeder.FillLocalStatus(ih, &s.Found)
+	x.deps.LocalImages.FillLocalStatus(ih, &s.Found)
 	return err
 }
 

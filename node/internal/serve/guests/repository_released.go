@@ -120,7 +120,7 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 	if b := r.deps.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
-	held := r.deps.Seeder.Inventory.WithBlob(d)
+	held := r.deps.Inventory.WithBlob(d)
 	r.catalogue.mu.RLock()
 	var with []*release
 	for _, infohash := range held {
@@ -171,7 +171,7 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 		if len(found) == n || ctx.Err() != nil {
 			break
 		}
-		if _, here := r.deps.Seeder.Inventory.Get(one.infohash); !here && r.deps.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
+		if _, here := r.deps.Inventory.Get(one.infohash); !here && r.deps.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
 			continue
 		}
 		if now, _ := r.releaseByTag(one.tag); now != one {
@@ -195,7 +195,7 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 	if b := r.deps.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
-	hold, here := r.deps.Seeder.Inventory.Get(one.infohash)
+	hold, here := r.deps.Inventory.Get(one.infohash)
 	if !here || hold.Map.Image.Digest != one.root.Digest || !r.isAccepted(ctx, one, byTag) {
 		return Image{}, errHidden
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
@@ -37,10 +38,16 @@ type Deps struct {
 	Validator  *authorlog.Validator
 	Blocks     *authorlog.Blocks
 	Catalog    *authorlog.Catalog
-	Seeder     *seed.Seeder
+	Inventory  *seed.Inventory
+	Seeder     imageSeeder
 	Documents  *documents.Service
 	Pulled     *pulled.Index
 	Puller     *mirror.Puller
+}
+
+// imageSeeder has the methods of package seed that this package uses.
+type imageSeeder interface {
+	RecordUpload(to peer.ID, d digest.Digest)
 }
 
 // VisibleImages implements [Images] with the local images that the node's owner exposes to guests.

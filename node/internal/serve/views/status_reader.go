@@ -21,24 +21,30 @@ import (
 
 // StatusReaderDeps are the dependencies of a [StatusReader].
 type StatusReaderDeps struct {
-	Me         *identity.Author
-	Blobs      *blobs.Store
-	Ledger     *ledger.Ledger
-	Index      *index.Index
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Peers      *peers.Peers
-	Transfers  *transfers.Transfers
-	Catalog    *authorlog.Catalog
-	Quotas     *authorlog.Quotas
-	Reader     *authorlog.Reader
-	CopyFinder *authorlog.CopyFinder
-	Signer     *signing.Signer
-	Seeder     *seed.Seeder
-	Site       *site.Site
-	Tags       *tags.Resolver
-	Collector  *retention.Collector
-	Copier     *journalcopies.Copier
-	Keeper     *copies.Keeper // stores copies of other machines' journals; nil if none are kept
+	Me          *identity.Author
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Index       *index.Index
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Peers       *peers.Peers
+	Transfers   *transfers.Transfers
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Reader      *authorlog.Reader
+	CopyFinder  *authorlog.CopyFinder
+	Signer      *signing.Signer
+	Inventory   *seed.Inventory
+	LocalImages imageRecords
+	Site        *site.Site
+	Tags        *tags.Resolver
+	Collector   *retention.Collector
+	Copier      *journalcopies.Copier
+	Keeper      *copies.Keeper // stores copies of other machines' journals; nil if none are kept
+}
+
+// imageRecords has the methods of package seed that this package uses.
+type imageRecords interface {
+	IsRemoved(infohash string) bool
 }
 
 // A StatusReader collects a node's status from its services.
@@ -56,7 +62,7 @@ func NewStatusReader(deps StatusReaderDeps) *StatusReader {
 func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 	s := Status{
 		Author:    string(r.deps.Me.ID),
-		Images:    len(r.deps.Seeder.Inventory.All()),
+		Images:    len(r.deps.Inventory.All()),
 		Transfers: r.deps.Transfers.Fetches.List(),
 		Started:   r.deps.Peers.Started,
 	}
@@ -101,7 +107,7 @@ func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 // It leaves out those that the user revoked or removed.
 func (r *StatusReader) MissingReleases(ctx context.Context) (*MissingReleases, error) {
 	return r.own.missing(ctx, func(infohash string) bool {
-		return !r.deps.Seeder.Inventory.HasComplete(infohash) && !r.deps.Seeder.IsRemoved(infohash)
+		return !r.deps.Inventory.HasComplete(infohash) && !r.deps.LocalImages.IsRemoved(infohash)
 	})
 }
 

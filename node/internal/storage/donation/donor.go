@@ -29,22 +29,33 @@ type Config struct {
 
 // Deps are the dependencies of [Donor].
 type Deps struct {
-	Store     sharedImageLister
-	Records   kv.Bucket
-	Blobs     *blobs.Store
-	Clock     clock.Source
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
-	Pause     peers.Pause
-	Transfers interface{ IsBusy(fetches int) bool }
-	Validator validator
-	Catalog   authorTrust
-	Shares    shareIndex
-	Seeder    seeder
-	Inventory *seed.Inventory
-	Approver  releaseChecker
-	Pinner    pinner
-	Pulls     pullService
+	Store       sharedImageLister
+	Records     kv.Bucket
+	Blobs       *blobs.Store
+	Clock       clock.Source
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Pause       peers.Pause
+	Transfers   interface{ IsBusy(fetches int) bool }
+	Validator   validator
+	Catalog     authorTrust
+	Shares      shareIndex
+	LocalImages imageRecords
+	Seeder      imageSeeder
+	Inventory   *seed.Inventory
+	Approver    releaseChecker
+	Pinner      pinner
+	Pulls       pullService
 }
+
+// These are the methods of package seed that this package uses.
+type (
+	imageRecords interface {
+		IsRemoved(infohash string) bool
+	}
+	imageSeeder interface {
+		Unregister(ctx context.Context, ih metainfo.Infohash) error
+	}
+)
 
 // A sharedImageLister lists the images of other registries that authors share with peers, each with up to maxAuthors
 // of those authors.
@@ -65,12 +76,6 @@ type validator interface {
 // A shareIndex finds the authors who share an image.
 type shareIndex interface {
 	Of(image string) (sharers []authorlog.Sharer, more int, err error)
-}
-
-// A seeder stops seeding images, and knows those that the user removed.
-type seeder interface {
-	Unregister(context.Context, metainfo.Infohash) error
-	IsRemoved(infohash string) bool
 }
 
 // A releaseChecker applies the user's trust rules.

@@ -145,7 +145,7 @@ func (d *Donor) candidates(ctx context.Context) []candidate {
 		if err != nil {
 			return
 		}
-		if _, here := d.deps.Inventory.Complete(ih); here || d.deps.Seeder.IsRemoved(infohash) {
+		if _, here := d.deps.Inventory.Complete(ih); here || d.deps.LocalImages.IsRemoved(infohash) {
 			return
 		}
 		place := sha256.Sum256([]byte(infohash + string(d.deps.Net.ID())))

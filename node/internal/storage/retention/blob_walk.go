@@ -41,7 +41,7 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 		if have > image.MaxManifest {
 			return nil
 		}
-		b, err := pn.deps.Seeder.ReadBlob(d, image.MaxManifest)
+		b, err := pn.deps.Content.ReadBlob(d, image.MaxManifest)
 		if err != nil {
 			return err
 		}

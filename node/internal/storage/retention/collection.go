@@ -216,7 +216,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	linked := maps.Clone(needed)
 	maps.Copy(linked, c.trimmed)
 	err = errors.Join(err, c.gc.deps.Layers.Prune(linked))
-	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.Seeder.PruneNames()))
+	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.LocalImages.PruneNames()))
 }
 
 // cutoff returns the time d before the collection began. Unless the request sets a grace period, it allows for clock

@@ -4,13 +4,11 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -22,7 +20,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // CollectorDeps are the dependencies of [Collector].
@@ -44,6 +41,9 @@ type CollectorDeps struct {
 	Blocks        *authorlog.Blocks
 	Catalog       catalog
 	Shares        shareIndex
+	Content       collectorContent
+	LocalImages   collectorImages
+	Tars          collectorTars
 	Seeder        collectorSeeder
 	Inventory     *seed.Inventory
 	Documents     attachmentIndex
@@ -67,31 +67,6 @@ type imageRecords interface {
 	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
 	AllTorrents() ([]store.Torrent, error)
 	DeleteTorrents(...store.Torrent) error
-}
-
-// collectorSeeder is the part of [seed.Seeder] that a Collector uses.
-type collectorSeeder interface {
-	blobReader
-	imageRemover
-	imageNames
-	ReadMap(digest.Digest) (image.TorrentMap, error)
-	MountedBlobs() ([]digest.Digest, error)
-	SeekableCopies() map[digest.Digest]digest.Digest
-	LastAccess(root digest.Digest, otherwise time.Time) time.Time
-	TouchAt(root digest.Digest, at time.Time)
-	DeleteAccessTime(root digest.Digest)
-	DeleteRecord(*seed.LocalImage) error
-	Unseed(context.Context, metainfo.Infohash, *seed.LocalImage)
-	WithdrawBlocked(context.Context)
-}
-
-// imageNames is the part of [seed.Seeder] that knows the names and links of local images.
-type imageNames interface {
-	LookupName(name string) (infohash string)
-	NamesOf(infohash string) ([]string, error)
-	RemoveNames(...string) error
-	PruneNames() error
-	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 }
 
 // An attachmentIndex lists the READMEs and other documents of images. [documents.Service] implements it.

@@ -203,7 +203,7 @@ func (dd *deduplicator) document(d digest.Digest) image.Document {
 	if _, ok := dd.gc.deps.Layers.Committed(d); !ok {
 		return image.Document{}
 	}
-	b, err := dd.gc.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := dd.gc.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return image.Document{}
 	}

@@ -75,13 +75,6 @@ type blobReader interface {
 	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
 }
 
-// An imageRemover stops seeding images, and remembers those that the user removed.
-type imageRemover interface {
-	Unregister(context.Context, metainfo.Infohash) error
-	MarkRemoved(infohash string) error
-	IsRemoved(infohash string) bool
-}
-
 // upstreamCache is the pull-through cache for other registries. [mirror.Puller] implements it.
 type upstreamCache interface {
 	IsThirdParty(name string) bool

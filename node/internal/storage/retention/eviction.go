@@ -102,7 +102,7 @@ func (c *collection) dropEmpty(ctx context.Context, s *liveSet, before time.Time
 		if c.req.DryRun || u.reason != upstreamImage || len(u.files) > 1 || c.isInUse(s, u, before) {
 			return false
 		}
-		_, err := c.gc.deps.Seeder.ReadBlob(u.root, image.MaxManifest)
+		_, err := c.gc.deps.Content.ReadBlob(u.root, image.MaxManifest)
 		return errdefs.IsNotFound(err) && c.evict(ctx, u)
 	})
 }
@@ -123,7 +123,7 @@ func (c *collection) evictionReason(u *storedImage) string {
 func (c *collection) isWantedAgain(u *storedImage) bool {
 	deps := &c.gc.deps
 	return deps.PinState.IsPinned(u.root) || deps.PinState.isKept(u.infohash) ||
-		deps.Seeder.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
+		deps.LocalImages.LastAccess(u.root, u.lastUsed).After(u.lastUsed) ||
 		slices.Contains(deps.Clients.LeasedImages(0), u.root)
 }
 
@@ -168,7 +168,7 @@ func (c *collection) evict(ctx context.Context, u *storedImage) bool {
 		}
 		return false
 	}
-	gc.deps.Seeder.DeleteAccessTime(u.root)
+	gc.deps.LocalImages.DeleteAccessTime(u.root)
 	return true
 }
 
@@ -183,7 +183,7 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage) error {
 	if !ok {
 		return errInUse
 	}
-	if err := gc.deps.Seeder.DeleteRecord(hold); err != nil {
+	if err := gc.deps.LocalImages.DeleteRecord(hold); err != nil {
 		gc.deps.Inventory.Add(ih, hold) // undo RemoveIdle
 		return err
 	}

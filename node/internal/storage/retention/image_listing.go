@@ -370,7 +370,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 // releases, because earlier versions did not record such names.
 func (gc *Collector) sortOwnFirst(all []authorlog.Release) []authorlog.Release {
 	rank := func(r authorlog.Release) (rank int) {
-		if gc.deps.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
+		if gc.deps.LocalImages.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
 			rank += 2
 		}
 		if r.Author != gc.deps.Me {

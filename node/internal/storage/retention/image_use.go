@@ -26,13 +26,13 @@ func (gc *Collector) updateLastUse(all []*storedImage) {
 	defer gc.useMu.Unlock()
 	was := make([]time.Time, len(all))
 	for i, u := range all {
-		u.lastUsed = gc.deps.Seeder.LastAccess(u.root, u.lastUsed)
+		u.lastUsed = gc.deps.LocalImages.LastAccess(u.root, u.lastUsed)
 		was[i] = u.lastUsed
 	}
 	creditReads(all, gc.deps.Reads.Drain())
 	for i, u := range all {
 		if u.lastUsed.After(was[i]) {
-			gc.deps.Seeder.TouchAt(u.root, u.lastUsed)
+			gc.deps.LocalImages.TouchAt(u.root, u.lastUsed)
 		}
 	}
 }

@@ -116,7 +116,7 @@ func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(Co
 		return nil, err
 	}
 	err := gc.markLive(ctx, s, sweep, gone)
-	s.addSeekableCopies(gc.deps.Seeder.SeekableCopies())
+	s.addSeekableCopies(gc.deps.Tars.SeekableCopies())
 	return s, err
 }
 
@@ -257,7 +257,7 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 		s.stale = append(s.stale, rec)
 		return nil
 	}
-	m, err := gc.deps.Seeder.ReadMap(rec.Map)
+	m, err := gc.deps.Content.ReadMap(rec.Map)
 	if err != nil { // the manifests list the same blobs
 		return gc.deps.Pinner.WalkBlobs(rec.Root.Digest, func(d digest.Digest, _ int64) { s.loose[d] = true })
 	}
@@ -379,7 +379,7 @@ func (gc *Collector) markLoose(s *liveSet) error {
 		roots[p.Root] = true
 		s.loose[p.Map] = true
 	}
-	if s.mounted, err = gc.deps.Seeder.MountedBlobs(); err != nil {
+	if s.mounted, err = gc.deps.LocalImages.MountedBlobs(); err != nil {
 		return err
 	}
 	for _, d := range s.mounted {

@@ -131,7 +131,7 @@ type LoadsDeps struct {
 	Net      peers.Network // the peer-to-peer network; nil if the node is offline
 	Clients  activePulls
 	Catalog  releaseCatalog
-	Seeder   blobReader
+	Content  blobReader
 	Approver releaseChecker
 	PinState *PinState
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.

@@ -26,11 +26,11 @@ const defaultUnpackRatio = 3
 
 // layersOf lists the layers of image root for this machine's platform.
 func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, error) {
-	manifest, err := manifestFor(ctx, l.deps.Seeder, root, "linux/"+runtime.GOARCH)
+	manifest, err := manifestFor(ctx, l.deps.Content, root, "linux/"+runtime.GOARCH)
 	if err != nil {
 		return nil, err
 	}
-	b, err := l.deps.Seeder.ReadBlob(manifest, image.MaxManifest)
+	b, err := l.deps.Content.ReadBlob(manifest, image.MaxManifest)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, 
 	if err != nil || doc.Config == nil {
 		return nil, err
 	}
-	if b, err = l.deps.Seeder.ReadBlob(doc.Config.Digest, image.MaxManifest); err != nil {
+	if b, err = l.deps.Content.ReadBlob(doc.Config.Digest, image.MaxManifest); err != nil {
 		return nil, err
 	}
 	var config struct {

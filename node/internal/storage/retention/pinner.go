@@ -12,7 +12,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
@@ -24,57 +23,45 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
 
 // PinnerDeps are the dependencies of [Pinner].
 type PinnerDeps struct {
-	Me         ledger.AuthorID
-	Store      digestIndex
-	Records    kv.Bucket
-	Upstream   kv.Bucket // tags and images of other registries
-	Blobs      *blobs.Store
-	Layers     *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
-	Ledger     *ledger.Ledger
-	Reputation *reputation.Book
-	Clock      clock.Source
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm      seed.Swarm    // transfers images between peers; nil if the node is offline
-	Pause      peers.Pause
-	Peers      peerScorer
-	Catalog    catalog
-	Shares     shareIndex
-	Syncer     *authorlog.Syncer
-	Seeder     pinnerSeeder
-	Inventory  *seed.Inventory
-	Documents  documentFetcher
-	Fetcher    releaseFinder
-	Puller     upstreamCache
-	Cache      *listing.Cache
-	Tags       tagResolver
-	PinState   *PinState
-	Loads      *Loads
-	Pulls      pullService
-	Metadata   metadataKeeper // may be nil
+	Me          ledger.AuthorID
+	Store       digestIndex
+	Records     kv.Bucket
+	Upstream    kv.Bucket // tags and images of other registries
+	Blobs       *blobs.Store
+	Layers      *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
+	Ledger      *ledger.Ledger
+	Reputation  *reputation.Book
+	Clock       clock.Source
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm       seed.Swarm    // transfers images between peers; nil if the node is offline
+	Pause       peers.Pause
+	Peers       peerScorer
+	Catalog     catalog
+	Shares      shareIndex
+	Syncer      *authorlog.Syncer
+	Content     blobReader
+	LocalImages pinnerImages
+	Seeder      pinnerSeeder
+	Inventory   *seed.Inventory
+	Documents   documentFetcher
+	Fetcher     releaseFinder
+	Puller      upstreamCache
+	Cache       *listing.Cache
+	Tags        tagResolver
+	PinState    *PinState
+	Loads       *Loads
+	Pulls       pullService
+	Metadata    metadataKeeper // may be nil
 }
 
 // A metadataKeeper stores the signatures and other manifests of a pin. [completion.MetadataKeeper] implements it.
 type metadataKeeper interface {
 	Renew(ctx context.Context, name string, root digest.Digest)
-}
-
-// pinnerSeeder is the part of [seed.Seeder] that a Pinner uses.
-type pinnerSeeder interface {
-	blobReader
-	UseLocal(metainfo.Infohash) (*seed.LocalImage, bool)
-	HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool
-	IsIntact(context.Context, metainfo.Infohash, *seed.LocalImage) bool
-	IsSubsetIntact(context.Context, metainfo.Infohash) bool
-	IsRemoved(infohash string) bool
-	OwnRelease(context.Context, metainfo.Infohash) *ledger.Proved
-	Announce(context.Context, metainfo.Infohash, image.TorrentMap, *ledger.Proved)
-	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 }
 
 // A digestIndex finds the releases of an image. [store.Store] implements it.

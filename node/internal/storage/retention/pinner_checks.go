@@ -136,7 +136,7 @@ func (pn *Pinner) checkFiles(ctx context.Context, r release) {
 	if hold.Subset == nil {
 		isIntact = pn.deps.Seeder.IsIntact(ctx, r.infohash, hold)
 	} else {
-		isIntact = pn.deps.Seeder.IsSubsetIntact(ctx, r.infohash)
+		isIntact = pn.deps.LocalImages.IsSubsetIntact(ctx, r.infohash)
 	}
 	if !isIntact {
 		pn.damaged.Store(r.infohash, true)

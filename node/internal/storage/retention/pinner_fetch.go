@@ -61,7 +61,7 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 
 // fetchImage downloads what is missing of w, unless the user has removed it meanwhile.
 func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(transfers.Progress)) error {
-	if pn.deps.Seeder.IsRemoved(w.infohash.String()) {
+	if pn.deps.LocalImages.IsRemoved(w.infohash.String()) {
 		return nil
 	}
 	link := metainfo.Magnet{Infohash: w.infohash, Author: string(w.author)}

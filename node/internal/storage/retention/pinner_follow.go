@@ -304,7 +304,7 @@ func (pn *Pinner) pinNewest(
 	if have, ok := pn.deps.PinState.Pins.followedPin(key, r.Digest); ok {
 		return have, nil
 	}
-	if !asked && pn.deps.Seeder.IsRemoved(r.Infohash) { // checked after the pin, because Remove marks first and then unpins
+	if !asked && pn.deps.LocalImages.IsRemoved(r.Infohash) { // checked after the pin, because Remove marks first and then unpins
 		return rec, nil
 	}
 	defer pn.deps.Blobs.NewLease().AddImage(r.Digest).Release()
@@ -327,7 +327,7 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	if err != nil {
 		return rec, err
 	}
-	if rec.Infohash != "" && pn.deps.Seeder.IsRemoved(rec.Infohash) { // removed since the fetch
+	if rec.Infohash != "" && pn.deps.LocalImages.IsRemoved(rec.Infohash) { // removed since the fetch
 		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), pn.dropPin(rec.Digest))
 	}
 	err = pn.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })

@@ -187,7 +187,7 @@ func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Targe
 		if err != nil {
 			return rec, err
 		}
-		pn.deps.Seeder.UseLocal(ih)
+		pn.deps.LocalImages.UseLocal(ih)
 		if hold, ok := pn.deps.Inventory.Get(ih); ok && pn.hasPlatforms(ctx, ih, rec.platforms) {
 			rec.Digest, rec.Infohash, rec.Author = r.Digest, r.Infohash, r.Author
 			rec.Name, rec.Size = r.Repo+":"+r.Tag, hold.Map.Size
@@ -223,7 +223,7 @@ func (pn *Pinner) pinDigest(
 	if _, err := pn.deps.Blobs.Use(d); err != nil {
 		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
 	}
-	b, err := pn.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := pn.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return rec, err
 	}

@@ -114,7 +114,7 @@ func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]b
 	if _, held := pn.deps.Inventory.Complete(ih); held {
 		return peers.Encode(keepResponse{}), nil
 	}
-	if pn.deps.Seeder.IsRemoved(ih.String()) {
+	if pn.deps.LocalImages.IsRemoved(ih.String()) {
 		return nil, errReplicaRefused
 	}
 	done, err := pn.admitReplicaRequest(from)

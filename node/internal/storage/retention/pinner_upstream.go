@@ -102,7 +102,7 @@ func (pn *Pinner) completePlatforms(
 
 // indexEntries returns the manifests that root lists, or nil unless it is a stored index.
 func (pn *Pinner) indexEntries(root digest.Digest) []image.Descriptor {
-	b, err := pn.deps.Seeder.ReadBlob(root, image.MaxManifest)
+	b, err := pn.deps.Content.ReadBlob(root, image.MaxManifest)
 	if err != nil {
 		return nil
 	}
@@ -216,7 +216,7 @@ func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole
 	for _, platform := range rec.platforms.each() {
 		root, err := rec.Digest, error(nil)
 		if platform != "" {
-			root, err = manifestFor(ctx, pn.deps.Seeder, rec.Digest, platform)
+			root, err = manifestFor(ctx, pn.deps.Content, rec.Digest, platform)
 		}
 		if err == nil {
 			err = pn.WalkBlobs(root, func(d digest.Digest, n int64) {

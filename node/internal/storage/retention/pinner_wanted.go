@@ -93,7 +93,7 @@ func (pn *Pinner) reasonsByAuthor() (map[ledger.AuthorID]wantedFacts, error) {
 // completeFacts adds the author's log and the state of the disk to f.
 func (pn *Pinner) completeFacts(ctx context.Context, author ledger.AuthorID, f wantedFacts) (_ wantedFacts, err error) {
 	f.isHere = func(r release, p platforms) bool { return pn.hasPlatforms(ctx, r.infohash, p) }
-	f.isRemoved = func(r release) bool { return pn.deps.Seeder.IsRemoved(r.infohash.String()) }
+	f.isRemoved = func(r release) bool { return pn.deps.LocalImages.IsRemoved(r.infohash.String()) }
 	f.blobsOf = func(r release) (all []digest.Digest) {
 		if hold, ok := pn.deps.Inventory.Get(r.infohash); ok {
 			for _, b := range hold.Map.Blobs {

@@ -90,5 +90,5 @@ func (pn *Pinner) hasPlatforms(ctx context.Context, ih metainfo.Infohash, wanted
 	if _, whole := pn.deps.Inventory.Complete(ih); whole || wanted == nil {
 		return whole
 	}
-	return !slices.ContainsFunc(wanted, func(p string) bool { return !pn.deps.Seeder.HasPlatform(ctx, ih, p) })
+	return !slices.ContainsFunc(wanted, func(p string) bool { return !pn.deps.LocalImages.HasPlatform(ctx, ih, p) })
 }

@@ -126,7 +126,7 @@ func (r *removal) unshare(ctx context.Context) error {
 // repository could find the pin missing and fetch the image again.
 func (r *removal) recordRemoved(context.Context) error {
 	for _, rec := range r.removed {
-		if err := r.gc.deps.Seeder.MarkRemoved(rec.Infohash); err != nil {
+		if err := r.gc.deps.LocalImages.MarkRemoved(rec.Infohash); err != nil {
 			return err
 		}
 	}
@@ -162,9 +162,9 @@ func (r *removal) stopSeeding(ctx context.Context) error {
 		r.gc.deps.Donor.Forget(ih)
 	}
 	for _, root := range r.removedRoots() {
-		r.gc.deps.Seeder.DeleteAccessTime(root)
+		r.gc.deps.LocalImages.DeleteAccessTime(root)
 	}
-	return r.gc.deps.Seeder.RemoveNames(r.seederNames...)
+	return r.gc.deps.LocalImages.RemoveNames(r.seederNames...)
 }
 
 // untag deletes the cached upstream tags that are being removed, so that the next pull resolves them again. It also

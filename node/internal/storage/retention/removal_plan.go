@@ -74,7 +74,7 @@ func (gc *Collector) awaitPulls(ctx context.Context, root digest.Digest) bool {
 // inspect adds the seeded image rec to the removal plan. It decides whether to delete the image or only one of its
 // names, and records whether the user published or shares it.
 func (r *removal) inspect(ctx context.Context, rec store.Held) error {
-	noted, err := r.gc.deps.Seeder.NamesOf(rec.Infohash)
+	noted, err := r.gc.deps.LocalImages.NamesOf(rec.Infohash)
 	if err != nil {
 		return err
 	}

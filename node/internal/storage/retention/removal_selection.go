@@ -261,7 +261,7 @@ func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 
 // localByName returns the local image that is recorded under name.
 func (gc *Collector) localByName(name string) ([]store.Held, error) {
-	infohash := gc.deps.Seeder.LookupName(name)
+	infohash := gc.deps.LocalImages.LookupName(name)
 	return gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
 }
 

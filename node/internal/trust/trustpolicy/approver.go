@@ -56,7 +56,8 @@ type ApproverDeps struct {
 	Dates      *authorlog.Dates
 	Catalog    *authorlog.Catalog
 	Syncer     *authorlog.Syncer
-	Seeder     *seed.Seeder
+	Inventory  *seed.Inventory
+	Content    approverContent
 	ThirdParty ThirdPartyImages
 	Signatures Signatures // finds cosign signatures of upstream images
 	// ReleasedSignatures finds cosign signatures of images that authors have released.

@@ -51,8 +51,8 @@ func (ap *Approver) checkBlob(ctx context.Context, name string, u Use, d digest.
 	if u.Outside != "" {
 		roots = ap.deps.ThirdParty.ManifestsWith(u.Outside, d)
 	}
-	for _, ih := range ap.deps.Seeder.Inventory.WithBlob(d) {
-		if held, ok := ap.deps.Seeder.Inventory.Get(ih); ok {
+	for _, ih := range ap.deps.Inventory.WithBlob(d) {
+		if held, ok := ap.deps.Inventory.Get(ih); ok {
 			roots = append(roots, image.Descriptor{MediaType: held.Map.Image.MediaType, Digest: held.Map.Image.Digest})
 		}
 	}

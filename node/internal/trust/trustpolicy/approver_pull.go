@@ -115,7 +115,7 @@ func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok 
 	if _, err := f.Read(first); err != nil || first[0] != '{' && first[0] > ' ' {
 		return root, false // not JSON, so avoid reading a whole layer
 	}
-	b, err := ap.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := ap.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return root, false
 	}
@@ -201,12 +201,12 @@ func (ap *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 	if u.Outside != "" {
 		all = append(all, ap.deps.ThirdParty.IndexesWith(u.Outside, d)...)
 	}
-	for _, ih := range ap.deps.Seeder.Inventory.WithBlob(d) {
-		held, ok := ap.deps.Seeder.Inventory.Get(ih)
+	for _, ih := range ap.deps.Inventory.WithBlob(d) {
+		held, ok := ap.deps.Inventory.Get(ih)
 		if !ok {
 			continue
 		}
-		for _, in := range append(ap.deps.Seeder.Inventory.ParentIndexes(ih), held.Map.Image.Digest) {
+		for _, in := range append(ap.deps.Inventory.ParentIndexes(ih), held.Map.Image.Digest) {
 			if ap.indexContains(in, d) {
 				all = append(all, in)
 			}
@@ -235,7 +235,7 @@ func (ap *Approver) childrenOf(root image.Descriptor) []image.Descriptor {
 
 // storedDocument returns a manifest or an index, if it is stored and valid. d needs no media type.
 func (ap *Approver) storedDocument(d image.Descriptor) (*image.Document, bool) {
-	b, err := ap.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	b, err := ap.deps.Content.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return nil, false
 	}

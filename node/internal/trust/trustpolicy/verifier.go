@@ -64,7 +64,11 @@ type VerifierDeps struct {
 	Quotas      *authorlog.Quotas
 	Syncer      *authorlog.Syncer
 	Witnesses   *authorlog.Witnesses
-	Seeder      *seed.Seeder
+	Inventory   *seed.Inventory
+	Content     verifierContent
+	Gates       verifierGates
+	LocalImages verifierImages
+	Seeder      verifierSeeder
 	Puller      *mirror.Puller
 	Approver    *Approver
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.

@@ -51,8 +51,8 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 		}
 	}
 	for _, config := range img.Configs {
-		for _, ih := range vf.deps.Seeder.Inventory.WithBlob(config) {
-			if hold, ok := vf.deps.Seeder.Inventory.Get(ih); ok {
+		for _, ih := range vf.deps.Inventory.WithBlob(config) {
+			if hold, ok := vf.deps.Inventory.Get(ih); ok {
 				addIfCovers(hold.Map.Image.Digest)
 			}
 		}
@@ -73,7 +73,7 @@ const maxManifests = 1000
 type manifestGetter func(context.Context, digest.Digest) ([]byte, error)
 
 func (vf *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, error) {
-	return vf.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	return vf.deps.Content.ReadBlob(d, image.MaxManifest)
 }
 
 // configsOf returns the config digests of all available platforms of the image root.

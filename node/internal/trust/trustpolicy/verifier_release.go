@@ -90,7 +90,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 		return v, err
 	}
 	claim := t.Claim(p)
-	if hold, ok := vf.deps.Seeder.Inventory.Get(ih); ok && quick {
+	if hold, ok := vf.deps.Inventory.Get(ih); ok && quick {
 		claim.Content = &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String()}
 	} else if ok {
 		v.Copy = copyNode
@@ -99,7 +99,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 			return v, context.Cause(ctx)
 		}
 		if claim.Content.Err == nil {
-			if v.Foreign, err = vf.deps.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
+			if v.Foreign, err = vf.deps.Gates.CountForeignLayers(ctx, hold.Map); err != nil {
 				return v, err
 			}
 		}
@@ -121,7 +121,7 @@ func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
 	v := Verified{Ref: vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
 	v.Names = vf.deps.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
-		_, v.Local = vf.deps.Seeder.Inventory.Complete(ih)
+		_, v.Local = vf.deps.Inventory.Complete(ih)
 		v.Magnet = vf.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
 	}
 	return v
@@ -138,7 +138,7 @@ func (vf *Verifier) hashContent(ctx context.Context, hold *seed.LocalImage, root
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {
 		if err := vf.deps.Blobs.Verify(ctx, b.Digest); err != nil {
-			seed.MarkSuspect(vf.deps.Seeder, hold.Map.Blobs[i:]...)
+			vf.deps.LocalImages.MarkSuspect(hold.Map.Blobs[i:]...)
 			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
 		}
 		done += b.Size
@@ -147,7 +147,7 @@ func (vf *Verifier) hashContent(ctx context.Context, hold *seed.LocalImage, root
 	if hold.Subset != nil && hold.Map.Image.Digest == root {
 		return &ledger.Content{Digest: root, Infohash: hold.Record.Infohash}
 	}
-	files := vf.deps.Seeder.ImageSources(hold.Map)
+	files := vf.deps.Content.ImageSources(hold.Map)
 	_, ih, err := metainfo.BuildImage(ctx, image.LayoutName(root), files, nil)
 	if err == nil && hold.Map.Image.Digest != root {
 		err = errors.New("another image is stored under this infohash")

@@ -23,21 +23,59 @@ func OpenLogs(t testing.TB) *authorlogtest.Logs {
 	return authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
 }
 
-// NewSeeder returns a Seeder on l's stores.
-func NewSeeder(t testing.TB, l *authorlogtest.Logs) *seed.Seeder {
+// Services has the services of package seed.
+type Services struct {
+	Inventory *seed.Inventory
+	*seed.Content
+	*seed.Gates
+	*seed.LocalImages
+	*seed.Tars
+	*seed.Seeder
+}
+
+// NewSeeder returns the services on l's stores.
+func NewSeeder(t testing.TB, l *authorlogtest.Logs) (s Services) {
 	t.Helper()
-	s, err := seed.NewSeeder(seed.SeederConfig{CacheDir: t.TempDir()}, seed.SeederDeps{
-		Me:        l.Me,
+	var err error
+	s.Inventory = seed.NewInventory()
+	s.Content = seed.NewContent(seed.ContentDeps{
+		Store: l.Store,
+		Blobs: l.Blobs,
+	}, nodetest.DiscardLogger)
+	s.Gates = seed.NewGates(seed.GatesDeps{
 		Store:     l.Store,
 		Blobs:     l.Blobs,
 		Origins:   l.Transfers.Origins,
-		Ledger:    l.Ledger,
 		Validator: l.Validator,
 		Catalog:   l.Catalog,
+		Inventory: s.Inventory,
+		Content:   s.Content,
+	})
+	s.LocalImages, err = seed.OpenLocalImages(seed.LocalImagesDeps{
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Inventory: s.Inventory,
+		Content:   s.Content,
+		Gates:     s.Gates,
 	}, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.Tars = seed.NewTars(t.TempDir(), seed.TarsDeps{
+		Blobs: l.Blobs,
+	})
+	s.Seeder = seed.NewSeeder(seed.Links{}, seed.SeederDeps{
+		Me:          l.Me,
+		Store:       l.Store,
+		Blobs:       l.Blobs,
+		Ledger:      l.Ledger,
+		Validator:   l.Validator,
+		Catalog:     l.Catalog,
+		Inventory:   s.Inventory,
+		Content:     s.Content,
+		Gates:       s.Gates,
+		LocalImages: s.LocalImages,
+	}, nodetest.DiscardLogger)
 	return s
 }
 
@@ -51,7 +89,7 @@ func AddOrigin(t testing.TB, l *authorlogtest.Logs, d digest.Digest, scope acces
 // Node is an offline node that stores an image without any origin, as after a push.
 type Node struct {
 	Logs                    *authorlogtest.Logs
-	Seeder                  *seed.Seeder
+	Seeder                  Services
 	Content                 map[digest.Digest][]byte // the blobs that Put has stored
 	Manifest, Config, Layer image.Descriptor
 

@@ -151,7 +151,7 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 			}
 		}
 		layer := fixture.LargestBlob(first)
-		if fixture.Services(m.members[stranger].Node.Exchange()).Site.NeighbourHas(t.Context(), layer) {
+		if isOfferedTo(t, m.members[stranger].Node, layer) {
 			t.Error("members tell one without a login that they have a layer")
 		}
 		for _, op := range []string{"blob", "layer", "chunks"} { // as for what everybody may have

@@ -38,7 +38,7 @@ func TestSiteWithTrackers(t *testing.T) {
 			if sent := m.BytesSent(d); size > 10_000 && sent > size*11/10 {
 				t.Errorf("the registry sent %d bytes of %s, which has %d", sent, d, size)
 			}
-			if fixture.Services(m.members[outsider].Node.Exchange()).Site.NeighbourHas(t.Context(), d) {
+			if isOfferedTo(t, m.members[outsider].Node, d) {
 				t.Errorf("%s is offered to a member without a login", d)
 			}
 		}

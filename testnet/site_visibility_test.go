@@ -1,10 +1,13 @@
 package main_test
 
 import (
+	"bytes"
 	"fmt"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -93,7 +96,7 @@ func TestSiteWithholdsBlobsOfOtherRegistries(t *testing.T) {
 		if got, err := a.Try(other.Host + "/org/app@" + secret.Root.Digest.String()); err == nil {
 			t.Errorf("another registry has it: %v", got)
 		}
-		if fixture.Services(net.Node(1).Exchange()).Site.NeighbourHas(t.Context(), secret.Root.Digest) {
+		if isOfferedTo(t, net.Node(1), secret.Root.Digest) {
 			t.Error("neighbours get an image behind a login because another registry was asked for it")
 		}
 	})
@@ -180,4 +183,15 @@ func TestServingCountsAsUse(t *testing.T) {
 			t.Errorf("%d images gave way", res.Images)
 		}
 	})
+}
+
+// isOfferedTo reports whether any peer tells n that it has blob d, if n asks as a download without a permit does.
+func isOfferedTo(t *sim.T, n *testnet.Node, d digest.Digest) bool {
+	for _, p := range n.Host().Connected() {
+		b, _ := n.Host().Request(t.Context(), p, "seek", fmt.Appendf(nil, `{"digest":%q,"at":-1}`, d))
+		if bytes.Contains(b, []byte(`"whole"`)) {
+			return true
+		}
+	}
+	return false
 }

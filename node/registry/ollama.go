@@ -26,14 +26,6 @@ func isOllama(req *http.Request) bool {
 	return strings.HasPrefix(req.UserAgent(), "ollama") || req.URL.RawQuery == ollamaQuery
 }
 
-// pullAgent returns the user agent by which req is matched to its pull. Ollama uses three in one pull.
-func pullAgent(req *http.Request) string {
-	if isOllama(req) {
-		return "ollama"
-	}
-	return req.UserAgent()
-}
-
 // setOllamaBlobLocation points Ollama back to the blob that it requested. It takes the address for its range requests
 // from Location, even in a 200 response (server/download.go).
 func setOllamaBlobLocation(x *requestState) {

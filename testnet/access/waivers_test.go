@@ -138,3 +138,23 @@ func TestRejectedLoginIsReported(t *testing.T) {
 		}
 	})
 }
+
+// The pull that meets the rejection may be the first of its repository.
+func TestRejectedLoginShowsInNewRepository(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.Login("bob"))[0]
+		old, fresh := w.Registry.PushPrivate("team/old:1", "bob"), w.Registry.PushPrivate("team/new:1", "bob")
+		m.Pull(old.Name).WantImage(old)
+		for _, user := range []string{"alice", "bob"} {
+			w.Registry.MakePrivate(old.Name, user)
+			w.Registry.MakePrivate(fresh.Name, user)
+			m.Pull(fresh.Name).Wait()
+			time.Sleep(time.Minute)
+			s, err := m.API().Status(t.Context())
+			if err != nil || strings.Contains(fmt.Sprint(s.Problems), "the node's login") != (user != "bob") {
+				t.Errorf("with access for %s: %v, %v", user, s.Problems, err)
+			}
+		}
+	})
+}

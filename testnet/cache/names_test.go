@@ -94,14 +94,32 @@ func TestNamesOfMembers(t *testing.T) {
 func TestUpToDatePullKeepsItsPlatform(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
-		m, app := w.Site(1)[0], w.Registry.PushImage("org/app:1", twoPlatforms())
+		m, app := w.Site(1, world.NoSecret)[0], w.Registry.PushImage("org/app:1", twoPlatforms())
 		m.Containerd().On("s390x").Pull(app.Name).WantImage(app)
+		wantForecast(t, m, map[string]string{app.Name: "safe"})
 		time.Sleep(time.Minute)
+		wantForecast(t, m, map[string]string{app.Name: "safe"})
 		before := w.Registry.BytesSent(app)
 		m.Containerd().Resolve(app.Name)
 		time.Sleep(time.Minute)
 		if n := w.Registry.BytesSent(app) - before; n != 0 {
 			t.Errorf("the node downloaded %d bytes", n)
 		}
+	})
+}
+
+func TestRemovedImageIsNotCopiedAfterRestart(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site, app := w.Site(2, twoCopies), w.Registry.Push("org/app:1", 50_000)
+		site.Pull(app.Name).WantImage(app)
+		time.Sleep(time.Minute)
+		removeImage(t, site[1], app)
+		site[1].Restart()
+		time.Sleep(copyRounds)
+		wantForecast(t, site[0], map[string]string{app.Name: "only on m0"})
+		site[0].Pull(app.Name).WantImage(app)
+		time.Sleep(copyRounds)
+		wantForecast(t, site[0], map[string]string{app.Name: "safe"})
 	})
 }

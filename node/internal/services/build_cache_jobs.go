@@ -61,5 +61,5 @@ func (s *Services) cacheJobs(makeSpace completion.MakeSpace) []completion.Job {
 
 // namesInUse returns the record of names in use, with the pins.
 func (s *Services) namesInUse() []transfers.RecentImage {
-	return append(s.Transfers.PullList.Names(), s.PinState.Names()...)
+	return append(s.Completer.Names(), s.PinState.Names()...)
 }

@@ -82,7 +82,7 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 	if c.Reads && c.onFinish == nil && !o.restored {
 		p.Update(o, func(o *TrackedPull) {
 			c.blob = o.beginRead(d)
-			if !o.isUse && !p.isConfig(digest.Digest(o.Digest), d) {
+			if o.usedName == "" && !p.isConfig(digest.Digest(o.Digest), d) {
 				p.recordPull(o, true)
 			}
 		})

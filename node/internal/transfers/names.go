@@ -19,8 +19,8 @@ const (
 	// UseWindow is how long a name stays in use after the last request for it.
 	UseWindow = 7 * 24 * time.Hour
 	usePrefix = "use/"
-	// maxUsedPlatforms limits Use.Platforms.
-	maxUsedPlatforms = 8
+	// MaxUsedPlatforms limits Use.Platforms.
+	MaxUsedPlatforms = 8
 )
 
 // A UseState says why a name is in the record.
@@ -39,8 +39,11 @@ type Use struct {
 	State UseState `json:"state"`
 	// Bypass is the kind of the [PullCause] with which the last request failed. The engine then asks the registry.
 	Bypass string `json:"bypass,omitempty"`
-	// Platforms are those that clients have pulled, the latest last.
-	Platforms []string `json:"platforms,omitempty"`
+	// Platforms are those that clients have pulled of the image PlatformsOf, the latest last.
+	Platforms   []string      `json:"platforms,omitempty"`
+	PlatformsOf digest.Digest `json:"platforms_of,omitempty"`
+	// Pulls may have left the image incomplete. They are not saved, because a restart forgets what their clients read.
+	Pulls []EnginePull `json:"-"`
 	// Completed is the image whose missing layers the node has downloaded by itself.
 	Completed digest.Digest `json:"completed,omitempty"`
 }
@@ -125,20 +128,27 @@ func (p *PullList) recordServed(name string, d digest.Digest, isUse bool) {
 
 // recordPull is recordServed for the name with which o began. The caller holds mu.
 func (p *PullList) recordPull(o *TrackedPull, isUse bool) {
-	if o.isUse || o.Digest == "" || o.Client == SelfClient {
+	if o.usedName != "" || o.Digest == "" || o.Client == SelfClient {
 		return
 	}
-	o.isUse = isUse
-	name, d, now := o.Name, digest.Digest(o.Digest), p.now()
-	if targetDigest(name) != "" && p.imageHasBlob != nil {
+	name, d := p.resolvedName(clientID{o.Client, o.machine}, o.repo, o.Name, digest.Digest(o.Digest))
+	if isUse {
+		o.usedName = name
+	}
+	p.recordServed(name, d, isUse)
+}
+
+// resolvedName returns the name and image that who has looked up before it asked for the manifest d as target. If
+// there are none, it returns target and d. The caller holds mu.
+func (p *PullList) resolvedName(who clientID, repo, target string, d digest.Digest) (string, digest.Digest) {
+	if targetDigest(target) != "" && p.imageHasBlob != nil {
 		for _, l := range slices.Backward(p.tagLookups) {
-			if l.matches(clientID{o.Client, o.machine}, o.repo, now) && p.imageHasBlob(l.digest, d) {
-				name, d = l.name, l.digest
-				break
+			if l.matches(who, repo, p.now()) && p.imageHasBlob(l.digest, d) {
+				return l.name, l.digest
 			}
 		}
 	}
-	p.recordServed(name, d, isUse)
+	return target, d
 }
 
 // RecordBypass notes that the node could not resolve the name in req, whose repository is repo.
@@ -170,14 +180,22 @@ func (p *PullList) asksForPart(req PullRequest, repo string) bool {
 		slices.ContainsFunc(p.clientPulls(clientOf(req.Client, req.From), repo), isResolved)
 }
 
-// RecordPlatform notes that a client has pulled this platform of name.
-func (p *PullList) RecordPlatform(name, platform string) {
-	p.recent.changeName(name, func(img *RecentImage) {
-		if all := img.Use.Platforms; !slices.Contains(all, platform) {
-			all = append(slices.Clip(all), truncate(platform, 64))
-			img.Use.Platforms = all[max(0, len(all)-maxUsedPlatforms):]
+// AddPlatforms notes that a client has pulled these platforms of the image root.
+func (u *Use) AddPlatforms(root digest.Digest, platforms []string) {
+	for _, platform := range platforms {
+		if u.PlatformsOf != root {
+			u.Platforms, u.PlatformsOf = nil, root
 		}
-	})
+		if !slices.Contains(u.Platforms, platform) {
+			all := append(slices.Clip(u.Platforms), truncate(platform, 64))
+			u.Platforms = all[max(0, len(all)-MaxUsedPlatforms):]
+		}
+	}
+}
+
+// RecordPlatforms applies [Use.AddPlatforms] to name.
+func (p *PullList) RecordPlatforms(name string, root digest.Digest, platforms []string) {
+	p.recent.changeName(name, func(img *RecentImage) { img.Use.AddPlatforms(root, platforms) })
 }
 
 // RecordCompleted sets Use.Completed.

@@ -81,7 +81,7 @@ type TrackedPull struct {
 	machine        string       // the client's IP address
 	remoteAddr     string       // host:port of the connection that started the pull
 	wantsContent   bool         // the client requested blobs, not only manifests
-	isUse          bool         // the record of names in use has it
+	usedName       string       // its name in the record of names in use, if it counts as a use
 	successor      *TrackedPull // the pull that took over the downloads after the client left
 	progress       clientProgress
 	samples        []progressSample // the newest last

@@ -46,13 +46,14 @@ func (img RecentImage) key() string {
 // recentImages remembers the names in use, the images that were fetched recently, and those whose pulls were dropped
 // from the size-limited pull history.
 type recentImages struct {
-	mu    sync.Mutex
-	byKey map[string]RecentImage
-	dirty map[string]bool // keys to save, or to delete if byKey lacks them
+	mu        sync.Mutex
+	byKey     map[string]RecentImage
+	dirty     map[string]bool // keys to save, or to delete if byKey lacks them
+	withPulls map[string]bool // the keys that may have Use.Pulls
 }
 
 func newRecentImages() *recentImages {
-	return &recentImages{byKey: map[string]RecentImage{}, dirty: map[string]bool{}}
+	return &recentImages{byKey: map[string]RecentImage{}, dirty: map[string]bool{}, withPulls: map[string]bool{}}
 }
 
 func (r *recentImages) add(img RecentImage) {

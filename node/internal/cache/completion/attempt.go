@@ -11,12 +11,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // A completion is one attempt at the image of a pull.
 type completion struct {
 	deps          CompleterDeps
-	pull          *enginePull
+	pull          transfers.EnginePull
 	makeSpace     func(ctx context.Context, need int64) error
 	onProgress    func(int64)
 	hasDownloaded bool
@@ -24,7 +25,7 @@ type completion struct {
 
 // complete gets the missing blobs of a manifest, unless a member has them all.
 func (c *completion) complete(ctx context.Context, m image.Descriptor) error {
-	p, ref := c.deps.Parts, c.pull.ref
+	p, ref := c.deps.Parts, c.pull.Ref
 	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{Repository: ref.Repository(), Digest: m.Digest}})
 	if err != nil || len(holders.Of[0]) > 0 && !c.deps.Client.IsThisMachine(ctx, ref) {
 		return err
@@ -36,25 +37,25 @@ func (c *completion) complete(ctx context.Context, m image.Descriptor) error {
 }
 
 func (c *completion) obtainAll(ctx context.Context, missing []image.Descriptor) error {
-	p, e, who := c.deps.Parts, c.pull, access.As(c.pull.role)
+	p, e, who := c.deps.Parts, c.pull, access.As(c.pull.Role)
 	need := p.SpaceFor(missing)
 	if err := c.makeSpace(ctx, need); err != nil {
 		return err
 	}
 	c.hasDownloaded = c.hasDownloaded || need > 0
-	release, err := c.prepareSpace(ctx, e.root, missing)
+	release, err := c.prepareSpace(ctx, e.Root(), missing)
 	if err != nil {
 		return err
 	}
 	defer release()
 	for _, blob := range missing {
-		if !c.deps.Pulled.IsRecorded(e.name, e.root) {
+		if !c.deps.Pulled.IsRecorded(e.Ref.Name(), e.Root()) {
 			return nil
 		}
-		if c.deps.Client.IsKnownPrivate(e.ref) && !c.deps.Client.HasCredentials(who, e.ref) {
-			err = c.deps.CopyBlob(ctx, e.ref, blob, c.onProgress)
-		} else if err = c.deps.CheckOpen(ctx, who, e.name, blob.Digest); err == nil {
-			err = c.deps.Puller.Obtain(ctx, who, e.name, blob, c.onProgress)
+		if c.deps.Client.IsKnownPrivate(e.Ref) && !c.deps.Client.HasCredentials(who, e.Ref) {
+			err = c.deps.CopyBlob(ctx, e.Ref, blob, c.onProgress)
+		} else if err = c.deps.CheckOpen(ctx, who, e.Ref.Name(), blob.Digest); err == nil {
+			err = c.deps.Puller.Obtain(ctx, who, e.Ref.Name(), blob, c.onProgress)
 		}
 		if err != nil {
 			return fmt.Errorf("getting %s: %w", blob.Digest, err)

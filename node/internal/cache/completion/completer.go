@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -30,8 +29,6 @@ const (
 	pullSettle = 5 * time.Second
 	// maxCompletionAttempts limits the attempts at one image. With the queue's backoff, they take about half an hour.
 	maxCompletionAttempts = 12
-	// maxCompletions limits the pulls that wait to be completed.
-	maxCompletions = 1000
 )
 
 // CompleterDeps are the dependencies of [Completer].
@@ -59,34 +56,14 @@ type Completer struct {
 	deps CompleterDeps
 
 	mu       sync.Mutex
-	pending  map[pullKey]*enginePull
-	requests map[pullKey]int // running requests for manifests, without a root
+	requests map[requestKey]int // counts the running requests for manifests
 }
 
-type pullKey struct {
-	agent, name string
-	root        digest.Digest
-}
-
-// An enginePull is a pull that may have left its image incomplete.
-type enginePull struct {
-	pullKey
-	target    string // the name that the client asked for
-	ref       upstream.Ref
-	role      access.Role // a client's login is not kept
-	documents []image.Descriptor
-	began     time.Time
-
-	// Completer.mu guards these.
-	last       time.Time          // of the last request for a manifest
-	manifests  []image.Descriptor // those to complete; nil until the pull has finished
-	attempts   int
-	isUpToDate bool // the client has read no layer; set with manifests
-}
+type requestKey struct{ agent, repository string }
 
 // NewCompleter returns a Completer.
 func NewCompleter(deps CompleterDeps) *Completer {
-	return &Completer{deps: deps, pending: map[pullKey]*enginePull{}, requests: map[pullKey]int{}}
+	return &Completer{deps: deps, requests: map[requestKey]int{}}
 }
 
 // OnPull notes who's request for a manifest or index. Call end with the result.
@@ -95,7 +72,7 @@ func (c *Completer) OnPull(who access.Requester, req transfers.PullRequest) (end
 	if err != nil || transfers.EngineOf(req.Client) == transfers.NoEngine || who.Role == access.Guest {
 		return func(image.Descriptor, error) {}
 	}
-	key := pullKey{agent: req.Client, name: ref.Name()}
+	key := requestKey{req.Client, ref.Name()}
 	c.countRequest(key, 1)
 	return func(root image.Descriptor, err error) {
 		defer c.countRequest(key, -1)
@@ -105,7 +82,7 @@ func (c *Completer) OnPull(who access.Requester, req transfers.PullRequest) (end
 	}
 }
 
-func (c *Completer) countRequest(key pullKey, n int) {
+func (c *Completer) countRequest(key requestKey, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.requests[key] += n; c.requests[key] == 0 {
@@ -122,118 +99,109 @@ func (c *Completer) add(who access.Requester, req transfers.PullRequest, ref ups
 	if who.Login.IsFor(ref.Repository()) && transfers.EngineOf(req.Client) == transfers.ContainerdEngine {
 		c.claimSkipped(who, ref, documents)
 	}
-	now, key := c.deps.Clock.Now(), pullKey{req.Client, ref.Name(), root.Digest}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, e := range c.pending {
-		isSame := e.manifests == nil && e.agent == key.agent && e.name == key.name
-		if isSame && slices.Contains(pulled.Digests(e.documents), root.Digest) {
-			e.last = now
-			return
-		}
-	}
-	if len(c.pending) < maxCompletions {
-		c.pending[key] = &enginePull{
-			pullKey: key, target: transfers.CanonicalName(req.Target), ref: ref,
-			role: who.Role, documents: documents, began: now, last: now,
-		}
-	}
+	c.deps.Clients.RecordEnginePull(req, who.Role, ref, documents)
 }
 
 // Jobs returns a job for each finished pull whose image is still cached, and incomplete.
 func (c *Completer) Jobs(makeSpace MakeSpace) (jobs []Job) {
-	c.mu.Lock()
-	all := slices.Collect(maps.Values(c.pending))
-	c.mu.Unlock()
-	for _, e := range all {
-		switch manifests, isFinished := c.review(e); {
+	for _, e := range c.deps.Clients.EnginePulls() {
+		e, isFinished := c.review(e)
+		switch {
 		case !isFinished:
-		case len(manifests) == 0 || !c.deps.Pulled.IsRecorded(e.name, e.root):
-			c.forget(e)
+		case len(e.Incomplete) == 0 || !c.deps.Pulled.IsRecorded(e.Ref.Name(), e.Root()):
+			c.deps.Clients.EndEnginePull(e)
 		default:
 			run := func(ctx context.Context, report func(transfers.Progress)) error {
-				return c.attempt(ctx, e, manifests, makeSpace, report)
+				return c.attempt(ctx, e, makeSpace, report)
 			}
-			jobs = append(jobs, Job{Key: e.name + "@" + e.root.String(), Run: run})
+			jobs = append(jobs, Job{Key: e.Ref.Name() + "@" + e.Root().String(), Run: run})
 		}
 	}
 	return jobs
 }
 
-// review returns the manifests that the pull e has left incomplete, once it has finished.
-func (c *Completer) review(e *enginePull) (manifests []image.Descriptor, isFinished bool) {
+// Names is [transfers.PullList.Names], with the platforms of pulls that do not count as finished yet.
+func (c *Completer) Names() []transfers.RecentImage {
+	all := c.deps.Clients.Names()
+	for i := range all {
+		use := &all[i].Use
+		for _, e := range use.Pulls {
+			if a := c.activityOf(e); e.Incomplete == nil && len(a.Read) > 0 {
+				stored := c.deps.Parts.storedPlatforms(e.Documents)
+				manifests := pulledPlatforms(transfers.EngineOf(e.Client), stored, a, use.Platforms)
+				use.AddPlatforms(e.Root(), platformNames(manifests))
+			}
+		}
+	}
+	return all
+}
+
+func (c *Completer) activityOf(e transfers.EnginePull) transfers.Activity {
+	return c.deps.Clients.ActivityOf(e.Client, e.Ref.Name(), pulled.Digests(e.Documents), e.Began)
+}
+
+// review records which manifests the pull e has left incomplete, once it has finished.
+func (c *Completer) review(e transfers.EnginePull) (_ transfers.EnginePull, isFinished bool) {
+	if e.Incomplete != nil {
+		return e, true
+	}
 	c.mu.Lock()
-	manifests, last, isWaiting := e.manifests, e.last, c.requests[pullKey{agent: e.agent, name: e.name}] > 0
+	isWaiting := c.requests[requestKey{e.Client, e.Ref.Name()}] > 0
 	c.mu.Unlock()
-	if manifests != nil {
-		return manifests, true
+	a, now := c.activityOf(e), c.deps.Clock.Now()
+	if isWaiting || a.IsRunning || now.Sub(e.Last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
+		return e, false
 	}
-	a, now := c.deps.Clients.ActivityOf(e.agent, e.name, pulled.Digests(e.documents), e.began), c.deps.Clock.Now()
-	if isWaiting || a.IsRunning || now.Sub(last).Abs() < pullSettle || now.Sub(a.Last).Abs() < pullSettle {
-		return nil, false
-	}
-	platforms := c.deps.Parts.storedPlatforms(e.documents)
+
+	platforms := c.deps.Parts.storedPlatforms(e.Documents)
 	isUpToDate := !slices.ContainsFunc(platforms, func(s storedPlatform) bool {
 		return slices.ContainsFunc(s.layers, func(d digest.Digest) bool { return a.Read[d] })
 	})
 	if len(a.Read) == 0 { // a client that has the whole image asks only for its index
-		for _, d := range e.documents {
+		for _, d := range e.Documents {
 			if image.IsManifest(d.MediaType) && d.Platform != nil {
 				platforms = append(platforms, storedPlatform{manifest: d})
 			}
 		}
 	}
-	names := c.deps.Clients.NamesIn(e.ref.Repository())
-	for _, m := range pulledPlatforms(transfers.EngineOf(e.agent), platforms, a, usedPlatforms(names, e.target)) {
-		if m.Platform != nil && len(a.Read) > 0 {
-			c.deps.Clients.RecordPlatform(e.target, image.FormatPlatform(*m.Platform))
-		}
+	before := usedPlatforms(c.deps.Clients.NamesIn(e.Ref.Repository()), e.Name)
+	manifests := pulledPlatforms(transfers.EngineOf(e.Client), platforms, a, before)
+	if names := platformNames(manifests); names != nil && len(a.Read) > 0 {
+		c.deps.Clients.RecordPlatforms(e.Name, e.Root(), names)
+	}
+
+	var incomplete []image.Descriptor
+	for _, m := range manifests {
 		// If a blob that the client read is missing, the node had no space for it.
-		missing := c.deps.Parts.missingOfPlatform(e.ref, m)
+		missing := c.deps.Parts.missingOfPlatform(e.Ref, m)
 		if len(missing) > 0 && !slices.ContainsFunc(missing, func(b image.Descriptor) bool { return a.Read[b.Digest] }) {
-			manifests = append(manifests, m)
+			incomplete = append(incomplete, m)
 		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !e.last.Equal(last) {
-		return nil, false
-	}
-	e.manifests, e.isUpToDate = manifests, isUpToDate
-	return manifests, true
+	return c.deps.Clients.UpdateEnginePull(e, func(e *transfers.EnginePull) {
+		e.Incomplete, e.IsUpToDate = incomplete, isUpToDate
+	})
 }
 
-func (c *Completer) forget(e *enginePull) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.pending[e.pullKey] == e {
-		delete(c.pending, e.pullKey)
-	}
-}
-
-// attempt completes the manifests of e, and forgets e unless another attempt could do better.
+// attempt completes the manifests of e, and ends e unless another attempt could do better.
 func (c *Completer) attempt(
-	ctx context.Context, e *enginePull, manifests []image.Descriptor,
-	makeSpace MakeSpace, report func(transfers.Progress),
+	ctx context.Context, e transfers.EnginePull, makeSpace MakeSpace, report func(transfers.Progress),
 ) (err error) {
-	c.mu.Lock()
-	e.attempts++
-	isPending, isLast := c.pending[e.pullKey] == e, e.attempts >= maxCompletionAttempts
-	c.mu.Unlock()
+	e, isPending := c.deps.Clients.UpdateEnginePull(e, func(e *transfers.EnginePull) { e.Attempts++ })
 	if !isPending {
 		return nil // the queue has repeated a finished job
 	}
 	run := completion{deps: c.deps, pull: e, makeSpace: c.spaceRule(e, makeSpace), onProgress: ProgressTo(report)}
-	for _, m := range manifests {
+	for _, m := range e.Incomplete {
 		err = errors.Join(err, run.complete(transfers.WithBackground(ctx), m))
 	}
 	if err == nil && run.hasDownloaded {
-		c.deps.Clients.RecordCompleted(e.target, e.root)
+		c.deps.Clients.RecordCompleted(e.Name, e.Root())
 	}
-	if err == nil || isLast || mirror.IsFinal(err) {
-		c.forget(e)
+	if err == nil || e.Attempts >= maxCompletionAttempts || mirror.IsFinal(err) {
+		c.deps.Clients.EndEnginePull(e)
 	}
-	if e.isUpToDate && errdefs.IsFull(err) {
+	if e.IsUpToDate && errdefs.IsFull(err) {
 		return nil // full is normal, and the forecast lists the image
 	}
 	return err
@@ -241,13 +209,13 @@ func (c *Completer) attempt(
 
 // spaceRule returns a function that fails unless the completion of e may store need more bytes. Clients repeat
 // up-to-date pulls for ever, so those must not make images evict each other in turn.
-func (c *Completer) spaceRule(e *enginePull, makeSpace MakeSpace) func(ctx context.Context, need int64) error {
-	wasCompleted := func(img transfers.RecentImage) bool { return img.Use.Completed == e.root }
+func (c *Completer) spaceRule(e transfers.EnginePull, makeSpace MakeSpace) func(ctx context.Context, need int64) error {
+	wasCompleted := func(img transfers.RecentImage) bool { return img.Use.Completed == e.Root() }
 	return func(ctx context.Context, need int64) error {
 		switch {
-		case !e.isUpToDate || need == 0:
+		case !e.IsUpToDate || need == 0:
 			return nil
-		case slices.ContainsFunc(c.deps.Clients.NamesIn(e.ref.Repository()), wasCompleted):
+		case slices.ContainsFunc(c.deps.Clients.NamesIn(e.Ref.Repository()), wasCompleted):
 			return fmt.Errorf("%w: the image was evicted", errdefs.ErrStorageQuota)
 		}
 		return makeSpace(ctx, need, c.deps.Clock.Now().Add(-transfers.UseWindow))

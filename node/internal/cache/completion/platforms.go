@@ -75,3 +75,12 @@ func usedPlatforms(names []transfers.RecentImage, name string) (all []string) {
 	}
 	return all
 }
+
+func platformNames(manifests []image.Descriptor) (names []string) {
+	for _, m := range manifests {
+		if m.Platform != nil {
+			names = append(names, image.FormatPlatform(*m.Platform))
+		}
+	}
+	return names
+}

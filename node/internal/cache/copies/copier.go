@@ -2,6 +2,7 @@ package copies
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"slices"
@@ -81,7 +82,7 @@ type Copier struct {
 	mu        sync.Mutex
 	outranked time.Time            // when a planner with a lower ID last asked
 	orders    []copyOrder          // the first is being taken
-	had       map[string]heldImage // by key, to notice removals
+	had       map[string]heldImage // by key, to notice evictions and removals
 	declined  map[string]declinedCopy
 }
 
@@ -196,8 +197,8 @@ func (c *Copier) Jobs(makeSpace completion.MakeSpace) []completion.Job {
 		}
 		held, err := c.take(ctx, o, makeSpace, completion.ProgressTo(report))
 		c.finish(o, held, err)
-		if errdefs.IsFull(err) {
-			return nil // full is normal, and the planner turns to another member
+		if errdefs.IsFull(err) || errors.Is(err, errRemoved) {
+			return nil // both are normal, and the planner turns to another member
 		}
 		return err
 	}}}
@@ -225,6 +226,8 @@ func (c *Copier) finish(o copyOrder, held heldImage, err error) {
 		}
 		c.had[o.Key] = held
 		delete(c.declined, o.Key)
+	case errors.Is(err, errRemoved):
+		c.decline(o.Key, declinedCopy{period: copyWindow, endsWithUse: true})
 	case errdefs.IsFull(err):
 		c.decline(o.Key, declinedCopy{period: time.Hour})
 	default:

@@ -139,6 +139,9 @@ func (dl copyDownload) storeImage(ctx context.Context, img copiedImage, makeSpac
 	if !c.mayCopy(dl.ref, img.Root.Digest) || !c.mayCopy(dl.ref, img.Manifest.Digest) || c.isThisMachine(ctx, dl.ref) {
 		return errors.New("this node does not keep that image")
 	}
+	if c.isRemoved(img) {
+		return errRemoved
+	}
 	lease := c.deps.Blobs.NewLease()
 	defer lease.Release()
 	storeAll := func(all ...image.Descriptor) error {

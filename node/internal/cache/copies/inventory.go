@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // A heldImage names the record of a cached image.
@@ -57,13 +58,30 @@ func (c *Copier) inventory(ctx context.Context) (copyInventory, error) {
 // images lists the cached images whose names mean the same on other members.
 func (c *Copier) images(ctx context.Context) ([]listing.CachedImage, error) {
 	all, err := c.deps.Cache.List()
-	isLocal := map[string]bool{}
-	for _, img := range all {
+	isLocal, pulledAt := map[string]bool{}, c.lastTimes(transfers.NamePulled)
+	for i, img := range all {
+		// The record has pulls that bypassed the node. Only the cache dates copies, and the earlier images of a tag.
+		if at := pulledAt[img.ID()]; at.After(img.LastPull) {
+			all[i].LastPull = at
+		}
 		if _, ok := isLocal[img.PulledAs.Host]; !ok {
 			isLocal[img.PulledAs.Host] = c.isThisMachine(ctx, img.PulledAs)
 		}
 	}
 	return slices.DeleteFunc(all, func(img listing.CachedImage) bool { return isLocal[img.PulledAs.Host] }), err
+}
+
+// lastTimes returns, for each image in the record of names in use, when one of its names last got the given state.
+func (c *Copier) lastTimes(state transfers.UseState) map[listing.ImageID]time.Time {
+	all := map[listing.ImageID]time.Time{}
+	for _, img := range c.deps.Names() {
+		ref, err := upstream.ParseRef(img.Name)
+		id := listing.ImageID{Repository: ref.Repository(), Digest: img.Digest}
+		if err == nil && img.Use.State == state && img.At.After(all[id]) {
+			all[id] = img.At
+		}
+	}
+	return all
 }
 
 // addNames sets a.Pinned and a.TagSets, for as many of the most recently used images as fit into a response.

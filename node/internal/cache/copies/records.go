@@ -2,6 +2,7 @@ package copies
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -104,4 +106,13 @@ func (c *Copier) recordCopy(img copiedImage) error {
 // isThisMachine reports whether ref means another registry on each machine.
 func (c *Copier) isThisMachine(ctx context.Context, ref upstream.Ref) bool {
 	return c.deps.Registries != nil && c.deps.Registries.IsThisMachine(ctx, ref)
+}
+
+var errRemoved = errors.New("the image was removed here")
+
+// isRemoved reports whether the user has removed img from this node since its last use.
+func (c *Copier) isRemoved(img copiedImage) bool {
+	id := listing.ImageID{Repository: img.ref.Repository(), Digest: img.Root.Digest}
+	return !c.deps.Pulled.IsRecorded(img.Name, img.Root.Digest) &&
+		c.lastTimes(transfers.NameRemoved)[id].After(img.timeOf(c.deps.Clock, img.Age))
 }

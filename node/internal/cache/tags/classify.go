@@ -2,7 +2,6 @@ package tags
 
 import (
 	"context"
-	"net/http"
 	"path"
 	"time"
 
@@ -150,19 +149,5 @@ func (ts *Resolver) recordHealth(who access.Requester, ref upstream.Ref, sentAt 
 			ts.rejections.Set(access.HostOf(ref), time.Time{})
 			ts.memory.setRejecting(ref, time.Time{})
 		}
-	}
-}
-
-// recordLogin records whether the registry still accepts the node's login. Only a private repository that the login has
-// read shows that, because registries also refuse mistyped names.
-func (ts *Resolver) recordLogin(who access.Requester, ref upstream.Ref, r result) {
-	last, res := ts.memory.get(ref.Repository()).Image, response.Of(r.err)
-	hasWorked := last != nil && !last.Anonymous && last.FromMember == "" && !ts.deps.Restricted.Has(ref)
-	switch {
-	case !hasWorked || who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref):
-	case r.outcome == answered:
-		ts.health.update(ref, func(s *registryState) { s.loginRejected = time.Time{} })
-	case r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden):
-		ts.health.update(ref, func(s *registryState) { s.loginRejected = time.Now() })
 	}
 }

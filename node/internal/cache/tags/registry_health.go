@@ -79,6 +79,8 @@ type registryState struct {
 	loginRejected            time.Time // zero if the node's login has worked since
 }
 
+func (s registryState) rejectsLogin() bool { return time.Since(s.loginRejected) < rejectedLoginTTL }
+
 // outage is zero while a registry is healthy.
 type outage struct {
 	symptom       symptom
@@ -157,6 +159,14 @@ func (h *registryHealth) succeed(ref upstream.Ref) {
 	})
 }
 
+func (h *registryHealth) setRejectsLogin(ref upstream.Ref, isRejected bool) {
+	var at time.Time
+	if isRejected {
+		at = time.Now()
+	}
+	h.update(ref, func(s *registryState) { s.loginRejected = at })
+}
+
 // want records that a client needs ref's registry.
 func (h *registryHealth) want(ref upstream.Ref) {
 	h.update(ref, func(s *registryState) { s.lastWanted = time.Now() })
@@ -207,7 +217,7 @@ func (h *registryHealth) contacts(now time.Time) (all []RegistryContact) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for host, s := range h.byHost.All() {
-		c := RegistryContact{Host: host, RejectsLogin: time.Since(s.loginRejected) < rejectedLoginTTL}
+		c := RegistryContact{Host: host, RejectsLogin: s.rejectsLogin()}
 		if !s.lastSuccess.IsZero() {
 			c.LastAnswer, c.AnsweredLately = onClock(s.lastSuccess), time.Since(s.lastSuccess) < recentSuccessTTL
 		}

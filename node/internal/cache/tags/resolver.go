@@ -97,8 +97,9 @@ type Resolver struct {
 	approvals   *access.Approvals
 	limit       *tagLimit
 	health      *registryHealth
-	probes      *transfers.Tasks[any] // of unreachable registries
+	probes      *transfers.Tasks[any] // of unreachable registries, and of the node's login
 	polls       *transfers.Tasks[any] // of members
+	loginChecks transfers.Cooldown
 	lateMembers transfers.Cooldown
 	rejections  transfers.Cooldown // registries that were just found to reject all tokens
 }

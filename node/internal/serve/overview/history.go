@@ -48,8 +48,10 @@ func historyOf(peer string, r report) (h history) {
 		h.Removed = append(h.Removed, pastUse{usedImage: u, Member: memberKey(peer)})
 	}
 	for _, u := range r.Used {
-		u.Bypass = "" // it ends with the member
-		h.Uses = append(h.Uses, pastUse{u, memberKey(peer), r.Platform})
+		for _, platform := range u.platformsOn(r.Platform) {
+			past := usedImage{Name: u.Name, Digest: u.Digest, At: u.At} // a bypass ends with the member
+			h.Uses = append(h.Uses, pastUse{past, memberKey(peer), platform})
+		}
 	}
 	for hours, periods := range map[int][]PeriodBytes{1: r.Hours, 24: r.Days} {
 		for _, p := range periods {
@@ -96,7 +98,7 @@ func (h history) merge(other history, now time.Time) history {
 func decodeHistory(b []byte) (h history, err error) {
 	checkUse := func(u *pastUse) bool {
 		u.Platform = peers.CleanText(u.Platform, maxLabel)
-		return u.check() && len(u.Member) <= memberKeyLength
+		return u.check() && u.Platforms == nil && len(u.Member) <= memberKeyLength
 	}
 	checkRemoval := func(u *pastUse) bool {
 		return u.checkName() && u.Digest == "" && u.Platform == "" && len(u.Member) <= memberKeyLength

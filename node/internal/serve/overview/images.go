@@ -37,11 +37,21 @@ type usedImage struct {
 	Name   string        `json:"name"`
 	Digest digest.Digest `json:"digest"`
 	At     time.Time     `json:"at"`
-	// PulledOn has the platforms of the members that pulled it. A summary sets it.
+	// Platforms are those that clients have pulled. If there are none, it was the member's own.
+	Platforms []string `json:"platforms,omitempty"`
+	// PulledOn has the platforms that all members have pulled. A summary sets it.
 	PulledOn []string `json:"-"`
 	// Bypass is as in [transfers.Use], and BypassOn the member that reported it.
 	Bypass   string `json:"bypass,omitempty"`
 	BypassOn string `json:"-"`
+}
+
+// platformsOn returns the platforms that were pulled on a member with the given one.
+func (u usedImage) platformsOn(member string) []string {
+	if len(u.Platforms) == 0 {
+		return []string{member}
+	}
+	return u.Platforms
 }
 
 // id has no repository for a published image.
@@ -123,6 +133,9 @@ func (n imageNamer) lists(record []transfers.RecentImage) (l nameLists) {
 		case u.Digest == "":
 			l.Unserved = append(l.Unserved, u)
 		default:
+			if !slices.Equal(img.Use.Platforms, []string{ownPlatform}) {
+				u.Platforms = img.Use.Platforms
+			}
 			l.Used = append(l.Used, u)
 		}
 	}

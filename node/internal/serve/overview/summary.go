@@ -50,7 +50,7 @@ func (s *summary) add(member string, r report) {
 			u.BypassOn = member
 		}
 		if r.Platform != "" {
-			u.PulledOn = []string{r.Platform}
+			u.PulledOn = u.platformsOn(r.Platform)
 		}
 		s.used = append(s.used, u)
 	}

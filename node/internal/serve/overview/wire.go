@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -108,7 +109,13 @@ func (u *usedImage) check() bool { return u.Digest != "" && u.checkName() }
 
 // checkName is check for a name that needs no digest.
 func (u *usedImage) checkName() bool {
-	return isImageName(u.Name) && isOptionalDigest(u.Digest) && validTimes(u.At) && len(u.Bypass) <= maxLabel
+	return isImageName(u.Name) && isOptionalDigest(u.Digest) && validTimes(u.At) && len(u.Bypass) <= maxLabel &&
+		checkAll(u.Platforms, transfers.MaxUsedPlatforms, cleanLabel)
+}
+
+func cleanLabel(s *string) bool {
+	*s = peers.CleanText(*s, maxLabel)
+	return true
 }
 
 // isImageName keeps a member from putting a link or a path behind the page's buttons.

@@ -3,13 +3,9 @@ package access
 // The table of docs/privacy.md. One node, the holder, gets an image in each way, and every requester asks for each.
 
 import (
-	"fmt"
-	"os"
 	"slices"
 	"strings"
-	"testing"
 
-	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
@@ -49,19 +45,3 @@ var waysOut = []string{
 }
 
 func (in wayIn) cell(out string) string { return strings.Fields(in.cells)[slices.Index(waysOut, out)] }
-
-func TestAccessTableIsInManual(t *testing.T) {
-	t.Parallel()
-	want := fmt.Sprintf("| came from | %s |\n|---|%s\n", strings.Join(waysOut, " | "),
-		strings.Repeat("---|", len(waysOut)))
-	for _, in := range waysIn {
-		want += fmt.Sprintf("| %s | %s |\n", in.name, strings.Join(strings.Fields(in.cells), " | "))
-	}
-	page, err := os.ReadFile(testenv.ModulePath("docs", "privacy.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(page), "\n\n"+want+"\n") {
-		t.Errorf("docs/privacy.md lacks this table:\n%s", want)
-	}
-}

@@ -344,7 +344,7 @@ var groups = []struct {
 		{"testnet/cache", 6, "scenarios about downloads, eviction and outages", ""},
 		{"testnet/e2e", 6, "scenarios that need root, other programs or much time", ""},
 		{"testnet/browser", 6, "the page in a real browser, against real nodes", ""},
-		{"testnet/released", 6, "names, output and data of earlier releases", ""},
+		{"testnet/released", 6, "names, output and data of earlier versions", ""},
 		{"testnet/bench", 6, "measurements, next to the fastest comparable programs", `
 			ledger node node/api node/engine node/exchange node/journal node/kv node/store p2p p2p/swarm
 			reputation reputation/runs testnet/harness testnet/internal testnet/netns`},

@@ -99,6 +99,12 @@ func TestSiteWithholdsBlobsOfOtherRegistries(t *testing.T) {
 		if isOfferedTo(t, net.Node(1), secret.Root.Digest) {
 			t.Error("neighbours get an image behind a login because another registry was asked for it")
 		}
+		public := testnet.Image{Seed: 617, Layers: []int64{5000}}.Lay(t)
+		other.Push(public, "1")
+		a.Pull(other.Host + "/org/app:1")
+		if !isOfferedTo(t, net.Node(1), public.Root.Digest) {
+			t.Error("neighbours do not get a public image")
+		}
 	})
 }
 
@@ -187,8 +193,8 @@ func TestServingCountsAsUse(t *testing.T) {
 
 // isOfferedTo reports whether any peer tells n that it has blob d, if n asks as a download without a permit does.
 func isOfferedTo(t *sim.T, n *testnet.Node, d digest.Digest) bool {
-	for _, p := range n.Host().Connected() {
-		b, _ := n.Host().Request(t.Context(), p, "seek", fmt.Appendf(nil, `{"digest":%q,"at":-1}`, d))
+	for _, p := range n.Host().Peers() {
+		b, _ := n.Host().Request(t.Context(), p.ID, "seek", fmt.Appendf(nil, `{"digest":%q,"at":-1}`, d))
 		if bytes.Contains(b, []byte(`"whole"`)) {
 			return true
 		}

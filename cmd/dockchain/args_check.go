@@ -8,8 +8,6 @@ import (
 	"path"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/lent"
 	"github.com/dockchains/dockchain/node/transport"
@@ -17,33 +15,39 @@ import (
 
 // checkArgs rejects arguments that cannot name an image. It runs before the node or Docker is asked, so that a typo is
 // not blamed on their absence.
-func checkArgs(cmd *cobra.Command, args []string) error {
-	if cmd.Flags().Lookup("file") != nil {
+func checkArgs(c command, args []string) error {
+	if c.Command != nil && c.Flags().Lookup("file") != nil {
 		for _, arg := range args {
-			if err := checkNotImageFile(cmd, arg); err != nil {
+			if err := checkNotImageFile(c, arg); err != nil {
 				return err
 			}
 		}
 	}
-	first := args[:min(1, len(args))]
-	check := checkImageName
-	switch _, command, _ := strings.Cut(cmd.CommandPath(), " "); command {
-	case "publish", "save":
-		args, check = first, checkDockerName
-	case "verify", "diff":
-		check = func(arg string) error { return errors.Join(checkImageName(arg), checkSourceExists(arg)) }
-	case "show", "fetch", "rm", "pin", "unpin", "preheat", "share", "unshare", "endorse", "attest", "revoke", "rebuild",
-		"transfer", "accept", "ledger prove":
-		if len(args) > 1 { // the command reports each argument, and goes on with the others
-			return nil
-		}
-	default:
+	if c.check == nil {
 		return nil
 	}
+	err := c.check(args)
+	if errors.Is(err, image.ErrBadReference) {
+		return &usageError{err: err, command: c.CommandPath()}
+	}
+	return err
+}
+
+// checkSoleImage checks an only argument. Given several, a command reports each one and goes on with the others.
+func checkSoleImage(args []string) error {
+	if len(args) != 1 {
+		return nil
+	}
+	return checkImageName(args[0])
+}
+
+// checkDockerSource checks a required first argument that may go to Docker.
+func checkDockerSource(args []string) error { return checkDockerName(args[0]) }
+
+// checkSources checks arguments that are images or files.
+func checkSources(args []string) error {
 	for _, arg := range args {
-		if err := check(arg); errors.Is(err, image.ErrBadReference) {
-			return &usageError{err: err, command: cmd.CommandPath()}
-		} else if err != nil {
+		if err := errors.Join(checkImageName(arg), checkSourceExists(arg)); err != nil {
 			return err
 		}
 	}

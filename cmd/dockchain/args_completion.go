@@ -14,18 +14,24 @@ import (
 // completionTimeout limits how long shell completion waits for the node.
 const completionTimeout = time.Second
 
-// addImageCompletions completes the arguments of root's subcommands that take images.
-func (g *global) addImageCompletions(root *cobra.Command) {
-	for _, cmd := range root.Commands() {
-		if acceptsHubNames(cmd) || slices.Contains([]string{"block", "diff", "endorse", "rebuild", "verify"}, cmd.Name()) {
-			cmd.ValidArgsFunction = g.completeImages
-		}
-	}
-}
+// completion says what the shell offers for a command's arguments.
+type completion int
 
-// acceptsHubNames reports whether cmd reads postgres:17 as an image of Docker Hub.
-func acceptsHubNames(cmd *cobra.Command) bool {
-	return slices.Contains([]string{"fetch", "pin", "preheat", "rm", "search", "share", "show", "unpin"}, cmd.Name())
+const (
+	offerNothing completion = iota
+	offerFiles
+	offerImages    // the images on this disk
+	offerHubImages // the same, for a command that reads postgres:17 as an image of Docker Hub
+)
+
+func (g *global) addArgCompletion(c command) {
+	switch {
+	case c.ValidArgs != nil, c.ValidArgsFunction != nil, c.complete == offerFiles: // files are cobra's default
+	case c.complete == offerNothing:
+		c.ValidArgsFunction = cobra.NoFileCompletions
+	default:
+		c.ValidArgsFunction = g.completeImages
+	}
 }
 
 // completeImages returns shell completions for begun, a partly typed name of a local image. It needs a running node.
@@ -38,7 +44,7 @@ func (g *global) completeImages(cmd *cobra.Command, args []string, begun string)
 	_ = g.withNode(ctx, func(c *api.Client) error { // no node, no completions
 		here, err := allImages(ctx, c, "")
 		for _, i := range here.Images {
-			names = append(names, imageCompletions(i.Ref, i.Cached, begun, acceptsHubNames(cmd))...)
+			names = append(names, imageCompletions(i.Ref, i.Cached, begun, g.commands[cmd].complete == offerHubImages)...)
 		}
 		return err
 	})

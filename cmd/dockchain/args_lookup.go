@@ -14,46 +14,41 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// idArgs are the arguments of a command that may be digests or ids.
-type idArgs struct {
-	values  []string // the digests or ids; may alias the command's args, so that a lookup can replace them
+// idLookup says which arguments and flags of a command may be digests or ids.
+type idLookup struct {
+	args    func([]string) []string // firstArg, laterArgs, allArgs or nil
+	flags   []string
 	purpose api.Purpose
 	// areImages is true if the arguments are images. An image given by name, rather than by digest or id, is taken to
 	// be in the default network.
 	areImages bool
 }
 
-func idArgsOf(cmd *cobra.Command, args []string) idArgs {
-	first, rest := args[:min(1, len(args))], args[min(1, len(args)):]
-	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
-	switch _, command, _ := strings.Cut(cmd.CommandPath(), " "); command {
-	case "endorse", "attest", "vouch", "judgement":
-		return idArgs{values: first, purpose: api.ToSign}
-	case "transfer":
-		return idArgs{values: []string{flag("to")}, purpose: api.ToSign}
-	case "revoke":
-		return idArgs{values: first, purpose: api.ToRevoke}
-	case "talk":
-		return idArgs{values: append([]string{flag("mute"), flag("unmute")}, first...), purpose: api.ToTalk}
-	case "rm", "unpin":
-		return idArgs{values: args, purpose: api.ToRemove, areImages: true}
-	case "pin", "preheat", "diff", "fetches stop":
-		return idArgs{values: args, areImages: true}
-	case "show", "verify", "fetch", "save", "rebuild", "standing", "accept", "open", "disclose", "author show",
-		"ledger log", "ledger show", "ledger export", "ledger prove":
-		return idArgs{values: first}
-	case "alias add", "trust add":
-		return idArgs{values: rest}
-	case "search":
-		return idArgs{values: []string{flag("author")}}
+func firstArg(args []string) []string  { return args[:min(1, len(args))] }
+func laterArgs(args []string) []string { return args[min(1, len(args)):] }
+func allArgs(args []string) []string   { return args }
+
+// idArgs are the possible digests and ids of one command line.
+type idArgs struct {
+	idLookup
+	values []string // without flags, it aliases the command's args, so that a lookup can replace them
+}
+
+func (l idLookup) read(cmd *cobra.Command, args []string) idArgs {
+	ids := idArgs{idLookup: l}
+	if l.args != nil {
+		ids.values = l.args(args)
 	}
-	return idArgs{}
+	for _, name := range slices.Backward(l.flags) {
+		ids.values = append([]string{cmd.Flags().Lookup(name).Value.String()}, ids.values...)
+	}
+	return ids
 }
 
 // lookUpNetwork sets g.network to the peer-to-peer network, among those that the node has joined, that the digests and
 // ids in args belong to. It does nothing if the user has named a network.
 func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
-	ctx, ids := cmd.Context(), idArgsOf(cmd, args)
+	ctx, ids := cmd.Context(), g.commands[cmd].ids.read(cmd, args)
 	if g.network != "" || cmp.Or(ids.values...) == "" {
 		return nil
 	}

@@ -39,6 +39,7 @@ type nameKind int
 
 const (
 	plainName   nameKind = iota // no abbreviations
+	notAName                    // a path, number or setting, in which NETWORK/ has no meaning either
 	shortAuthor                 // a short author id, alone or as part of a name
 	shortImage                  // an image name with a short author id
 	bareImage                   // an image name whose author id may be short or omitted
@@ -50,49 +51,22 @@ const (
 	bareQueued                  // like bareImage, among the background fetches
 )
 
-// nameArgs maps commands to the kinds of their positional arguments. The last kind applies to all remaining arguments.
-// A name without an author is not expanded where it already has a meaning: a Docker image for verify, a Docker Hub
-// image for endorse and attest. fetch expands its argument itself, once it has a node.
-func nameArgs() map[string][]nameKind {
-	return map[string][]nameKind{
-		"show": {bareShown}, "rm": {bareStored}, "verify": {shortImage}, "pin": {bareFetched},
-		"preheat": {bareFetched}, "status": {bareFetched}, "unpin": {barePinned}, "fetches stop": {bareQueued},
-		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
-		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},
-		"witness check": {shortEither}, "author show": {shortAuthor}, "standing": {shortAuthor}, "vouch": {shortAuthor}, "judgement": {shortAuthor},
-		"alias add": {plainName, shortAuthor}, "search": {shortAuthor}, "transfer": {shortAuthor},
-		"trust add": {plainName, shortAuthor}, "trust rm": {plainName, shortAuthor},
-		"trust require": {plainName, shortAuthor}, "trust unrequire": {shortAuthor},
-		"block": {shortAuthor}, "unblock": {shortAuthor}, "diff": {shortAuthor}, "rebuild": {shortAuthor},
-		"save": {shortAuthor, plainName}, "talk": {shortAuthor, plainName}, "open": {shortAuthor, plainName},
-		"disclose": {shortAuthor, plainName}, "ledger verify": {plainName, shortAuthor}, "top": {shortAuthor},
-		"stats": {shortAuthor}, "stats star": {shortAuthor}, "stats unstar": {shortAuthor}, "repo show": {shortAuthor},
-		"news": {plainName}, "journal": {plainName}, "journal prove": {plainName},
+// acceptShortNames makes c expand abbreviated names in its arguments and flags before it runs.
+func (g *global) acceptShortNames(c command) {
+	run := c.RunE
+	if run == nil {
+		return
 	}
-}
-
-// acceptShortNames wraps the subcommands of root that take image or author names, so that they expand abbreviated
-// names in arguments and flags.
-func (g *global) acceptShortNames(root *cobra.Command) {
-	for path, kinds := range nameArgs() {
-		cmd, _, err := root.Find(strings.Fields(path))
-		if err != nil {
-			panic("no command " + path)
-		}
-		run := cmd.RunE
-		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			for i := range args {
-				full, err := g.expandArg(cmd.Context(), kinds[min(i, len(kinds)-1)], args[i])
-				if err != nil {
-					return err
-				}
-				args[i] = full
-			}
-			if err := g.expandFlags(cmd); err != nil {
+	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		for i := range args {
+			if args[i], err = g.expandArg(cmd.Context(), c.argKind(i), args[i]); err != nil {
 				return err
 			}
-			return run(cmd, args)
 		}
+		if err := g.expandFlags(cmd, c.nameFlags); err != nil {
+			return err
+		}
+		return run(cmd, args)
 	}
 }
 
@@ -115,7 +89,7 @@ func (kind nameKind) mayBeShort(name string) bool {
 	author, _, several := strings.Cut(typed.Word(name), "/")
 	_, _, _, short := typed.ShortID(author)
 	switch kind {
-	case plainName:
+	case plainName, notAName:
 		return false
 	case shortAuthor:
 		return short

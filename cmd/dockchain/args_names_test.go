@@ -37,10 +37,9 @@ func TestShortNames(t *testing.T) {
 	}
 }
 
-// Every command in nameArgs exists, and abbreviated ids are valid input.
+// Abbreviated ids are valid input.
 func TestAcceptShortNames(t *testing.T) {
 	t.Parallel()
-	newRootCommand(&global{ui: &ui{}}) // panics for one that is not
 	const id = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
 	if got := abbreviateID(id); got != "bafkreih…vyku" || !shortAuthor.mayBeShort(got) {
 		t.Errorf("%s is cut to %s", id, got)

@@ -27,7 +27,7 @@ func (g *global) expandShortIDs(ctx context.Context, name string) (_ string, err
 
 // expandArg expands an abbreviated image name or author id in arg. kind says which abbreviations the argument accepts.
 func (g *global) expandArg(ctx context.Context, kind nameKind, arg string) (string, error) {
-	if kind == plainName {
+	if kind == plainName || kind == notAName {
 		return arg, nil
 	}
 	if kind != shortAuthor && kind.mayBeShort(arg) {
@@ -36,10 +36,10 @@ func (g *global) expandArg(ctx context.Context, kind nameKind, arg string) (stri
 	return g.expandShortIDs(ctx, arg)
 }
 
-// expandFlags replaces short author ids in the flags that name people or images.
-func (g *global) expandFlags(cmd *cobra.Command) error {
-	for _, name := range []string{"author", "to", "for", "trustees", "host", "mute", "unmute", "rebuilt", "image"} {
-		if f := cmd.Flags().Lookup(name); f != nil && f.Changed {
+// expandFlags replaces short author ids in the named flags.
+func (g *global) expandFlags(cmd *cobra.Command, names []string) error {
+	for _, name := range names {
+		if f := cmd.Flags().Lookup(name); f.Changed {
 			if err := g.expandFlag(cmd.Context(), f.Value); err != nil {
 				return fmt.Errorf("--%s: %w", name, err)
 			}

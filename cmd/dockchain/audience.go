@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -137,28 +135,4 @@ func (a audience) ask(question string, declined error) error {
 	}
 	const hint = "for members only, add --network %s, or run dockchain config set default_network %[1]s"
 	return &nameError{declined, fmt.Sprintf(hint, a.alternatives[0])}
-}
-
-// logWriters returns the names of the commands that can append to the user's signed log in a non-private network,
-// where anyone can read the entry.
-func logWriters() []string {
-	return []string{
-		"publish", "share", "repo set", "revoke", "revoke key", "endorse", "attest", "disclose", "talk",
-		"vouch", "judgement", "transfer", "accept", "journal share", "ledger append",
-		"author claim", "author reader-key", "author rotate", "author recover", "author retire",
-	}
-}
-
-// addYesFlags adds a --yes flag, which skips the confirmation before publishing, to each command that can append to a
-// publicly readable log and lacks that flag.
-func addYesFlags(root *cobra.Command) {
-	for _, path := range logWriters() {
-		cmd, rest, err := root.Find(strings.Fields(path))
-		if err != nil || len(rest) > 0 {
-			panic("no command " + path)
-		}
-		if cmd.Flags().Lookup("yes") == nil {
-			cmd.Flags().Bool("yes", false, "do not ask before this becomes public")
-		}
-	}
 }

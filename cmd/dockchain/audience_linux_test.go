@@ -51,7 +51,7 @@ func TestThreatAccidentalPublish(t *testing.T) {
 		"author claim":  "alice.example --no-wait",
 	}
 	before := log()
-	for _, command := range logWriters() {
+	for _, command := range commandsThat(t, signingMode.confirmsAudience) {
 		if command == "author retire" || command == "disclose" {
 			continue // these need a yes on every node
 		}

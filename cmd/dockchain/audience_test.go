@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 
@@ -33,21 +32,5 @@ func TestAudience(t *testing.T) {
 	}
 	if _, err := newAudience([]api.Network{public}, "acme"); !errors.Is(err, api.ErrNoNetwork) {
 		t.Errorf("an unknown network: %v", err)
-	}
-}
-
-// A command that can propose an entry can also write it, so it belongs in logWriters.
-func TestLogWritersAreListed(t *testing.T) {
-	t.Parallel()
-	root := newTestRoot(t, nil)
-	for _, name := range commandNames(root) {
-		cmd, _, err := root.Find(strings.Fields(name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		exempt := strings.HasPrefix(name, "network ") || name == "author create" // private, or the only network
-		if cmd.Flag("propose") != nil && !exempt && !slices.Contains(logWriters(), name) {
-			t.Errorf("%s is missing from logWriters", name)
-		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,26 +19,18 @@ import (
 // errOlderNode means that the program was replaced, and the node was not restarted.
 var errOlderNode = errors.New("the running node is an older version than this program")
 
-// commandRevision returns the oldest revision of the node that does what the command line promises.
-func (g *global) commandRevision(cmd *cobra.Command, args []string) int {
-	has := func(name string) bool {
+// hasAnyFlag reports whether one of the named flags of cmd is true or has a value.
+func hasAnyFlag(cmd *cobra.Command, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
 		value := cmd.Flags().Lookup(name).Value.String()
 		return value != "" && value != "false"
-	}
-	switch _, command, _ := strings.Cut(cmd.CommandPath(), " "); {
-	case command == "search" && has("cached"):
-		return revision.CachedImages
-	case command == "verify" && has("all"):
-		return revision.LocalCopies
-	case command == "setup" && (has("undo") || has("print") || has("node")):
-		return revision.Any
-	case command == "setup" && (args[0] == "docker" || args[0] == "containerd") && (has("strict") || has("early") || has("ca")),
-		command == "author rotate" && !has("propose"),
-		command == "author recover",
-		command == "endorse" && has("rebuilt"),
-		command == "search" && has("group"),
-		(command == "block" || command == "unblock") && len(args) > 0 && len(g.networks(cmd.Context())) > 1:
-		return revision.Lockout
+	})
+}
+
+// revisionIf returns need if the condition holds, and else revision.Any.
+func revisionIf(condition bool, need int) int {
+	if condition {
+		return need
 	}
 	return revision.Any
 }
@@ -86,12 +79,16 @@ func checkVerifyRevision(ctx context.Context, c *api.Client, target string, res 
 
 // checkNodeRevision returns an error if a node is running that is too old for the command line.
 func (g *global) checkNodeRevision(cmd *cobra.Command, args []string) error {
-	need := g.commandRevision(cmd, args)
+	declared := g.commands[cmd]
+	if declared.revision == nil {
+		return nil
+	}
+	need := declared.revision(args)
 	if need == revision.Any {
 		return nil
 	}
 	ctx, withNode := cmd.Context(), g.withNode
-	if cmd.Name() == "setup" { // it also works while the node hangs
+	if declared.usesSetupNode {
 		limited, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 		defer cancel()
 		ctx, withNode = limited, g.withSetupNode

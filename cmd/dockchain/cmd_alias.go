@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newAliasCommand(g *global) *cobra.Command {
+func newAliasCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
 		Use:   "alias",
 		Short: "Give authors short names",
@@ -23,7 +23,7 @@ only on your node; there is no central registry of names.`,
 	}, newAliasAddCommand(g), newAliasListCommand(g), newAliasRemoveCommand(g))
 }
 
-func newAliasAddCommand(g *global) *cobra.Command {
+func newAliasAddCommand(g *global) command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "add NAME [AUTHOR]",
@@ -60,11 +60,15 @@ name hides, remove it with dockchain alias rm NAME.`,
 		},
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "allow a name that already means something else here")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:    []nameKind{plainName, shortAuthor},
+		ids:     idLookup{args: laterArgs},
+		spinner: true,
+	})
 }
 
-func newAliasListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newAliasListCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
 		Short:   "List your short names for authors",
@@ -72,10 +76,11 @@ func newAliasListCommand(g *global) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runAliasList(cmd.Context(), g) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{spinner: true})
 }
 
-func newAliasRemoveCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newAliasRemoveCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "rm NAME...",
 		Aliases: []string{"remove"},
 		Short:   "Remove short names",
@@ -86,6 +91,7 @@ For a domain or an account that no longer names its author, the node forgets who
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runAliasRemove(cmd.Context(), g, args) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{plainName}, spinner: true})
 }
 
 func runAliasAdd(ctx context.Context, g *global, a api.Alias) error {

@@ -21,7 +21,7 @@ type attestOptions struct {
 	proposeFlag
 }
 
-func newAttestCommand(g *global) *cobra.Command {
+func newAttestCommand(g *global) command {
 	var o attestOptions
 	cmd := &cobra.Command{
 		Use:   "attest TARGET --predicate FILE --type URI",
@@ -60,7 +60,15 @@ read it alone, but enough of them can disclose it later, without you.`,
 	f.IntVar(&o.trustees.Need, "need", 0, "`number`: trustees needed to disclose it (default: more than half)")
 	cmd.MarkFlagsMutuallyExclusive("by-digest", "for")
 	cmd.MarkFlagsMutuallyExclusive("by-digest", "trustees")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:          []nameKind{shortImage}, // a name without an author is an image of Docker Hub
+		nameFlags:     []string{"for", "trustees"},
+		check:         checkSoleImage,
+		complete:      offerImages,
+		ids:           idLookup{args: firstArg, purpose: api.ToSign},
+		spinner:       true,
+		leavesContent: func() bool { return cmd.Flags().Changed("for") || cmd.Flags().Changed("trustees") },
+	})
 }
 
 func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) error {

@@ -7,14 +7,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newAuthorCommand(g *global) *cobra.Command {
+func newAuthorCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
-		Use:   "author",
-		Short: "Manage the keys and names of an author",
+		Use:        "author",
+		SuggestFor: []string{"key", "keys", "id", "whoami"},
+		Short:      "Manage the keys and names of an author",
 		Long: `Show and change the keys of an author.
 
 Your author has two keys in the directory author/ of the data directory. signing.key signs
@@ -38,7 +40,7 @@ and add them with dockchain ledger append.`,
 		newAuthorRetireCommand(g), newAuthorCIKeyCommand(g))
 }
 
-func newAuthorShowCommand(g *global) *cobra.Command {
+func newAuthorShowCommand(g *global) command {
 	var asPEM bool
 	cmd := &cobra.Command{
 		Use:   "show [AUTHOR]",
@@ -67,10 +69,14 @@ sigstore tools, which read the bundles of --format sigstore.`,
 		},
 	}
 	cmd.Flags().BoolVar(&asPEM, "pem", false, "print only the keys, in PEM")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:    []nameKind{shortAuthor},
+		ids:     idLookup{args: firstArg},
+		spinner: true,
+	})
 }
 
-func newAuthorRotateCommand(g *global) *cobra.Command {
+func newAuthorRotateCommand(g *global) command {
 	var s multisigFlags
 	cmd := &cobra.Command{
 		Use:   "rotate",
@@ -95,7 +101,11 @@ next key and theirs, and they sign the proposal.`,
 		},
 	}
 	s.addFlags(cmd)
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		revision:    func([]string) int { return revisionIf(!hasAnyFlag(cmd, "propose"), revision.Lockout) },
+		spinner:     true,
+		changesKeys: true,
+	})
 }
 
 func runRotate(ctx context.Context, g *global) error {
@@ -149,7 +159,7 @@ func (g *global) proposeKeys(ctx context.Context, s multisigFlags, req api.KeyCh
 	})
 }
 
-func newAuthorRetireCommand(g *global) *cobra.Command {
+func newAuthorRetireCommand(g *global) command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "retire --yes",
@@ -171,7 +181,7 @@ remain valid, and this node keeps serving them.`,
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "confirm")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{spinner: true, changesKeys: true})
 }
 
 func runAuthor(ctx context.Context, g *global, what string, do func(context.Context, *api.Client) (api.AuthorStatus, error)) error {

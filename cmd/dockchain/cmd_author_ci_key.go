@@ -22,8 +22,8 @@ const (
 	maxCIKey = 64 << 10
 )
 
-func newAuthorCIKeyCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newAuthorCIKeyCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "ci-key",
 		Short: "Print a secret with which a CI job publishes",
 		Long: `Print one line with your signing key, your network, and your keeper's address and peer id. Save it
@@ -38,6 +38,7 @@ so they cannot change your keys. In a private network, it also has your invitati
 			return g.withData(cmd.Context(), func(c *api.Client) error { return runCIKey(cmd.Context(), g, c) })
 		},
 	}
+	return declare(cmd, inDefaultNetwork, usesKeeper, traits{spinner: true})
 }
 
 func runCIKey(ctx context.Context, g *global, c *api.Client) error {

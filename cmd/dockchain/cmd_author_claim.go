@@ -22,7 +22,7 @@ type claimOptions struct {
 	proposeFlag
 }
 
-func newAuthorClaimCommand(g *global) *cobra.Command {
+func newAuthorClaimCommand(g *global) command {
 	var o claimOptions
 	cmd := &cobra.Command{
 		Use:   "claim [NAME]",
@@ -68,7 +68,7 @@ lists your claims. You can have eight.`,
 	f.BoolVar(&o.print, "print", false, "only write the image for a namespace to standard output, as an OCI archive")
 	f.BoolVar(&o.noWait, "no-wait", false, "do not wait for the proof")
 	cmd.MarkFlagsMutuallyExclusive("end", "print")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{args: []nameKind{plainName}, spinner: true})
 }
 
 func runClaim(ctx context.Context, g *global, o claimOptions, name string) error {

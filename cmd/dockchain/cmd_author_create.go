@@ -57,7 +57,7 @@ func (o *workOptions) workBits() (int, error) {
 	return bits, nil
 }
 
-func newAuthorCreateCommand(g *global) *cobra.Command {
+func newAuthorCreateCommand(g *global) command {
 	var network string
 	var s multisigFlags
 	var work workOptions
@@ -96,7 +96,7 @@ sign, and dockchain ledger append starts the log.`,
 	work.addFlags(cmd)
 	cmd.Flags().StringVar(&network, "network", "", "`name`: network of the author (default: the data directory's, else public)")
 	bindSettings(cmd.Flags(), "network", "work")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 func runAuthorCreate(ctx context.Context, g *global, network string, work workOptions) error {

@@ -77,7 +77,7 @@ func (g *global) saveProposal(p proposeFlag, s api.Said) error {
 	}})
 }
 
-func newAuthorKeyCommand(g *global) *cobra.Command {
+func newAuthorKeyCommand(g *global) command {
 	var after string
 	cmd := &cobra.Command{
 		Use:   "key NAME",
@@ -102,10 +102,10 @@ previous ones.`,
 		},
 	}
 	cmd.Flags().StringVar(&after, "after", "", "`name`: existing key to continue from")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{notAName}, spinner: true})
 }
 
-func newAuthorSignCommand(g *global) *cobra.Command {
+func newAuthorSignCommand(g *global) command {
 	var keys []string
 	cmd := &cobra.Command{
 		Use:   "sign FILE",
@@ -129,7 +129,11 @@ so far. Read the proposal before you sign it.`,
 	}
 	cmd.Flags().StringArrayVar(&keys, "key", nil, "`file`: key to sign with; repeatable")
 	_ = cmd.MarkFlagFilename("key")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{notAName},
+		complete: offerFiles,
+		spinner:  true,
+	})
 }
 
 func signedView(s node.SignedProposal) view {
@@ -171,8 +175,8 @@ func nextSignature(s node.SignedProposal) string {
 	}
 }
 
-func newLedgerAppendCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newLedgerAppendCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "append FILE",
 		Short: "Add a signed proposal to your author's log",
 		Long: `Add a proposal to your author's log after enough people signed it. If a signature is missing, the
@@ -186,6 +190,11 @@ key of this data directory signs too. A proposal with a first entry starts the l
 			return nil
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:     []nameKind{notAName},
+		complete: offerFiles,
+		spinner:  true,
+	})
 }
 
 func runLedgerAppend(ctx context.Context, g *global, name string) error {

@@ -11,10 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newAuthorRecoverCommand(g *global) *cobra.Command {
+func newAuthorRecoverCommand(g *global) command {
 	var voidFrom uint64
 	var signAgain string
 	var req api.RecoverRequest
@@ -79,7 +80,11 @@ revoked, unless the log is frozen or you add --void-from.`,
 	cmd.Flags().BoolVar(&req.Alone, "alone", false, "lock out a running copy of this data directory")
 	cmd.Flags().StringVar(&signAgain, "sign-again", "",
 		"protective `entries` to sign again: all, none, or numbers such as 4,7 (default: ask, or all)")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		revision:    func([]string) int { return revision.Lockout },
+		spinner:     true,
+		changesKeys: true,
+	})
 }
 
 // selectedEntries parses the value of --sign-again, a list of log entry indexes such as "4,7". It returns nil for ""

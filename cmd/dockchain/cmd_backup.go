@@ -27,7 +27,7 @@ type backupOptions struct {
 	passphrase    passphraseSource
 }
 
-func newBackupCommand(g *global) *cobra.Command {
+func newBackupCommand(g *global) command {
 	o := &backupOptions{}
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
@@ -53,7 +53,7 @@ tar -x.`,
 	f.BoolVar(&o.images, "images", false, "include the files of images")
 	f.BoolVar(&o.force, "force", false, "overwrite FILE")
 	o.passphrase.addFlags(f)
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }
 
 func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) error {

@@ -7,10 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newBlockCommand(g *global) *cobra.Command {
+func newBlockCommand(g *global) command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "block [IMAGE|REPOSITORY|AUTHOR]...",
@@ -31,7 +32,11 @@ a release of yours, use dockchain revoke. A block frees no disk space; dockchain
 		RunE: func(cmd *cobra.Command, args []string) error { return runBlock(cmd.Context(), g, reason, args) },
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "`text`: why it is blocked, which guests and other clients can read")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{shortAuthor},
+		complete: offerImages,
+		revision: func(args []string) int { return g.blockRevision(cmd.Context(), args) },
+	})
 }
 
 func runBlock(ctx context.Context, g *global, reason string, targets []string) error {
@@ -65,8 +70,8 @@ func runBlock(ctx context.Context, g *global, reason string, targets []string) e
 	})
 }
 
-func newUnblockCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newUnblockCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "unblock IMAGE|REPOSITORY|AUTHOR...",
 		Short:   "Remove a block",
 		Long:    "Remove a block that dockchain block lists. The node serves the images again if they are still on disk.",
@@ -81,6 +86,10 @@ func newUnblockCommand(g *global) *cobra.Command {
 			})
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{shortAuthor},
+		revision: func(args []string) int { return g.blockRevision(cmd.Context(), args) },
+	})
 }
 
 func (g *global) changeBlocks(targets []string, doing, done string, change func(string) (api.Block, error)) error {
@@ -104,4 +113,9 @@ func (g *global) changeBlocks(targets []string, doing, done string, change func(
 		v.names, v.lines = append(v.names, b.Name), append(v.lines, line)
 	}
 	return errors.Join(err, g.ui.print(v))
+}
+
+// blockRevision returns the oldest revision that applies a change of blocks to all of the node's networks.
+func (g *global) blockRevision(ctx context.Context, args []string) int {
+	return revisionIf(len(args) > 0 && len(g.networks(ctx)) > 1, revision.Lockout)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/ports"
 )
 
-func newConfigCommand(g *global) *cobra.Command {
+func newConfigCommand(g *global) command {
 	cmd := newGroupCommand(&cobra.Command{
 		Use:   "config",
 		Short: "Show and save settings",
@@ -29,26 +29,25 @@ so they are always in your own file.`,
   dockchain restart
   dockchain config list`,
 	}, newConfigGetCommand(g), newConfigSetCommand(g), newConfigUnsetCommand(g), newConfigListCommand(g), newConfigPathCommand(g))
-	for _, c := range append(slices.Clip(cmd.Commands()), cmd) {
-		c.Annotations = map[string]string{allowBadConfig: "yes"}
-	}
+	cmd.allowsBadConfig = true
 	return cmd
 }
 
-func newConfigGetCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newConfigGetCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a setting",
 		Long: `Print the value of a setting, or its default. A list has one line for each element. On a terminal,
 and with -o json, the command also shows where the value comes from. Passwords are hidden.`,
 		Example:           `  dockchain config get registry`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: completeConfigArgs,
+		ValidArgsFunction: completeKey,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runConfigGet(cmd.Context(), g, args[0]) },
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, allowsBadConfig: true})
 }
 
-func newConfigListCommand(g *global) *cobra.Command {
+func newConfigListCommand(g *global) command {
 	all := false
 	cmd := &cobra.Command{
 		Use:     "list",
@@ -58,21 +57,19 @@ func newConfigListCommand(g *global) *cobra.Command {
 are those of the running node; without one, the environment is this shell's. Passwords are hidden.`,
 		Example: `  dockchain config list
   dockchain config list --all`,
-		Args:              cobra.NoArgs,
-		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE:              func(cmd *cobra.Command, _ []string) error { return runConfigList(cmd.Context(), g, all) },
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runConfigList(cmd.Context(), g, all) },
 	}
 	cmd.Flags().BoolVarP(&all, "all", "a", false, "include the keys that are not set, with their defaults")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true})
 }
 
-func newConfigPathCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use:               "path",
-		Short:             "Print the path of the configuration file",
-		Example:           `  dockchain config path`,
-		Args:              cobra.NoArgs,
-		ValidArgsFunction: cobra.NoFileCompletions,
+func newConfigPathCommand(g *global) command {
+	cmd := &cobra.Command{
+		Use:     "path",
+		Short:   "Print the path of the configuration file",
+		Example: `  dockchain config path`,
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := g.editedSources(cmd.Context()).File
 			if path == "" {
@@ -81,6 +78,7 @@ func newConfigPathCommand(g *global) *cobra.Command {
 			return g.ui.print(view{value: map[string]string{"file": path}, names: []string{path}, text: path})
 		},
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true})
 }
 
 // A configValue is the value of a setting, as the config command prints it.

@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newConfigSetCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newConfigSetCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "set KEY VALUE...",
 		Short: "Save a setting in the configuration file",
 		Long: `Save a setting in the configuration file. Comments and the order of keys are kept. Nothing is
@@ -36,24 +36,26 @@ save a proxy with a password, the file is no longer readable by everyone.`,
   dockchain config set upstream.instead.docker.io hub.example/proxy
   dockchain config set proxy -`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: completeConfigArgs,
+		ValidArgsFunction: completeKeyAndValue,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runConfigSet(cmd.Context(), g, cmd.InOrStdin(), args)
 		},
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, allowsBadConfig: true})
 }
 
-func newConfigUnsetCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newConfigUnsetCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "unset KEY...",
 		Short: "Remove settings from the configuration file",
 		Long: `Remove settings from the configuration file, so that their defaults apply. This also removes a
 misspelled key. A key that is not set is not an error.`,
 		Example:           `  dockchain config unset mirror`,
 		Args:              cobra.MinimumNArgs(1),
-		ValidArgsFunction: completeConfigArgs,
+		ValidArgsFunction: completeKeys,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runConfigUnset(cmd.Context(), g, args) },
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, allowsBadConfig: true})
 }
 
 func runConfigSet(ctx context.Context, g *global, stdin io.Reader, args []string) error {

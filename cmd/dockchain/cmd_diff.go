@@ -23,7 +23,7 @@ var (
 // maxListedFiles is the number of differing files that diff lists without --all.
 const maxListedFiles = 20
 
-func newDiffCommand(g *global) *cobra.Command {
+func newDiffCommand(g *global) command {
 	var req api.DiffRequest
 	var all bool
 	cmd := &cobra.Command{
@@ -55,7 +55,12 @@ and the worst one decides the exit code.`,
 	f.BoolVar(&all, "all", false, "list all differences, and not only the first 20")
 	f.StringVar(&req.Platform, "platform", "", "`os/arch`: compare only this platform")
 	f.BoolVar(&req.Insecure, "insecure", false, "allow plain HTTP and unverified TLS for registries")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{shortAuthor},
+		check:    checkSources,
+		complete: offerImages,
+		ids:      idLookup{args: allArgs, areImages: true},
+	})
 }
 
 func runDiff(ctx context.Context, g *global, req api.DiffRequest) error {

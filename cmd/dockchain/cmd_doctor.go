@@ -27,18 +27,16 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// allowBadConfig is the annotation for commands that run even if the configuration is invalid.
-const allowBadConfig = "tolerant"
-
 // errChecksFailed means that at least one doctor check failed.
 var errChecksFailed = errors.New("problems found")
 
-func newDoctorCommand(g *global) *cobra.Command {
+func newDoctorCommand(g *global) command {
 	o := &runOptions{node: node.DefaultConfig()}
 	samples := 32
 	cmd := &cobra.Command{
-		Use:   "doctor",
-		Short: "Diagnose problems and suggest fixes",
+		Use:        "doctor",
+		SuggestFor: []string{"check", "diagnose"},
+		Short:      "Diagnose problems and suggest fixes",
 		Long: `Diagnose problems of the node and its surroundings: configuration, data, disk, records, image
 files, keys, your author's log, witnesses, ports, registry, proxy, peers, clock, Docker, and clients
 that use a node or bypass your trust rules. Nothing is changed. If Docker or containerd starts images
@@ -53,8 +51,7 @@ check fails, the exit code is 1. Without a running node, the command opens the d
 		Example: `  dockchain doctor
   dockchain doctor --blobs 100000
   dockchain doctor -o json`,
-		Args:        cobra.NoArgs,
-		Annotations: map[string]string{allowBadConfig: "yes"},
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := g.useSudoUser(cmd); err != nil {
 				return err
@@ -71,7 +68,7 @@ check fails, the exit code is 1. Without a running node, the command opens the d
 	f.StringVar(&c.Policy, "witness-policy", "", "`file`: witness policy")
 	f.IntVar(&samples, "blobs", samples, "`number`: image files to hash")
 	bindSettings(f, "registry", "mirror", "api", "bittorrent", "witness-policy")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true, spinner: true})
 }
 
 func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -16,7 +17,7 @@ type endorseOptions struct {
 	proposeFlag
 }
 
-func newEndorseCommand(g *global) *cobra.Command {
+func newEndorseCommand(g *global) command {
 	var o endorseOptions
 	cmd := &cobra.Command{
 		Use:   "endorse IMAGE",
@@ -59,7 +60,14 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
 	f.StringVar(&o.signature, "openpgp-signature", "", "`file`: gpg's signature of the text from --openpgp-text")
 	_ = cmd.MarkFlagFilename("openpgp-text")
 	_ = cmd.MarkFlagFilename("openpgp-signature")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:      []nameKind{shortImage}, // a name without an author is an image of Docker Hub
+		nameFlags: []string{"rebuilt"},
+		check:     checkSoleImage,
+		complete:  offerImages,
+		ids:       idLookup{args: firstArg, purpose: api.ToSign},
+		revision:  func([]string) int { return revisionIf(hasAnyFlag(cmd, "rebuilt"), revision.Lockout) },
+	})
 }
 
 func runEndorse(cmd *cobra.Command, g *global, o endorseOptions) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newEventsCommand(g *global) *cobra.Command {
+func newEventsCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
 		Use:   "events",
 		Short: "Show registry notifications that could not be used or sent",
@@ -26,7 +26,7 @@ many are kept, see dockchain help notifications.`,
 	)
 }
 
-func newStoredEventsCommand(g *global, kind, short string) *cobra.Command {
+func newStoredEventsCommand(g *global, kind, short string) command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:     kind,
@@ -47,7 +47,7 @@ func newStoredEventsCommand(g *global, kind, short string) *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 50, "`number`: maximum events to list, oldest first; 0 for all")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 // listStoredEvents pages through the stored events of a kind and returns up to limit of them, or all if limit is 0.

@@ -25,11 +25,12 @@ type fetchOptions struct {
 	tempNode bool
 }
 
-func newFetchCommand(g *global) *cobra.Command {
+func newFetchCommand(g *global) command {
 	var o fetchOptions
 	cmd := &cobra.Command{
-		Use:   "fetch TARGET",
-		Short: "Download and verify an image by name or magnet link",
+		Use:        "fetch TARGET",
+		SuggestFor: []string{"pull", "get", "download", "install", "clone"},
+		Short:      "Download and verify an image by name or magnet link",
 		Long: `Download an image from anyone who has it, verify it, and serve it from then on.
 
 TARGET is a magnet link, a .torrent file, or AUTHOR/REPO[:TAG][@DIGEST], where AUTHOR is me, a
@@ -82,7 +83,13 @@ docker-archive:FILE:NAME:TAG, as with skopeo.`,
 	}
 	o.addFlags(cmd)
 	addLayersFlag(cmd, g)
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:        []nameKind{plainName}, // fetch expands the name itself, once it has a node
+		check:       checkSoleImage,
+		complete:    offerHubImages,
+		ids:         idLookup{args: firstArg},
+		adoptsCIKey: true,
+	})
 }
 
 func (o *fetchOptions) addFlags(cmd *cobra.Command) {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newFetchesCommand(g *global) *cobra.Command {
+func newFetchesCommand(g *global) command {
 	cmd := &cobra.Command{
 		Use:   "fetches",
 		Short: "List the images that the node fetches in the background",
@@ -31,7 +31,11 @@ disk is full. Finished fetches stay on the list for a day.`,
 			})
 		},
 	}
-	cmd.AddCommand(&cobra.Command{
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{}).with(newFetchesStopCommand(g))
+}
+
+func newFetchesStopCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "stop ID|TARGET...",
 		Aliases: []string{"rm"},
 		Short:   "Cancel background fetches",
@@ -47,8 +51,11 @@ arrived are kept for a while, so a later fetch can use them.`,
 				return g.forEach(args, "stopping", func(which string) error { return withListHint("dockchain fetches", c.StopFetch(cmd.Context(), which)) })
 			})
 		},
+	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args: []nameKind{bareQueued},
+		ids:  idLookup{args: allArgs, areImages: true},
 	})
-	return cmd
 }
 
 // detachFetch starts a background fetch on the node and returns without waiting for it.

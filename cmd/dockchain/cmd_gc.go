@@ -20,11 +20,12 @@ type gcOptions struct {
 	toSet    bool
 }
 
-func newGCCommand(g *global) *cobra.Command {
+func newGCCommand(g *global) command {
 	var o gcOptions
 	cmd := &cobra.Command{
-		Use:   "gc",
-		Short: "Free disk space by removing unneeded files",
+		Use:        "gc",
+		SuggestFor: []string{"prune", "clean"},
+		Short:      "Free disk space by removing unneeded files",
 		Long: `Remove files that nothing needs: deleted images of the local registry, abandoned downloads, and
 layers that were pushed but never used. A running node does this every hour (--gc-every).
 
@@ -58,7 +59,7 @@ now.`,
 	f.DurationVar(&o.grace, "grace", 0, "`time`: minimum age of unneeded files (default: the node's --gc-grace)")
 	f.BoolVar(&o.untagged, "untagged", false, "also remove untagged images of the local registry")
 	f.Var(&o.to, "to", "`size`: disk usage to get down to by removing images, such as 20GB")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 func runGC(ctx context.Context, g *global, o gcOptions) error {

@@ -13,12 +13,13 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newImagesCommand(g *global) *cobra.Command {
+func newImagesCommand(g *global) command {
 	var quiet bool
 	var kind string
 	cmd := &cobra.Command{
-		Use:   "images",
-		Short: "List the images on this disk",
+		Use:        "images",
+		SuggestFor: []string{"ls", "list", "image"},
+		Short:      "List the images on this disk",
 		Long: `List the images on this disk, largest first, and what else uses space in the data directory. For
 the images in Docker, use docker images.
 
@@ -63,7 +64,7 @@ images are here for a few of their platforms only, a column names these.
 	f := cmd.Flags()
 	f.BoolVarP(&quiet, "quiet", "q", false, "print only digests")
 	f.StringVar(&kind, "kind", "", "`kind`: published, pinned, fetched, lent, registry or spare")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{spinner: true})
 }
 
 // allImages returns all local images of the given kind, such as "published" or "pinned", following pagination.

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newIndexCommand(g *global) *cobra.Command {
+func newIndexCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
 		Use:     "index",
 		Short:   "Manage the search index",
@@ -18,8 +18,8 @@ func newIndexCommand(g *global) *cobra.Command {
 	}, newIndexRebuildCommand(g))
 }
 
-func newIndexRebuildCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newIndexRebuildCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "rebuild",
 		Short:   "Rebuild the search index from the logs",
 		Long:    `Rebuild the search index from the logs. This loses nothing.`,
@@ -27,6 +27,7 @@ func newIndexRebuildCommand(g *global) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runIndexRebuild(cmd.Context(), g) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{})
 }
 
 // reindexResult is the JSON output of "index rebuild".

@@ -25,7 +25,7 @@ type journalOptions struct {
 	all              bool
 }
 
-func newJournalCommand(g *global) *cobra.Command {
+func newJournalCommand(g *global) command {
 	o := journalOptions{number: 100}
 	cmd := &cobra.Command{
 		Use:   "journal",
@@ -60,8 +60,11 @@ it. With -f the command prints new entries until you press Ctrl-C.`,
 	f.IntVarP(&o.number, "number", "n", o.number, "`number`: maximum entries to show, newest last")
 	f.BoolVar(&o.all, "all", false, "include other hosts whose journals are copied here (dockchain run --journal-copy)")
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing new entries")
-	cmd.AddCommand(newJournalVerifyCommand(g), newJournalProveCommand(g), newJournalShareCommand(g))
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{nameFlags: []string{"image"}}).with(
+		newJournalVerifyCommand(g),
+		newJournalProveCommand(g),
+		newJournalShareCommand(g),
+	)
 }
 
 func (o journalOptions) request(now time.Time) (req api.JournalRequest, err error) {

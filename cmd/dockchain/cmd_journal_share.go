@@ -16,7 +16,7 @@ type journalShareOptions struct {
 	dryRun, end bool
 }
 
-func newJournalShareCommand(g *global) *cobra.Command {
+func newJournalShareCommand(g *global) command {
 	var o journalShareOptions
 	cmd := &cobra.Command{
 		Use:   "share",
@@ -44,7 +44,7 @@ published entries remain.`,
 	f.BoolVar(&o.end, "end", false, "stop publishing")
 	f.Bool("yes", false, "skip the question")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "end", "yes")
-	return cmd
+	return declare(cmd, onWholeNode, signsLater, traits{})
 }
 
 func runJournalShare(ctx context.Context, g *global, o journalShareOptions) error {

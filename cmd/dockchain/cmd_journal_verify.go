@@ -20,8 +20,8 @@ var (
 	errUnwitnessedJournal = errors.New("no witness has cosigned the journal, so anyone with root access here could have rewritten it")
 )
 
-func newJournalVerifyCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newJournalVerifyCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "verify [FILE]",
 		Short: "Check the journal for tampering, even by root",
 		Long: `Check the journal for tampering, even by root. The command reads the whole journal and asks the
@@ -51,6 +51,7 @@ has sealed entries, you see those that were disclosed to you.`,
 			return nil
 		},
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }
 
 func runJournalVerify(ctx context.Context, g *global) error {
@@ -186,7 +187,7 @@ func formatWitnessCount(n int) string {
 	return strconv.Itoa(n) + " witnesses"
 }
 
-func newJournalProveCommand(g *global) *cobra.Command {
+func newJournalProveCommand(g *global) command {
 	o, host := journalOptions{number: 1}, ""
 	cmd := &cobra.Command{
 		Use:   "prove [ENTRY]",
@@ -225,7 +226,10 @@ takes them from the copy of another machine's journal. The command says which ho
 	f.StringVar(&o.since, "since", "", "`time`: start of the range, as for dockchain journal")
 	f.StringVar(&o.until, "until", "", "`time`: end of the range (default: now)")
 	f.StringVar(&host, "host", "", "`author`: machine whose journal is copied here (default: this one)")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{
+		args:      []nameKind{notAName},
+		nameFlags: []string{"host"},
+	})
 }
 
 // runJournalCheck verifies the proof of journal entries in the file called name. It needs no running node.

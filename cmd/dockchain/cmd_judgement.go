@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newJudgementCommand(g *global) *cobra.Command {
+func newJudgementCommand(g *global) command {
 	var days int
 	var end bool
 	var p proposeFlag
@@ -46,5 +46,9 @@ opinions count for you.`,
 	p.addFlag(cmd)
 	cmd.Flags().IntVar(&days, "days", 365, "`number`: days until it expires")
 	cmd.Flags().BoolVar(&end, "end", false, "withdraw it now")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:    []nameKind{shortAuthor},
+		ids:     idLookup{args: firstArg, purpose: api.ToSign},
+		spinner: true,
+	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/lent"
 )
 
-func newLedgerCommand(g *global) *cobra.Command {
+func newLedgerCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
 		Use:   "ledger",
 		Short: "Read, prove and export the logs of authors",
@@ -28,7 +28,7 @@ logs, as C2SP tlog-tiles at http://ADDRESS-OF-THE-API/ledger/AUTHOR-ID/.`,
 		newLedgerAppendCommand(g), newLedgerExportCommand(g))
 }
 
-func newLedgerLogCommand(g *global) *cobra.Command {
+func newLedgerLogCommand(g *global) command {
 	req := api.LogRequest{}
 	var from uint64
 	cmd := &cobra.Command{
@@ -51,7 +51,11 @@ func newLedgerLogCommand(g *global) *cobra.Command {
 	}
 	cmd.Flags().Uint64Var(&from, "from", 0, "begin with this `entry`")
 	cmd.Flags().IntVar(&req.Limit, "limit", 25, "`number`: maximum entries to list, up to 100")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:    []nameKind{shortAuthor},
+		ids:     idLookup{args: firstArg},
+		spinner: true,
+	})
 }
 
 func runLedgerLog(ctx context.Context, g *global, req api.LogRequest) error {
@@ -80,8 +84,8 @@ func logView(l api.Log) view {
 	return withDates(v, l.Entries)
 }
 
-func newLedgerShowCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newLedgerShowCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "show AUTHOR ENTRY",
 		Short: "Show one entry of an author's log in full",
 		Example: `  dockchain ledger show me 0
@@ -95,6 +99,11 @@ func newLedgerShowCommand(g *global) *cobra.Command {
 			return runLedgerShow(cmd.Context(), g, args[0], index)
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:    []nameKind{shortAuthor, plainName},
+		ids:     idLookup{args: firstArg},
+		spinner: true,
+	})
 }
 
 func runLedgerShow(ctx context.Context, g *global, author string, index uint64) error {
@@ -123,8 +132,8 @@ func entryRows(e api.LogEntry) [][]string {
 	return rows
 }
 
-func newLedgerExportCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newLedgerExportCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "export AUTHOR DIR",
 		Short: "Export a log as files for any web server",
 		Long: `Export a log as files that any web server can host, for tools for transparency logs (C2SP
@@ -135,6 +144,12 @@ tlog-tiles). An existing export is updated.`,
 			return runLedgerExport(cmd.Context(), g, args[0], args[1])
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{shortAuthor, notAName},
+		complete: offerFiles,
+		ids:      idLookup{args: firstArg},
+		spinner:  true,
+	})
 }
 
 func runLedgerExport(ctx context.Context, g *global, author, dir string) error {

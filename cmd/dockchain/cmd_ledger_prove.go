@@ -20,7 +20,7 @@ type proveOptions struct {
 	signatures, attach bool
 }
 
-func newLedgerProveCommand(g *global) *cobra.Command {
+func newLedgerProveCommand(g *global) command {
 	var o proveOptions
 	cmd := &cobra.Command{
 		Use:   "prove TARGET",
@@ -77,7 +77,14 @@ openssl ts or for OpenTimestamps. The command that checks it goes to stderr.`,
 	cmd.Flags().StringVar(&o.format, "format", "dockchain", "`format`: dockchain, or tlog, sigstore, tsr or ots for other tools")
 	cmd.Flags().BoolVar(&o.signatures, "signatures", false, "also prove who signed the image")
 	cmd.Flags().BoolVar(&o.attach, "attach", false, "attach the proof to the image in this node's registry, and print where")
-	return cmd
+	return declare(cmd, inDefaultNetwork, usesKeeper, traits{
+		args:          []nameKind{bareImage},
+		check:         checkSoleImage,
+		complete:      offerImages,
+		ids:           idLookup{args: firstArg},
+		spinner:       true,
+		signsOnlyWith: "attach",
+	})
 }
 
 func (o proveOptions) check(cmd *cobra.Command) error {

@@ -29,7 +29,7 @@ type verifyProofOptions struct {
 	stdin          io.Reader
 }
 
-func newLedgerVerifyCommand(g *global) *cobra.Command {
+func newLedgerVerifyCommand(g *global) command {
 	var o verifyProofOptions
 	cmd := &cobra.Command{
 		Use:   "verify FILE [IMAGE]",
@@ -66,7 +66,11 @@ code is 12 as well.`,
 	cmd.Flags().StringVar(&o.policy, "witness-policy", "", "`file`: witness policy (dockchain witness --help)")
 	addDateTrustFlags(cmd, &o.roots, &o.headers)
 	bindSettings(cmd.Flags(), "witness-policy", "timestamp-ca", "bitcoin-headers")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{notAName, shortAuthor},
+		complete: offerFiles,
+		spinner:  true,
+	})
 }
 
 // loadPolicies loads the trust rules, timestamp roots and witness policy for verifying proofs. An unreadable witness

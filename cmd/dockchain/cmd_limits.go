@@ -23,7 +23,7 @@ type limitsOptions struct {
 	resume, reset    bool
 }
 
-func newLimitsCommand(g *global) *cobra.Command {
+func newLimitsCommand(g *global) command {
 	var o limitsOptions
 	cmd := &cobra.Command{
 		Use:   "limits",
@@ -66,7 +66,7 @@ the flags of dockchain run. Only the file has the table [limits] and any number 
 		RunE: func(cmd *cobra.Command, _ []string) error { return runLimits(cmd.Context(), g, o) },
 	}
 	o.addFlags(cmd)
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 func (o *limitsOptions) addFlags(cmd *cobra.Command) {

@@ -32,7 +32,7 @@ type loadOptions struct {
 	keyrings      []string
 }
 
-func newLoadCommand(g *global) *cobra.Command {
+func newLoadCommand(g *global) command {
 	var o loadOptions
 	cmd := &cobra.Command{
 		Use:   "load FILE [SIGNATURE-FILE...]",
@@ -66,7 +66,7 @@ few signatures, nothing is loaded and the exit code is 12.`,
 	f.StringVar(&o.minSignatures, "min-signatures", "", "`number`: people who must have signed the file; overrides all rules")
 	f.StringArrayVar(&o.keyrings, "keyring", nil, "`file`: OpenPGP keys to trust this time; repeatable")
 	addLayersFlag(cmd, g)
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }
 
 func (o *loadOptions) request(cmd *cobra.Command, g *global, args []string) (l archive.Loading, err error) {

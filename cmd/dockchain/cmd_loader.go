@@ -19,7 +19,7 @@ type loaderOptions struct {
 	hosts            []string
 }
 
-func newLoaderCommand(g *global) *cobra.Command {
+func newLoaderCommand(g *global) command {
 	o := loaderOptions{registry: node.DefaultConfig().Registry}
 	cmd := &cobra.Command{
 		Use:   "loader",
@@ -41,7 +41,7 @@ all names that are not in the node's own registry. A node that you run yourself 
 	f.StringVar(&o.registry, "registry", o.registry, "`address`: the node's registry")
 	f.StringArrayVar(&o.hosts, "registry-host", nil, "`name`: the registry's name, if it does not listen on loopback")
 	bindSettings(f, "registry", "registry-host")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 func runLoader(ctx context.Context, g *global, o loaderOptions) error {

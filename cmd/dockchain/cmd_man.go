@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newManCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newManCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "man DIR",
 		Short: "Write the manual pages into a directory",
 		Long: `Write the manual pages into a directory: man1 for commands, man7 for help topics. Packages already
@@ -32,6 +32,7 @@ include them.`,
 			})
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }
 
 // writeManual writes a man page under dir for c and for each command and help topic below it. n is the number of

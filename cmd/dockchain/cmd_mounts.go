@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newMountsCommand(g *global) *cobra.Command {
+func newMountsCommand(g *global) command {
 	cfg := mounts.Config{Dir: mountpaths.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, ReadTimeout: time.Minute}
 	cmd := &cobra.Command{
 		Use:   "mounts",
@@ -41,7 +41,7 @@ descriptors, the first signal waits for arriving images, for up to 30 minutes.`,
 	f.StringVar(&cfg.Listen, "listen", mountpaths.DefaultSnapshotterSocket, "`file`: the snapshotter's socket, unless systemd passes one")
 	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long to keep an unused layer")
 	f.DurationVar(&cfg.ReadTimeout, "timeout", cfg.ReadTimeout, "`time`: how long a read waits for a node that is not running")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 func runMounts(ctx context.Context, g *global, cfg mounts.Config) (err error) {

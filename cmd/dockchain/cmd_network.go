@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newNetworkCommand(g *global) *cobra.Command {
+func newNetworkCommand(g *global) command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "network",
@@ -36,8 +36,13 @@ they use the network of the setting default_network, or else the node's first ne
 		RunE: func(cmd *cobra.Command, _ []string) error { return runNetworks(cmd.Context(), g, all) },
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "also list members who were removed")
-	cmd.AddCommand(newNetworkCreateCommand(g), newNetworkInviteCommand(g), newNetworkJoinCommand(g), newNetworkRemoveCommand(g), newNetworkLeaveCommand(g))
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{}).with(
+		newNetworkCreateCommand(g),
+		newNetworkInviteCommand(g),
+		newNetworkJoinCommand(g),
+		newNetworkRemoveCommand(g),
+		newNetworkLeaveCommand(g),
+	)
 }
 
 // listedNetwork is one network, with its members, in the JSON output of the network command.

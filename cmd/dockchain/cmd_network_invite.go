@@ -19,7 +19,7 @@ type inviteOptions struct {
 	proposeFlag
 }
 
-func newNetworkInviteCommand(g *global) *cobra.Command {
+func newNetworkInviteCommand(g *global) command {
 	var o inviteOptions
 	cmd := &cobra.Command{
 		Use:   "invite NAME",
@@ -51,7 +51,7 @@ should first contact a node that is always on, name that with --at.`,
 	f.BoolVar(&o.req.ReadOnly, "read-only", false, "the member cannot publish")
 	f.Var((*durationValue)(&o.expires), "expires", "`time`: how long the membership lasts, such as 90d (default: until you remove it)")
 	f.StringArrayVar(&o.req.At, "at", nil, "`multiaddr`: member's node to contact first, or HOST:PORT; up to three, instead of this node")
-	return cmd
+	return declare(cmd, onWholeNode, usesKeeper, traits{args: []nameKind{notAName}})
 }
 
 func runInvite(ctx context.Context, g *global, o inviteOptions) error {

@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newNetworkCreateCommand(g *global) *cobra.Command {
+func newNetworkCreateCommand(g *global) command {
 	var member string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
@@ -57,7 +57,7 @@ additional network, with its own author and peer port.`,
 		},
 	}
 	cmd.Flags().StringVar(&member, "name", "", "`name`: what members call you (default: your login name)")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}})
 }
 
 // loginName derives the user's default member name in a private network from the OS login name. It returns "" if that
@@ -74,7 +74,7 @@ func loginName(network string) string {
 	return name
 }
 
-func newNetworkJoinCommand(g *global) *cobra.Command {
+func newNetworkJoinCommand(g *global) command {
 	var as string
 	cmd := &cobra.Command{
 		Use:   "join [FILE]",
@@ -88,8 +88,7 @@ additional network. A new invitation to a network that the node is in replaces t
 		Example: `  dockchain network join
   dockchain network join invitation.txt
   dockchain network join invitation.txt --as acme-lab`,
-		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := g.readInvitation(cmd.InOrStdin(), args)
 			var n api.Joined
@@ -104,7 +103,7 @@ additional network. A new invitation to a network that the node is in replaces t
 		},
 	}
 	cmd.Flags().StringVar(&as, "as", "", "`name`: the network's name on this machine, if its own is taken")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }
 
 func (g *global) printJoined(ctx context.Context, n api.Joined) error {
@@ -207,7 +206,7 @@ func (g *global) addNetwork(ctx context.Context, req api.NetworkRequest) (n api.
 	return n, err
 }
 
-func newNetworkLeaveCommand(g *global) *cobra.Command {
+func newNetworkLeaveCommand(g *global) command {
 	var keep bool
 	var req api.LeaveRequest
 	cmd := &cobra.Command{
@@ -249,5 +248,5 @@ Your invitation stays valid until the founder removes you, and you can join with
 	f.BoolVar(&req.Remove, "remove", false, "remove the network's images")
 	f.BoolVar(&req.Force, "force", false, "leave although this node founded the network")
 	cmd.MarkFlagsMutuallyExclusive("keep", "remove")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}})
 }

@@ -23,7 +23,7 @@ type networkRemoveOptions struct {
 	proposeFlag
 }
 
-func newNetworkRemoveCommand(g *global) *cobra.Command {
+func newNetworkRemoveCommand(g *global) command {
 	var o networkRemoveOptions
 	cmd := &cobra.Command{
 		Use:     "rm NAME",
@@ -47,7 +47,7 @@ To withdraw a release afterwards, use dockchain revoke NAME/REPO:TAG.`,
 	}
 	o.addFlag(cmd)
 	cmd.Flags().BoolVar(&o.fetch, "fetch", false, "first fetch and pin the member's images that this node lacks")
-	return cmd
+	return declare(cmd, onWholeNode, usesKeeper, traits{args: []nameKind{notAName}})
 }
 
 func runNetworkRemove(ctx context.Context, g *global, o networkRemoveOptions) error {

@@ -17,7 +17,7 @@ type newsOptions struct {
 	mute, unmute []string
 }
 
-func newNewsCommand(g *global) *cobra.Command {
+func newNewsCommand(g *global) command {
 	var o newsOptions
 	cmd := &cobra.Command{
 		Use:   "news",
@@ -44,7 +44,7 @@ a chat, a phone or a mail gateway: see dockchain help notifications.`,
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing news as it comes")
 	f.StringArrayVar(&o.mute, "mute", nil, "`name`: repository to leave out, such as alice/app; repeatable")
 	f.StringArrayVar(&o.unmute, "unmute", nil, "`name`: muted repository to include again; repeatable")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{nameFlags: []string{"mute", "unmute"}})
 }
 
 func runNews(ctx context.Context, g *global, o newsOptions) error {

@@ -16,11 +16,12 @@ import (
 
 type peersOptions struct{ connect string }
 
-func newPeersCommand(g *global) *cobra.Command {
+func newPeersCommand(g *global) command {
 	var o peersOptions
 	cmd := &cobra.Command{
-		Use:   "peers",
-		Short: "List known peers, with their connections and scores",
+		Use:        "peers",
+		SuggestFor: []string{"connect", "join"},
+		Short:      "List known peers, with their connections and scores",
 		Long: `List known peers, with their connections and scores. A score from -1 to 1 rates what this node saw
 the peer do; 0 is unknown. The reasons follow.
 
@@ -41,7 +42,7 @@ node.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runPeers(cmd.Context(), g, o) },
 	}
 	cmd.Flags().StringVar(&o.connect, "connect", "", "`multiaddr`: peer to connect to first")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{spinner: true})
 }
 
 func runPeers(ctx context.Context, g *global, o peersOptions) error {

@@ -26,7 +26,7 @@ type pinOptions struct {
 	timeout  time.Duration
 }
 
-func newPinCommand(g *global) *cobra.Command {
+func newPinCommand(g *global) command {
 	o := pinOptions{timeout: time.Minute}
 	cmd := &cobra.Command{
 		Use:   "pin TARGET...",
@@ -93,12 +93,16 @@ If only some of the targets were pinned, or Docker cannot be reached for --load,
 	f.DurationVar(&o.timeout, "timeout", o.timeout, "`time`: longest wait without progress")
 	o.files.addFlag(cmd)
 	addLayersFlag(cmd, g)
-	cmd.AddCommand(newPinListCommand(g))
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{bareFetched},
+		check:    checkSoleImage,
+		complete: offerHubImages,
+		ids:      idLookup{args: allArgs, areImages: true},
+	}).with(newPinListCommand(g))
 }
 
-func newPinListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newPinListCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
 		Short:   "List pinned images and how many nodes hold them",
@@ -107,10 +111,11 @@ func newPinListCommand(g *global) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runPinList(cmd.Context(), g) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{})
 }
 
-func newUnpinCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newUnpinCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "unpin TARGET...",
 		Short: "Unpin images, or stop following repositories",
 		Long: `Unpin images, by the name you pinned, by digest or by magnet link, or stop following a repository.
@@ -121,6 +126,13 @@ The images stay until their space is needed (dockchain gc).`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runUnpin(cmd.Context(), g, args) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{barePinned},
+		check:    checkSoleImage,
+		complete: offerHubImages,
+		ids:      idLookup{args: allArgs, purpose: api.ToRemove, areImages: true},
+		spinner:  true,
+	})
 }
 
 func runPin(ctx context.Context, g *global, o pinOptions, images []namedImage) error {

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newPreheatCommand(g *global) *cobra.Command {
+func newPreheatCommand(g *global) command {
 	var req api.PreheatRequest
 	var files imageFiles
 	cmd := &cobra.Command{
@@ -52,7 +52,12 @@ If only some members got all images, the exit code is 3.`,
 	f.StringVar(&req.Platform, "platform", "", "`os/arch[/variant]`: the only platform to fetch (default: that of each member)")
 	files.addFlag(cmd)
 	cmd.MarkFlagsMutuallyExclusive("site", "members")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{bareFetched},
+		check:    checkSoleImage,
+		complete: offerHubImages,
+		ids:      idLookup{args: allArgs, areImages: true},
+	})
 }
 
 // maxPreheatBatch is how many images a node accepts in one request.

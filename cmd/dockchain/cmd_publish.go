@@ -26,11 +26,12 @@ type publishOptions struct {
 	proposeFlag
 }
 
-func newPublishCommand(g *global) *cobra.Command {
+func newPublishCommand(g *global) command {
 	var o publishOptions
 	cmd := &cobra.Command{
-		Use:   "publish SOURCE",
-		Short: "Sign an image and offer it to everybody",
+		Use:        "publish SOURCE",
+		SuggestFor: []string{"push", "upload", "release"},
+		Short:      "Sign an image and offer it to everybody",
 		Long: `Sign an image under your author's name, announce it, and serve it to everybody.
 
 SOURCE is one of
@@ -75,7 +76,13 @@ everything. Machines that name the same keeper can sign at the same time. See al
 	}
 	o.addFlags(cmd)
 	addLayersFlag(cmd, g)
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:        []nameKind{plainName},
+		check:       checkDockerSource,
+		complete:    offerFiles,
+		prefixed:    o.prefixedNames,
+		notesCopies: true,
+	})
 }
 
 func (o *publishOptions) addFlags(cmd *cobra.Command) {
@@ -89,6 +96,17 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.readme, "readme", "", "`file`: README of the image in Markdown, up to 64 KiB; - for standard input")
 	o.fromPrivate.addTo(f)
 	f.BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// source")
+}
+
+// prefixedNames returns the names that may choose a network. The source is a Docker image unless it is NETWORK/me/….
+func (o *publishOptions) prefixedNames(args []string) (names []*string) {
+	if first, rest, _ := strings.Cut(args[0], "/"); strings.HasPrefix(rest, "me/") && !strings.Contains(first, ":") {
+		names = append(names, &args[0])
+	}
+	for _, as := range o.as {
+		names = append(names, &as) // a copy: the node strips the prefix of --as itself
+	}
+	return names
 }
 
 func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reader, source string) error {

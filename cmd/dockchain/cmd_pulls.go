@@ -21,7 +21,7 @@ type pullsOptions struct {
 	site   bool
 }
 
-func newPullsCommand(g *global) *cobra.Command {
+func newPullsCommand(g *global) command {
 	o := pullsOptions{number: 20}
 	cmd := &cobra.Command{
 		Use:   "pulls",
@@ -46,7 +46,7 @@ With --follow the command prints each pull as it ends, until you press Ctrl-C.`,
 	f.BoolVar(&o.follow, "follow", false, "keep printing pulls as they end")
 	f.BoolVar(&o.site, "site", false, "list pulls through all members of the site")
 	cmd.MarkFlagsMutuallyExclusive("follow", "site")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 func runPulls(ctx context.Context, g *global, o pullsOptions) error {

@@ -23,7 +23,7 @@ const quickstartTimeout = 5 * time.Minute
 
 type quickstartOptions struct{ keep bool }
 
-func newQuickstartCommand(g *global) *cobra.Command {
+func newQuickstartCommand(g *global) command {
 	var o quickstartOptions
 	cmd := &cobra.Command{
 		Use:   "quickstart",
@@ -39,7 +39,7 @@ Everything is removed afterwards.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runQuickstart(cmd.Context(), g, o) },
 	}
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the nodes running until you press Ctrl-C")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 // quickstartResult is the JSON output of the quickstart command.

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newRebuildCommand(g *global) *cobra.Command {
+func newRebuildCommand(g *global) command {
 	var req api.RebuildRequest
 	cmd := &cobra.Command{
 		Use:   "rebuild IMAGE",
@@ -40,7 +40,12 @@ If the images are the same, tell others with dockchain endorse IMAGE --rebuilt Y
 	f.StringVar(&req.Revision, "revision", "", "`commit`: revision of the source")
 	f.StringVar(&req.Platform, "platform", "", "`os/arch`: build only this platform")
 	f.BoolVar(&req.Insecure, "insecure", false, "allow plain HTTP and unverified TLS for registries")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{shortAuthor},
+		check:    checkSoleImage,
+		complete: offerImages,
+		ids:      idLookup{args: firstArg},
+	})
 }
 
 func runRebuild(ctx context.Context, g *global, req api.RebuildRequest) error {

@@ -25,7 +25,7 @@ var errMustStop = errors.New("the node is running")
 // maxRepairRows limits the rows of one kind in a table. The JSON has all.
 const maxRepairRows = 50
 
-func newRepairCommand(g *global) *cobra.Command {
+func newRepairCommand(g *global) command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "repair",
@@ -43,7 +43,7 @@ exits with 3. The node then starts only after dockchain repair --yes.`,
 		RunE: func(*cobra.Command, []string) error { return runRepair(g, yes) },
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "let the node start although a block or another refusal may be lost")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 func runRepair(g *global, yes bool) error {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newRepoCommand(g *global) *cobra.Command {
+func newRepoCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
 		Use:   "repo",
 		Short: "Manage the repositories of the local registry",
@@ -22,8 +22,8 @@ localhost:5000/me/app:1.0. They are private until you publish them.`,
 	}, newRepoListCommand(g), newRepoShowCommand(g), newRepoSetCommand(g), newRepoRemoveCommand(g))
 }
 
-func newRepoListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newRepoListCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
 		Short:   "List the repositories of the local registry",
@@ -31,19 +31,25 @@ func newRepoListCommand(g *global) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runRepoList(cmd.Context(), g) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{spinner: true, adoptsCIKey: true})
 }
 
-func newRepoShowCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newRepoShowCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "show NAME",
 		Short:   "Show the tags of a repository, and which are unpublished",
 		Example: `  dockchain repo show me/app`,
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runRepoShow(cmd.Context(), g, args[0]) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:        []nameKind{shortAuthor},
+		spinner:     true,
+		adoptsCIKey: true,
+	})
 }
 
-func newRepoSetCommand(g *global) *cobra.Command {
+func newRepoSetCommand(g *global) command {
 	var publish bool
 	cmd := &cobra.Command{
 		Use:   "set NAME",
@@ -69,11 +75,15 @@ publishes them by itself; dockchain publish does.`,
 		},
 	}
 	cmd.Flags().BoolVar(&publish, "publish-on-push", false, "publish every tag that is pushed")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsLater, traits{
+		args:        []nameKind{plainName},
+		spinner:     true,
+		adoptsCIKey: true,
+	})
 }
 
-func newRepoRemoveCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newRepoRemoveCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "rm NAME...",
 		Aliases: []string{"remove"},
 		Short:   "Remove repositories from the local registry",
@@ -83,6 +93,11 @@ again. If only some of the repositories exist, the exit code is 3.`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runRepoRemove(cmd.Context(), g, args) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:        []nameKind{plainName},
+		spinner:     true,
+		adoptsCIKey: true,
+	})
 }
 
 func runRepoList(ctx context.Context, g *global) error {

@@ -17,8 +17,8 @@ import (
 // errCannotRestart means that the running node has no control socket, so its flags are unknown.
 var errCannotRestart = errors.New("the running node cannot restart itself: it is an older version, or belongs to another command")
 
-func newRestartCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newRestartCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "restart",
 		Short: "Restart the node with its saved settings",
 		Long: `Restart the node, so that it uses your saved settings and the installed version of dockchain. The
@@ -32,10 +32,10 @@ the file. To drop those, use dockchain stop and start it again. The service is r
 systemd, which needs sudo.`,
 		Example: `  dockchain config set mirror 127.0.0.1:5005
   dockchain restart`,
-		Args:        cobra.NoArgs,
-		Annotations: map[string]string{allowBadConfig: "yes"},
-		RunE:        func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g) },
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g) },
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true})
 }
 
 // restartResult is the JSON output of the restart command.

@@ -19,7 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/backup"
 )
 
-func newRestoreCommand(g *global) *cobra.Command {
+func newRestoreCommand(g *global) command {
 	o := &restoreOptions{}
 	cmd := &cobra.Command{
 		Use:   "restore [FILE]",
@@ -51,7 +51,7 @@ keeper, --nobody-else confirms all of them. On an author's machine, it confirms 
 	}
 	cmd.Flags().BoolVar(&o.nobodyElse, "nobody-else", false, "sign right away: no other node has newer entries of your log")
 	o.passphrase.addFlags(cmd.Flags())
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }
 
 type restoreOptions struct {

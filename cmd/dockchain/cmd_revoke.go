@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newRevokeCommand(g *global) *cobra.Command {
+func newRevokeCommand(g *global) command {
 	var req api.RevokeRequest
 	var p proposeFlag
 	cmd := &cobra.Command{
@@ -40,15 +40,21 @@ NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member'
 			return runRevoke(cmd.Context(), g, p, req)
 		},
 	}
-	cmd.AddCommand(newRevokeKeyCommand(g))
 	p.addFlag(cmd)
 	cmd.Flags().Bool("yes", false, "skip the question")
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
 	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "releases up to this `entry` of your log stay valid")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:        []nameKind{shortImage},
+		check:       checkSoleImage,
+		complete:    offerImages,
+		ids:         idLookup{args: firstArg, purpose: api.ToRevoke},
+		spinner:     true,
+		syncsAlways: true,
+	}).with(newRevokeKeyCommand(g))
 }
 
-func newRevokeKeyCommand(g *global) *cobra.Command {
+func newRevokeKeyCommand(g *global) command {
 	var req api.RevokeRequest
 	var p proposeFlag
 	cmd := &cobra.Command{
@@ -74,7 +80,11 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 	cmd.Flags().Bool("yes", false, "skip the question")
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
 	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "what the key signed up to this `entry` of your log stays valid")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:        []nameKind{plainName},
+		spinner:     true,
+		syncsAlways: true,
+	})
 }
 
 func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequest) error {

@@ -14,12 +14,13 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newRemoveCommand(g *global) *cobra.Command {
+func newRemoveCommand(g *global) command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use:     "rm IMAGE...",
-		Aliases: []string{"rmi"},
-		Short:   "Remove images from this disk",
+		Use:        "rm IMAGE...",
+		Aliases:    []string{"rmi"},
+		SuggestFor: []string{"remove", "delete", "del", "erase", "untag"},
+		Short:      "Remove images from this disk",
 		Long: `Remove images from this disk, and stop serving them to others. Files that other images
 need stay. Images in Docker stay too: docker rmi removes those.
 
@@ -43,7 +44,12 @@ Exit code 3 means that only some of the images were removed, 10 that none was fo
 		RunE: func(cmd *cobra.Command, args []string) error { return runRemove(cmd.Context(), g, yes, args) },
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask about images that you published, shared or pinned")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{bareStored},
+		check:    checkSoleImage,
+		complete: offerHubImages,
+		ids:      idLookup{args: allArgs, purpose: api.ToRemove, areImages: true},
+	})
 }
 
 func runRemove(ctx context.Context, g *global, yes bool, targets []string) error {

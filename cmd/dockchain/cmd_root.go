@@ -42,6 +42,9 @@ type global struct {
 	file      fileConfig // the parsed configuration file, for settings without a flag
 	started   bool       // the command line was parsed, so later errors are not usage errors
 
+	// commands has the declared commands. The root and those that cobra adds by itself get the zero value.
+	commands map[*cobra.Command]command
+
 	signing     signing
 	ciKey       string // the key for CI, if the command uses one
 	needsOwnLog bool   // with that key, the command names an image under me/
@@ -72,7 +75,7 @@ for a whole team, and publish signed images. Every image is verified before it i
 			if err := g.prepare(cmd); err != nil {
 				return err
 			}
-			if err := checkArgs(cmd, args); err != nil {
+			if err := checkArgs(g.commands[cmd], args); err != nil {
 				return err
 			}
 			if err := g.prepareSigning(cmd); err != nil {
@@ -98,41 +101,52 @@ for a whole team, and publish signed images. Every image is verified before it i
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.RegisterFlagCompletionFunc("color", cobra.FixedCompletions(colourModes(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.MarkPersistentFlagDirname("home")
-	root.AddCommand(
-		newRunCommand(g), newStopCommand(g), newQuickstartCommand(g), newPublishCommand(g), newFetchCommand(g), newSearchCommand(g),
-		newVerifyCommand(g), newShowCommand(g), newAliasCommand(g), newTrustCommand(g), newStatusCommand(g), newPeersCommand(g), newNetworkCommand(g),
-		newIndexCommand(g), newLedgerCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g),
-		newAttestCommand(g), newVouchCommand(g), newJudgementCommand(g), newStandingCommand(g),
-		newTransferCommand(g), newAcceptCommand(g), newWitnessCommand(g), newSetupCommand(g),
-		newDoctorCommand(g), newVersionCommand(g), newManCommand(g), newAllTopic(), newExitCodesTopic(),
-		newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
-		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g),
-		newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newTalkCommand(g),
-		newOpenCommand(g), newDiscloseCommand(g), newBlockCommand(g), newDiffCommand(g), newRebuildCommand(g),
-		newUnblockCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
-		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g),
-		newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g),
-		newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g), newRepairCommand(g),
-		newConfigCommand(g), newRestartCommand(g), newSigningTopic(),
-	)
-	for _, c := range root.Commands() {
-		// Only commands whose argument may be a path complete file names.
-		if c.Name() != "publish" && c.Name() != "attest" && c.Name() != "load" && c.Name() != "save" &&
-			c.Name() != "man" && c.Name() != "backup" && c.Name() != "restore" && c.ValidArgs == nil &&
-			c.ValidArgsFunction == nil {
-			c.ValidArgsFunction = cobra.NoFileCompletions
-		}
-	}
-	g.addImageCompletions(root)
-	addYesFlags(root)
+	g.addCommands(root)
 	addYesShorthand(root)
-	g.acceptShortNames(root)
-	configureHelpCommand(root)
 	addCompletions(root)
 	normalizeFlags(root)
-	addKeeperFlags(root)
+	g.addKeeperFlags()
 	root.SetFlagErrorFunc(flagError)
 	return root
+}
+
+// addCommands adds all commands and help topics to root.
+func (g *global) addCommands(root *cobra.Command) {
+	g.commands, root.Annotations = map[*cobra.Command]command{}, map[string]string{}
+	g.addSection(root, "Start here",
+		newQuickstartCommand(g), newRunCommand(g), newWebCommand(g), newPublishCommand(g), newSearchCommand(g),
+		newFetchCommand(g), newVerifyCommand(g), newStatusCommand(g), newDoctorCommand(g),
+	)
+	g.addSection(root, "Images and repositories",
+		newImagesCommand(g), newRemoveCommand(g), newBlockCommand(g), newUnblockCommand(g), newFetchesCommand(g),
+		newPreheatCommand(g), newShowCommand(g), newDiffCommand(g), newRebuildCommand(g), newStandingCommand(g),
+		newLoadCommand(g), newSaveCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g),
+		newUnpinCommand(g), newRepoCommand(g), newPullsCommand(g), newNewsCommand(g), newStatsCommand(g),
+		newEventsCommand(g), newJournalCommand(g), newSetupCommand(g),
+	)
+	g.addSection(root, "Authors",
+		newTrustCommand(g), newAliasCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g),
+		newAttestCommand(g), newTalkCommand(g), newOpenCommand(g), newDiscloseCommand(g), newVouchCommand(g),
+		newJudgementCommand(g), newTransferCommand(g), newAcceptCommand(g),
+	)
+	g.addSection(root, "Logs and witnesses",
+		newLedgerCommand(g), newWitnessCommand(g),
+	)
+	g.addSection(root, "The node",
+		newConfigCommand(g), newRestartCommand(g), newStopCommand(g), newTopCommand(g), newPeersCommand(g),
+		newNetworkCommand(g), newLimitsCommand(g), newGCCommand(g), newIndexCommand(g), newBackupCommand(g),
+		newRestoreCommand(g), newRepairCommand(g), newLoaderCommand(g), newMountsCommand(g),
+	)
+	g.addSection(root, "This program",
+		newCompletionCommand(root), newManCommand(g), newHelpCommand(root), newVersionCommand(g),
+	)
+	for _, topic := range []*cobra.Command{
+		newAllTopic(), newExitCodesTopic(), newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
+		newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(), newSigningTopic(),
+	} {
+		topic.ValidArgsFunction = cobra.NoFileCompletions
+		root.AddCommand(topic)
+	}
 }
 
 // addFlags registers the global flags.
@@ -147,7 +161,7 @@ func (g *global) addFlags(f *pflag.FlagSet) {
 // prepare runs once before a command. It determines the settings from the command-line flags, the environment
 // variables and the configuration file.
 func (g *global) prepare(cmd *cobra.Command) error {
-	if g.configErr = g.resolveSettings(cmd); g.configErr != nil && cmd.Annotations[allowBadConfig] == "" {
+	if g.configErr = g.resolveSettings(cmd); g.configErr != nil && !g.commands[cmd].allowsBadConfig {
 		return g.configErr
 	}
 	if err := g.expandPaths(cmd); err != nil {
@@ -162,7 +176,9 @@ func (g *global) prepare(cmd *cobra.Command) error {
 	g.started = true
 	g.yes, _ = cmd.Flags().GetBool("yes") // false for commands without the flag
 	g.warnMissingUnits(flagsMissingUnits(cmd, g.args))
-	g.ui.spinnerForCommand(cmd)
+	if g.commands[cmd].spinner {
+		g.ui.startSpinner("working")
+	}
 	named := g.home != ""
 	g.homeSet = named
 	if !named {
@@ -191,14 +207,6 @@ func (g *global) dataHome() (string, error) {
 		}
 	}
 	return filepath.Join(home, ".local", "share", "dockchain"), nil
-}
-
-// newGroupCommand makes cmd the parent of children. Run by itself, it prints its help.
-func newGroupCommand(cmd *cobra.Command, children ...*cobra.Command) *cobra.Command {
-	cmd.Args = cobra.NoArgs
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	cmd.AddCommand(children...)
-	return cmd
 }
 
 // forEach calls do for every item in all and returns the joined errors. The doing argument names the action and

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"log/slog"
 	"strconv"
 
@@ -21,11 +22,12 @@ type runOptions struct {
 	detach    bool
 }
 
-func newRunCommand(g *global) *cobra.Command {
+func newRunCommand(g *global) command {
 	o := &runOptions{node: node.DefaultConfig()}
 	cmd := &cobra.Command{
-		Use:   "run",
-		Short: "Run a node on this machine",
+		Use:        "run",
+		SuggestFor: []string{"start", "serve", "server", "daemon", "up", "node"},
+		Short:      "Run a node on this machine",
 		Long: `Run a node until you press Ctrl-C. It caches the images that you pull through it: see dockchain
 setup, and dockchain pin to keep them. Flags last until the node stops; to keep a setting, save it
 with dockchain config set.
@@ -70,7 +72,12 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
   dockchain run --registry 0.0.0.0:5000 --registry-cert cert.pem --registry-key key.pem \
     --registry-htpasswd users
   dockchain run --serve 10.0.0.0/8`,
-		Args: cobra.NoArgs,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return errors.New(dockerRunHint(args[0]))
+			}
+			return nil
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.detach {
 				return runDetached(cmd.Context(), g, o)
@@ -80,7 +87,12 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 	}
 	o.addFlags(cmd)
 	addHelpAllFlag(cmd)
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{runsNode: true})
+}
+
+// dockerRunHint returns the advice for a user who takes this command for docker run.
+func dockerRunHint(image string) string {
+	return "dockchain run starts the node, not an image: fetch " + image + " with --load, then start it with docker run"
 }
 
 func (o *runOptions) addFlags(cmd *cobra.Command) {

@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-func newSaveCommand(g *global) *cobra.Command {
+func newSaveCommand(g *global) command {
 	var keys []string
 	cmd := &cobra.Command{
 		Use:   "save IMAGE FILE",
@@ -47,7 +47,12 @@ not signed, and - is standard output.`,
 		},
 	}
 	cmd.Flags().StringArrayVar(&keys, "openpgp", nil, "`key`: your gpg key to sign with, by id or mail address; repeatable")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{shortAuthor, notAName},
+		check:    checkDockerSource,
+		complete: offerFiles,
+		ids:      idLookup{args: firstArg},
+	})
 }
 
 func runSave(ctx context.Context, g *global, s archive.Saving) error {

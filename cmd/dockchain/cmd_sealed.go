@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newReaderKeyCommand(g *global) *cobra.Command {
+func newReaderKeyCommand(g *global) command {
 	var req api.ReaderKeyRequest
 	var p proposeFlag
 	cmd := &cobra.Command{
@@ -34,7 +34,7 @@ rotate leaves it alone. It is the file author/reader.key in the data directory, 
 	}
 	p.addFlag(cmd)
 	cmd.Flags().BoolVar(&req.Replace, "replace", false, "replace a lost key; documents sealed for the old key stay unreadable")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{spinner: true, leavesContent: always})
 }
 
 func parseEntryNumber(cmd *cobra.Command, text string) (uint64, error) {
@@ -49,7 +49,7 @@ func parseEntryNumber(cmd *cobra.Command, text string) (uint64, error) {
 	return n, nil
 }
 
-func newOpenCommand(g *global) *cobra.Command {
+func newOpenCommand(g *global) command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "open AUTHOR ENTRY",
@@ -82,7 +82,10 @@ AUTHOR and ENTRY say where it is in a log, as dockchain show lists it. Reading l
 		},
 	}
 	cmd.Flags().StringVar(&file, "sealed", "", "`file`: save the document still encrypted, in age format; this needs no key")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args: []nameKind{shortAuthor, plainName},
+		ids:  idLookup{args: firstArg},
+	})
 }
 
 type discloseOptions struct {
@@ -92,7 +95,7 @@ type discloseOptions struct {
 	proposeFlag
 }
 
-func newDiscloseCommand(g *global) *cobra.Command {
+func newDiscloseCommand(g *global) command {
 	var o discloseOptions
 	cmd := &cobra.Command{
 		Use:   "disclose [AUTHOR ENTRY] --to PEOPLE",
@@ -129,7 +132,12 @@ its first minute to its last. Times have the forms that dockchain journal accept
 	f.StringVar(&o.since, "since", "", "`time`: start of the range, with --journal")
 	f.StringVar(&o.until, "until", "", "`time`: end of the range (default: now)")
 	f.BoolVar(&o.yes, "yes", false, "skip the question")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:          []nameKind{shortAuthor, plainName},
+		nameFlags:     []string{"to"},
+		ids:           idLookup{args: firstArg},
+		leavesContent: func() bool { return cmd.Flags().Changed("to") },
+	})
 }
 
 func (o discloseOptions) request(cmd *cobra.Command, g *global, args []string) (req api.DiscloseRequest, err error) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -26,11 +27,12 @@ type searchOptions struct {
 	remoteSet, cachedSet bool
 }
 
-func newSearchCommand(g *global) *cobra.Command {
+func newSearchCommand(g *global) command {
 	var o searchOptions
 	cmd := &cobra.Command{
-		Use:   "search [WORD...]",
-		Short: "Search for images",
+		Use:        "search [WORD...]",
+		SuggestFor: []string{"find"},
+		Short:      "Search for images",
 		Long: `Search for images. Images that this node has cached from registries come first, then exact names,
 images of people you trust, and images with a good standing (dockchain standing).
 
@@ -68,7 +70,16 @@ its magnet link from -o json.`,
 	f.BoolVar(&o.group, "group", false, "list one row for each repository (default on a terminal)")
 	f.BoolVar(&o.remote, "remote", false, "also ask index nodes and members, which see the query (default on a terminal)")
 	f.BoolVar(&o.cached, "cached", false, "also list cached images (default on a terminal)")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:      []nameKind{shortAuthor},
+		nameFlags: []string{"author"},
+		complete:  offerHubImages,
+		ids:       idLookup{flags: []string{"author"}},
+		revision: func([]string) int {
+			return max(revisionIf(o.cached, revision.CachedImages), revisionIf(o.group, revision.Lockout))
+		},
+		spinner: true,
+	})
 }
 
 func runSearch(ctx context.Context, g *global, o searchOptions, words []string) error {

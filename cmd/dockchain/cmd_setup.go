@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/engine"
 )
 
@@ -23,7 +24,7 @@ type setupOptions struct {
 	remote                    string // --node: address of a node on another machine
 }
 
-func newSetupCommand(g *global) *cobra.Command {
+func newSetupCommand(g *global) command {
 	o := &setupOptions{Options: setup.Options{Registry: "127.0.0.1:5000", Mirror: "127.0.0.1:5005", Hosts: setup.DefaultHosts()}}
 	cmd := &cobra.Command{
 		Use:   "setup docker|containerd|podman|buildkit",
@@ -141,8 +142,14 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.BoolVar(&o.watch, "watch", false, "keep running, and bypass the node while it does not answer (containerd)")
 	f.StringVar(&o.Root, "root", "/", "`directory`: root of the client's file system")
 	bindSettings(f, "registry", "mirror")
-	cmd.AddCommand(newSetupDataCommand(g))
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{
+		args: []nameKind{notAName},
+		revision: func(args []string) int {
+			needsNode := (args[0] == "docker" || args[0] == "containerd") && !hasAnyFlag(cmd, "undo", "print", "node")
+			return revisionIf(needsNode && hasAnyFlag(cmd, "strict", "early", "ca"), revision.Lockout)
+		},
+		usesSetupNode: true,
+	}).with(newSetupDataCommand(g))
 }
 
 // watchSetup implements --watch: it adds and removes the node as containerd's mirror as the node goes up and down.

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 )
 
-func newSetupDataCommand(g *global) *cobra.Command {
+func newSetupDataCommand(g *global) command {
 	user, trust := 65534, ""
 	cmd := &cobra.Command{
 		Use:   "data DIRECTORY",
@@ -39,5 +39,5 @@ kept as trust.toml.old. If you remove the linked file, the node has no rules.`,
 	}
 	cmd.Flags().IntVar(&user, "user", user, "`number`: user and group id of the node")
 	cmd.Flags().StringVar(&trust, "trust", "", "`file`: people and rules for the node")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
 }

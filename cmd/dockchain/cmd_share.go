@@ -27,7 +27,7 @@ type shareOptions struct {
 	proposeFlag
 }
 
-func newShareCommand(g *global) *cobra.Command {
+func newShareCommand(g *global) command {
 	var o shareOptions
 	cmd := &cobra.Command{
 		Use:   "share [NAME...]",
@@ -69,11 +69,16 @@ questions. If only some images were shared, the exit code is 3.`,
 	o.addFlag(cmd)
 	addLayersFlag(cmd, g)
 	cmd.MarkFlagsMutuallyExclusive("platform", "all-platforms")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:          []nameKind{plainName},
+		check:         checkSoleImage,
+		complete:      offerHubImages,
+		leavesContent: always,
+	})
 }
 
-func newUnshareCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newUnshareCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "unshare NAME...",
 		Short: "Stop sharing images of other registries",
 		Long: `Stop sharing images of other registries, and stop following their tags. Your log still shows that
@@ -85,6 +90,12 @@ their space is needed. Pinned images are still offered to others.`,
 			return g.withData(cmd.Context(), func(c *api.Client) error { return runUnshare(cmd.Context(), g, c, args) })
 		},
 	}
+	return declare(cmd, inDefaultNetwork, usesKeeper, traits{
+		args:     []nameKind{plainName},
+		check:    checkSoleImage,
+		complete: offerHubImages,
+		spinner:  true,
+	})
 }
 
 func runUnshare(ctx context.Context, g *global, c *api.Client, names []string) error {

@@ -14,11 +14,12 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newShowCommand(g *global) *cobra.Command {
+func newShowCommand(g *global) command {
 	readme, files := false, false
 	cmd := &cobra.Command{
-		Use:   "show TARGET",
-		Short: "Show an image's details, files and holders",
+		Use:        "show TARGET",
+		SuggestFor: []string{"inspect", "history"},
+		Short:      "Show an image's details, files and holders",
 		Long: `Show a published, shared or cached image. Name a cached image as you would for docker pull. The
 node asks no registry, and does not count this as a pull. If the image is not here, it checks
 that a holder answers. In a site, it also finds the images that only other members have cached.`,
@@ -40,7 +41,13 @@ that a holder answers. In a site, it also finds the images that only other membe
 	}
 	cmd.Flags().BoolVar(&readme, "readme", false, "print only the README, even if the image is not here")
 	cmd.Flags().BoolVar(&files, "files", false, "also list the files of the image, as in a pipe")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:     []nameKind{bareShown},
+		check:    checkSoleImage,
+		complete: offerHubImages,
+		ids:      idLookup{args: firstArg},
+		spinner:  true,
+	})
 }
 
 func runShow(ctx context.Context, g *global, target string, files bool) error {

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newStandingCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newStandingCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "standing [AUTHOR|HOST/REPO]",
 		Short: "Show how people you trust rate an author's images",
 		Long: `Show how images are rated by the people whose opinions count for you, and list these people. AUTHOR
@@ -32,6 +32,11 @@ dockchain show lists each person's contribution.`,
 			return runStanding(cmd.Context(), g, strings.Join(args, ""))
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:    []nameKind{shortAuthor},
+		ids:     idLookup{args: firstArg},
+		spinner: true,
+	})
 }
 
 func runStanding(ctx context.Context, g *global, author string) error {

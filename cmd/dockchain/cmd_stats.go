@@ -18,7 +18,7 @@ type statsOptions struct {
 	drec bool
 }
 
-func newStatsCommand(g *global) *cobra.Command {
+func newStatsCommand(g *global) command {
 	var o statsOptions
 	cmd := &cobra.Command{
 		Use:   "stats [REPO]",
@@ -49,11 +49,14 @@ firstpushed lastpushed firstpulled lastpulled numpulls numpushs numstars actors.
 	f.StringVar(&o.req.Last, "after", "", "`repository`: start the list after this repository")
 	f.StringVar(&o.req.Query, "match", "", "`text`: list only names that contain this text")
 	f.BoolVar(&o.drec, "drec", false, "print JSON with the field names of DREC (docker registry event collector)")
-	cmd.AddCommand(newStatsRegistriesCommand(g), newStarCommand(g, true), newStarCommand(g, false))
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{shortAuthor}, spinner: true}).with(
+		newStatsRegistriesCommand(g),
+		newStarCommand(g, true),
+		newStarCommand(g, false),
+	)
 }
 
-func newStarCommand(g *global, on bool) *cobra.Command {
+func newStarCommand(g *global, on bool) command {
 	cmd := &cobra.Command{
 		Use:     "star REPO",
 		Short:   "Star a repository",
@@ -68,7 +71,7 @@ func newStarCommand(g *global, on bool) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return g.withData(cmd.Context(), func(c *api.Client) error { return c.Star(cmd.Context(), args[0], on) })
 	}
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{shortAuthor}, spinner: true})
 }
 
 func runStats(ctx context.Context, g *global, o statsOptions, args []string) error {

@@ -17,7 +17,7 @@ type registriesOptions struct {
 	site  bool
 }
 
-func newStatsRegistriesCommand(g *global) *cobra.Command {
+func newStatsRegistriesCommand(g *global) command {
 	o := registriesOptions{days: 30}
 	cmd := &cobra.Command{
 		Use:   "registries",
@@ -39,7 +39,7 @@ are kept for a year. With --site the figures are sums over all members of the no
 	f.IntVar(&o.days, "days", o.days, "`number`: days to count, including today")
 	f.BoolVar(&o.daily, "daily", false, "list each day separately")
 	f.BoolVar(&o.site, "site", false, "add up the pulls through all members of the site")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{spinner: true})
 }
 
 // maxDays is the number of days of pull statistics that a node retains.

@@ -23,11 +23,12 @@ type statusOptions struct {
 	files                    imageFiles
 }
 
-func newStatusCommand(g *global) *cobra.Command {
+func newStatusCommand(g *global) command {
 	var o statusOptions
 	cmd := &cobra.Command{
-		Use:   "status",
-		Short: "Show the node's status",
+		Use:        "status",
+		SuggestFor: []string{"info"},
+		Short:      "Show the node's status",
 		Long: `Show the node's status. A terminal gets the most important five lines, and one for each problem;
 --all adds addresses, storage, journal and more, which pipes always get.
 
@@ -63,7 +64,10 @@ Ctrl-C; with -o jsonl, one line each time.`,
 	o.files.addFlag(cmd)
 	cmd.MarkFlagsMutuallyExclusive("watch", "outage")
 	cmd.MarkFlagsMutuallyExclusive("watch", "site")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:    []nameKind{bareFetched}, // for --file
+		spinner: true,
+	})
 }
 
 func runStatus(ctx context.Context, g *global, o statusOptions) error {

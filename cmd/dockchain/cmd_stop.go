@@ -14,8 +14,8 @@ import (
 // errStopService means that the node is a systemd service, which must be stopped with systemctl.
 var errStopService = errors.New("this machine's node runs as the service dockchain")
 
-func newStopCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newStopCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "stop",
 		Short: "Stop the running node",
 		Long: `Stop the node that runs with this data directory, and wait until it has ended. If none
@@ -25,6 +25,7 @@ runs, there is nothing to do, and the exit code is 0. Pushes that still wait to 
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runStop(cmd.Context(), g) },
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 // stopResult is the JSON output of the stop command.

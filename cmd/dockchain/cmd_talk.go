@@ -19,7 +19,7 @@ type talkOptions struct {
 	proposeFlag
 }
 
-func newTalkCommand(g *global) *cobra.Command {
+func newTalkCommand(g *global) command {
 	var o talkOptions
 	cmd := &cobra.Command{
 		Use:   "talk [AUTHOR/REPO|THREAD] [TEXT...]",
@@ -59,7 +59,12 @@ else's text too, the author answers it by its own id. Times are as claimed by th
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing questions and answers for you as they come")
 	f.BoolVar(&o.yes, "yes", false, "do not ask before this becomes public")
 	cmd.MarkFlagsMutuallyExclusive("private", "take-back", "close", "hide", "elsewhere", "off", "on", "mute", "unmute", "follow")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:          []nameKind{shortAuthor, plainName},
+		nameFlags:     []string{"mute", "unmute"},
+		ids:           idLookup{args: firstArg, flags: []string{"mute", "unmute"}, purpose: api.ToTalk},
+		leavesContent: always,
+	})
 }
 
 // check returns an error if the positional arguments of "dockchain talk" do not fit its flags. isRepo is true if the

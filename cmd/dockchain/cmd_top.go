@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newTopCommand(g *global) *cobra.Command {
+func newTopCommand(g *global) command {
 	var req api.TopRequest
 	cmd := &cobra.Command{
 		Use:   "top [IMAGE]",
@@ -44,7 +44,7 @@ is a part of a name, or a digest.`,
 	}
 	cmd.Flags().BoolVar(&req.Worst, "worst", false, "start with the images that had the most bad days")
 	cmd.Flags().IntVar(&req.Limit, "limit", 20, "`number`: maximum images to list; 0 for all")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{shortAuthor}, spinner: true})
 }
 
 func runTop(ctx context.Context, g *global, req api.TopRequest) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newTransferCommand(g *global) *cobra.Command {
+func newTransferCommand(g *global) command {
 	req := api.TransferRequest{}
 	var p proposeFlag
 	cmd := &cobra.Command{
@@ -38,10 +38,16 @@ back to you.`,
 	}
 	p.addFlag(cmd)
 	cmd.Flags().StringVar(&req.To, "to", "", "`author`: the new owner, by short name or author id")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:      []nameKind{shortAuthor},
+		nameFlags: []string{"to"},
+		check:     checkSoleImage,
+		ids:       idLookup{flags: []string{"to"}, purpose: api.ToSign},
+		spinner:   true,
+	})
 }
 
-func newAcceptCommand(g *global) *cobra.Command {
+func newAcceptCommand(g *global) command {
 	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "accept AUTHOR/REPO",
@@ -69,7 +75,12 @@ Both names then lead to your release.`,
 		},
 	}
 	p.addFlag(cmd)
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:    []nameKind{shortImage},
+		check:   checkSoleImage,
+		ids:     idLookup{args: firstArg},
+		spinner: true,
+	})
 }
 
 // noteTagTakeover prints how to release the tags of the accepted repository name, AUTHOR/REPO, again.

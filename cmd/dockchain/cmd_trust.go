@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newTrustCommand(g *global) *cobra.Command {
-	cmd := newGroupCommand(&cobra.Command{
+func newTrustCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "trust",
 		Short: "Manage people you trust and signatures images need",
 		Long: `Manage the people you trust, and the signatures that images need. Without a subcommand, both are
@@ -44,15 +44,21 @@ other machines:
   dockchain trust add bob cosign.pub
   dockchain trust require 2 'quay.io/org/*' --of alice,bob,carol
   dockchain trust`,
-	}, newTrustAddCommand(g), newTrustRemoveCommand(g), newTrustRequireCommand(g), newTrustUnrequireCommand(g))
+		Args: cobra.NoArgs,
+	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return runTrust(cmd.Context(), g, "reading the people you trust", (*api.Client).Trusted)
 	}
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{spinner: true, adoptsCIKey: true}).with(
+		newTrustAddCommand(g),
+		newTrustRemoveCommand(g),
+		newTrustRequireCommand(g),
+		newTrustUnrequireCommand(g),
+	)
 }
 
-func newTrustAddCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newTrustAddCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "add NAME [KEY...]",
 		Short: "Trust a person by their keys",
 		Long: `Trust a person by their keys. KEY is an author id, or a file with public keys of OpenPGP, armored
@@ -76,6 +82,13 @@ of their keys sign.`,
 			return runTrustAdd(cmd.Context(), g, req)
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:        []nameKind{plainName, shortAuthor},
+		complete:    offerFiles,
+		ids:         idLookup{args: laterArgs},
+		spinner:     true,
+		adoptsCIKey: true,
+	})
 }
 
 // keysFor returns the keys for an argument of "trust add", in text form. arg is a key file, an author id or an alias.
@@ -137,8 +150,8 @@ func runTrustAdd(ctx context.Context, g *global, req api.TrustRequest) error {
 	})
 }
 
-func newTrustRemoveCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newTrustRemoveCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "rm NAME [KEY...]",
 		Aliases: []string{"remove"},
 		Short:   "Stop trusting a person, or some of their keys",
@@ -153,9 +166,15 @@ a rule could not be met without this person, the person stays until you change t
 			})
 		},
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:        []nameKind{plainName, shortAuthor},
+		complete:    offerFiles,
+		spinner:     true,
+		adoptsCIKey: true,
+	})
 }
 
-func newTrustRequireCommand(g *global) *cobra.Command {
+func newTrustRequireCommand(g *global) command {
 	var of []string
 	var role string
 	cmd := &cobra.Command{
@@ -199,10 +218,15 @@ command names the installed clients that have one.`,
 	}
 	cmd.Flags().StringArrayVar(&of, "of", nil, "`names`: people whose signatures count, separated by commas")
 	cmd.Flags().StringVar(&role, "as", "", "`role`: count only signatures with this role, such as rebuilt")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:         []nameKind{plainName, shortAuthor},
+		notesDefault: g.noteRuleNetwork,
+		spinner:      true,
+		adoptsCIKey:  true,
+	})
 }
 
-func newTrustUnrequireCommand(g *global) *cobra.Command {
+func newTrustUnrequireCommand(g *global) command {
 	var role string
 	cmd := &cobra.Command{
 		Use:     "unrequire IMAGES",
@@ -217,7 +241,11 @@ func newTrustUnrequireCommand(g *global) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&role, "as", "", "`role`: remove the rule that asks for this role")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:        []nameKind{shortAuthor},
+		spinner:     true,
+		adoptsCIKey: true,
+	})
 }
 
 // runTrust calls do, which reads or changes the trust settings, and prints the resulting trusted people and rules. The

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -20,7 +21,7 @@ type verifyOptions struct {
 	files    imageFiles
 }
 
-func newVerifyCommand(g *global) *cobra.Command {
+func newVerifyCommand(g *global) command {
 	var o verifyOptions
 	cmd := &cobra.Command{
 		Use:   "verify TARGET | --all",
@@ -90,7 +91,14 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 	cmd.Flags().BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// target")
 	o.files.addFlag(cmd)
 	addLayersFlag(cmd, g)
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:             []nameKind{shortImage}, // a name without an author is an image in Docker
+		check:            checkSources,
+		complete:         offerImages,
+		ids:              idLookup{args: firstArg},
+		readsLocalImages: true,
+		revision:         func([]string) int { return revisionIf(hasAnyFlag(cmd, "all"), revision.LocalCopies) },
+	})
 }
 
 func runVerify(ctx context.Context, g *global, o verifyOptions, target string) error {

@@ -7,14 +7,15 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newVersionCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newVersionCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:     "version",
 		Short:   "Show the version of this program",
 		Example: `  dockchain version -o json`,
 		Args:    cobra.NoArgs,
 		RunE:    func(*cobra.Command, []string) error { return g.ui.print(versionView()) },
 	}
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{})
 }
 
 type versionInfo struct {

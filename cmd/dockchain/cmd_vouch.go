@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newVouchCommand(g *global) *cobra.Command {
+func newVouchCommand(g *global) command {
 	var days int
 	var end bool
 	var p proposeFlag
@@ -40,5 +40,9 @@ author id. Your latest statement about an author applies, so you can extend a vo
 	p.addFlag(cmd)
 	cmd.Flags().IntVar(&days, "days", 365, "`number`: days until it expires")
 	cmd.Flags().BoolVar(&end, "end", false, "withdraw it now")
-	return cmd
+	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		args:    []nameKind{shortAuthor},
+		ids:     idLookup{args: firstArg, purpose: api.ToSign},
+		spinner: true,
+	})
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newWebCommand(g *global) *cobra.Command {
+func newWebCommand(g *global) command {
 	var printed bool
 	cmd := &cobra.Command{
 		Use:   "web",
@@ -36,7 +36,7 @@ another machine, use ssh -L 4780:127.0.0.1:4780 THIS-MACHINE.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runWeb(cmd.Context(), g, printed) },
 	}
 	cmd.Flags().BoolVar(&printed, "print", false, "print the link instead of opening it")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{})
 }
 
 func runWeb(ctx context.Context, g *global, printed bool) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newWitnessCommand(g *global) *cobra.Command {
+func newWitnessCommand(g *global) command {
 	return newGroupCommand(&cobra.Command{
 		Use:   "witness",
 		Short: "Manage this node as a witness, and its own witnesses",
@@ -35,7 +35,7 @@ To get these lines, run dockchain witness key on alice's and bob's nodes.`,
 	}, newWitnessShowCommand(g), newWitnessListCommand(g), newWitnessKeyCommand(g), newWitnessPolicyCommand(g), newWitnessCheckCommand(g))
 }
 
-func newWitnessShowCommand(g *global) *cobra.Command {
+func newWitnessShowCommand(g *global) command {
 	var req api.CosignedRequest
 	cmd := &cobra.Command{
 		Use:   "show",
@@ -48,7 +48,7 @@ func newWitnessShowCommand(g *global) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return runWitnessShow(cmd.Context(), g, req) },
 	}
 	addCosignedFlags(cmd, &req)
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 func addCosignedFlags(cmd *cobra.Command, req *api.CosignedRequest) {

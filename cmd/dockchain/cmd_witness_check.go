@@ -15,8 +15,8 @@ import (
 // errNoQuorum means that a log lacks enough recent witness cosignatures.
 var errNoQuorum = errors.New("too few witnesses have seen this recently")
 
-func newWitnessCheckCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+func newWitnessCheckCommand(g *global) command {
+	cmd := &cobra.Command{
 		Use:   "check IMAGE|AUTHOR",
 		Short: "Show which witnesses saw a release or a log",
 		Long: `Show which witnesses of the node's policy have seen an image's release, or an author's log, when,
@@ -28,6 +28,11 @@ still are not, the exit code is 12.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runWitnessCheck(cmd.Context(), g, args[0]) },
 	}
+	return declare(cmd, onWholeNode, signsNothing, traits{
+		args:     []nameKind{shortEither},
+		complete: offerImages,
+		spinner:  true,
+	})
 }
 
 func runWitnessCheck(ctx context.Context, g *global, target string) error {

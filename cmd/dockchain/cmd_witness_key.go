@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newWitnessKeyCommand(g *global) *cobra.Command {
+func newWitnessKeyCommand(g *global) command {
 	name := ""
 	cmd := &cobra.Command{
 		Use:   "key",
@@ -34,7 +34,7 @@ counts but cannot be asked. NAME matters only within one policy.`,
 		},
 	}
 	cmd.Flags().StringVar(&name, "name", "", "`name`: name of this witness in the policy (default: from its key)")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 // witnessKey is the output of "witness key": the data that others need to add this node to their witness policy.

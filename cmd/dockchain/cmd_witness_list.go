@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func newWitnessListCommand(g *global) *cobra.Command {
+func newWitnessListCommand(g *global) command {
 	var req api.CosignedRequest
 	cmd := &cobra.Command{
 		Use:   "list",
@@ -27,7 +27,7 @@ To see more than --limit logs, continue with --after and the origin from the las
 		},
 	}
 	addCosignedFlags(cmd, &req)
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
 }
 
 func cosignedView(logs []api.Cosigned) view {

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-func newWitnessPolicyCommand(g *global) *cobra.Command {
+func newWitnessPolicyCommand(g *global) command {
 	ask := true
 	cmd := &cobra.Command{
 		Use:   "policy [FILE]",
@@ -42,7 +42,11 @@ the reason; it may not have heard of your log yet. If some did not cosign, the e
 		},
 	}
 	cmd.Flags().BoolVar(&ask, "ask", true, "contact the witnesses")
-	return cmd
+	return declare(cmd, onWholeNode, signsNothing, traits{
+		args:     []nameKind{notAName},
+		complete: offerFiles,
+		spinner:  true,
+	})
 }
 
 // maxPolicySize is the maximum size of a witness policy in bytes. A policy must fit into one API request.

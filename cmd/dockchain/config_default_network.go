@@ -22,28 +22,21 @@ func (g *global) defaultNetwork() string {
 // applyDefaultNetwork chooses the default network, unless --network or an argument has chosen one.
 // If the node is not in that network, the command fails: it must not fall back to a public one.
 func (g *global) applyDefaultNetwork(cmd *cobra.Command, args []string) {
-	_, command, _ := strings.Cut(cmd.CommandPath(), " ")
-	if g.network != "" || !usesDefaultNetwork(command) || slices.ContainsFunc(args, isOpenLink) {
+	c := g.commands[cmd]
+	if g.network != "" || c.scope == onWholeNode || slices.ContainsFunc(args, isOpenLink) {
 		return
 	}
-	if g.network = g.defaultNetwork(); g.network == "" || command != "trust require" {
-		return
+	if g.network = g.defaultNetwork(); g.network != "" && c.notesDefault != nil {
+		c.notesDefault(cmd)
 	}
+}
+
+// noteRuleNetwork warns that a trust rule in the default network does not cover the node's first network.
+func (g *global) noteRuleNetwork(cmd *cobra.Command) {
 	if all := g.networks(cmd.Context()); len(all) > 0 && all[0].Name != g.network {
 		g.ui.note("This rule applies in %s, your default network. For pulls whose names do not start with %[1]s/, "+
 			"add --network %s.", g.network, all[0].Name)
 	}
-}
-
-// usesDefaultNetwork reports whether the default_network setting applies to command, a name such as "author show". It
-// is false for commands that manage the whole node, and for commands whose feature exists only in the node's first
-// network.
-func usesDefaultNetwork(command string) bool {
-	group, _, _ := strings.Cut(command, " ")
-	return command != "author create" && !slices.Contains([]string{
-		"run", "stop", "quickstart", "web", "setup", "doctor", "backup", "restore", "network", "limits", "gc",
-		"pulls", "journal", "top", "events", "witness", "loader", "mounts", "config", "restart", "repair",
-	}, group)
 }
 
 // isOpenLink reports whether arg is a magnet link that does not belong to a private network. Links of private networks

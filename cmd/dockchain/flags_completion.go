@@ -9,11 +9,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// addCompletions completes what cobra does not: help topics, and the values of the flags of cmd and its subcommands.
+// addCompletions completes the values of the flags of cmd and its subcommands.
 func addCompletions(cmd *cobra.Command) {
-	if cmd.Name() == "help" {
-		cmd.ValidArgsFunction = completeHelp
-	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		placeholder, _ := pflag.UnquoteUsage(f)
 		if choices := flagChoices(placeholder); len(choices) > 0 { // an error means that the flag has its own completion
@@ -44,22 +41,40 @@ func completeHelp(help *cobra.Command, args []string, prefix string) (names []st
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
-// completeConfigArgs completes keys, and the value for "config set".
-func completeConfigArgs(cmd *cobra.Command, args []string, prefix string) (words []string, _ cobra.ShellCompDirective) {
-	keys := newConfigKeys()
-	if len(args) == 0 || cmd.Name() == "unset" {
-		for _, k := range keys {
-			words = append(words, k.String())
-		}
-	} else if k, err := keys.lookup(args[0]); err == nil && cmd.Name() == "set" && len(args) == 1 {
-		switch {
-		case k.isPath():
-			return nil, cobra.ShellCompDirectiveDefault
-		case k.typ == reflect.TypeFor[bool](), k.typ == reflect.TypeFor[*bool]():
-			words = []string{"true", "false"}
-		default:
-			words = flagChoices(k.placeholder())
-		}
+// completeKeys completes every argument as a key of the configuration.
+func completeKeys(_ *cobra.Command, _ []string, prefix string) (words []string, _ cobra.ShellCompDirective) {
+	for _, k := range newConfigKeys() {
+		words = append(words, k.String())
 	}
-	return slices.DeleteFunc(words, func(w string) bool { return !strings.HasPrefix(w, prefix) }), cobra.ShellCompDirectiveNoFileComp
+	return completeFrom(words, prefix)
+}
+
+// completeKey completes only the first argument as a key.
+func completeKey(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return completeKeys(cmd, args, prefix)
+}
+
+// completeKeyAndValue completes a key, and then its value.
+func completeKeyAndValue(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	if len(args) != 1 {
+		return completeKey(cmd, args, prefix)
+	}
+	switch k, err := newConfigKeys().lookup(args[0]); {
+	case err != nil:
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	case k.isPath():
+		return nil, cobra.ShellCompDirectiveDefault
+	case k.typ == reflect.TypeFor[bool](), k.typ == reflect.TypeFor[*bool]():
+		return completeFrom([]string{"true", "false"}, prefix)
+	default:
+		return completeFrom(flagChoices(k.placeholder()), prefix)
+	}
+}
+
+func completeFrom(words []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	words = slices.DeleteFunc(words, func(w string) bool { return !strings.HasPrefix(w, prefix) })
+	return words, cobra.ShellCompDirectiveNoFileComp
 }

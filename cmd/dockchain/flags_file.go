@@ -59,7 +59,7 @@ func (files *imageFiles) requireImages(cmd *cobra.Command, args []string) error 
 }
 
 // checkNotImageFile returns a usage error if arg was probably meant for the --file of cmd.
-func checkNotImageFile(cmd *cobra.Command, arg string) error {
+func checkNotImageFile(cmd command, arg string) error {
 	ext := strings.ToLower(filepath.Ext(arg))
 	info, err := os.Stat(arg)
 	exists := err == nil && !info.IsDir()
@@ -72,8 +72,7 @@ func checkNotImageFile(cmd *cobra.Command, arg string) error {
 		return nil
 	case ext == ".yaml", ext == ".yml":
 	case slices.Contains([]string{".json", ".txt", ".list", ".lst"}, ext) && (exists || isPath || !hasSlash):
-	case cmd.Name() != "verify" && (arg == "-" || exists && info.Mode().IsRegular() && isPath && ext != ".torrent"):
-		// verify takes these as archives
+	case !cmd.readsLocalImages && (arg == "-" || exists && info.Mode().IsRegular() && isPath && ext != ".torrent"):
 	default:
 		return nil
 	}
@@ -91,9 +90,8 @@ func (g *global) withImages(cmd *cobra.Command, args []string, files imageFiles,
 	if err != nil {
 		return err
 	}
-	verifies := cmd.Name() == "verify" // it pulls nothing, and takes no platform
 	for _, l := range listed {
-		if verifies {
+		if g.commands[cmd].readsLocalImages {
 			l.Platform = ""
 		} else if l.Local {
 			g.ui.note("%s: skipped: %s is built here or never pulled", l.Position, l.Name)
@@ -129,7 +127,7 @@ func (g *global) resolveListed(cmd *cobra.Command, l imagelist.Image) (namedImag
 	if err := g.selectNetwork(cmd, args); err != nil {
 		return namedImage{}, err
 	}
-	name, err := g.expandArg(cmd.Context(), nameArgs()[cmd.Name()][0], args[0])
+	name, err := g.expandArg(cmd.Context(), g.commands[cmd].argKind(0), args[0])
 	if err == nil {
 		name, err = resolveTarget(name)
 	}

@@ -18,7 +18,7 @@ import (
 // prefix.
 func (g *global) chooseNetwork(cmd *cobra.Command, args []string) error {
 	g.network = strings.ToLower(g.network)
-	names := imageNames(cmd, args)
+	names := g.commands[cmd].prefixedNames(args)
 	if !slices.ContainsFunc(names, func(name *string) bool { return strings.Contains(*name, "/") || api.NetworkOfLink(*name) != "" }) {
 		return nil
 	}
@@ -41,25 +41,15 @@ func (g *global) chooseNetwork(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// imageNames returns pointers to the arguments of cmd that may be image names with a network prefix.
-func imageNames(cmd *cobra.Command, args []string) (names []*string) {
-	path := strings.Fields(cmd.CommandPath())
-	if len(path) < 2 || slices.Contains([]string{"backup", "restore", "load", "man", "network", "run", "setup", "help", "__complete"}, path[1]) {
-		return nil
-	}
-	if path[1] == "publish" { // the source is a Docker image unless it is NETWORK/me/…
-		_, rest, _ := strings.Cut(args[0], "/")
-		if strings.HasPrefix(rest, "me/") && !strings.Contains(args[0][:len(args[0])-len(rest)], ":") {
-			names = append(names, &args[0])
-		}
-		all, _ := cmd.Flags().GetStringArray("as") // publish has this flag
-		for _, as := range all {
-			names = append(names, &as) // a copy: the node strips the prefix of --as itself
-		}
-		return names
+// prefixedNames returns pointers to the arguments that may be names with a network prefix.
+func (t traits) prefixedNames(args []string) (names []*string) {
+	if t.prefixed != nil {
+		return t.prefixed(args)
 	}
 	for i := range args {
-		names = append(names, &args[i])
+		if t.argKind(i) != notAName {
+			names = append(names, &args[i])
+		}
 	}
 	return names
 }

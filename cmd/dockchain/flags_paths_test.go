@@ -54,7 +54,7 @@ func TestHomeWithTilde(t *testing.T) {
 			}
 			return "", false
 		}}
-		cmd := newVersionCommand(g)
+		cmd := newVersionCommand(g).Command
 		g.addFlags(cmd.Flags())
 		if err := cmd.ParseFlags(c.args); err != nil {
 			t.Fatal(err)

@@ -142,10 +142,11 @@ func configuredFlags(t *testing.T, name string, env map[string]string) (names []
 // mean the same as it does.
 func TestEveryCommandWithEverySetting(t *testing.T) {
 	t.Parallel()
+	commands := declaredCommands(t)
 	for source, env := range everySetting(t, t.TempDir()) {
 		for _, name := range commandNames(newTestRoot(t, nil)) {
 			want := append([]string{"home", "output"}, sharedSettings[name]...)
-			if slices.Contains(signingCommands(), name) && name != "ledger prove" {
+			if c := commands[name]; c.signs.takesKeeper() && c.signsOnlyWith == "" {
 				want = append(want, "keeper")
 			}
 			if name == "run" {

@@ -18,17 +18,21 @@ type heading struct {
 
 func newHeading(title, names string) heading { return heading{title, strings.Fields(names)} }
 
-// commandHeadings returns the headings under which the help lists dockchain's commands.
-func commandHeadings() []heading {
-	return []heading{
-		newHeading("Start here", "quickstart run web publish search fetch verify status doctor"),
-		newHeading("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing "+
-			"load save share unshare pin unpin repo pulls news stats events journal setup"),
-		newHeading("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
-		newHeading("Logs and witnesses", "ledger witness"),
-		newHeading("The node", "config restart stop top peers network limits gc index backup restore repair loader mounts"),
-		newHeading("This program", "completion man help version"),
+// addSection adds commands to root. The help lists them under title, in this order.
+func (g *global) addSection(root *cobra.Command, title string, commands ...command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, c := range commands {
+		g.addCommand(root, c)
+		root.Annotations[title] += " " + c.Name() // cobra's groups keep no order
 	}
+}
+
+// commandHeadings returns the headings that addSection gave to the subcommands of c.
+func commandHeadings(c *cobra.Command) (headings []heading) {
+	for _, group := range c.Groups() {
+		headings = append(headings, newHeading(group.Title, c.Annotations[group.ID]))
+	}
+	return headings
 }
 
 // runHeadings returns the headings under which the help lists the flags of "dockchain run" and the configuration keys.
@@ -148,10 +152,7 @@ func commandSections(c *cobra.Command) []helpSection {
 			names = append(names, sub.Name())
 		}
 	}
-	if c.HasParent() {
-		return groupRows(nil, "Commands", names, rows)
-	}
-	return groupRows(commandHeadings(), "Others", names, rows)
+	return groupRows(commandHeadings(c), "Commands", names, rows)
 }
 
 // flagSections returns the help sections that list the flags of c, without the global flags.
@@ -164,7 +165,7 @@ func flagSections(c *cobra.Command) []helpSection {
 			names = append(names, f.Name)
 		}
 	})
-	if c.CommandPath() == "dockchain run" {
+	if c.Flags().Lookup(helpAllFlag) != nil {
 		return groupRows(runHeadings(), "Others", names, rows)
 	}
 	return groupRows(nil, "Flags", names, rows)

@@ -32,7 +32,7 @@ func TestEverythingHasAHeading(t *testing.T) {
 		what     string
 		names    []string
 		headings []heading
-	}{{"flag --", flags, runHeadings()}, {"command ", commands, commandHeadings()}} {
+	}{{"flag --", flags, runHeadings()}, {"command ", commands, commandHeadings(p.root)}} {
 		for _, h := range tt.headings {
 			for _, name := range h.names {
 				i := slices.Index(tt.names, name)

@@ -121,6 +121,7 @@ func sentinelsIn(t *testing.T, file string) []string {
 func TestEveryCommandIsExplained(t *testing.T) {
 	t.Parallel()
 	root := newRootCommand(&global{ui: newUI(t.Output(), t.Output()), env: noEnv})
+	takeBuiltIn(root, "completion") // its texts are cobra's
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		if !c.IsAdditionalHelpTopicCommand() && c.Example == "" {

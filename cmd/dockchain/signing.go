@@ -21,18 +21,12 @@ import (
 // keyChangePatience is how long a change of keys waits for a keeper, before and after.
 const keyChangePatience = 10 * time.Second
 
-// signingCommands returns the commands that may append to the user's log, or need the keeper.
-func signingCommands() []string {
-	others := []string{"unshare", "network invite", "network rm", "ledger prove", "author ci-key"}
-	return slices.DeleteFunc(append(logWriters(), others...), func(name string) bool {
-		return name == "repo set" || name == "journal share" // the node signs later, with its own setting
-	})
-}
-
-func addKeeperFlags(root *cobra.Command) {
-	for _, path := range signingCommands() {
-		cmd, _, _ := root.Find(strings.Fields(path))
-		cmd.Flags().String("keeper", "", "`host`: node that must store the result first, or none (default: the setting)")
+// addKeeperFlags adds --keeper to the commands that take it. It follows normalizeFlags: prepareSigning parses the value.
+func (g *global) addKeeperFlags() {
+	for _, c := range g.commands {
+		if c.signs.takesKeeper() {
+			c.Flags().String("keeper", "", "`host`: node that must store the result first, or none (default: the setting)")
+		}
 	}
 }
 
@@ -42,8 +36,7 @@ func addKeeperSetting(f *pflag.FlagSet, c *node.Config) {
 
 // signing is the state of a command that may append to the user's log. It is zero for other commands.
 type signing struct {
-	cmd       *cobra.Command
-	name      string
+	cmd       command
 	keeper    string // an address, keepers.None, or "" for the node's setting
 	needsNode bool   // a node must be started if none runs
 	from      uint64 // the log's size before the command signs; 0 until then
@@ -52,27 +45,18 @@ type signing struct {
 func (s signing) has(flag string) bool { return s.cmd.Flags().Changed(flag) }
 func (s signing) hasKeeper() bool      { return s.keeper != "" && s.keeper != keepers.None }
 
-func (s signing) changesKeys() bool {
-	return slices.Contains([]string{"author rotate", "author recover", "author retire"}, s.name)
-}
-
-// leavesContent reports whether the entry names a text or an image that keepers do not store.
-func (s signing) leavesContent() bool {
-	return s.name == "talk" || s.name == "share" || s.name == "author reader-key" ||
-		s.name == "disclose" && s.has("to") || s.name == "attest" && (s.has("for") || s.has("trustees"))
-}
+func (s signing) leavesContent() bool { return s.cmd.leavesContent != nil && s.cmd.leavesContent() }
 
 // prepareSigning reads the flag --keeper and the key for CI. It must precede any use of the data directory.
 func (g *global) prepareSigning(cmd *cobra.Command) (err error) {
-	s := signing{cmd: cmd}
-	if _, s.name, _ = strings.Cut(cmd.CommandPath(), " "); s.name == "run" {
+	s := signing{cmd: g.commands[cmd]}
+	switch {
+	case s.cmd.runsNode:
 		_, err := g.readCIKey()
 		return err
-	}
-	if group, _, _ := strings.Cut(s.name, " "); slices.Contains([]string{"fetch", "trust", "repo"}, group) {
+	case s.cmd.adoptsCIKey:
 		return g.adoptCIKey(cmd)
-	}
-	if !slices.Contains(signingCommands(), s.name) || s.name == "ledger prove" && !s.has("attach") {
+	case !s.cmd.signs.takesKeeper(), s.cmd.signsOnlyWith != "" && !s.has(s.cmd.signsOnlyWith):
 		return nil
 	}
 	if s.has("keeper") {
@@ -88,7 +72,7 @@ func (g *global) prepareSigning(cmd *cobra.Command) (err error) {
 // chooseKeeper applies the setting keeper, once the command's network is known.
 func (g *global) chooseKeeper(ctx context.Context) error {
 	s := &g.signing
-	if s.cmd == nil || s.has("propose") {
+	if !s.cmd.signs.takesKeeper() || s.has("propose") {
 		return nil
 	}
 	if err := g.applyKeeperSetting(ctx, s); err != nil {
@@ -112,7 +96,7 @@ func (g *global) applyKeeperSetting(ctx context.Context, s *signing) error {
 		network = cmp.Or(network, all[0].Name)
 		isFirst = network == all[0].Name
 	}
-	if strings.HasPrefix(s.name, "network ") && g.network == "" && len(all) > 1 { // it picks a network later
+	if s.cmd.scope == onWholeNode && g.network == "" && len(all) > 1 { // it picks a network later
 		s.needsNode = len(cfg.Keeper) > 0
 	} else {
 		s.keeper = cmp.Or(s.keeper, keepers.For(cfg.Keeper, network, isFirst))
@@ -167,7 +151,7 @@ func (g *global) cleanUp() (err error) {
 // beforeSigning gets the keeper's entries, on which the command may depend.
 func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
 	s := &g.signing
-	if s.cmd == nil || s.from > 0 || s.has("propose") {
+	if !s.cmd.signs.takesKeeper() || s.from > 0 || s.has("propose") {
 		return nil
 	}
 	if s.leavesContent() && g.isHomeTemporary {
@@ -177,7 +161,7 @@ func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
 	c = c.In(g.network)
 	if s.hasKeeper() {
 		synced, err := s.sync(ctx, c, api.SyncRequest{})
-		if err != nil && !s.changesKeys() {
+		if err != nil && !s.cmd.changesKeys {
 			return err
 		}
 		s.keeper = cmp.Or(synced.Keeper, s.keeper)
@@ -189,11 +173,11 @@ func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
 // afterSigning returns nil once the keeper has the command's entries. Without one, it warns if no peer has them.
 func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
 	s := g.signing
-	if s.from == 0 || s.name == "publish" { // see noteCopies
+	if s.from == 0 || s.cmd.notesCopies {
 		return nil
 	}
 	c = c.In(g.network)
-	if g.signing.from = logSize(ctx, c); g.signing.from == s.from && !strings.HasPrefix(s.name, "revoke") {
+	if g.signing.from = logSize(ctx, c); g.signing.from == s.from && !s.cmd.syncsAlways {
 		return nil
 	}
 	var req api.SyncRequest
@@ -216,7 +200,7 @@ func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
 }
 
 func (s signing) sync(ctx context.Context, c *api.Client, req api.SyncRequest) (api.Synced, error) {
-	if s.changesKeys() {
+	if s.cmd.changesKeys {
 		limited, cancel := context.WithTimeout(ctx, keyChangePatience)
 		defer cancel()
 		ctx = limited

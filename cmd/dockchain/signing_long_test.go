@@ -23,10 +23,14 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
 
-// A signingRow is one use of a command of signingCommands. The rows run in order.
+// A signingRow is one use of a command that takes --keeper. The rows run in order.
 type signingRow struct {
 	command, args string
 	uploads       bool
+}
+
+func (r signingRow) changesKeys() bool {
+	return slices.Contains([]string{"author rotate", "author recover", "author retire"}, r.command)
 }
 
 func signingRows() []signingRow {
@@ -149,7 +153,7 @@ func (l *signingLab) checkRow(row signingRow, refusal string) {
 	case refusal == "":
 		addsNothing := slices.Contains([]string{"author ci-key", "author reader-key", "unshare"}, row.command)
 		ok = code == 0 && l.logSize("server") == after && (after != before || addsNothing)
-	case signing{name: row.command}.changesKeys():
+	case row.changesKeys():
 		ok = code == 3 && after != before
 	default:
 		ok = code == 1 && after == before && strings.Contains(stderr, refusal)
@@ -161,7 +165,7 @@ func (l *signingLab) checkRow(row signingRow, refusal string) {
 
 func TestEverySigningCommandWithKeeper(t *testing.T) {
 	t.Parallel()
-	for _, command := range signingCommands() {
+	for _, command := range commandsThat(t, signingMode.takesKeeper) {
 		if !slices.ContainsFunc(signingRows(), func(r signingRow) bool { return r.command == command }) {
 			t.Errorf("%s has no row", command)
 		}
@@ -182,7 +186,7 @@ func TestEverySigningCommandWithKeeper(t *testing.T) {
 			var dialing sync.WaitGroup
 			for _, row := range signingRows() {
 				switch {
-				case c.other != "" && !(signing{name: row.command}).changesKeys():
+				case c.other != "" && !row.changesKeys():
 					dialing.Go(func() { l.checkRow(row, c.other) })
 				case row.uploads:
 					l.checkRow(row, c.uploads)

@@ -2,11 +2,8 @@ package main
 
 import (
 	"fmt"
-	"strings"
 	"sync"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/units"
 )
@@ -18,24 +15,6 @@ const spinnerDelay = 700 * time.Millisecond
 type spinner struct {
 	end  chan struct{}
 	done sync.WaitGroup
-}
-
-// spinnerCommands are the commands that get a default spinner, because they only make a request and print the result.
-// The others show their own progress, prompt the user, or run until interrupted.
-const spinnerCommands = "accept alias attest author doctor events gc images ledger limits peers repo revoke search show standing stats" +
-	" status top transfer trust unpin unshare vouch witness"
-
-// spinnerForCommand starts a terminal spinner if cmd only makes a request and prints the result. spinnerCommands lists
-// those commands.
-func (u *ui) spinnerForCommand(cmd *cobra.Command) {
-	for cmd.HasParent() && cmd.Parent().HasParent() {
-		cmd = cmd.Parent()
-	}
-	for _, name := range strings.Fields(spinnerCommands) {
-		if cmd.Name() == name {
-			u.startSpinner("working")
-		}
-	}
 }
 
 // startSpinner shows text and the elapsed time on a terminal, from spinnerDelay until the next output.

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,37 +13,13 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// commandSynonyms maps command names from docker, git and package managers to the equivalent dockchain command.
-func commandSynonyms() map[string]string {
-	words := map[string]string{}
-	for command, others := range map[string]string{
-		"fetch":   "pull get download install clone",
-		"publish": "push upload release",
-		"run":     "start serve server daemon up node",
-		"images":  "ls list image",
-		"show":    "inspect history",
-		"status":  "info",
-		"gc":      "prune clean",
-		"rm":      "remove delete del erase untag",
-		"search":  "find",
-		"doctor":  "check diagnose",
-		"author":  "key keys id whoami",
-		"peers":   "connect join",
-	} {
-		for _, other := range strings.Fields(others) {
-			words[other] = command
-		}
-	}
-	return words
-}
-
 // suggestUsage returns a suggestion for a command line that did not parse: a similar command or flag, or the usage
 // line. It may return "".
 func suggestUsage(cmd *cobra.Command, err error) string {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed == nil {
-		if command, ok := commandSynonyms()[strings.ToLower(name)]; ok && !cmd.HasParent() {
-			if c, _, err := cmd.Find([]string{command}); err == nil {
+		for _, c := range cmd.Commands() {
+			if slices.Contains(c.SuggestFor, strings.ToLower(name)) {
 				return "here it is called: " + c.UseLine()
 			}
 		}
@@ -80,34 +57,6 @@ func suggestFlag(cmd *cobra.Command, name string) string {
 	return "did you mean --" + near + "?"
 }
 
-// configureHelpCommand makes "dockchain help" reject unknown commands, and print the short help if it has no argument.
-func configureHelpCommand(root *cobra.Command) {
-	root.InitDefaultHelpCmd()
-	for _, help := range root.Commands() {
-		if help.Name() != "help" {
-			continue
-		}
-		help.Short = "Explain a command or a topic"
-		help.Long = "Explain a command or a topic. Without a name it lists the commands that people need first."
-		help.Example = "  dockchain help publish\n  dockchain help all"
-		help.Args = func(_ *cobra.Command, args []string) error {
-			if c, rest, err := root.Find(args); err == nil && len(rest) > 0 && c.HasSubCommands() {
-				return fmt.Errorf("unknown command %q for %q", rest[0], c.CommandPath())
-			}
-			return nil
-		}
-		explain := help.Run
-		help.Run = nil
-		help.RunE = func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return printShortHelp(root)
-			}
-			explain(cmd, args)
-			return nil
-		}
-	}
-}
-
 // unknownCommandParent returns the parent named in an "unknown command" error. It differs from cmd only for errors
 // from the help command.
 func unknownCommandParent(cmd *cobra.Command, err error) *cobra.Command {
@@ -121,15 +70,11 @@ func unknownCommandParent(cmd *cobra.Command, err error) *cobra.Command {
 	return cmd
 }
 
-// unexpectedArgError rewords cobra's "unknown command" error for a command that takes no arguments. "dockchain run
-// IMAGE", a habit from docker, gets its own message.
+// unexpectedArgError rewords cobra's "unknown command" error for a command that takes no arguments.
 func unexpectedArgError(cmd *cobra.Command, err error) error {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed != nil || cmd.HasSubCommands() {
 		return rewordArgCount(err)
-	}
-	if cmd.CommandPath() == "dockchain run" {
-		return fmt.Errorf("dockchain run starts the node, not an image: fetch %s with --load, then start it with docker run", name)
 	}
 	return errors.New(cmd.CommandPath() + " takes only flags: remove " + name)
 }

@@ -291,7 +291,7 @@ evidence itself always stays.
 
 Strangers' logs use --log-budget. Strangers are authors whom you have not named, do not trust or
 follow, and have no image from. The node fetches a log that it left out when you ask for it. There
-is no default budget with --limit-total or --full-index, or in a data directory from a release
+is no default budget with --limit-total or --full-index, or in a data directory from a version
 without one. Set --log-budget there to remove the logs beyond it.
 
 dockchain status --all shows how much is stored and what was rejected. So do the metrics

@@ -74,7 +74,7 @@ func checkDiffer(ctx context.Context, socket string) error {
 	defer cancel()
 	_, err := callGRPC(ctx, socket, "containerd.services.diff.v1.Diff", "Diff", nil)
 	if errors.Is(err, errors.ErrUnsupported) && strings.Contains(err.Error(), "unknown service") {
-		return errors.New("the pod dockchain-mounts on this machine still runs an earlier release")
+		return errors.New("the pod dockchain-mounts on this machine still runs an earlier version")
 	}
 	return nil
 }

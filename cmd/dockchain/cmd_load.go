@@ -35,8 +35,9 @@ type loadOptions struct {
 func newLoadCommand(g *global) command {
 	var o loadOptions
 	cmd := &cobra.Command{
-		Use:   "load FILE [SIGNATURE-FILE...]",
-		Short: "Load an image file into Docker if enough people signed it",
+		Use:        "load FILE [SIGNATURE-FILE...]",
+		SuggestFor: []string{"import"},
+		Short:      "Load an image file into Docker if enough people signed it",
 		Long: `Load an image file into Docker if enough people signed it. FILE is an archive of docker save or
 dockchain save, compressed or not; - is standard input. Its signatures are detached OpenPGP
 signatures. The command finds them beside the file, as FILE.6FD2ECE3.sig or FILE.asc, or together
@@ -66,7 +67,11 @@ few signatures, nothing is loaded and the exit code is 12.`,
 	f.StringVar(&o.minSignatures, "min-signatures", "", "`number`: people who must have signed the file; overrides all rules")
 	f.StringArrayVar(&o.keyrings, "keyring", nil, "`file`: OpenPGP keys to trust this time; repeatable")
 	addLayersFlag(cmd, g)
-	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args:      []nameKind{notAName},
+		complete:  offerFiles,
+		flagHints: map[string]string{"-i --input": "the file is an argument: dockchain load FILE"},
+	})
 }
 
 func (o *loadOptions) request(cmd *cobra.Command, g *global, args []string) (l archive.Loading, err error) {

@@ -77,11 +77,13 @@ everything. Machines that name the same keeper can sign at the same time. See al
 	o.addFlags(cmd)
 	addLayersFlag(cmd, g)
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
-		args:        []nameKind{plainName},
-		check:       checkDockerSource,
-		complete:    offerFiles,
-		prefixed:    o.prefixedNames,
-		notesCopies: true,
+		args:          []nameKind{plainName},
+		check:         checkDockerSource,
+		complete:      offerFiles,
+		prefixed:      o.prefixedNames,
+		notesCopies:   true,
+		flagHints:     map[string]string{"-t --tag --name": publishNameHint},
+		extraArgsHint: suggestAsFlags,
 	})
 }
 
@@ -96,6 +98,22 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.readme, "readme", "", "`file`: README of the image in Markdown, up to 64 KiB; - for standard input")
 	o.fromPrivate.addTo(f)
 	f.BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// source")
+}
+
+const publishNameHint = "publish takes one image; to name it, use --as me/NAME:TAG"
+
+// suggestAsFlags returns the hint for "publish SOURCE NAME". It is no whole command line, which would have to repeat
+// flags such as --network.
+func suggestAsFlags(names []string) string {
+	var hint strings.Builder
+	for _, name := range names {
+		_, inNetwork, _ := strings.Cut(name, "/")
+		if !strings.HasPrefix(name, "me/") && !strings.HasPrefix(inNetwork, "me/") {
+			return publishNameHint
+		}
+		hint.WriteString(" --as " + quoteArg(name))
+	}
+	return "publish takes one image; to name it, use" + hint.String()
 }
 
 // prefixedNames returns the names that may choose a network. The source is a Docker image unless it is NETWORK/me/….

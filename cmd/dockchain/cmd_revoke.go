@@ -17,8 +17,9 @@ func newRevokeCommand(g *global) command {
 	var req api.RevokeRequest
 	var p proposeFlag
 	cmd := &cobra.Command{
-		Use:   "revoke TARGET",
-		Short: "Revoke a release",
+		Use:        "revoke TARGET",
+		SuggestFor: []string{"unpublish", "yank", "retract", "withdraw"},
+		Short:      "Revoke a release",
 		Long: `Revoke a release. TARGET is me/REPO:TAG, a digest or NAME@DIGEST. This also withdraws your
 endorsements and statements about an image. To revoke what a key signed, use dockchain revoke key.
 

@@ -45,10 +45,11 @@ Exit code 3 means that only some of the images were removed, 10 that none was fo
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask about images that you published, shared or pinned")
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
-		args:     []nameKind{bareStored},
-		check:    checkSoleImage,
-		complete: offerHubImages,
-		ids:      idLookup{args: allArgs, purpose: api.ToRemove, areImages: true},
+		args:      []nameKind{bareStored},
+		check:     checkSoleImage,
+		complete:  offerHubImages,
+		ids:       idLookup{args: allArgs, purpose: api.ToRemove, areImages: true},
+		flagHints: map[string]string{"-f --force": "to skip the question, use --yes"},
 	})
 }
 

@@ -87,7 +87,14 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 	}
 	o.addFlags(cmd)
 	addHelpAllFlag(cmd)
-	return declare(cmd, onWholeNode, signsNothing, traits{runsNode: true})
+	return declare(cmd, onWholeNode, signsNothing, traits{
+		runsNode: true,
+		flagHints: map[string]string{
+			"-i -t -p -P -v -e -w -u --rm --name --interactive --tty --publish --volume --mount --env --env-file " +
+				"--workdir --user --entrypoint --privileged --platform --restart --gpus": dockerRunHint("IMAGE"),
+			"--json -json": "for logs in JSON, use --log-format json; for the node's addresses, -o json",
+		},
+	})
 }
 
 // dockerRunHint returns the advice for a user who takes this command for docker run.

@@ -24,8 +24,9 @@ import (
 func newSaveCommand(g *global) command {
 	var keys []string
 	cmd := &cobra.Command{
-		Use:   "save IMAGE FILE",
-		Short: "Save a Docker image to a file, and sign the file",
+		Use:        "save IMAGE FILE",
+		SuggestFor: []string{"export"},
+		Short:      "Save a Docker image to a file, and sign the file",
 		Long: `Save a Docker image to a file, as docker save does, and sign the file with your own gpg key, which
 can be on a smartcard. With --openpgp 6FD2ECE3 the signature is FILE.6FD2ECE3.sig, where dockchain
 load FILE finds it.

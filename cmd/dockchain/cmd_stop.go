@@ -16,8 +16,9 @@ var errStopService = errors.New("this machine's node runs as the service dockcha
 
 func newStopCommand(g *global) command {
 	cmd := &cobra.Command{
-		Use:   "stop",
-		Short: "Stop the running node",
+		Use:        "stop",
+		SuggestFor: []string{"down", "shutdown"},
+		Short:      "Stop the running node",
 		Long: `Stop the node that runs with this data directory, and wait until it has ended. If none
 runs, there is nothing to do, and the exit code is 0. Pushes that still wait to be published are named.`,
 		Example: `  dockchain run --detach

@@ -19,8 +19,9 @@ import (
 func newWebCommand(g *global) command {
 	var printed bool
 	cmd := &cobra.Command{
-		Use:   "web",
-		Short: "Open the node's web page in the browser",
+		Use:        "web",
+		SuggestFor: []string{"ui", "dashboard"},
+		Short:      "Open the node's web page in the browser",
 		Long: `Open the node's web page in your browser, signed in.
 
 There you can search for images, see who vouches for them and what they contain, fetch them, and

@@ -92,8 +92,8 @@ type traits struct {
 
 	// flagHints are hints for the flags of other tools. Each key lists flags, as in "-t --tag".
 	flagHints map[string]string
-	// argsHint returns a hint for a wrong number of arguments, or "".
-	argsHint func(args []string) string
+	// extraArgsHint returns the hint for further arguments, if the command takes only one.
+	extraArgsHint func(extra []string) string
 }
 
 func always() bool { return true }

@@ -55,7 +55,7 @@ func execute(ctx context.Context, args []string, ui *ui, env func(string) (strin
 	}
 	ui.fail(err)
 	if !g.started {
-		if more := suggestUsage(cmd, err); more != "" {
+		if more := g.suggestUsage(cmd, err); more != "" {
 			ui.note("dockchain: %s", more)
 		}
 	}

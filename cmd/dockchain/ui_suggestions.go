@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,28 +16,48 @@ import (
 
 // suggestUsage returns a suggestion for a command line that did not parse: a similar command or flag, or the usage
 // line. It may return "".
-func suggestUsage(cmd *cobra.Command, err error) string {
+func (g *global) suggestUsage(cmd *cobra.Command, err error) string {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed == nil {
-		for _, c := range cmd.Commands() {
-			if slices.Contains(c.SuggestFor, strings.ToLower(name)) {
-				return "here it is called: " + c.UseLine()
-			}
-		}
-		if (name == "ls" || name == "list") && cmd.HasParent() && cmd.Runnable() { // the parent command prints the list
-			return "here it is called: " + cmd.CommandPath()
-		}
-		cmd.SuggestionsMinimumDistance = min(2, len(name)/3) // a distance of 2 would match any two-letter word
-		if near := cmd.SuggestionsFor(name); len(near) > 0 {
-			return "did you mean " + cmd.CommandPath() + " " + strings.Join(near, ", ") + "?"
-		}
-		return ""
+		return g.suggestCommand(cmd, name)
 	}
+	declared, args := g.commands[cmd], cmd.Flags().Args()
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		return suggestFlag(cmd, unknown.GetSpecifiedName())
+		var forCommand string
+		if cmd.HasSubCommands() && len(declared.args) == 0 && len(args) > 0 { // as in logs -f
+			forCommand = g.suggestCommand(cmd, args[0])
+		}
+		flag := typedFlag(unknown)
+		return cmp.Or(forCommand, lookUpGuess(declared.flagHints, flag), lookUpGuess(outputFlagHints(), flag),
+			suggestFlag(cmd, unknown.GetSpecifiedName()))
 	}
 	if _, ok := errors.AsType[*argCountError](err); ok {
+		if declared.extraArgsHint != nil && len(args) > 1 {
+			return declared.extraArgsHint(args[1:])
+		}
 		return "usage: " + cmd.UseLine()
+	}
+	return ""
+}
+
+// suggestCommand returns a suggestion for name, which is no subcommand of parent, or "".
+func (g *global) suggestCommand(parent *cobra.Command, name string) string {
+	word := strings.ToLower(name)
+	for _, c := range parent.Commands() {
+		if slices.Contains(c.SuggestFor, word) {
+			return "here it is called: " + c.UseLine()
+		}
+	}
+	if !parent.HasParent() {
+		if hint := g.guessHint(parent, word); hint != "" {
+			return hint
+		}
+	} else if (name == "ls" || name == "list") && parent.Runnable() { // the parent command prints the list
+		return "here it is called: " + parent.CommandPath()
+	}
+	parent.SuggestionsMinimumDistance = min(2, len(name)/3) // a distance of 2 would match any two-letter word
+	if near := parent.SuggestionsFor(name); len(near) > 0 {
+		return "did you mean " + parent.CommandPath() + " " + strings.Join(near, ", ") + "?"
 	}
 	return ""
 }

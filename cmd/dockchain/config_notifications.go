@@ -94,16 +94,16 @@ events of the node's own registry:
   notifications:
     endpoints:
       - name: dockchain
-        url: https://node.example:4781/events
+        url: https://node.example:4782/events
         headers:
           Authorization: [Bearer TOKEN]
 
-  dockchain run --events 0.0.0.0:4781 --events-cert node.crt --events-key node.key \
+  dockchain run --events 0.0.0.0:4782 --events-cert node.crt --events-key node.key \
     --events-token-file token
 
 Harbor, Quay, Docker Hub, GitHub (registry_package), Gitea, Azure Container Registry and Amazon
 ECR send webhooks to the same address. If a registry cannot send a header, put the token into the
-URL: https://any:TOKEN@node.example:4781/events. Notifications that cannot be counted are rejected
+URL: https://any:TOKEN@node.example:4782/events. Notifications that cannot be counted are rejected
 with the reason; dockchain events odd lists them.
 
 Without a certificate, --events listens only on loopback. Without a token file, TOKEN is the API's

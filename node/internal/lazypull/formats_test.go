@@ -40,16 +40,17 @@ type realHolder struct {
 }
 
 func newRealHolder(t *testing.T) *realHolder {
-	stores := nodetest.OpenStores(t)
+	stores := seedtest.OpenLogs(t)
 	h := &realHolder{t: t, blobs: stores.Blobs}
 	key, _, err := crypto.GenerateEd25519Key(nil)
 	must(t, err)
 	h.id, err = peer.IDFromPrivateKey(key)
 	must(t, err)
-	h.seeder, err = seed.NewSeeder(seed.SeederConfig{CacheDir: t.TempDir()},
-		seed.SeederDeps{Store: stores.Store, Blobs: h.blobs}, nodetest.DiscardLogger)
-	must(t, err)
-	deps := Deps{Store: new(kv.Mem), Blobs: h.blobs, Content: h.seeder, Gates: h.seeder, Seeder: h.seeder, Indexer: h.seeder, Upstream: h, Site: h, Key: key}
+	h.seeder = seedtest.NewSeeder(t, stores)
+	deps := Deps{
+		Store: new(kv.Mem), Blobs: h.blobs, Upstream: h, Site: h, Key: key,
+		Content: h.seeder, Gates: h.seeder, Seeder: h.seeder, Indexer: h.seeder,
+	}
 	h.starter, err = New(Config{Site: true}, deps, nodetest.DiscardLogger)
 	must(t, err)
 	h.stream = pipeTo(t, h.starter)

@@ -27,7 +27,8 @@ func TestImagetoolsOnlyLooks(t *testing.T) {
 	name := n.Addresses().Registry + "/example.com/org/app:1"
 	wantNames := func(want int) {
 		t.Helper()
-		if f, err := fixture.ClientOf(n).Forecast(t.Context(), api.ForecastRequest{}); err != nil || len(f.Safe)+len(f.AtRisk) != want {
+		f, err := fixture.APIOf(n).Forecast(t.Context(), api.ForecastRequest{})
+		if err != nil || len(f.Safe)+len(f.AtRisk) != want {
 			t.Errorf("the forecast is %+v, %v; want %d names", f, err, want)
 		}
 	}

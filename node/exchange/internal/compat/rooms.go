@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/internal/storage/donation"
 	"github.com/dockchains/dockchain/node/internal/storage/preheat"
@@ -40,6 +41,7 @@ type Rooms struct {
 	Copies      *authorlog.CopyFinder
 	Signing     *signing.Signer
 	Dates       *authorlog.Dates
+	Tars        *seed.Tars
 	Updates     *delta.Updater
 	Documents   *documents.Service
 	Fetch       *fetch.Fetcher
@@ -79,6 +81,7 @@ func NewRooms(s *services.Services) *Rooms {
 		Copies:      s.CopyFinder,
 		Signing:     s.Signer,
 		Dates:       s.Dates,
+		Tars:        s.Tars,
 		Updates:     s.Updater,
 		Documents:   s.Documents,
 		Fetch:       s.Fetcher,

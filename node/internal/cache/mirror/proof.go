@@ -105,7 +105,8 @@ func (p *Puller) approve(
 ) access.Requester {
 	who = p.deps.Waivers.Apply(ctx, who, ref, origins...)
 	if access.Decide(who, ref.Repository(), origins...) == access.Prove &&
-		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow && p.deps.Client.HasCredentials(who, ref) {
+		access.Decide(who.WithApproval(), ref.Repository(), origins...) == access.Allow &&
+		p.deps.Client.HasCredentials(who, ref) {
 		err := p.deps.Tags.Approve(ctx, who, ref, kind, p.deps.Waivers.IsDown(ref))
 		who.Approved = err == nil
 	}

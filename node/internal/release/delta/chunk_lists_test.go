@@ -16,7 +16,7 @@ func FuzzHandleChunks(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	u := NewUpdater("", UpdaterDeps{Blobs: l.Blobs, Inventory: seeder.Inventory, Gates: seeder.Gates, LocalImages: seeder.LocalImages}, nodetest.DiscardLogger)
+	u := NewUpdater("", UpdaterDeps{Blobs: l.Blobs, Gates: seeder}, nodetest.DiscardLogger)
 	f.Add(peers.Encode(peers.BlobRequest{Digest: private}))
 	f.Add([]byte(`{"digest":"sha256:../../x"}`))
 	f.Fuzz(func(t *testing.T, req []byte) {

@@ -69,15 +69,16 @@ func layer(t testing.TB, changed int) []byte {
 func newTestUpdater(t *testing.T, here []byte, say func() ([]byte, error)) (*Updater, digest.Digest) {
 	t.Helper()
 	l := seedtest.OpenLogs(t)
+	seeder := seedtest.NewSeeder(t, l)
 	x := NewUpdater(filepath.Join(t.TempDir(), "chunks"), UpdaterDeps{
 		Store:       l.Store,
 		Blobs:       l.Blobs,
 		Ledger:      l.Ledger,
 		Reputation:  l.Reputation,
 		Net:         answers{say: say},
-		Inventory:   seedtest.NewSeeder(t, l).Inventory,
-		Gates:       seedtest.NewSeeder(t, l).Gates,
-		LocalImages: seedtest.NewSeeder(t, l).LocalImages,
+		Inventory:   seeder.Inventory,
+		Gates:       seeder.Gates,
+		LocalImages: seeder.LocalImages,
 	}, nodetest.DiscardLogger)
 	of := digest.FromBytes(here)
 	if err := l.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
@@ -325,7 +326,9 @@ func TestFillSkipsPrivateLayer(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
 	x, _ := newTestUpdater(t, []byte("public"), func() ([]byte, error) { return listOf(t, next), nil })
-	private, err := x.deps.Seeder.PutBytes(t.Context(), layer(t, 10))
+	data := layer(t, 10)
+	private := digest.FromBytes(data)
+	err := x.deps.Blobs.Put(t.Context(), private, int64(len(data)), bytes.NewReader(data))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,6 +26,7 @@ type testDocuments struct {
 func newTestDocuments(t testing.TB) testDocuments {
 	t.Helper()
 	l := seedtest.OpenLogs(t)
+	seeder := seedtest.NewSeeder(t, l)
 	return testDocuments{NewService(Deps{
 		Me:        l.Me,
 		Store:     l.Store,
@@ -33,9 +34,9 @@ func newTestDocuments(t testing.TB) testDocuments {
 		Peers:     l.Peers,
 		Validator: l.Validator,
 		Catalog:   l.Catalog,
-		Inventory: seedtest.NewSeeder(t, l).Inventory,
-		Content:   seedtest.NewSeeder(t, l).Content,
-		Gates:     seedtest.NewSeeder(t, l).Gates,
+		Inventory: seeder.Inventory,
+		Content:   seeder.Content,
+		Gates:     seeder.Gates,
 	}, nodetest.DiscardLogger), l.Ledger}
 }
 
@@ -133,7 +134,7 @@ func FuzzAnswer(f *testing.F) {
 	if err := x.save(f.Context(), Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
 		f.Fatal(err)
 	}
-	private, err := x.deps.Seeder.PutBytes(f.Context(), []byte("private"))
+	private, err := x.deps.Content.PutBytes(f.Context(), []byte("private"))
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -28,12 +28,13 @@ func emptyLayers() map[string][]byte {
 func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
 	t.Parallel()
 	s := seedtest.NewSeeder(t, seedtest.OpenLogs(t))
+	p := &Publisher{deps: PublisherDeps{Tars: s}}
 	for name, layer := range emptyLayers() {
 		d, err := s.PutBytes(t.Context(), layer)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := indexLayer(t.Context(), s, d); (err == nil) != (name == "tar" || name == "gzip") {
+		if _, _, err := p.indexLayer(t.Context(), d); (err == nil) != (name == "tar" || name == "gzip") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -19,7 +19,7 @@ func TestPublishOfCachedManifestNeedsItsBlobs(t *testing.T) {
 		return n.Manifest, nil
 	}
 	importers := map[string]LeasingImporter{storedTransport: stored}
-	p := &Publisher{deps: PublisherDeps{Inventory: n.Seeder.Inventory, Content: n.Seeder.Content, Gates: n.Seeder.Gates, LocalImages: n.Seeder.LocalImages, Tars: n.Seeder.Tars, Seeder: n.Seeder.Seeder, Importers: importers}}
+	p := &Publisher{deps: PublisherDeps{Content: n.Seeder, Gates: n.Seeder, Importers: importers}}
 	for _, d := range []image.Descriptor{n.Manifest, n.Config, n.Layer} {
 		seedtest.AddOrigin(t, n.Logs, d.Digest, access.NodeLogin)
 		_, err := p.importImage(t.Context(), nil, PublishRequest{Source: "blobs:" + n.Manifest.Digest.String()}, nil)

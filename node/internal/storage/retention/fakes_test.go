@@ -220,6 +220,7 @@ func (p fakePolicy) CheckRelease(target string) fetch.Approve {
 }
 
 type fakeSeeder struct {
+	collectorContent
 	collectorSeeder
 	pinnerSeeder
 	n *testNode

@@ -103,7 +103,8 @@ func (n *testNode) restart(cfg StorageConfig) {
 	}, log)
 	n.check(err)
 	n.loads, err = NewLoads(LoadsDeps{
-		Records: &n.records, Blobs: n.blobs, Clients: registry, Catalog: cat, Content: seeder, Approver: policy,
+		Records: &n.records, Blobs: n.blobs, Clients: registry, Catalog: cat,
+		Content: seeder, Approver: policy,
 		PinState: state, IsRegistry: func(host string) bool { return host == ownRegistry },
 	}, log)
 	n.check(err)
@@ -111,7 +112,8 @@ func (n *testNode) restart(cfg StorageConfig) {
 	origins, err := access.LoadOrigins(&n.upstream, false)
 	n.check(err)
 	cached := listing.New(listing.Deps{
-		Records: &n.upstream, Layers: layers, Origins: origins, Content: seeder, Gates: seeder, LocalImages: seeder, IsPinned: state.IsPinned,
+		Records: &n.upstream, Layers: layers, Origins: origins,
+		Content: seeder, Gates: seeder, LocalImages: seeder, IsPinned: state.IsPinned,
 		IsRestricted: func(upstream.Ref) bool { return false },
 		BlockOf:      func(string, digest.Digest) *authorlog.Block { return nil },
 	})
@@ -120,14 +122,16 @@ func (n *testNode) restart(cfg StorageConfig) {
 		Cache:   cached,
 		Layers:  layers,
 		Records: &n.records, Upstream: &n.upstream, Blobs: n.blobs, Ledger: n.alice.Ledger, Net: net, Peers: net,
-		Pause: n.paused.Load, Catalog: cat, Shares: cat, Fetcher: cat, Content: seeder, LocalImages: seeder, Seeder: seeder, Inventory: n.inventory,
+		Pause: n.paused.Load, Catalog: cat, Shares: cat, Fetcher: cat,
+		Content: seeder, LocalImages: seeder, Seeder: seeder, Inventory: n.inventory,
 		Puller: mir, Tags: mir, Pulls: n.fetcher, PinState: state, Loads: n.loads,
 	}, log)
 	n.check(err)
 	n.openDonor()
 	n.gc = NewCollector(CollectorDeps{
 		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
-		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat, Content: seeder, LocalImages: seeder, Tars: seeder, Seeder: seeder,
+		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat,
+		Content: seeder, LocalImages: seeder, Tars: seeder, Seeder: seeder,
 		Inventory: n.inventory, Pulled: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),
 		PinState: state, Fetches: n.fetches, Pinner: n.pinner, Donor: n.donor, Cache: cached,
 	}, log)
@@ -140,8 +144,8 @@ func (n *testNode) openDonor() {
 	n.donor, err = donation.New(donation.Config{Capacity: cfg.ShareRoom, Interval: cfg.CheckEvery}, donation.Deps{
 		Store: fakeStore{n}, Records: &n.records, Blobs: n.blobs, Net: fakeNet{n: n}, Pause: n.paused.Load,
 		Transfers: fakeRegistry{n}, Validator: policy, Approver: policy, Catalog: cat, Shares: cat,
-		LocalImages: fakeSeeder{n: n},
-		Seeder:      fakeSeeder{n: n}, Inventory: n.inventory, Pulls: n.fetcher, Pinner: n.pinner,
+		LocalImages: fakeSeeder{n: n}, Seeder: fakeSeeder{n: n},
+		Inventory: n.inventory, Pulls: n.fetcher, Pinner: n.pinner,
 	}, n.pinner.log)
 	n.check(err)
 }

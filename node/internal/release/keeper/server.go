@@ -94,6 +94,7 @@ type Server struct {
 	log       *slog.Logger
 	leases    leases
 	claims    claims
+	refused   refusalHistory
 	strangers *rate.Limiter // of log lines about peers that have proved no key
 	uploader  *cache.LRU[digest.Digest, ledger.AuthorID]
 	accepted  chan *serverSession

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -27,7 +28,8 @@ type serverSession struct {
 	from     peer.ID
 	conn     *conn
 	key      ledger.PublicKey
-	uploads  Uploads // its Author is set once the key is proved
+	isProved bool    // key belongs to the author of the hello
+	uploads  Uploads // its Author is set once the hello is accepted
 	offered  *pendingUpload
 	evicted  []func() []string // the results of Rules.WatchReplaced, one for each offer
 	endTurn  func()
@@ -68,7 +70,7 @@ func (s *serverSession) run(nodeCtx context.Context) {
 		}
 		if err != nil {
 			s.endUpload()
-			s.logRefusal(q, err)
+			s.recordRefusal(q, err)
 			res = errorResponse(err)
 		}
 		_ = s.conn.send(res) // the next read fails too
@@ -80,22 +82,23 @@ func (s *serverSession) run(nodeCtx context.Context) {
 	}
 }
 
-// logRefusal tells the operator why q failed, in more detail than a stranger gets.
-func (s *serverSession) logRefusal(q request, err error) {
-	if errors.Is(err, ErrMoved) {
-		return // the signer tries again
-	}
+// recordRefusal tells the operator why q failed, in more detail than a stranger gets.
+func (s *serverSession) recordRefusal(q request, err error) {
 	author := s.uploads.Author
+	if errors.Is(err, ErrMoved) || author == "" && q.Hello == nil {
+		return // the signer tries again, or is none
+	}
 	if author == "" {
-		if isAllowed := s.server.strangers.Allow(); !isAllowed || q.Hello == nil {
-			return
-		}
 		author, _ = ledger.ParseAuthorID(string(q.Hello.Author)) // other text is left out
 		if errors.Is(err, errdefs.ErrNotFollowed) && s.follows(author) {
 			err = errors.New("it has no key of this author")
 		}
 	}
-	s.server.log.Warn("refused a signer", "peer", s.from, "author", author, "err", err)
+	reason := strings.Replace(err.Error(), errdefs.ErrNotFollowed.Error(), "this node had no follow rule", 1)
+	s.server.refused.add(author, s.isProved || errors.Is(err, errdefs.ErrOldKey), reason)
+	if s.isProved || s.server.strangers.Allow() {
+		s.server.log.Warn("refused a signer", "peer", s.from, "author", author, "err", err)
+	}
 }
 
 func (s *serverSession) startHeartbeat(ctx context.Context, onBroken func()) (stop func()) {
@@ -159,6 +162,7 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	if err := s.checkKey(h.Author); err != nil {
 		return response{}, err
 	}
+	s.isProved = true
 	if errors.Is(behind, errdefs.ErrOverQuota) {
 		return response{}, explainFull(behind)
 	}

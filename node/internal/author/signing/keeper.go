@@ -83,7 +83,7 @@ func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyEl
 	own.Key = me.Key
 	signer.appendMu.Unlock()
 	size := signer.deps.Syncer.LocalSize(ctx, me.ID)
-	s, err := keeper.Open(ctx, signer.deps.KeeperNet, address, own)
+	s, err := signer.dialKeeper(ctx, address, own)
 	if err == nil && s.Head.Size > size {
 		err = signer.deps.Keeper.State.UnmarkSoleSigner()
 	}

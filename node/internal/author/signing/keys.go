@@ -64,21 +64,42 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	if err != nil {
 		return AuthorStatus{}, err
 	}
+	s, err := signer.describeKeys(author)
+	if err != nil {
+		return AuthorStatus{}, err
+	}
+	s.Size, s.Names = head.Size, signer.deps.Catalog.Claims().NamesOf(author)
+	if err := signer.describeQuota(ctx, author, &s); err != nil {
+		return AuthorStatus{}, err
+	}
+	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
+		return AuthorStatus{}, err
+	}
+	return s, nil
+}
+
+// OwnState returns the part of [Signer.Author] that says whether this node can go on signing. It is cheap enough to
+// poll.
+func (signer *Signer) OwnState(ctx context.Context) (AuthorStatus, error) {
+	s, err := signer.describeKeys(signer.deps.Me.ID)
+	s.QuotaWarning = signer.QuotaWarning(ctx)
+	return s, err
+}
+
+// describeKeys returns an author's keys, and whether they can sign.
+func (signer *Signer) describeKeys(author ledger.AuthorID) (AuthorStatus, error) {
 	keys, err := signer.deps.Ledger.Keys(author)
 	if err != nil {
 		return AuthorStatus{}, err
 	}
 	s := AuthorStatus{
 		Author: string(author), Keys: []string{}, VerifierKeys: []string{}, Threshold: keys.Threshold,
-		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold, Size: head.Size, Names: signer.deps.Catalog.Claims().NamesOf(author),
+		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold,
 	}
 	for _, k := range keys.Keys {
 		s.Keys = append(s.Keys, k.Fingerprint())
 		vkey := note.Key{Name: ledger.Origin(signer.deps.Ledger.Network(), author), Alg: note.Ed25519, Public: k}
 		s.VerifierKeys = append(s.VerifierKeys, vkey.String())
-	}
-	if err := signer.describeQuota(ctx, author, &s); err != nil {
-		return AuthorStatus{}, err
 	}
 	if s.Retired, err = signer.IsRetired(author); err != nil {
 		return AuthorStatus{}, err
@@ -87,9 +108,6 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 		return AuthorStatus{}, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
-	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
-		return AuthorStatus{}, err
-	}
 	if author == signer.deps.Me.ID {
 		s.CanSign = keys.Has(signer.identity.Load().key) && !s.Retired && s.Frozen == "" && !signer.deps.Me.Restored.Unsure()
 	}

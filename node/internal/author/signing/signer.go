@@ -55,6 +55,7 @@ type Signer struct {
 	lastCheck   fullCheck // guarded by appendMu
 	// peerConflicts counts the answers to quick checks that showed a longer or different log.
 	peerConflicts atomic.Uint64
+	keeperContact atomic.Pointer[KeeperContact]
 }
 
 // New returns a Signer. From now on, the ledger calls [Signer.EnsureReady] whenever a program appends to the
@@ -63,6 +64,7 @@ func New(deps Deps, log *slog.Logger) *Signer {
 	x := &Signer{deps: deps, log: log, knownHead: knownHead{bucket: deps.Store.Storage(), ledger: deps.Ledger}}
 	x.Restoration = &Restoration{signer: x, copies: deps.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
 	x.updateIdentity()
+	x.keeperContact.Store(new(x.configuredKeeper()))
 	deps.Ledger.Guard(deps.Me.ID, x.EnsureReady)
 	return x
 }

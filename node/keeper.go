@@ -97,7 +97,7 @@ func (n *Node) keeperConfig() signing.KeeperConfig {
 func (n *Node) keeperState() keeperstate.Dir { return keeperstate.In(n.cfg.Home) }
 
 // keeperStatus returns nil unless the node is a keeper.
-func (n *Node) keeperStatus(ctx context.Context) (_ *views.KeeperStatus, err error) {
+func (n *Node) keeperStatus(ctx context.Context) (*views.KeeperStatus, error) {
 	if !n.keeperState().IsKeeper() {
 		return nil, nil
 	}
@@ -107,7 +107,11 @@ func (n *Node) keeperStatus(ctx context.Context) (_ *views.KeeperStatus, err err
 			s.Unconfirmed = append(s.Unconfirmed, n.services.Catalog.NameOf(author))
 		}
 	}
-	s.Images, s.Missing, err = n.services.Pinner.CountKept(ctx)
+	kept, err := n.services.Pinner.Kept(ctx)
+	for _, k := range kept {
+		s.Images += k.Images
+		s.Missing += len(k.Missing)
+	}
 	return &s, err
 }
 

@@ -57,6 +57,7 @@ type PinnerDeps struct {
 	Loads       *Loads
 	Pulls       pullService
 	Metadata    metadataKeeper // may be nil
+	Keeper      func() peer.ID // returns the user's keeper, or ""; may be nil
 }
 
 // A metadataKeeper stores the signatures and other manifests of a pin. [completion.MetadataKeeper] implements it.
@@ -97,6 +98,7 @@ type Pinner struct {
 	log      *slog.Logger
 	replicas replicaState
 	copies   copyState
+	atKeeper keeperAnswers
 	releases releaseCache
 	damaged  sync.Map // the infohashes of wanted images that have lost files
 

@@ -100,6 +100,9 @@ func (pn *Pinner) checks(ctx context.Context) map[string]check {
 	for _, r := range own {
 		all["holders/"+r.infohash.String()] = pn.ownCheck(r)
 	}
+	if pn.keeper() != "" {
+		all["keeper"] = check{run: pn.checkKeeper}
+	}
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		if rec.Infohash == "" {
 			all["upstream/"+rec.Digest.String()] = check{run: func(ctx context.Context, _ *int) time.Duration {

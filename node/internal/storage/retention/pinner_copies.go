@@ -30,12 +30,13 @@ func (pn *Pinner) loadCopies() error {
 	})
 }
 
-// RecordCopy records that another node has just confirmed that it holds the user's release ih.
+// RecordCopy records that the keeper has just confirmed that it holds the user's release ih.
 func (pn *Pinner) RecordCopy(ih metainfo.Infohash) {
 	if others, _ := pn.deps.PinState.otherHolders(ih); others == 0 {
 		pn.deps.PinState.counts.Set(ih, holderCount{others: 1, At: pn.deps.Clock.Now().UTC()})
 	}
 	pn.setCopied(ih, true, time.Now())
+	pn.atKeeper.set(ih, keeperAnswer{from: pn.keeper(), has: true, asked: time.Now()})
 }
 
 // setCopied saves whether another node had ih at the time asked, unless a later confirmation is known.
@@ -68,16 +69,51 @@ func (pn *Pinner) isCopied(r release) bool {
 	return ok
 }
 
-// ownReleases returns the current releases of the user's tags that are here, newest first. It leaves out signatures,
-// which other nodes keep with their subject.
-func (pn *Pinner) ownReleases(ctx context.Context) (own []release, _ error) {
+// ownTags returns the current releases of the user's tags, newest first. It leaves out signatures, which other nodes
+// keep with their subject.
+func (pn *Pinner) ownTags(ctx context.Context) (own []release, _ error) {
 	all, err := pn.releases.of(ctx, pn.deps.Me)
 	for _, h := range tagHistories(all) {
-		if !image.IsBesideTag(h[0].tag) && pn.hasPlatforms(ctx, h[0].infohash, nil) {
+		if !image.IsBesideTag(h[0].tag) {
 			own = append(own, h[0])
 		}
 	}
 	return own, err
+}
+
+// ownReleases returns those of ownTags that are here.
+func (pn *Pinner) ownReleases(ctx context.Context) ([]release, error) {
+	own, err := pn.ownTags(ctx)
+	return slices.DeleteFunc(own, func(r release) bool { return !pn.hasPlatforms(ctx, r.infohash, nil) }), err
+}
+
+// TagCopies says who is known to hold the current release of one of the user's tags.
+type TagCopies struct {
+	Repo, Tag   string
+	Created     time.Time
+	IsHere      bool
+	IsOnlyHere  bool
+	IsAtKeeper  bool
+	KeeperAsked time.Time // when the keeper gave that answer; zero if it has given none since the start
+}
+
+// OwnCopies returns the user's tags, newest first. It uses no network.
+func (pn *Pinner) OwnCopies(ctx context.Context) ([]TagCopies, error) {
+	own, err := pn.ownTags(ctx)
+	all, keeper := make([]TagCopies, len(own)), pn.keeper()
+	for i, r := range own {
+		isHere, answer := pn.hasPlatforms(ctx, r.infohash, nil), pn.atKeeper.get(r.infohash, keeper)
+		all[i] = TagCopies{
+			Repo:        r.repo,
+			Tag:         r.tag,
+			Created:     r.created,
+			IsHere:      isHere,
+			IsOnlyHere:  isHere && !pn.isCopied(r),
+			IsAtKeeper:  answer.has,
+			KeeperAsked: answer.asked,
+		}
+	}
+	return all, err
 }
 
 // onlyHere returns those of ownReleases that no other node is known to hold.

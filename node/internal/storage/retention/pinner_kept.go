@@ -2,7 +2,11 @@ package retention
 
 import (
 	"context"
+	"slices"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -16,22 +20,58 @@ func (pn *Pinner) FollowsPattern() bool {
 	return false
 }
 
-// CountKept returns how many images of authors the follow rules want, and how many of those are not on the disk.
-func (pn *Pinner) CountKept(ctx context.Context) (images, missing int, err error) {
+// KeptImages describes the images of one author that the follow rules want. Signatures count as images.
+type KeptImages struct {
+	Images  int
+	Missing []string // REPO:TAG of those that are not on the disk
+}
+
+// Kept returns the images of each followed author. It uses no network.
+func (pn *Pinner) Kept(ctx context.Context) (_ map[ledger.AuthorID]KeptImages, err error) {
 	set := pn.deps.PinState.wanted.Load()
 	wanted := set.images
 	if set.authors == nil { // the node is offline, or has just started
 		wanted, err = pn.updateWanted(ctx)
 	}
-	seen := map[metainfo.Infohash]bool{}
+	all := map[ledger.AuthorID]KeptImages{}
+	for _, author := range pn.FollowedAuthors() {
+		all[author] = KeptImages{}
+	}
+	seen := map[metainfo.Infohash]ledger.AuthorID{} // an author's images are adjacent
 	for _, w := range wanted {
-		if w.rule.key == "" || seen[w.infohash] {
+		k, isFollowed := all[w.author]
+		if !isFollowed || w.rule.key == "" || seen[w.infohash] == w.author {
 			continue
 		}
-		seen[w.infohash] = true
-		if !pn.hasPlatforms(ctx, w.infohash, w.platforms) {
-			missing++
+		seen[w.infohash] = w.author
+		if k.Images++; !pn.hasPlatforms(ctx, w.infohash, w.platforms) {
+			k.Missing = append(k.Missing, w.name())
+		}
+		all[w.author] = k
+	}
+	return all, err
+}
+
+// KeptBytes returns the size of the files that follow rules keep, including the earlier images of moved tags. A file
+// counts once for each author who uses it, and once in total.
+func (pn *Pinner) KeptBytes() (byAuthor map[ledger.AuthorID]int64, total int64) {
+	set := pn.deps.PinState.wanted.Load()
+	byAuthor = map[ledger.AuthorID]int64{}
+	users := map[digest.Digest][]ledger.AuthorID{}
+	for _, w := range slices.Concat(set.images, set.replaced) {
+		hold, ok := pn.deps.Inventory.Get(w.infohash)
+		if !ok || w.rule.key == "" {
+			continue
+		}
+		for _, b := range hold.Map.Blobs {
+			if users[b.Digest] == nil {
+				total += b.Size
+			}
+			if !slices.Contains(users[b.Digest], w.author) {
+				users[b.Digest] = append(users[b.Digest], w.author)
+				byAuthor[w.author] += b.Size
+			}
 		}
 	}
-	return len(seen), missing, err
+	return byAuthor, total
 }

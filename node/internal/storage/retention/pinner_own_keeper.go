@@ -1,0 +1,135 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/internal/cache/seeders"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A keeperAnswer says whether the user's keeper had a release.
+type keeperAnswer struct {
+	from  peer.ID
+	has   bool
+	asked time.Time
+}
+
+// keeperAnswers holds the last answer for each of the user's current releases.
+type keeperAnswers struct {
+	mu   sync.Mutex
+	last map[metainfo.Infohash]keeperAnswer
+}
+
+// get returns the zero answer unless the last one came from keeper.
+func (k *keeperAnswers) get(ih metainfo.Infohash, keeper peer.ID) keeperAnswer {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if a := k.last[ih]; a.from == keeper {
+		return a
+	}
+	return keeperAnswer{}
+}
+
+// set stores a, unless a later answer is known.
+func (k *keeperAnswers) set(ih metainfo.Infohash, a keeperAnswer) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.last == nil {
+		k.last = map[metainfo.Infohash]keeperAnswer{}
+	}
+	if !k.last[ih].asked.After(a.asked) {
+		k.last[ih] = a
+	}
+}
+
+// prune drops the answers for releases that were no longer current when those were listed.
+func (k *keeperAnswers) prune(current []release, listed time.Time) {
+	isCurrent := map[metainfo.Infohash]bool{}
+	for _, r := range current {
+		isCurrent[r.infohash] = true
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	maps.DeleteFunc(k.last, func(ih metainfo.Infohash, a keeperAnswer) bool {
+		return !isCurrent[ih] && a.asked.Before(listed)
+	})
+}
+
+func (pn *Pinner) keeper() peer.ID {
+	if pn.deps.Keeper == nil {
+		return ""
+	}
+	return pn.deps.Keeper()
+}
+
+// checkKeeper asks the user's keeper for the releases whose answers are due, also those that other machines signed. It
+// is a check. It never dials, so an absent keeper costs nothing and its last answers stay.
+func (pn *Pinner) checkKeeper(ctx context.Context, _ *int) time.Duration {
+	keeper, idle := pn.keeper(), pn.deps.PinState.Cfg.recheckEvery()/scarceSpeedup
+	if pn.deps.Pause.Active() || !slices.Contains(pn.deps.Net.Connected(), keeper) {
+		return idle
+	}
+	listed := time.Now()
+	own, err := pn.ownTags(ctx)
+	if err != nil {
+		return idle // Pinner.checks logs it
+	}
+	pn.atKeeper.prune(own, listed)
+	due := slices.DeleteFunc(own, func(r release) bool { return !pn.isKeeperDue(r, keeper) })
+	slices.SortStableFunc(due, func(a, b release) int {
+		return pn.atKeeper.get(a.infohash, keeper).asked.Compare(pn.atKeeper.get(b.infohash, keeper).asked)
+	})
+	ctx, cancel := context.WithTimeout(ctx, countTimeout)
+	defer cancel()
+	for i, r := range due {
+		if i == maxChecksPerRound {
+			return checkPause
+		}
+		if !pn.askKeeper(ctx, r, keeper) {
+			break
+		}
+	}
+	return idle
+}
+
+// isKeeperDue reports whether to ask for r now. A new release that the keeper lacks is due more often, because it may
+// be on its way.
+func (pn *Pinner) isKeeperDue(r release, keeper peer.ID) bool {
+	last, age := pn.atKeeper.get(r.infohash, keeper), pn.deps.Clock.Now().Sub(r.created).Abs()
+	every := pn.deps.PinState.Cfg.CheckEvery
+	if age < min(firstCountDelay, every) {
+		return false
+	}
+	if !last.has {
+		every = min(every, age/2)
+	}
+	return time.Since(last.asked) >= every
+}
+
+// A peerRefusal is an error response, as opposed to no response.
+type peerRefusal interface {
+	error
+	Refusal()
+}
+
+// askKeeper records whether the keeper serves r. It returns false if the keeper is silent, busy or paused.
+func (pn *Pinner) askKeeper(ctx context.Context, r release, keeper peer.ID) bool {
+	asked := time.Now()
+	_, err := pn.deps.Net.Request(ctx, keeper, peers.OpLayer, peers.Encode(seeders.LayerRequest{Digest: r.digest}))
+	if _, isRefusal := errors.AsType[peerRefusal](err); err != nil && !isRefusal || errors.Is(err, peers.ErrBusy) {
+		return false
+	}
+	pn.atKeeper.set(r.infohash, keeperAnswer{from: keeper, has: err == nil, asked: asked})
+	if err == nil && pn.hasPlatforms(ctx, r.infohash, nil) {
+		pn.setCopied(r.infohash, true, asked)
+	}
+	return true
+}

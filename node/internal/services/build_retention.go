@@ -55,6 +55,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Loads:       s.Loads,
 		Pulls:       s.Pulls,
 		Metadata:    s.Metadata,
+		Keeper:      s.Signer.KeeperPeer,
 	}, s.Log)
 	if err != nil {
 		return err

@@ -28,3 +28,27 @@ func KeptLogs(unconfirmed int) *Problem {
 			"then run dockchain restore --nobody-else here or on the author's machine",
 	}
 }
+
+// OwnKeeper checks an author's keeper. lacks names the newest releases of repositories that it did not have. Older
+// ones are no problem, because its rules may keep only a few.
+func OwnKeeper(host string, isUnreachable bool, lacks []string) *Problem {
+	if isUnreachable {
+		return &Problem{
+			Text:  "your keeper " + host + " could not be reached",
+			Cause: "it did not answer the last command, and is not connected now",
+			Fix:   "start its node, or correct its address: dockchain config set keeper HOST",
+		}
+	}
+	if len(lacks) == 0 {
+		return nil
+	}
+	text := "your keeper " + host + " lacked " + lacks[0]
+	if len(lacks) > 1 {
+		text += fmt.Sprintf(" and %d more of your newest releases", len(lacks)-1)
+	}
+	return &Problem{
+		Text:  text + " at the last check",
+		Cause: "it has no follow rule for that name, has lost files, or is still fetching",
+		Fix:   "on the keeper, run dockchain doctor and dockchain pin ls; leave this node running meanwhile",
+	}
+}

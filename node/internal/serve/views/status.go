@@ -3,6 +3,7 @@ package views
 import (
 	"time"
 
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
@@ -56,7 +57,7 @@ type Status struct {
 	Today *transfers.PullFigures `json:"today,omitempty"`
 	// Site describes the nodes with which a running node exchanges cached registry images.
 	Site *site.Status `json:"site,omitempty"`
-	// Problems lists what needs attention on a running node, as its page does.
+	// Problems lists what needs attention on the node. Its page and dockchain doctor show the same.
 	Problems []CacheProblem `json:"problems,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
 	RegistriesAway []tags.UnreachableRegistry `json:"registries_away,omitempty"`
@@ -157,11 +158,4 @@ type TimestampService struct {
 }
 
 // A CacheProblem is something that needs attention, with its fix.
-type CacheProblem struct {
-	Check   string   `json:"check"` // the subject, such as disk
-	State   string   `json:"state"` // fail, warn
-	Text    string   `json:"text"`
-	Cause   string   `json:"cause,omitempty"`
-	Fix     string   `json:"fix"`
-	Members []string `json:"members,omitempty"` // the members that have it, in the overview of a site
-}
+type CacheProblem = health.CacheProblem

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
@@ -50,6 +51,18 @@ func (s *Services) buildViews(cfg Config, deps Deps) error {
 		Collector:   s.Collector,
 		Copier:      s.Copier,
 		Keeper:      cfg.JournalCopies.Keeper,
+	})
+	s.Roles = views.NewRoleReader(views.RoleReaderDeps{
+		Pinner:    s.Pinner,
+		Net:       deps.Net,
+		OwnKeeper: s.Signer.Keeper,
+		IsKeeper:  cfg.Keeper.State.IsKeeper,
+		Refusals:  s.Keeper.Refusals,
+		NameOf:    s.Catalog.NameOf,
+		HasLog: func(author ledger.AuthorID) bool {
+			_, err := deps.Ledger.Head(author)
+			return err == nil
+		},
 	})
 	s.Prover = views.NewProver(views.ProverDeps{
 		Catalog:  s.Catalog,

@@ -130,6 +130,7 @@ type Services struct {
 
 	Images       imagesearch.Service
 	StatusReader *views.StatusReader
+	Roles        *views.RoleReader
 	Overview     *overview.Reader // nil unless a complete node is running
 	Prover       *views.Prover
 	Copier       *journalcopies.Copier

@@ -70,13 +70,7 @@ func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 	}
 	for _, name := range names {
 		if n, err := all.node(name); err != nil {
-			list = append(list, api.Network{
-				Name:     name,
-				Private:  true,
-				State:    members.StateBroken,
-				Reason:   err.Error(),
-				Location: FurtherHome(all.primary.cfg.Home, name),
-			})
+			list = append(list, all.brokenNetwork(name, err))
 		} else {
 			list = append(list, n.networkStatus())
 		}

@@ -76,7 +76,7 @@ type secondaries struct {
 
 type secondaryNode struct {
 	node *Node // nil if the network is not open
-	err  error // why opening failed
+	err  error // why opening failed, or why node has stopped by itself
 	stop func()
 }
 
@@ -232,6 +232,11 @@ func (f *secondaries) start(name string) {
 		defer close(ended)
 		if err := known.node.Run(ctx); ctx.Err() == nil {
 			f.primary.log.Error("a network has stopped; the other networks keep running", "network", name, "err", err)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			if f.all[name] == &known {
+				f.all[name] = &secondaryNode{node: known.node, err: err, stop: known.stop}
+			}
 		}
 	}()
 }

@@ -12,35 +12,15 @@ import (
 )
 
 func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
-	s, err := r.Status(ctx)
-	if err == nil {
-		s.Keeper, err = n.keeperStatus(ctx)
-	}
-	s = n.withProblems(s)
+	s, err := n.statusWithProblems(ctx, r)
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
-	if err == nil {
-		s.Revoked, err = n.services.Collector.Revoked(ctx)
-	}
 	if err == nil {
 		s.StoredImages, err = n.services.Collector.CountImages()
 	}
 	if err == nil {
-		s.MissingReleases, err = r.MissingReleases(ctx)
-	}
-	if s.FurtherNetworks = n.secondaries.names(); n.members != nil {
-		private := n.networkStatus()
-		s.Private = &private
-	}
-	s.Timestamps, s.MissingKeys = n.services.Stamper.Status(), n.services.Sealer.Problems()
-	if err == nil {
-		s.News, err = n.newsCounts(ctx)
-	}
-	if err == nil {
 		s.Talk, err = n.services.Talk.Unread()
 	}
-	s.ChangedNames, s.Proxy = n.services.Names.Changed(), upstream.Proxy()
-	s.JournalEndpoints = n.journalEndpoints()
-	s.JournalCopiedTo, s.JournalCopies = r.JournalCopies(n.journal.Size())
+	s.FurtherNetworks, s.Proxy = n.secondaries.names(), upstream.Proxy()
 	if n.host != nil {
 		s.Joined = string(n.host.CameBy())
 		stats := n.host.Stats()
@@ -51,27 +31,9 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 	return s, err
 }
 
-// withProblems adds the node's problems to s, and the facts from which they follow.
-func (n *Node) withProblems(s views.Status) views.Status {
-	s.Home, s.RateLimits, s.Pod, s.Guests = n.cfg.Home, n.rateLimits(), n.podReport(), n.services.Guests.Status()
-	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
-	s.IncompleteLogs = n.services.Validator.IncompleteLogs()
-	if s.Storage != nil {
-		s.Storage.Fault = n.diskFault()
-	}
-	if n.services.Overview != nil {
-		s.Problems = n.services.Overview.Problems(s)
-	}
-	return s
-}
-
 // statusForMetrics returns the part of the status that metrics need.
 func (n *Node) statusForMetrics(ctx context.Context) (views.Status, error) {
-	s, err := n.services.StatusReader.Status(ctx)
-	if err == nil {
-		s.Keeper, err = n.keeperStatus(ctx)
-	}
-	return n.withProblems(s), err
+	return n.statusWithProblems(ctx, n.services.StatusReader)
 }
 
 // readinessChecks returns the checks that the API's readiness probe runs.

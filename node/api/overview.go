@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/overview"
 )
 
-// Overview describes the cache of one node or of its site.
+// Overview describes one node, or the cache of its site.
 type Overview = overview.Overview
 
 // ForecastRequest selects the images of a [Forecast].

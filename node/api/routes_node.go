@@ -107,7 +107,9 @@ func nodeRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/overview",
 			Does: "Returns what the page opens on: problems, registries, members, traffic by source, and the images " +
-				"of the last week that are at risk in an outage. With `site=true`, it covers all members.",
+				"of the last week that are at risk in an outage. " +
+				"It also describes your releases, and those that the node keeps. " +
+				"With `site=true`, it covers the caches of all members instead.",
 			Query:  "site=true",
 			Answer: Overview{},
 		},

@@ -20,6 +20,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 	}
 	s.Overview = overview.NewReader(overview.Deps{
 		Machine:       cfg.Site.Machine,
+		Roles:         s.Roles,
 		Transfers:     s.Transfers,
 		Site:          s.Site,
 		Tags:          s.Tags,

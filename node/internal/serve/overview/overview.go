@@ -2,7 +2,7 @@
 //
 // Each node describes itself in a report. The overview of a site merges the reports of its members, and that of one
 // node is the same merge of a single report. A report names only images that clients pulled, which every member can
-// list anyway. It has nothing about containers or the names of pins.
+// list anyway. It has nothing about containers, the names of pins, authors or private networks.
 //
 // An image is at risk if a client pulled it in the last week, and at most one member holds it completely. Without a
 // site, it is at risk only if this node does not hold it. Platforms count separately: those that a member holds, and
@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
-// Overview describes the cache of one node or of its site.
+// Overview describes one node, or the cache of its site.
 type Overview struct {
 	Site       string               `json:"site,omitempty"` // the name of the node's site
 	Problems   []views.CacheProblem `json:"problems"`       // failures first
@@ -36,6 +36,11 @@ type Overview struct {
 	AtRiskTotal  int           `json:"at_risk_total"`
 	RecentImages int           `json:"recent_images"`         // how many of the last week's images were checked
 	MoreImages   bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
+
+	// Publishing describes your releases; absent if you have none, and in the overview of a site.
+	Publishing *views.Publishing `json:"publishing,omitempty"`
+	// Keeping describes what the node keeps for authors; absent on other nodes, and in the overview of a site.
+	Keeping *views.Keeping `json:"keeping,omitempty"`
 }
 
 // RegistryState describes a registry that clients pull from.

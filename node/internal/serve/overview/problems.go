@@ -19,22 +19,13 @@ import (
 )
 
 // Values of views.CacheProblem.State.
-const stateFail, stateWarn = "fail", "warn"
+const stateFail, stateWarn = health.Fail, health.Warn
 
 type problemList []views.CacheProblem
 
 // add adds those of found that are not nil.
 func (l *problemList) add(check string, found ...*health.Problem) {
-	for _, p := range found {
-		if p == nil {
-			continue
-		}
-		state := stateWarn
-		if p.Failed {
-			state = stateFail
-		}
-		*l = append(*l, views.CacheProblem{Check: check, State: state, Text: p.Text, Cause: p.Cause, Fix: p.Fix})
-	}
+	*l = health.Append(*l, check, found...)
 }
 
 // nodeState is what a node knows about its own health.
@@ -50,19 +41,11 @@ type nodeState struct {
 	now          time.Time
 }
 
-// problems returns the problems that every member may see. Package health has the rules that doctor applies too.
 func (n nodeState) problems() (all problemList) {
 	s := n.status
 	if s.Storage != nil {
 		all.add("disk", n.diskProblem())
 		all.add("pins", pinProblem(s.Storage.Pins))
-		if c := s.Storage.Containerd; c != nil {
-			all.add("content", health.ContentStore(c.Fault, c.Damaged))
-		}
-	}
-	all.add("store", health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...))
-	if k := s.Keeper; k != nil {
-		all.add("keeper", health.KeptImages(k.Images, k.Missing), health.KeptLogs(len(k.Unconfirmed)))
 	}
 	for _, setting := range slices.Sorted(maps.Keys(n.certificates)) {
 		all.add("certificate", health.Certificate(setting, n.certificates[setting], n.now))
@@ -73,18 +56,6 @@ func (n nodeState) problems() (all problemList) {
 			Fix:    "correct the line that dockchain trust names",
 			Failed: true,
 		})
-	}
-	if g := s.Guests; g != nil {
-		all.add("guests", health.Guests(g.Name, g.Problem, g.CertificateUntil, n.now))
-	}
-	if site := s.Site; site != nil && site.Since != nil {
-		all.add("site", health.Site(site.Name, site.Members, site.Differ, n.now.Sub(*site.Since)))
-	}
-	if s.Pod != nil {
-		all.add("containerd", health.Pod(*s.Pod)...)
-		for i, p := range all {
-			all[i].Fix = health.FixInPod(p.Check, p.Fix)
-		}
 	}
 	return append(all, n.registryProblems()...)
 }
@@ -134,15 +105,15 @@ func pinProblem(pins []retention.Pin) *health.Problem {
 	}
 }
 
-// containerProblems returns the problems that name containers, which other members must not see.
-func containerProblems(s views.Status) (all problemList) {
-	if s.News == nil {
-		return nil
-	}
-	for _, i := range s.News.RevokedRunning {
-		all.add("images", health.RevokedRunning(i.Ref, cmp.Or(i.Reason, i.Text), i.RunsAs, i.Command))
-	}
-	return all
+// sharedChecks are the checks whose problems other members may see. The others name containers, releases or networks.
+var sharedChecks = []string{
+	"certificate", "containerd", "content", "disk", "guests", "keeper", "pins", "pulls", "rate limit", "site", "store",
+	"trust", "unchecked", "upstream",
+}
+
+func sharedProblems(all []views.CacheProblem) []views.CacheProblem {
+	isPrivate := func(p views.CacheProblem) bool { return !slices.Contains(sharedChecks, p.Check) }
+	return firstN(slices.DeleteFunc(slices.Clone(all), isPrivate), maxProblems)
 }
 
 // memberProblem describes a member that sent no report. One that announced its shutdown is no problem.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/diskspace"
-	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
@@ -20,7 +19,6 @@ func healthyNode() nodeState {
 	return nodeState{
 		status: views.Status{
 			Storage:    &retention.StorageStatus{Used: 1e9, Quota: 1e9, Free: 1e11, Pins: []retention.Pin{{Whole: true}}},
-			Site:       &site.Status{Name: "office", Members: 1, Since: &earlier},
 			RateLimits: []site.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 90}},
 		},
 		disk:         &diskspace.Space{Free: 1e11, Files: 1e6},
@@ -44,10 +42,6 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		"api_cert has expired":        func(n *nodeState) { n.certificates["api_cert"].NotAfter = earlier },
 		"api_cert expires soon":       func(n *nodeState) { n.certificates["api_cert"].NotAfter = now.Add(time.Hour) },
 		"fail trust.toml":             func(n *nodeState) { n.policyErr = errors.New("line 3") },
-		"fail guests cannot pull":     func(n *nodeState) { n.status.Guests = &views.Guests{Problem: "port in use"} },
-		"warn no other node":          func(n *nodeState) { n.status.Site.Members = 0 },
-		"have another secret":         func(n *nodeState) { n.status.Site.Differ = []string{"peer"} },
-		"the chart's value quota":     func(n *nodeState) { n.isFull, n.status.Pod = true, &podcheck.Report{Ready: true} },
 		"fail docker.io is failing":   func(n *nodeState) { n.registries[0].Symptom = "errors" },
 		"warn docker.io limits pulls": func(n *nodeState) { n.registries[0].IsRateLimited = true },
 		"warn docker.io allows 0": func(n *nodeState) {
@@ -60,9 +54,6 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		"add its authority": func(n *nodeState) {
 			n.registries[0].Symptom, n.registries[0].Cause.Kind = "errors", transfers.CauseCertificate
 			n.failures = []transfers.Failure{{Registry: "docker.io", Kind: transfers.CauseCertificate, Pulls: 1}}
-		},
-		"fail pulls on a": func(n *nodeState) {
-			n.status.Pod = &podcheck.Report{Machine: "a", Problems: []podcheck.Problem{{Kind: podcheck.Ignored, Fix: "fix"}}}
 		},
 	} {
 		n := healthyNode()
@@ -80,5 +71,16 @@ func TestFullCacheIsNoProblem(t *testing.T) {
 	n.disk.Free, n.status.Storage.Free, n.status.Storage.KeepFree = 99e7, 99e7, 1e9
 	if got := n.problems(); got != nil {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestMembersGetOnlyTheCachesProblems(t *testing.T) {
+	t.Parallel()
+	var all []views.CacheProblem
+	for _, check := range []string{"images", "author", "releases", "own keeper", "members", "networks", "new", "disk"} {
+		all = append(all, views.CacheProblem{Check: check})
+	}
+	if got := sharedProblems(all); len(got) != 1 || got[0].Check != "disk" || all[0].Check != "images" {
+		t.Errorf("got %+v of %+v", got, all)
 	}
 }

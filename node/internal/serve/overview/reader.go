@@ -28,6 +28,7 @@ import (
 // Deps are the dependencies of a [Reader].
 type Deps struct {
 	Machine    string // the name that other members show
+	Roles      *views.RoleReader
 	Transfers  *transfers.Transfers
 	Site       *site.Site
 	Tags       *tags.Resolver
@@ -78,6 +79,14 @@ func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error)
 	if o.Members = members; r.deps.Site.HasSecret() {
 		o.Site = r.deps.Site.Status().Name
 	}
+	if !wholeSite {
+		if o.Publishing, err = r.deps.Roles.Publishing(ctx); err != nil {
+			return Overview{}, err
+		}
+		if o.Keeping, err = r.deps.Roles.Keeping(ctx); err != nil {
+			return Overview{}, err
+		}
+	}
 	f, err := r.forecast(ctx, sum.used)
 	o.AtRisk, o.AtRiskTotal, o.RecentImages = firstN(f.AtRisk, maxAtRisk), len(f.AtRisk), len(f.AtRisk)+len(f.Safe)
 	o.Missed, o.MoreImages = max(o.Missed, f.Missed), f.MoreImages
@@ -95,7 +104,7 @@ func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []sit
 	if err != nil {
 		return nil, nil, err
 	}
-	own.Problems = append(own.Problems, containerProblems(status)...)
+	own.Problems = status.Problems // also those that members do not get
 
 	sum := newSummary(now)
 	if !wholeSite {
@@ -178,8 +187,7 @@ func (r *Reader) handleReport(ctx context.Context, _ peer.ID, req []byte) ([]byt
 	return peers.Encode(own), nil
 }
 
-// Problems returns what needs attention on the node with this status. The page, status, doctor and the metrics all
-// show this list.
+// Problems returns the problems of the cache that only a running node can find. Package diagnosis adds the others.
 func (r *Reader) Problems(status views.Status) []views.CacheProblem {
 	s := nodeState{
 		status:       status,
@@ -211,7 +219,7 @@ func (r *Reader) report(ctx context.Context, status views.Status, end time.Time)
 	if err != nil {
 		return report{}, err
 	}
-	own.Name, own.Problems = r.deps.Machine, status.Problems
+	own.Name, own.Problems = r.deps.Machine, sharedProblems(status.Problems)
 	own.Registries = registryStates(r.registries(), status.RateLimits, rows)
 	own.MostPulled = mostPulled(r.namer().countPulls(pulls, own.Days[0].Start), maxCounts)
 	return own, nil

@@ -1,0 +1,109 @@
+package node
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/dockchains/dockchain/internal/diagnosis"
+	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/private/members"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
+)
+
+// statusWithProblems returns the node's problems, and the part of its status from which they follow.
+func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+	s, err := n.problemFacts(ctx, r)
+	publishing, unlisted := n.services.Roles.Publishing(ctx)
+	if n.services.Overview != nil {
+		s.Problems = n.services.Overview.Problems(s)
+	}
+	s.Problems = health.Append(s.Problems, "own keeper", views.KeeperProblem(publishing))
+	networks, damaged := n.secondaries.states()
+	s.Problems = health.Append(s.Problems, "networks", damaged...)
+	if s.Private != nil {
+		networks = append(networks, *s.Private)
+	}
+	f := diagnosis.Facts{
+		Status:    s,
+		Running:   n.online,
+		Networks:  networks,
+		Publishes: publishing != nil,
+		Follows:   len(n.services.Pinner.FollowedAuthors()) > 0,
+		Now:       n.now(),
+	}
+	f.Claims, _ = n.services.Names.Claims(ctx) // it cannot fail
+
+	if a, err := n.services.Signer.OwnState(ctx); err == nil { // a multi-signature author may have no log yet
+		f.Author = &a
+	}
+	s.Problems = diagnosis.Problems(f)
+	return s, cmp.Or(err, unlisted)
+}
+
+func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+	s, err := r.Status(ctx)
+	if err == nil {
+		s.Keeper, err = n.keeperStatus(ctx)
+	}
+	if err == nil {
+		s.Revoked, err = n.services.Collector.Revoked(ctx)
+	}
+	if err == nil {
+		s.MissingReleases, err = r.MissingReleases(ctx)
+	}
+	if err == nil {
+		s.News, err = n.newsCounts(ctx)
+	}
+	s.Home, s.RateLimits, s.Pod, s.Guests = n.cfg.Home, n.rateLimits(), n.podReport(), n.services.Guests.Status()
+	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
+	s.IncompleteLogs = n.services.Validator.IncompleteLogs()
+	if s.Storage != nil {
+		s.Storage.Fault = n.diskFault()
+	}
+	if n.members != nil {
+		s.Private = new(n.networkStatus())
+	}
+	s.Timestamps, s.MissingKeys = n.services.Stamper.Status(), n.services.Sealer.Problems()
+	s.ChangedNames, s.JournalEndpoints = n.services.Names.Changed(), n.journalEndpoints()
+	s.JournalCopiedTo, s.JournalCopies = r.JournalCopies(n.journal.Size())
+	return s, err
+}
+
+// states returns the state of each secondary network that the node has tried to open, and the damage in the open ones.
+// It opens none.
+func (f *secondaries) states() (networks []api.Network, damaged []*health.Problem) {
+	for _, name := range f.names() {
+		switch known := f.find(name); {
+		case known == nil:
+		case known.node != nil:
+			networks, damaged = append(networks, known.node.networkStatus()), append(damaged, known.damage(name))
+		case known.err != nil:
+			networks = append(networks, f.brokenNetwork(name, known.err))
+		}
+	}
+	return networks, damaged
+}
+
+func (f *secondaries) brokenNetwork(name string, err error) api.Network {
+	return api.Network{
+		Name:     name,
+		Private:  true,
+		State:    members.StateBroken,
+		Reason:   err.Error(),
+		Location: FurtherHome(f.primary.cfg.Home, name),
+	}
+}
+
+// damage returns why an open network has stopped, or what it has lost, or nil.
+func (s *secondaryNode) damage(name string) *health.Problem {
+	if s.err != nil {
+		return &health.Problem{Text: name + ": the network has stopped", Cause: s.err.Error(), Fix: "dockchain restart"}
+	}
+	dir := s.node.healing()
+	p := health.Loss(dir.Report(), dir.UnclaimedFile(), s.node.services.Validator.IncompleteLogs()...)
+	if p != nil {
+		p.Text = name + ": " + p.Text
+	}
+	return p
+}

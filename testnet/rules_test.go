@@ -66,6 +66,8 @@ var groups = []struct {
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~mirror ~preheat ~publish
 			~pull ~retention ~seed ~seeders ~services ~share ~signatures ~signing ~site ~tags ~trustpolicy ~views`},
+		{"internal/diagnosis", 5, "the problems that a node knows, for `status`, `doctor`, the page and the metrics", `
+			node/api`},
 		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/engine`},
 		{"internal/early/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
@@ -90,7 +92,7 @@ var groups = []struct {
 			~trustpolicy ~views`},
 		{"node/internal/serve/views", 3, "queries that combine several services: status, statistics, proofs", base + `
 			node/journal ~authorlog ~claims ~journalcopies ~members ~mirror ~news ~retention ~seed ~signing ~site ~tags
-			~talk ~trustpolicy`},
+			~keeper ~talk ~trustpolicy`},
 		{"node/internal/serve/overview", 3, "problems, traffic and images at risk, for a node or its site", base + `
 			~listing ~pulled ~retention ~site ~tags ~views`},
 		{"node/internal/serve/guests", 3, "a read-only registry and pages for people without a node", base + `

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -78,7 +77,7 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 		return runMembers(ctx, g)
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		s, err := c.Status(ctx)
+		s, err := statusWithProblems(ctx, g.ui, c)
 		if err != nil {
 			return fmt.Errorf("reading the status: %w", err)
 		}
@@ -184,11 +183,8 @@ func statusView(u *ui, s api.Status) view {
 	add("catalogue", catalogue)
 	add("held", fmt.Sprintf("%s in %s, %s", plural(storedImages(s), "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
 	addRevoked(add, s)
-	addMissingReleases(add, s)
-	addKeeper(add, s.Keeper)
 	addOnlyHere(add, s)
 	addTimestamps(add, s, u.now(), true)
-	addChangedNames(add, s)
 	add("news", newsStatusLine(s.News))
 	add("talk", talkStatusLine(s.Talk))
 	addStorage(add, u, s.Storage)
@@ -252,9 +248,6 @@ func siteSummary(s *api.SiteStatus) string {
 // addAuthorProblems adds status rows for problems with signing: a pending restore, a frozen log, replaced keys or a
 // cloned node.
 func addAuthorProblems(add func(name, value string), s api.Status) {
-	if problem := health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...); problem != nil {
-		add("damage", problem.Text+"; dockchain doctor shows more")
-	}
 	if s.Restored != "" && !s.Replaced {
 		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -51,12 +50,9 @@ func statusSummaryView(u *ui, s api.Status) view {
 	addUnreachable(add, u, s)
 	addProblems(add, s)
 	addRevoked(add, s)
-	addMissingReleases(add, s)
-	addKeeper(add, s.Keeper)
 	addOnlyHere(add, s)
 	addGuests(add, s)
 	addTimestamps(add, s, u.now(), false)
-	addChangedNames(add, s)
 	add("news", newsStatusLine(s.News))
 	add("talk", talkStatusLine(s.Talk))
 	if s.Site != nil && len(s.Site.Differ) > 0 {
@@ -99,41 +95,9 @@ func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	}
 }
 
-// addProblems adds the node's problems, except those that have rows of their own.
-func addProblems(add func(name, value string), s api.Status) {
-	for _, p := range s.Problems {
-		if !slices.Contains([]string{"containerd", "guests", "keeper", "store", "upstream"}, p.Check) {
-			add("problem", p.Text+"; dockchain doctor shows the fix")
-		}
-	}
-	if s.Pod != nil {
-		for _, p := range s.Pod.Problems {
-			add("problem", p.Text+"; dockchain doctor shows the fix")
-		}
-	}
-}
-
 func addRevoked(add func(name, value string), s api.Status) {
 	for _, r := range s.Revoked {
 		add("revoked", r.Ref+": "+r.Reason)
-	}
-}
-
-func addMissingReleases(add func(name, value string), s api.Status) {
-	if problem, fix := doctor.MissingReleases(s.MissingReleases); problem != "" {
-		add("missing", problem+"; "+fix)
-	}
-}
-
-func addKeeper(add func(name, value string), k *api.KeeperStatus) {
-	if k == nil {
-		return
-	}
-	if problem := health.KeptImages(k.Images, k.Missing); problem != nil {
-		add("keeper", problem.Text+"; dockchain doctor shows the fix")
-	}
-	if problem := health.KeptLogs(len(k.Unconfirmed)); problem != nil {
-		add("keeper", problem.Text+": "+strings.Join(k.Unconfirmed, ", ")+"; "+problem.Fix)
 	}
 }
 
@@ -145,9 +109,3 @@ func addOnlyHere(add func(name, value string), s api.Status) {
 
 // storedImages returns the number of images on the disk. Older nodes report only those that they seed.
 func storedImages(s api.Status) int { return cmp.Or(s.StoredImages, s.Images) }
-
-func addChangedNames(add func(name, value string), s api.Status) {
-	for _, c := range s.ChangedNames {
-		add("name", doctor.HandsChanged(c)+"; dockchain doctor shows more")
-	}
-}

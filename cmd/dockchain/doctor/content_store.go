@@ -3,11 +3,10 @@ package doctor
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 )
 
-// checkContentStore checks that the node can use containerd's content store, if one is configured.
+// checkContentStore reports how the node uses containerd's content store, if one is configured.
 func checkContentStore(ctx context.Context, p *Patient) []Line {
 	if p.Node == nil {
 		return nil
@@ -17,8 +16,5 @@ func checkContentStore(ctx context.Context, p *Patient) []Line {
 		return nil // checkStore reports the error
 	}
 	s := status.Storage.Containerd
-	if problem := health.ContentStore(s.Fault, s.Damaged); problem != nil {
-		return problemLines("content", problem)
-	}
 	return ok("content", "the node serves "+units.Bytes(s.Bytes)+" of cached layers from containerd's store")
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/damage"
+	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/filemode"
 	"github.com/dockchains/dockchain/internal/health"
@@ -139,13 +140,13 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	case p.OpenErr != nil:
 		return fail("store", "cannot open the database", p.OpenErr.Error(),
 			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: "+
-				"the node gets the rest of your log from others before it signs. Without a backup, "+newAuthorFix)
+				"the node gets the rest of your log from others before it signs. Without a backup, "+diagnosis.NewAuthorFix)
 	case p.Node == nil:
 		return nil // no database yet
 	}
 	s, err := p.Node.Status(ctx)
-	if problem := health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...); problem != nil {
-		return problemLines("store", problem)
+	if health.Loss(s.Lost, s.Unclaimed, s.IncompleteLogs...) != nil {
+		return nil // reported by knownProblems
 	}
 	if len(p.Notes) > 0 {
 		return warn("store", "the database had errors that were repaired", strings.Join(p.Notes, "; "), "dockchain index rebuild")

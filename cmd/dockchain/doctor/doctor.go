@@ -119,13 +119,13 @@ type Patient struct {
 	InContainer func() bool
 }
 
-// Examine runs every check.
+// Examine runs every check, and adds the problems that the node knows.
 func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
 		checkConfig, checkData, checkDisk, checkStore,
-		checkBlobs, checkRevoked, checkReleases, checkKeeper, checkKeys, checkAuthor, checkNames,
-		checkDates, checkReaders, checkMembers, checkWitnesses,
+		checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames,
+		checkDates, checkMembers, checkWitnesses,
 		checkPorts, checkListeners, checkProxy, checkPeers, checkSite, checkRateLimits,
 		checkClock, checkDocker, checkLoads, checkSnapshotter, checkMounts, checkClients, checkContentStore,
 	} {
@@ -134,7 +134,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	if report := podReport(ctx, p); report != nil {
 		lines = inPod(lines, *report)
 	}
-	return overrule(lines, nodeProblems(ctx, p, lines))
+	return withProblems(lines, knownProblems(ctx, p))
 }
 
 func (p *Patient) startHint() string { return cmp.Or(p.Start, "dockchain run") }

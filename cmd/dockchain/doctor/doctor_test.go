@@ -89,7 +89,7 @@ func well(t *testing.T) (*Patient, *fakeNode) {
 	write(t, filepath.Join(home, "blobs", "sha256", hex.EncodeToString(sum[:])), "content", 0o400)
 	mirror := registry(t, 200, "registry/2.0")
 	n := &fakeNode{
-		status: api.Status{Site: &api.SiteStatus{Name: "office 100%", Members: 2}, RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 21}}, Addresses: api.Addresses{Registry: registry(t, 200, "registry/2.0"), Mirror: mirror, Peer: []string{"/ip4/127.0.0.1/tcp/4747/p2p/x"}}},
+		status: api.Status{Peers: 1, Site: &api.SiteStatus{Name: "office 100%", Members: 2}, RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 21}}, Addresses: api.Addresses{Registry: registry(t, 200, "registry/2.0"), Mirror: mirror, Peer: []string{"/ip4/127.0.0.1/tcp/4747/p2p/x"}}},
 		author: api.AuthorStatus{Author: "bafk", CanSign: true, Size: 3},
 		peers:  []api.PeerStatus{{ID: "x", Connected: true, Direction: "in"}},
 		clock:  api.ClockStatus{Peers: 3, Ahead: 0.2},
@@ -232,7 +232,7 @@ func faults() map[string]fault {
 			n.status.Addresses.Registry = ln.Addr().String()
 			_ = ln.Close()
 		}, "registry", Fail, "refused"},
-		"nobody connected": {running(func(_ *Patient, n *fakeNode) { n.peers = []api.PeerStatus{{ID: "x"}} }), "peers", Warn, "--bootstrap"},
+		"nobody connected": {running(func(_ *Patient, n *fakeNode) { n.peers, n.status.Peers = nil, 0 }), "peers", Warn, "--bootstrap"},
 		"secrets differ": {running(func(_ *Patient, n *fakeNode) {
 			n.status.Site = &api.SiteStatus{Name: "office", Members: 3, Differ: []string{"12D3KooW"}}
 		}), "site", Warn, "12D3KooW"},

@@ -26,9 +26,9 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 	}
 	lines = checkGuestName(ctx, p, s)
 	until := g.CertificateUntil
-	switch problem := health.Guests(g.Name, g.Problem, until, p.Now()); {
-	case problem != nil:
-		return append(lines, problemLines("guests", problem)...)
+	switch {
+	case health.Guests(g.Name, g.Problem, until, p.Now()) != nil:
+		return lines // reported by knownProblems
 	case g.BehindProxy:
 		return append(lines, ok("guests", "the node listens for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
 	default:

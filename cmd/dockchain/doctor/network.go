@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
+	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/node"
 )
 
@@ -121,10 +122,8 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 		}
 	}
 	if connected == 0 {
-		return warn("peers", "not connected to any peer",
-			"no node was found on the local network or through BitTorrent's DHT (--find-peers), "+
-				"and no --bootstrap address answers",
-			"dockchain run --bootstrap MULTIADDR; on the other node, dockchain status --all shows its address")
+		// knownProblems overrules this if the node needs peers.
+		return []Line{{Check: "peers", State: OK, Text: "none, and a cache needs none", Cause: diagnosis.NoPeersCause}}
 	}
 	text := plural(connected, "connected to one peer", "connected to %d peers")
 	if s.Joined != "" {

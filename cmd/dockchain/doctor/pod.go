@@ -25,9 +25,6 @@ func inPod(lines []Line, report podcheck.Report) []Line {
 		if l.State != OK {
 			lines[i].Mend = health.FixInPod(l.Check, l.Mend)
 		}
-		if l.Check == "peers" && l.State == Warn {
-			lines[i].Cause = "the cluster has one machine, its DNS does not answer, or a firewall is in between"
-		}
 	}
 	switch {
 	case report.Ready:
@@ -35,9 +32,6 @@ func inPod(lines []Line, report podcheck.Report) []Line {
 	case len(report.Problems) == 0:
 		lines = append(lines, warn("containerd", "has not pulled through the node yet",
 			"the pod has just started", "see kubectl logs -c containerd")...)
-	}
-	for _, p := range health.Pod(report) {
-		lines = append(lines, problemLines("containerd", p)...)
 	}
 	return lines
 }

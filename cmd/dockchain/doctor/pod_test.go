@@ -11,13 +11,11 @@ import (
 
 func TestInPod(t *testing.T) {
 	t.Parallel()
-	ignored := podcheck.Problem{Kind: podcheck.Ignored, Text: "ignored", Fix: "restart it"}
 	for want, report := range map[string]podcheck.Report{
-		"ok pulls through the node on m1":                          {Machine: "m1", Ready: true},
-		"warn has not pulled":                                      {Machine: "m1"},
-		"fail pulls on m1 may not use the node ignored restart it": {Machine: "m1", Problems: []podcheck.Problem{ignored}},
+		"ok pulls through the node on m1": {Machine: "m1", Ready: true},
+		"warn has not pulled":             {Machine: "m1"},
 	} {
-		lines := slices.Concat(warn("reach", "", "", "turn UPnP on"), warn("peers", "", "--bootstrap", "--bootstrap"))
+		lines := slices.Concat(warn("reach", "", "", "turn UPnP on"), warn("peers", "", "", "--bootstrap"))
 		got := fmt.Sprint(inPod(lines, report))
 		if !strings.Contains(got, want) || strings.Contains(got, "UPnP") || strings.Contains(got, "--bootstrap") {
 			t.Errorf("got %s, want %q and no advice for a laptop", got, want)

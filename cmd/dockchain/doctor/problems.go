@@ -3,23 +3,42 @@ package doctor
 import (
 	"context"
 	"slices"
+
+	"github.com/dockchains/dockchain/internal/diagnosis"
+	"github.com/dockchains/dockchain/internal/health"
 )
 
-// nodeProblems returns the problems that a running node lists, except those that the checks have found. The checks
-// repeat some of its rules, because they must also work while it is stopped.
-func nodeProblems(ctx context.Context, p *Patient, found []Line) (lines []Line) {
-	if !p.Running {
+// knownProblems returns the problems that the node's status and page show too.
+func knownProblems(ctx context.Context, p *Patient) []health.CacheProblem {
+	if p.Node == nil {
 		return nil
 	}
-	s, _ := p.Node.Status(ctx) // checkRegistry reports the error
-	for _, problem := range s.Problems {
-		isSame := func(l Line) bool {
-			return l.Text == problem.Text || l.Check == problem.Check && l.State == problem.State
+	f := diagnosis.Facts{Running: p.Running, Claims: p.claims(ctx), Networks: p.networks(ctx), Now: p.Now()}
+	f.Status, _ = p.Node.Status(ctx) // checkStore reports the error
+	f.Status.Home = p.Home
+	if a, err := p.Node.Author(ctx, "me"); err == nil { // checkAuthor reports the error
+		f.Author = &a
+	}
+	return diagnosis.Problems(f)
+}
+
+// itemizedChecks have a line for each item, so that a problem leaves their other lines true.
+var itemizedChecks = []string{"dates", "guests", "members", "rate limit"}
+
+// withProblems adds the known problems to the results of the checks, except those that a check has found too.
+func withProblems(checked []Line, known []health.CacheProblem) []Line {
+	lines := slices.Clone(checked)
+	for _, p := range known {
+		isSame := func(l Line) bool { // the free space changes between two readings
+			return l.State == p.State && (l.Text == p.Text || l.Check == "disk" && p.Check == "disk")
 		}
-		if !slices.ContainsFunc(found, isSame) {
-			lines = append(lines, Line{
-				Check: problem.Check, State: problem.State, Text: problem.Text, Cause: problem.Cause, Mend: problem.Fix,
-			})
+		line := Line{Check: p.Check, State: p.State, Text: p.Text, Cause: p.Cause, Mend: p.Fix}
+		switch {
+		case slices.ContainsFunc(checked, isSame):
+		case slices.Contains(itemizedChecks, p.Check):
+			lines = append(lines, line)
+		default:
+			lines = overrule(lines, []Line{line})
 		}
 	}
 	return lines

@@ -71,15 +71,14 @@ async function foot() {
 let typing, searching = null; // a timer, and the search under way
 function typed() {
   clearTimeout(typing);
-  const text = words.value.trim();
+  typing = setTimeout(() => searching = search(words.value.trim()), 60);
+}
+// search opens the image of a link, or lists what other text finds.
+async function search(text) {
   if (isLink(text)) {
-    words.value = "";
     location.hash = to(text.replace(/^['"]|['"]$/g, ""));
     return;
   }
-  typing = setTimeout(() => searching = search(text), 60);
-}
-async function search(text) {
   const hash = text ? "#/search/" + encodeURIComponent(text) : "#/images", was = location.hash;
   if (hash === was) return searching;
   history[was.startsWith("#/search/") ? "replaceState" : "pushState"](null, "", hash);
@@ -96,6 +95,7 @@ words.form.addEventListener("submit", async e => { // Enter leads to the first i
   e.preventDefault();
   clearTimeout(typing);
   await (searching = search(words.value.trim()));
+  if (isLink(words.value)) return;
   const remote = skipPause(), hash = location.hash;
   if (move(0)) return;
   await remote;

@@ -54,9 +54,8 @@ func TestOverviewOfOneNode(t *testing.T) {
 	b.press("Remove it")
 	b.says("0 results")
 	b.press("Overview")
-	b.cardSays(atRisk, "no complete copy")
-	b.press("Pin " + apiImage)
-	b.answers(survives, "Yes")
+	b.answers(survives, "No data")
+	s.pull(apiImage, 0)
 
 	b.do("searching", chromedp.KeyEvent(kb.Escape), insertText("api"))
 	b.lists("api:2.4")

@@ -4,7 +4,7 @@ import {named, short, to} from "./words.js";
 
 /**
  * @typedef {"yes" | "mind" | "no" | "none"} Tone good, warning, bad or neutral
- * @typedef {{tone: Tone, text: string, detail: string}} Answer
+ * @typedef {{tone: Tone, text: string, detail: unknown}} Answer
  */
 
 const visibleEntries = 5;
@@ -66,10 +66,11 @@ export const memberName = member => member.name || short(member.peer);
 /**
  * Lists the first names, and counts the others.
  * @param {string[]} names
+ * @param {number} total the number of all names, if the node has sent only the first
  */
-export const nameList = names => [
+export const nameList = (names, total = names.length) => [
   names.slice(0, visibleEntries).map((name, i) => [i > 0 && ", ", make("bdi", {}, name)]),
-  names.length > visibleEntries && ` and ${names.length - visibleEntries} more`,
+  total > visibleEntries && ` and ${total - visibleEntries} more`,
 ];
 
 /** @param {unknown} error */

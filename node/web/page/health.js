@@ -23,6 +23,7 @@ import {card, entryList, listEntry, memberName, nameList, smallPrint, toned} fro
  * @property {string} [reason] why it is silent
  * @property {string} [last_contact]
  * @property {string} [version]
+ * @property {number} [peers]
  * @property {number} [bytes]
  * @property {number} [quota]
  * @property {number} [free]
@@ -43,12 +44,13 @@ const silenceReasons = {left: "shut down", unsupported: "unsupported version", u
  * @param {import("./overview.js").Overview} overview
  * @returns {import("./cards.js").Answer}
  */
-export function healthAnswer({problems, members, registries, missed}) {
+export function healthAnswer({problems, members, registries, missed, publishing, keeping}) {
   const answering = members.filter(member => !member.silent).length;
   const troubled = registries.find(({state}) => state === "failing" || state === "limited");
   const detail = troubled ? `${troubled.host} is ${registryStates[troubled.state][1]}`
     : members.length > 1 ? `${answering} of ${members.length} members answered`
-    : problems.length ? "The fixes are below" : "No problems found";
+    : problems.length ? "The fixes are below"
+    : publishing || keeping ? "Connected to " + count(members[0].peers ?? 0, "peer") : "No problems found";
   if (problems.length) {
     const tone = problems.some(problem => problem.state === "fail") ? "no" : "mind";
     return {tone, text: count(problems.length, "problem"), detail};

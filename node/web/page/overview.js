@@ -1,4 +1,4 @@
-// The overview of this node or its site: four answers, and the details below them.
+// The overview of this node or its site: answers for each use of the node, and the details below them.
 import {command, make, shown, soft} from "./elements.js";
 import {get, inThis, look, pullCached, query} from "./node.js";
 import {count} from "./words.js";
@@ -11,6 +11,8 @@ import {mostPulledCard, savingsAnswer, sourceTotals, trafficCard} from "./traffi
 import {maxRunningPulls, progressAnswer, progressCard} from "./progress.js";
 import {outageAnswer, outageCard, riskRows} from "./outage.js";
 import {keepControls} from "./keeping.js";
+import {authorTiles, ownKeeperCard, repositoriesCard} from "./author.js";
+import {keeperTiles, keptAuthorsCard, refusalsCard} from "./keeper.js";
 
 /**
  * @typedef {object} Overview the response of /api/v1/overview
@@ -26,6 +28,8 @@ import {keepControls} from "./keeping.js";
  * @property {number} at_risk_total
  * @property {number} recent_images
  * @property {boolean} [more_images] there are more recent images than were checked
+ * @property {import("./author.js").Publishing} [publishing]
+ * @property {import("./keeper.js").Keeping} [keeping]
  */
 
 // Pauses between updates, in milliseconds. An update of a site asks each member, so large sites update less often.
@@ -113,25 +117,42 @@ function followOverview(box, site, signal) {
     const warning = !!failure &&
       make("p", {class: "verdict no", role: "alert"}, "Cannot update the overview: ", failure);
     if (!overview) return redraw(box, warning);
-    const pullCards = isUnused(overview) && !current?.pulls.length && !atRisk.length ? nextStepCard() : [
-      trafficCard(overview, chosenPeriod, setPeriod),
-      progressCard(current, !!overview.site),
-      outageCard(overview, atRisk, controls),
+    const {publishing, keeping, problems, registries} = overview;
+    const isIdle = isUnused(overview) && !current?.pulls.length && !atRisk.length;
+    const showsCache = !isIdle || !publishing && !keeping;
+    const tiles = [
+      answerTile("Is it working?", healthAnswer(overview)),
+      publishing && authorTiles(publishing),
+      keeping && keeperTiles(keeping),
+      showsCache && cacheTiles(overview, current),
+    ];
+    const mainCards = [
+      publishing && repositoriesCard(publishing),
+      keeping && keptAuthorsCard(keeping),
+      showsCache && (isIdle ? nextStepCard() : [
+        trafficCard(overview, chosenPeriod, setPeriod),
+        progressCard(current, !!overview.site),
+        outageCard(overview, atRisk, controls),
+      ]),
     ];
     const sideCards = [
-      membersCard(overview.members, site), registriesCard(overview.registries), mostPulledCard(overview.most_pulled),
+      publishing && ownKeeperCard(publishing),
+      keeping && refusalsCard(keeping),
+      membersCard(overview.members, site),
+      (showsCache || registries.length > 0) && registriesCard(registries),
+      mostPulledCard(overview.most_pulled),
     ];
-    redraw(box, warning, answerTiles(overview, current), missedNotice(overview), problemsCard(overview.problems),
-      make("div", {class: "two"}, make("div", {}, pullCards), make("div", {}, sideCards)));
+    redraw(box, warning, make("div", {class: "answers"}, tiles), missedNotice(overview), problemsCard(problems),
+      make("div", {class: "two"}, make("div", {}, mainCards), make("div", {}, sideCards)));
   }
 }
 
-/** @type {(overview: Overview, current?: import("./progress.js").Running) => HTMLElement} */
-const answerTiles = (overview, current) => make("div", {class: "answers"},
-  answerTile("Is it working?", healthAnswer(overview)),
+/** @type {(overview: Overview, current?: import("./progress.js").Running) => HTMLElement[]} */
+const cacheTiles = (overview, current) => [
   answerTile("What does it save?", savingsAnswer(overview, chosenPeriod)),
   answerTile("What is happening now?", progressAnswer(current)),
-  answerTile("Would we survive an outage?", outageAnswer(overview)));
+  answerTile("Would we survive an outage?", outageAnswer(overview)),
+];
 
 /** @param {Overview} overview */
 function missedNotice({missed, members}) {

@@ -16,7 +16,7 @@ groups:
         annotations:
           summary: "On {{ $labels.machine }}, {{ $labels.problem }}. Fix: {{ $labels.fix }}."
       - alert: DockchainProblem
-        expr: dockchain_problems{state="fail", check!~"containerd|upstream"} > 0
+        expr: dockchain_problems{state="fail", check!~"containerd|images|upstream"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -15,12 +15,17 @@ import (
 func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (views.Status, error) {
 	s, err := n.problemFacts(ctx, r)
 	publishing, unlisted := n.services.Roles.Publishing(ctx)
+	if s.MissingReleases != nil && publishing != nil && publishing.Keeper != nil {
+		s.MissingReleases.AtKeeper = publishing.Unlocated == 0 && publishing.Keeper.Has > 0
+	}
 	if n.services.Overview != nil {
 		s.Problems = n.services.Overview.Problems(s)
 	}
 	s.Problems = health.Append(s.Problems, "own keeper", views.KeeperProblem(publishing))
-	networks, damaged := n.secondaries.states()
-	s.Problems = health.Append(s.Problems, "networks", damaged...)
+	networks, inNetworks := n.secondaries.states(ctx)
+	if n == n.secondaries.primary {
+		s.Problems = health.Append(s.Problems, "networks", inNetworks...)
+	}
 	if s.Private != nil {
 		networks = append(networks, *s.Private)
 	}
@@ -70,19 +75,20 @@ func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (views.S
 	return s, err
 }
 
-// states returns the state of each secondary network that the node has tried to open, and the damage in the open ones.
+// states returns the state of each secondary network that the node has tried to open, and the problems of the open ones.
 // It opens none.
-func (f *secondaries) states() (networks []api.Network, damaged []*health.Problem) {
+func (f *secondaries) states(ctx context.Context) (networks []api.Network, problems []*health.Problem) {
 	for _, name := range f.names() {
 		switch known := f.find(name); {
 		case known == nil:
 		case known.node != nil:
-			networks, damaged = append(networks, known.node.networkStatus()), append(damaged, known.damage(name))
+			networks = append(networks, known.node.networkStatus())
+			problems = append(problems, known.damage(name), known.isolation(ctx, name))
 		case known.err != nil:
 			networks = append(networks, f.brokenNetwork(name, known.err))
 		}
 	}
-	return networks, damaged
+	return networks, problems
 }
 
 func (f *secondaries) brokenNetwork(name string, err error) api.Network {
@@ -106,4 +112,21 @@ func (s *secondaryNode) damage(name string) *health.Problem {
 		p.Text = name + ": " + p.Text
 	}
 	return p
+}
+
+// isolation warns if an open network has no peer, although the user publishes or follows authors there.
+func (s *secondaryNode) isolation(ctx context.Context, name string) *health.Problem {
+	n := s.node
+	if s.err != nil || !n.online || len(n.Host().Peers()) > 0 {
+		return nil
+	}
+	publishing, _ := n.services.Roles.Publishing(ctx) // that network's status reports the error
+	if publishing == nil && len(n.services.Pinner.FollowedAuthors()) == 0 {
+		return nil
+	}
+	return &health.Problem{
+		Text:  name + ": not connected to any peer",
+		Cause: "no other node of that network was found",
+		Fix:   "start another member, or connect to one: dockchain peers --network " + name + " --connect MULTIADDR",
+	}
 }

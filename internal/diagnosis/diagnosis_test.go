@@ -39,6 +39,7 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		"author fail":             func(f *Facts) { f.Author.Frozen = "two histories" },
 		"keeper fail":             func(f *Facts) { f.Status.Keeper = &api.KeeperStatus{Images: 2, Missing: 1} },
 		"names warn":              func(f *Facts) { f.Claims = []api.OwnClaim{{Name: "example.org"}} },
+		"30 images here":          func(f *Facts) { f.Status.Revoked = make([]api.RevokedImage, 30) },
 		"readers warn":            func(f *Facts) { f.Status.MissingKeys = []string{"bob"} },
 		"journal warn":            func(f *Facts) { f.Status.JournalCopies = []api.JournalCopy{{}, {Wrong: "changed"}} },
 		"members warn acme: damaged": func(f *Facts) {

@@ -9,6 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
+// maxNamed is how many images are named one by one.
+const maxNamed = 3
+
 func lostData(f Facts) found {
 	return found{health.Loss(f.Status.Lost, f.Status.Unclaimed, f.Status.IncompleteLogs...)}
 }
@@ -30,13 +33,20 @@ func revokedImages(f Facts) (all found) {
 			all = append(all, health.RevokedRunning(i.Ref, cmp.Or(i.Reason, i.Text), i.RunsAs, i.Command))
 		}
 	}
+	var stored found
+	var refs []string
 	for _, r := range f.Status.Revoked {
 		if !running[r.Digest] {
-			all = append(all, warn(r.Ref+" was revoked by its author", r.Reason,
-				"stop using it; dockchain search finds newer releases"))
+			refs = append(refs, r.Ref)
+			stored = append(stored, warn(r.Ref+" was revoked by its author", r.Reason,
+				"stop using it; dockchain search finds newer releases. To remove it: dockchain rm "+r.Digest))
 		}
 	}
-	return all
+	if len(stored) > maxNamed {
+		stored = found{warn(fmt.Sprintf("%d images here were revoked by their authors", len(refs)), strings.Join(refs, ", "),
+			"stop using them; dockchain images marks them, and dockchain rm DIGEST removes one")}
+	}
+	return append(all, stored...)
 }
 
 func keptReleases(f Facts) found {
@@ -50,7 +60,7 @@ func keptReleases(f Facts) found {
 // missingReleases warns if the user's releases are not on the disk, because this node may have been their only source.
 func missingReleases(f Facts) found {
 	const cause = "a backup without images was restored, files were lost, or another machine published for you"
-	if text, fix := MissingReleases(f.Status.MissingReleases); text != "" {
+	if text, fix := MissingReleases(f.Status.MissingReleases); text != "" && !f.Status.MissingReleases.AtKeeper {
 		return found{warn(text, cause, fix)}
 	}
 	return nil
@@ -62,7 +72,6 @@ func MissingReleases(m *api.MissingReleases) (problem, fix string) {
 	if m == nil || len(m.Refs) == 0 {
 		return "", ""
 	}
-	const maxNamed = 3
 	named := m.Refs[:min(len(m.Refs), maxNamed)]
 	verb := "are"
 	if m.Count == 1 {

@@ -12,7 +12,7 @@ func timestamps(f Facts) (all found) {
 	for _, service := range f.Status.Timestamps {
 		if text, isBad := OfTimestamps(service, f.Now); isBad {
 			all = append(all, warn(service.Service+" gives no dates", text,
-				"correct its address, or name another service with dockchain run --timestamp URL"))
+				"correct its address, or name another service with dockchain config set timestamp URL && dockchain restart"))
 		}
 	}
 	return all

@@ -49,6 +49,7 @@ func OwnKeeper(host string, isUnreachable bool, lacks []string) *Problem {
 	return &Problem{
 		Text:  text + " at the last check",
 		Cause: "it has no follow rule for that name, has lost files, or is still fetching",
-		Fix:   "on the keeper, run dockchain doctor and dockchain pin ls; leave this node running meanwhile",
+		Fix: "on the keeper, run dockchain doctor and dockchain pin ls, and dockchain fetch for an image that was " +
+			"removed there; leave this node running meanwhile",
 	}
 }

@@ -27,7 +27,8 @@ func Site(name string, members int, differ []string, searched time.Duration) *Pr
 		return &Problem{
 			Text:  "no other node has the secret of " + name,
 			Cause: "no other member was found, or its secret differs",
-			Fix:   same + "; if they do not find each other, use dockchain run --bootstrap HOST:PORT",
+			Fix: same + "; if they do not find each other, use " +
+				"dockchain config set bootstrap HOST:PORT && dockchain restart",
 		}
 	}
 	return nil

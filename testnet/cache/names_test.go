@@ -123,3 +123,19 @@ func TestRemovedImageIsNotCopiedAfterRestart(t *testing.T) {
 		wantForecast(t, site[0], map[string]string{app.Name: "safe"})
 	})
 }
+
+func TestRemovedTagIsNotCopiedBack(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site, app := w.Site(2, twoCopies), w.Registry.Push("org/app:1", 50_000)
+		latest := w.Registry.Tag("org/app:latest", app)
+		site[0].Pull(app.Name).WantImage(app)
+		site[0].Pull(latest.Name).WantImage(app)
+		time.Sleep(copyRounds)
+		removeImage(t, site[0], latest)
+		time.Sleep(copyRounds)
+		if _, err := site[0].API().Remove(t.Context(), api.RemoveRequest{Image: latest.Name, DryRun: true}); err == nil {
+			t.Error("the tag is back")
+		}
+	})
+}

@@ -37,11 +37,11 @@ func TestOverviewOfAuthorAndKeeper(t *testing.T) {
 		x.publish(x.w.Job(x.laptop.CIKey()), "app:2", x.image(100))
 		x.laptop.Restart()
 		time.Sleep(time.Minute)
-		want("after a job and a restart", "3 of 3, releases")
+		want("after a job and a restart", "3 of 3")
 
 		x.w.Partition(x.laptop)
 		time.Sleep(2 * time.Minute)
 		x.wantError(x.laptop.StartPublish("app:3", img).Wait().Err, "does not answer")
-		want("alone", "3 of 3, own keeper, releases, peers")
+		want("alone", "3 of 3, own keeper, peers")
 	})
 }

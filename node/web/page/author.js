@@ -87,5 +87,6 @@ export function ownKeeperCard({keeper, only_here: onlyHere, keeper_lacks: lacks}
     entryList([listEntry("keeper", make("bdi", {}, keeper.host),
       keeper.connected ? toned("yes", "connected") : toned("mind", "no contact"),
       smallPrint(answer))]),
-    lacks > 0 && [soft("Its rules may leave releases out. To keep all of them, run there:"), follow]);
+    lacks > 0 && [soft("Its rules may leave releases out. To keep all of them, run there:"), follow,
+      soft("An image that was removed there comes back only with dockchain fetch.")]);
 }

@@ -36,6 +36,11 @@ func (c *Copier) mayCopy(ref upstream.Ref, d digest.Digest) bool {
 		!c.deps.Tags.IsBanned(ref, d)
 }
 
+// isThisMachine reports whether ref means another registry on each machine.
+func (c *Copier) isThisMachine(ctx context.Context, ref upstream.Ref) bool {
+	return c.deps.Registries != nil && c.deps.Registries.IsThisMachine(ctx, ref)
+}
+
 // awaitDownload waits until no download of d runs, such as that of an early start.
 func (c *Copier) awaitDownload(ctx context.Context, d digest.Digest) error {
 	unlock, err := c.deps.Transfers.BlobLock.Lock(ctx, d.String())
@@ -96,16 +101,24 @@ func (c *Copier) recordCopy(img copiedImage) error {
 		}
 	}
 	if img.Renamed == c.deps.Tags.Renamed(img.ref) { // or the tags stand for other images there
-		for _, t := range slices.Concat(img.Tags, img.MoreTags) {
-			c.deps.Tags.AddCopy(img.ref, t, img.Root, img.holder, img.timeOf(c.deps.Clock, t.Age))
-		}
+		c.recordTags(img)
 	}
 	return nil
 }
 
-// isThisMachine reports whether ref means another registry on each machine.
-func (c *Copier) isThisMachine(ctx context.Context, ref upstream.Ref) bool {
-	return c.deps.Registries != nil && c.deps.Registries.IsThisMachine(ctx, ref)
+// recordTags takes the tags of img, except those that the user has removed here since the registry confirmed them.
+func (c *Copier) recordTags(img copiedImage) {
+	removedAt := map[string]time.Time{}
+	for _, name := range c.deps.Names() {
+		if name.Use.State == transfers.NameRemoved {
+			removedAt[name.Name] = name.At
+		}
+	}
+	for _, t := range slices.Concat(img.Tags, img.MoreTags) {
+		if at := img.timeOf(c.deps.Clock, t.Age); at.After(removedAt[img.ref.Repository()+":"+t.Tag]) {
+			c.deps.Tags.AddCopy(img.ref, t, img.Root, img.holder, at)
+		}
+	}
 }
 
 var errRemoved = errors.New("the image was removed here")

@@ -52,7 +52,7 @@ func (n nodeState) registryProblems() (all problemList) {
 			all.add("pulls", &health.Problem{
 				Text:  c.Host + " no longer accepts the node's login, so pulls of private images fail",
 				Cause: "the password or token has expired, or has lost a permission",
-				Fix:   "log in again as the node's user: docker login " + c.Host,
+				Fix:   "run docker login " + c.Host + " as the node's user, and pull again",
 			})
 		case state == registryLimited && !isLimited[c.Host]:
 			isLimited[c.Host] = true

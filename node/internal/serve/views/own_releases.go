@@ -13,8 +13,9 @@ import (
 
 // MissingReleases describes your own releases that are not on this disk, as after restoring a backup without images.
 type MissingReleases struct {
-	Count int      `json:"count"`
-	Refs  []string `json:"refs"` // their names, newest first, 100 at most
+	Count    int      `json:"count"`
+	Refs     []string `json:"refs"`                // their names, newest first, 100 at most
+	AtKeeper bool     `json:"at_keeper,omitempty"` // your keeper had them all when it was last asked
 }
 
 const maxMissingRefs = 100

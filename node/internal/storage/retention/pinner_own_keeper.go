@@ -127,6 +127,10 @@ func (pn *Pinner) askKeeper(ctx context.Context, r release, keeper peer.ID) bool
 	if _, isRefusal := errors.AsType[peerRefusal](err); err != nil && !isRefusal || errors.Is(err, peers.ErrBusy) {
 		return false
 	}
+	others, isCounted := pn.deps.PinState.otherHolders(r.infohash)
+	if err != nil && (!isCounted || others == 1 && pn.atKeeper.get(r.infohash, keeper).has) {
+		pn.setCopied(r.infohash, false, asked) // the known copy may have been the keeper's
+	}
 	pn.atKeeper.set(r.infohash, keeperAnswer{from: keeper, has: err == nil, asked: asked})
 	if err == nil && pn.hasPlatforms(ctx, r.infohash, nil) {
 		pn.setCopied(r.infohash, true, asked)

@@ -58,3 +58,15 @@ func TestOnlyTheKeepersAnswersCount(t *testing.T) {
 		}
 	})
 }
+
+func TestCopyEndsWithTheKeepers(t *testing.T) {
+	t.Parallel()
+	runNode(t, "no other holder", StorageConfig{}, func(t *testing.T, n *testNode) {
+		r := release{}
+		n.pinner.deps.Net = &fakeKeeper{Network: n.pinner.deps.Net, err: fakeRefusal{errors.New("no")}}
+		n.pinner.deps.Keeper = func() peer.ID { return "0" }
+		n.pinner.RecordCopy(r.infohash)
+		n.pinner.askKeeper(t.Context(), r, "0")
+		expect(t, "it is copied", n.pinner.isCopied(r), false)
+	})
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
@@ -237,8 +238,12 @@ func (r *removal) describe(has *liveSet) Removed {
 
 // namesOf returns the names under which a seeded image is listed.
 func (gc *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
-	for _, rel := range gc.releasesOf(ctx, rec.Infohash) {
-		names = append(names, gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+	releases := gc.releasesOf(ctx, rec.Infohash)
+	hasTag := slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent })
+	for _, rel := range releases {
+		if rel.IsCurrent || !hasTag { // a tag that has moved names another image
+			names = append(names, gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+		}
 	}
 	if len(names) > 0 {
 		return names

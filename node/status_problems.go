@@ -23,9 +23,7 @@ func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (v
 	}
 	s.Problems = health.Append(s.Problems, "own keeper", views.KeeperProblem(publishing))
 	networks, inNetworks := n.secondaries.states(ctx)
-	if n == n.secondaries.primary {
-		s.Problems = health.Append(s.Problems, "networks", inNetworks...)
-	}
+	s.Problems = health.Append(s.Problems, "networks", inNetworks...)
 	if s.Private != nil {
 		networks = append(networks, *s.Private)
 	}

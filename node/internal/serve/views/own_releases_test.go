@@ -26,9 +26,9 @@ func TestMissingReleases(t *testing.T) {
 	expect("all stored", nil)
 	a.Release(t, "2", lost)
 	a.Release(t, "3", lost)
-	expect("two lost", &MissingReleases{2, []string{"me/app:3", "me/app:2"}})
+	expect("two lost", &MissingReleases{Count: 2, Refs: []string{"me/app:3", "me/app:2"}})
 	a.Release(t, "3", stored)
-	expect("one replaced", &MissingReleases{1, []string{"me/app:2"}})
+	expect("one replaced", &MissingReleases{Count: 1, Refs: []string{"me/app:2"}})
 	if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, &ledger.Revoke{Repo: "app", Tag: "2"}); err != nil {
 		t.Fatal(err)
 	}

@@ -91,7 +91,7 @@ func TestCachedImageActions(t *testing.T) {
 	b.press(name)
 	b.holds("a choice of platforms", `document.querySelector(".sheet [aria-label=Platform]")`)
 	b.do("choosing arm64", chromedp.Focus(chromedp.CSS("[aria-label=Platform]")), chromedp.KeyEvent(kb.ArrowDown))
-	b.holds("no layers of amd64", `!document.querySelector(".layers tr")`)
+	b.says("not fetched") // the pin has stored this platform's manifest, but not its layers
 	b.press("Remove " + name)
 	b.press("Remove it")
 	b.lists("app:1")

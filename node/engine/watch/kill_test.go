@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -136,6 +137,7 @@ func TestKilled(t *testing.T) {
 		name string
 	}
 	var all []happened
+	var lives atomic.Int64
 	busy, done := make(chan struct{}), make(chan struct{})
 	live := func(id string) {
 		lines := life(time.Now(), id, 0)
@@ -144,6 +146,7 @@ func TestKilled(t *testing.T) {
 			all = append(all, happened{at, fmt.Sprint(at, id, action)})
 		}
 		m.say(lines...)
+		lives.Add(1)
 	}
 	go func() {
 		defer close(done)
@@ -167,7 +170,8 @@ func TestKilled(t *testing.T) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if i == 10 {
-			time.Sleep(3 * time.Second) // more happens than the Engine remembers
+			enough := lives.Load() + 75
+			await(t, "more events than the Engine remembers", func() bool { return lives.Load() >= enough })
 		}
 	}
 	close(busy)

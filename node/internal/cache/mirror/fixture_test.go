@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // fixture holds the services of an offline node.
@@ -74,3 +75,8 @@ func newFixture(t testing.TB) fixture {
 }
 
 var local = access.As(access.Local)
+
+func (p *Puller) goOnline(c *upstream.Client) {
+	p.deps.Registries = access.RegistriesOf(c)
+	p.deps.Client.deps.Registries = p.deps.Registries
+}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/registrytest"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -29,7 +28,7 @@ func TestWrongBytesDoNotAdoptAStoredBlob(t *testing.T) {
 	r, client := registrytest.New(t), upstream.New(upstream.Config{})
 	defer client.Close()
 	r.Blobs[blob.Digest.String()] = make([]byte, blob.Size)
-	f.Puller.deps.Registries = access.RegistriesOf(client)
+	f.Puller.goOnline(client)
 	l.ref = upstream.Ref{Host: r.Host, Repo: "org/app", Digest: blob.Digest}
 	want := f.Puller.deps.Site.Want(blob, f.Puller.termsFor(local, l.ref, blob), l.partial)
 	if err := l.download(t.Context(), want); !errors.Is(err, blobs.ErrDigestMismatch) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -30,7 +29,7 @@ func TestRegistryBlobKeepsIdentity(t *testing.T) {
 	c := upstream.New(upstream.Config{})
 	defer c.Close()
 	p := newFixture(t).Puller
-	p.deps.Registries = access.RegistriesOf(c)
+	p.goOnline(c)
 	ref := upstream.Ref{Host: s.Listener.Addr().String(), Repo: "app", Digest: digest.FromString("blob")}
 	who := local
 	who.Login = login.NewClient(ref.Repository(), "Bearer ann")

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -21,7 +22,9 @@ func alone(t *testing.T) *Sharer {
 	t.Helper()
 	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
 	deps := Deps{Me: l.Me, Store: l.Store, Ledger: l.Ledger, Transfers: l.Transfers, Catalog: l.Catalog}
-	deps.Puller = mirror.NewPuller(mirror.PullerDeps{Store: l.Store, Transfers: l.Transfers}, nodetest.DiscardLogger)
+	deps.Puller = mirror.NewPuller(mirror.PullerDeps{
+		Store: l.Store, Transfers: l.Transfers, Gates: seedtest.NewSeeder(t, l),
+	}, nodetest.DiscardLogger)
 	return New(deps, nodetest.DiscardLogger)
 }
 

@@ -42,7 +42,9 @@ func FuzzKeptPins(f *testing.F) {
 // A name that is followed names one author and one repository.
 func FuzzFollow(f *testing.F) {
 	l := authorlogtest.Open(f, nodetest.OpenStores(f), authorlogtest.Config{})
-	puller := mirror.NewPuller(mirror.PullerDeps{Store: l.Store, Transfers: l.Transfers, Catalog: l.Catalog}, nodetest.DiscardLogger)
+	puller := mirror.NewPuller(mirror.PullerDeps{
+		Store: l.Store, Transfers: l.Transfers, Catalog: l.Catalog, Gates: fakeSeeder{},
+	}, nodetest.DiscardLogger)
 	x := &Pinner{deps: PinnerDeps{Catalog: l.Catalog, Shares: l.Catalog.Shares, Puller: puller}}
 	for _, name := range []string{"quay.io/org/app", "Index.Docker.io:443/postgres:17", "me/app", "me/app:1", "me/app@sha256:", "alice/app", "me/team/app:v1"} {
 		f.Add(name)

@@ -21,7 +21,7 @@ func guessHints() map[string]string {
 		"login logout": "publishing needs no account; for other registries, your node uses the logins of docker login",
 		"ps exec":      "use docker for containers; to see what the node does: dockchain status",
 		"init keygen":  "the node creates its data and your keys when it first starts: dockchain run",
-		"pause resume": "to stop and continue transfers: dockchain limits --pause, and dockchain limits --resume",
+		"pause resume": "to pause traffic with peers: dockchain limits --pause; to go on: dockchain limits --resume",
 		"follow":       "to keep a repository's newest release: dockchain pin --follow NAME",
 	}
 }

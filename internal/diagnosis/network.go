@@ -26,7 +26,8 @@ func noPeers(f Facts) found {
 		cause = "the cluster has one machine, its DNS does not answer, or a firewall is in between"
 	}
 	return found{warn("not connected to any peer", cause,
-		"dockchain peers --connect MULTIADDR, or for every start: dockchain config set bootstrap MULTIADDR; "+
+		"dockchain peers --connect MULTIADDR, or for every start: "+
+			"dockchain config set bootstrap MULTIADDR && dockchain restart; "+
 			"on the other node, dockchain status --all shows its address")}
 }
 

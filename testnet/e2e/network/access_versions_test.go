@@ -3,9 +3,15 @@
 package network
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,6 +19,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -69,6 +76,7 @@ func TestAccessAfterUpgradeAndRollback(t *testing.T) {
 func TestAccessInMixedSite(t *testing.T) {
 	t.Parallel()
 	l := newVersionLab(t)
+	verified := l.verifiedRegistry()
 	site := []string{"--site", "team", "--site-secret", l.file("secret", "what only this team knows")}
 	old, current := l.machine(), l.machine()
 	old.start(l.old, site...)
@@ -86,14 +94,21 @@ func TestAccessInMixedSite(t *testing.T) {
 		l.wantOneCopy(closed)
 		private = append(private, closed)
 	}
-	fromOld, fromCurrent := l.image(l.public), l.image(l.public)
+	fromOld, fromCurrent, unverified := l.image(l.public), l.image(verified), l.image(l.public)
 	old.wantImages(fromOld)
-	current.wantImages(fromCurrent)
+	current.wantImages(fromCurrent, unverified)
 	l.wantPrivate(old, private...)
 	l.wantPrivate(current, private...)
 	l.inOutage(func() {
 		old.wantImages(fromCurrent)
 		current.wantImages(fromOld)
+		// The old member does not say whether it verifies this registry, which uses plain HTTP.
+		if len(old.pull(old, unverified, unverified.tag)) == 0 {
+			t.Error("the old member gets an unverified tag")
+		}
+		if old.gets(old, unverified) != len(unverified.Blobs) {
+			t.Error("the old member does not get that image by digest")
+		}
 	})
 }
 
@@ -102,6 +117,7 @@ type versionLab struct {
 	*serveLab
 	old, current    string // programs
 	public, private *fixture.Origin
+	ca              string // a file, if there is a verified registry
 	down            atomic.Bool
 	images          uint64
 }
@@ -130,14 +146,44 @@ func (l *versionLab) registry(needsLogin bool) *fixture.Origin {
 	o.Host = place.Addr.String()
 	// Only the public address needs tokens. The test pushes over loopback.
 	tokens := (&fixture.Origin{Server: &httptest.Server{URL: "http://" + o.Host}}).RequireTokens()
-	l.serve(place, o.Host+":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if l.down.Load() {
-			w.WriteHeader(http.StatusServiceUnavailable)
-		} else if !needsLogin || !tokens.Intercept(w, r) {
+	l.serve(place, o.Host+":80", l.unlessDown(func(w http.ResponseWriter, r *http.Request) {
+		if !needsLogin || !tokens.Intercept(w, r) {
 			o.Server.Config.Handler.ServeHTTP(w, r)
 		}
 	}))
 	return o
+}
+
+// verifiedRegistry adds a public registry with a certificate that all nodes trust. Call it before any node starts.
+func (l *versionLab) verifiedRegistry() *fixture.Origin {
+	o, place := fixture.NewOrigin(l.t), l.mustPlace(l.Public(netns.Link{}))
+	o.Host = place.Addr.String()
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	template := &x509.Certificate{IPAddresses: []net.IP{net.ParseIP(o.Host)}, NotAfter: time.Now().Add(time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	listener, listenErr := place.Listen(o.Host + ":443")
+	if err := errors.Join(err, listenErr); err != nil {
+		l.t.Fatal(err)
+	}
+	l.ca = l.file("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
+	server := &httptest.Server{
+		Listener: listener,
+		TLS:      &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}},
+		Config:   &http.Server{Handler: l.unlessDown(o.Server.Config.Handler.ServeHTTP)},
+	}
+	server.StartTLS()
+	l.t.Cleanup(server.Close)
+	return o
+}
+
+func (l *versionLab) unlessDown(serve http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if l.down.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		serve(w, r)
+	}
 }
 
 func (l *versionLab) inOutage(f func()) {
@@ -223,7 +269,7 @@ func (m *versionMachine) start(program string, args ...string) {
 	}
 	l := m.lab
 	config := l.file("config.toml", fmt.Sprintf("[upstream]\ninsecure = [%q, %q]\n", l.public.Host, l.private.Host))
-	within := append(m.place.Within(), "env", "DOCKER_CONFIG="+filepath.Dir(m.home))
+	within := append(m.place.Within(), "env", "DOCKER_CONFIG="+filepath.Dir(m.home), "SSL_CERT_FILE="+l.ca)
 	common := []string{"--config", config, "--registry", "127.0.0.1:5000", "--serve", "private", "--mainline-dht=false"}
 	m.Process = testnet.RunWithin(l.t, within, program, m.home, append(common, args...)...)
 }

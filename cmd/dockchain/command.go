@@ -85,7 +85,7 @@ type traits struct {
 	changesKeys bool
 	// leavesContent reports whether the entry names a text or an image that keepers do not store.
 	leavesContent func() bool
-	// notesCopies means that the command itself prints who has the result.
+	// notesCopies means that the command prints its own report of the copies on other nodes.
 	notesCopies bool
 	// syncsAlways checks that another node has the log, even if the command added no entry.
 	syncsAlways bool

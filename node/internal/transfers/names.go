@@ -138,8 +138,8 @@ func (p *PullList) recordPull(o *TrackedPull, isUse bool) {
 	p.recordServed(name, d, isUse)
 }
 
-// resolvedName returns the name and image that who has looked up before it asked for the manifest d as target. If
-// there are none, it returns target and d. The caller holds mu.
+// resolvedName returns the name and root digest of the client's latest tag lookup that contains manifest d. If
+// there is none, or target is a tag, it returns target and d. The caller holds mu.
 func (p *PullList) resolvedName(who clientID, repo, target string, d digest.Digest) (string, digest.Digest) {
 	if targetDigest(target) != "" && p.imageHasBlob != nil {
 		for _, l := range slices.Backward(p.tagLookups) {

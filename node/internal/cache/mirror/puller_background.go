@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// HasBytes reports whether the node or containerd stores blob, whoever may read it.
+// HasBytes reports whether the node or containerd stores blob. It does not check access.
 func (p *Puller) HasBytes(blob image.Descriptor) bool {
 	return p.HasLayer(blob) || p.isInContainerd(blob)
 }

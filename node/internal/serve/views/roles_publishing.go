@@ -39,7 +39,7 @@ type OwnRepository struct {
 	KeeperLacksTags []string  `json:"keeper_lacks_tags,omitempty"` // the newest 5
 }
 
-// OwnKeeper is what the node has learned about your keeper since it started.
+// OwnKeeper describes your keeper's last known state. A restart of this node resets it.
 type OwnKeeper struct {
 	Host       string    `json:"host"`
 	Connected  bool      `json:"connected"`

@@ -87,7 +87,7 @@ func (pn *Pinner) ownReleases(ctx context.Context) ([]release, error) {
 	return slices.DeleteFunc(own, func(r release) bool { return !pn.hasPlatforms(ctx, r.infohash, nil) }), err
 }
 
-// TagCopies says who is known to hold the current release of one of the user's tags.
+// TagCopies describes the known copies of a tag's current release.
 type TagCopies struct {
 	Repo, Tag   string
 	Created     time.Time

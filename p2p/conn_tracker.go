@@ -69,7 +69,17 @@ func (w *trackedConn) release() {
 
 func (w *trackedConn) touch() { w.progress.Add(1) }
 
-func (w *trackedConn) activity() uint64 { return statsOf(w.conn).received + w.progress.Load() }
+func (w *trackedConn) activity() (received, sent uint64) {
+	stats := statsOf(w.conn)
+	return stats.received + w.progress.Load(), stats.sent
+}
+
+// heartbeat opens and resets a stream. A ping would not do, because yamux sends none while the last is unanswered.
+func (w *trackedConn) heartbeat(ctx context.Context) {
+	if s, err := w.conn.NewStream(network.WithAllowLimitedConn(ctx, "heartbeat")); err == nil {
+		_ = s.Reset()
+	}
+}
 
 func (w *trackedConn) probe(ctx context.Context) {
 	if !probeConn(ctx, w.conn) {

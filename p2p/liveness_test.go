@@ -14,11 +14,15 @@ import (
 )
 
 type fakeTarget struct {
-	delay            time.Duration // until a probe is answered
-	received, probes atomic.Uint64
+	delay                        time.Duration // until a probe is answered
+	received, probes, heartbeats atomic.Uint64
 }
 
-func (f *fakeTarget) activity() uint64 { return f.received.Load() }
+func (f *fakeTarget) activity() (received, sent uint64) {
+	return f.received.Load(), f.probes.Load() + f.heartbeats.Load()
+}
+
+func (f *fakeTarget) heartbeat(context.Context) { f.heartbeats.Add(1) }
 
 func (f *fakeTarget) probe(ctx context.Context) {
 	f.probes.Add(1)
@@ -53,6 +57,9 @@ func TestWatchLiveness(t *testing.T) {
 				dead := watchLiveness(ctx, f)
 				if dead != c.dead || (f.probes.Load() > 0) != c.probed || dead && time.Since(start) > 10*time.Second {
 					t.Errorf("dead = %t after %s and %d probes", dead, time.Since(start), f.probes.Load())
+				}
+				if _, sent := f.activity(); !dead && (sent < 7 || sent > 15) {
+					t.Errorf("the peer hears from this end %d times in a minute", sent)
 				}
 			})
 		})

@@ -16,8 +16,8 @@ import (
 
 // connStats is what a connection's transport measures by itself.
 type connStats struct {
-	received uint64        // bytes, of all streams and control frames
-	rtt      time.Duration // moving average; 0 until measured
+	received, sent uint64        // bytes, of all streams and control frames
+	rtt            time.Duration // moving average; 0 until measured
 }
 
 func statsOf(c network.Conn) connStats {
@@ -25,10 +25,10 @@ func statsOf(c network.Conn) connStats {
 	var q *quic.Conn
 	switch {
 	case c.As(&m):
-		return connStats{m.received.Load(), m.session.RTT()}
+		return connStats{m.received.Load(), m.sent.Load(), m.session.RTT()}
 	case c.As(&q):
 		s := q.ConnectionStats()
-		return connStats{s.BytesReceived, s.SmoothedRTT}
+		return connStats{s.BytesReceived, s.BytesSent, s.SmoothedRTT}
 	}
 	return connStats{}
 }

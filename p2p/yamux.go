@@ -33,7 +33,7 @@ func (muxer) NewConn(nc net.Conn, isServer bool, scope network.PeerScope) (_ net
 		t.MaxStreamWindowSize = t.InitialStreamWindowSize
 	}
 	c := &muxedConn{scope: scope}
-	if c.MuxedConn, err = t.NewConn(meteredConn{nc, &c.received}, isServer, scope); err != nil {
+	if c.MuxedConn, err = t.NewConn(meteredConn{nc, &c.received, &c.sent}, isServer, scope); err != nil {
 		return nil, err
 	}
 	c.MuxedConn.As(&c.session)
@@ -42,9 +42,10 @@ func (muxer) NewConn(nc net.Conn, isServer bool, scope network.PeerScope) (_ net
 
 type muxedConn struct {
 	network.MuxedConn
-	session  *yamux.Session
-	scope    network.PeerScope // accounts for the memory of receive windows; may be nil
-	received atomic.Uint64     // bytes
+	session *yamux.Session
+	scope   network.PeerScope // accounts for the memory of receive windows; may be nil
+
+	received, sent atomic.Uint64 // bytes
 }
 
 // As implements network.MuxedConn.
@@ -60,14 +61,20 @@ func (c *muxedConn) As(target any) bool {
 // under a mutex until the peer has read the current frame.
 func (c *muxedConn) CloseWithError(network.ConnErrorCode) error { return c.Close() }
 
-// A meteredConn counts the bytes that are read from it.
+// A meteredConn counts the bytes that are read and written.
 type meteredConn struct {
 	net.Conn
-	received *atomic.Uint64
+	received, sent *atomic.Uint64
 }
 
 func (c meteredConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.received.Add(uint64(n))
+	return n, err
+}
+
+func (c meteredConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	c.sent.Add(uint64(n))
 	return n, err
 }

@@ -55,6 +55,7 @@ func TestGzipUpdates(t *testing.T) {
 		"slow link":        {released("app:1"), 1e6, 1, true},
 		"thin link":        {released("app:1"), 8000, 1, true},
 		"unrelated layer":  {released("app:1"), 1e6, 2, false},
+		"thin, unrelated":  {released("app:1"), 16000, 2, false},
 		"other repository": {released("other:1"), 1e6, 1, false},
 		"revoked": {func(x *team, user *world.Member, base *world.Image) {
 			released("app:1")(x, user, base)
@@ -80,6 +81,11 @@ func TestGzipUpdates(t *testing.T) {
 				} {
 					if c.reuses && (n[0] > 400_000 || n[1] < 2_100_000) || !c.reuses && (n[0] > 2_520_000 || n[1] > 10_000) {
 						t.Errorf("%s: %d bytes are sent, and %d reused", way, n[0], n[1])
+					}
+				}
+				for _, m := range []*world.Member{x.laptop, x.server, user} {
+					if dead := m.Node.Host().Stats().DeadConns; dead > 0 {
+						t.Errorf("%s has closed %d working connections", m, dead)
 					}
 				}
 			})

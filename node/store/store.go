@@ -158,7 +158,7 @@ func openAs(dir string, p profile, log *slog.Logger, l schema) (_ *Store, err er
 		return nil, err
 	}
 	s.discardSetAside()
-	if err := removeBadAuxiliaryFiles(s.disk.records()); err != nil {
+	if err := errors.Join(removeBadAuxiliaryFiles(s.disk.records()), removeEmptyFiles(s.disk.records())); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	// After a crash, Badger cannot open read-only, and the attempt would leak its goroutines and caches.

@@ -85,7 +85,11 @@ func (v *request) sendAuthorized(req *http.Request, isOwn bool, send login.Send)
 		v.sent |= login.SentClient
 		return v.keys.DoAs(*v.client, req, v.scope, send)
 	}
-	res, loggedIn, err := v.keys.Do(req, v.scope, send)
+	do := v.keys.Do
+	if v.isFresh {
+		do = v.keys.DoFresh
+	}
+	res, loggedIn, err := do(req, v.scope, send)
 	if loggedIn || isOwn && v.hasFixedCredentials(v.to) {
 		v.sent |= login.SentNode
 		if !isOwn {

@@ -28,6 +28,7 @@ type request struct {
 	ctx      context.Context
 	to       endpoint
 	client   *login.Client // whose credentials to send; nil for the node's
+	isFresh  bool          // cached tokens are ignored
 	method   string
 	path     string // URL path and query
 	header   http.Header
@@ -60,6 +61,7 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		header:     call.header,
 		scope:      p.pullScope(repo),
 		client:     call.client,
+		isFresh:    c.identity.Fresh,
 		limitKey:   limitKey{call.method + " " + call.kind, p.prefix + repo},
 		byDigest:   call.byDigest(),
 		ranged:     call.ranged,

@@ -158,3 +158,39 @@ func TestRejectedLoginShowsInNewRepository(t *testing.T) {
 		}
 	})
 }
+
+// A token outlives the login that obtained it. Some token servers also answer 401 to a login that lacks one repository.
+func TestRejectedLoginWithValidToken(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.Login("bob"))[0]
+		old, fresh := w.Registry.PushPrivate("team/old:1", "bob"), w.Registry.PushPrivate("team/new:1", "bob")
+		want := func(after string, isReported bool) {
+			time.Sleep(11 * time.Second)
+			s, err := m.API().Status(t.Context())
+			if err != nil || strings.Contains(fmt.Sprint(s.Problems), "the node's login") != isReported {
+				t.Errorf("after %s: %v, %v", after, s.Problems, err)
+			}
+		}
+		refuseTokens := func(repo string) (undo func()) {
+			return w.Registry.Refuse("tokens for "+repo, http.StatusUnauthorized, func(r *http.Request) bool {
+				return strings.Contains(r.FormValue("scope"), repo)
+			})
+		}
+		m.Pull(old.Name).WantImage(old)
+		refuseTokens("team/typo")
+		m.Pull(world.RegistryName + "/team/typo:1").WantNothing()
+		want("a mistyped name", false)
+
+		undo := refuseTokens("team/")
+		m.Pull(fresh.Name).WantNothing()
+		want("a rejection", true)
+		second := w.Registry.PushPrivate("team/old:2", "bob")
+		m.Pull(second.Name).WantImage(second)
+		want("a pull with the old token", true)
+
+		undo()
+		m.Pull(fresh.Name).WantImage(fresh)
+		want("an accepted login", false)
+	})
+}

@@ -144,7 +144,15 @@ type Send func(*http.Request) (*http.Response, error)
 // their destination. loggedIn says whether the accepted request carried a login, or a token that was obtained with one.
 func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
 	u := tokenKey{originOf(req.URL), scope}
-	sent := k.cachedToken(u, req.URL)
+	return k.do(req, u, k.cachedToken(u, req.URL), send)
+}
+
+// DoFresh is like Do, but logs in even if a token is cached.
+func (k *Authorizer) DoFresh(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
+	return k.do(req, tokenKey{originOf(req.URL), scope}, token{}, send)
+}
+
+func (k *Authorizer) do(req *http.Request, u tokenKey, sent token, send Send) (_ *http.Response, loggedIn bool, _ error) {
 	res, err := send(withAuthorization(req, sent.header))
 	if err != nil || res.StatusCode < http.StatusBadRequest {
 		return res, sent.secret != Secret{}, err

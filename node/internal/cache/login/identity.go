@@ -6,6 +6,8 @@ import "sync/atomic"
 type Identity struct {
 	Node   bool   // the node's logins, client certificates and configured headers
 	Client Client // replaces the node's logins for its repository, if it has credentials; needs Node
+	// Fresh ignores the node's cached tokens, which outlive a revoked login. Other requests keep using them.
+	Fresh bool
 }
 
 // Key is equal for identities that send the same credentials. It does not reveal them.

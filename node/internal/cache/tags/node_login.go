@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -17,40 +18,50 @@ import (
 // loginCheckInterval limits how often mistyped names cause a check of the node's login.
 const loginCheckInterval = 10 * time.Second
 
-// recordLogin records whether the registry still accepts the node's login. Only a private repository that the login has
-// read shows that, because registries also refuse mistyped names. Any other result is only a reason to check.
+// recordLogin records whether the registry still accepts the node's login. Only a refusal of a private repository that
+// the login has read is proof. Any other result is a reason to check: registries also refuse mistyped names, and accept
+// the tokens of a revoked login until they expire.
 func (ts *Resolver) recordLogin(who access.Requester, ref upstream.Ref, r result) {
-	res := response.Of(r.err)
-	isRejected := r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden)
-	wasRejected := ts.health.state(ref).rejectsLogin()
+	isRejected, wasRejected := r.isRejection(), ts.health.state(ref).rejectsLogin()
+	isRelevant := isRejected || wasRejected && r.outcome == answered
+	if !isRelevant || who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref) {
+		return
+	}
+	isPrivate := ts.memory.get(ref.Repository()).neededLogin() && !ts.deps.Restricted.Has(ref)
+	key := fmt.Sprint("login ", access.HostOf(ref), " ", isRejected)
 	switch {
-	case !isRejected && (r.outcome != answered || !wasRejected):
-	case who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref):
-	case ts.memory.get(ref.Repository()).neededLogin() && !ts.deps.Restricted.Has(ref):
-		ts.health.setRejectsLogin(ref, isRejected)
-	case isRejected != wasRejected:
-		ts.startLoginCheck(ref, isRejected)
+	case isPrivate && isRejected:
+		ts.health.setRejectsLogin(ref, true)
+	case isPrivate, isRejected != wasRejected && !ts.loginChecks.Active(key, time.Now()):
+		ts.loginChecks.Set(key, time.Now().Add(loginCheckInterval))
+		ts.startLoginCheck(key, ref)
 	}
 }
 
-// startLoginCheck asks ref's registry in the background for the last private image that the node's login has read.
-func (ts *Resolver) startLoginCheck(ref upstream.Ref, seemsRejected bool) {
-	key := fmt.Sprint("login ", access.HostOf(ref), " ", seemsRejected)
-	if ts.loginChecks.Active(key, time.Now()) {
-		return
-	}
-	ts.loginChecks.Set(key, time.Now().Add(loginCheckInterval))
+// isRejection reports whether r refuses the request's credentials, rather than the image.
+func (r result) isRejection() bool {
+	res := response.Of(r.err)
+	return r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden)
+}
+
+// startLoginCheck logs in to ref's registry in the background, and asks for the last private image that the node's login
+// has read, if possible in ref's repository. Concurrent calls with one key share a check.
+func (ts *Resolver) startLoginCheck(key string, ref upstream.Ref) {
 	controls := slices.DeleteFunc(ts.memory.privateImages(ref), ts.deps.Restricted.Has)
 	if len(controls) == 0 {
 		return
 	}
+	control := controls[max(0, slices.IndexFunc(controls, func(c upstream.Ref) bool { return c.Repo == ref.Repo }))]
 	// The task ends by itself.
 	_, _, _ = ts.probes.Join(key, func() any { return nil }, func(ctx context.Context, _ *transfers.Task[any]) error {
 		ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), classifyTimeout)
 		defer cancel()
-		err := ts.checkManifest(ctx, access.As(access.Local), controls[0])
-		if !ts.memory.IsPartOfOutage(controls[0], err) {
-			ts.recordLogin(access.As(access.Local), controls[0], result{outcome: outcomeOf(err), err: err})
+		_, _, err := ts.deps.Source.Check(ctx, login.Identity{Node: true, Fresh: true}, control, access.ReadManifest)
+		switch r := (result{outcome: outcomeOf(err), err: err}); {
+		case r.outcome == answered, r.outcome == missing:
+			ts.health.setRejectsLogin(ref, false)
+		case r.isRejection() && !ts.memory.IsPartOfOutage(control, err):
+			ts.health.setRejectsLogin(ref, true)
 		}
 		return nil
 	})

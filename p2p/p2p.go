@@ -56,7 +56,8 @@
 //
 // A connection in use is probed after 3 seconds of silence, and closed after 10. A dead idle one is closed after 45 to
 // 70. With more than 32 peers, a node closes connections that it dialled and has not used for 5 to 10 minutes. It keeps
-// neighbours, members, bootstrap nodes, relays, and the peers that gossip and the DHT need.
+// neighbours, members, bootstrap nodes, relays, and the peers that gossip and the DHT need. An end that has sent nothing
+// on a connection in use for 5 seconds sends a heartbeat: a stream that it resets at once.
 //
 // # Plain streams
 //

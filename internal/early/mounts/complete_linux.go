@@ -1,7 +1,6 @@
 package mounts
 
 import (
-	"archive/tar"
 	"cmp"
 	"crypto/rand"
 	"errors"
@@ -139,12 +138,7 @@ func (c *completeLayers) Mount(
 		return err
 	}
 	tree.ForContainerd(isFirst)
-	lowers = sync.OnceValues(lowers)
-	tree.Inherit(func(name string) *tar.Header {
-		var dirs []string
-		dirs, err = lowers()
-		return findDir(dirs, name)
-	})
+	err = inheritDirs(tree, lowers)
 	if err := cmp.Or(err, tree.Inexact(), tree.Nest("diff", nil)); err != nil {
 		return err
 	}

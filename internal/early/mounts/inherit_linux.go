@@ -2,22 +2,42 @@ package mounts
 
 import (
 	"archive/tar"
+	"cmp"
 	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dockchains/dockchain/internal/early/layerindex"
 )
+
+// inheritDirs completes the directories that tree does not list from the layers below. It calls lowers only if there
+// are such directories.
+func inheritDirs(tree *layerindex.Tree, lowers func() ([]string, error)) (first error) {
+	lowers = sync.OnceValues(lowers)
+	tree.Inherit(func(name string) *tar.Header {
+		dirs, lowersErr := lowers()
+		h, err := findDir(dirs, name)
+		first = cmp.Or(first, lowersErr, err)
+		return h
+	})
+	return first
+}
 
 // findDir describes the directory name in the first of the layers lowers that has that name. It returns nil if there is
 // none, or if the name is not a directory there.
-func findDir(lowers []string, name string) *tar.Header {
+func findDir(lowers []string, name string) (*tar.Header, error) {
 	for _, lower := range lowers {
-		if h, err := statDir(lower, name); !errors.Is(err, unix.ENOENT) {
-			return h
+		switch h, err := statDir(lower, name); {
+		case errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
+			return nil, nil
+		case !errors.Is(err, unix.ENOENT):
+			return h, err
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // statDir describes a directory of the layer in root. Symbolic links cannot lead out of the layer.
@@ -28,7 +48,11 @@ func statDir(root, name string) (*tar.Header, error) {
 		return nil, err
 	}
 	defer unix.Close(rootFD)
-	fd, err := unix.Openat2(rootFD, name, &unix.OpenHow{Flags: flags, Resolve: unix.RESOLVE_IN_ROOT})
+	how := &unix.OpenHow{Flags: flags, Resolve: unix.RESOLVE_IN_ROOT}
+	fd, err := unix.Openat2(rootFD, name, how)
+	for errors.Is(err, unix.EAGAIN) { // a rename or a mount anywhere on the machine has raced with a ".." in a link
+		fd, err = unix.Openat2(rootFD, name, how)
+	}
 	if err != nil {
 		return nil, err
 	}

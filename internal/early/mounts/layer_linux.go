@@ -1,7 +1,6 @@
 package mounts
 
 import (
-	"archive/tar"
 	"cmp"
 	"context"
 	"errors"
@@ -163,7 +162,9 @@ func (s *service) writeImage(l *layer, index []byte) error {
 	if l.Chain != "" {
 		tree.ForContainerd(len(lowers) == 0)
 	}
-	tree.Inherit(func(name string) *tar.Header { return findDir(lowers, name) })
+	if err := inheritDirs(tree, func() ([]string, error) { return lowers, nil }); err != nil {
+		return err
+	}
 	l.Inexact = l.Chain != "" && tree.Inexact() != nil
 	if err := tree.Nest("diff", podmanFiles(l, below)); err != nil {
 		return err

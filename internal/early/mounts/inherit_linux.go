@@ -4,10 +4,13 @@ import (
 	"archive/tar"
 	"cmp"
 	"errors"
+	"fmt"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
+	continuity "github.com/containerd/continuity/fs"
 	"golang.org/x/sys/unix"
 
 	"github.com/dockchains/dockchain/internal/early/layerindex"
@@ -31,28 +34,42 @@ func inheritDirs(tree *layerindex.Tree, lowers func() ([]string, error)) (first 
 func findDir(lowers []string, name string) (*tar.Header, error) {
 	for _, lower := range lowers {
 		switch h, err := statDir(lower, name); {
+		case err == nil:
+			return h, nil
 		case errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
 			return nil, nil
 		case !errors.Is(err, unix.ENOENT):
-			return h, err
+			return nil, fmt.Errorf("reading the directory %q of %s: %w", name, lower, err)
 		}
 	}
 	return nil, nil
 }
 
-// statDir describes a directory of the layer in root. Symbolic links cannot lead out of the layer.
-func statDir(root, name string) (*tar.Header, error) {
+// openDir opens a directory of the layer in root. Symbolic links cannot lead out of the layer. They are resolved as
+// containerd does it, because the kernel gives up on ".." during any rename on the machine.
+func openDir(root, name string) (fd int, err error) {
 	const flags = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC
 	rootFD, err := unix.Open(root, flags, 0)
 	if err != nil {
-		return nil, err
+		return -1, err
 	}
 	defer unix.Close(rootFD)
-	how := &unix.OpenHow{Flags: flags, Resolve: unix.RESOLVE_IN_ROOT}
-	fd, err := unix.Openat2(rootFD, name, how)
-	for errors.Is(err, unix.EAGAIN) { // a rename or a mount anywhere on the machine has raced with a ".." in a link
-		fd, err = unix.Openat2(rootFD, name, how)
+	how := &unix.OpenHow{Flags: flags, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_SYMLINKS}
+	fd, err = unix.Openat2(rootFD, name, how)
+	if !errors.Is(err, unix.ELOOP) {
+		return fd, err
 	}
+	resolved, err := continuity.RootPath(root, name)
+	if err != nil {
+		errno, _ := errors.AsType[unix.Errno](err)
+		return -1, cmp.Or(errno, unix.ELOOP) // its error for too many links has no number
+	}
+	return unix.Openat2(rootFD, "."+strings.TrimPrefix(resolved, filepath.Clean(root)), how)
+}
+
+// statDir describes a directory of the layer in root.
+func statDir(root, name string) (*tar.Header, error) {
+	fd, err := openDir(root, name)
 	if err != nil {
 		return nil, err
 	}

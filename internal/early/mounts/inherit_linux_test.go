@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -29,5 +30,37 @@ func TestFindDirDuringRenames(t *testing.T) {
 		if h, err := findDir([]string{upper, lower}, "a/dir"); h == nil {
 			t.Fatalf("attempt %d finds no directory: %v", i, err)
 		}
+	}
+}
+
+func TestFindDirResolvesLinksAsContainerd(t *testing.T) {
+	outside := t.TempDir()
+	for target, isFound := range map[string]bool{
+		"/real":                    true,
+		"../../real":               true,
+		"missing/../real":          true,
+		"..":                       true,
+		"../link":                  false,
+		"file":                     false,
+		"file/below":               false,
+		outside:                    false,
+		"../../../../.." + outside: false,
+	} {
+		layer := t.TempDir()
+		err := errors.Join(os.Mkdir(layer+"/real", 0o700), os.WriteFile(layer+"/file", nil, 0o600),
+			os.Symlink(target, layer+"/link"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if h, err := findDir([]string{layer}, "link"); err != nil || (h != nil) != isFound {
+			t.Errorf("a link to %s gives %v, %v", target, h, err)
+		}
+	}
+}
+
+func TestFindDirErrorNamesDirectory(t *testing.T) {
+	name := strings.Repeat("long", 100)
+	if _, err := findDir([]string{t.TempDir()}, name); err == nil || !strings.Contains(err.Error(), name) {
+		t.Errorf("the error is %v", err)
 	}
 }

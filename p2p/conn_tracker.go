@@ -76,7 +76,7 @@ func (w *trackedConn) activity() (received, sent uint64) {
 
 // heartbeat opens and resets a stream. A ping would not do, because yamux sends none while the last is unanswered.
 func (w *trackedConn) heartbeat(ctx context.Context) {
-	if s, err := w.conn.NewStream(network.WithAllowLimitedConn(ctx, "heartbeat")); err == nil {
+	if s, err := w.conn.NewStream(allowRelay(ctx, "heartbeat")); err == nil {
 		_ = s.Reset()
 	}
 }

@@ -96,7 +96,8 @@ func (s *serverSession) recordRefusal(q request, err error) {
 	}
 	reason := strings.Replace(err.Error(), errdefs.ErrNotFollowed.Error(), "this node had no follow rule", 1)
 	s.server.refused.add(author, s.isProved || errors.Is(err, errdefs.ErrOldKey), reason)
-	if s.isProved || s.server.strangers.Allow() {
+	mayLog := s.isProved || s.server.strangers.Allow()
+	if mayLog {
 		s.server.log.Warn("refused a signer", "peer", s.from, "author", author, "err", err)
 	}
 }

@@ -165,13 +165,6 @@ func TestRejectedLoginWithValidToken(t *testing.T) {
 		w := world.New(t)
 		m := w.Site(1, world.Login("bob"))[0]
 		old, fresh := w.Registry.PushPrivate("team/old:1", "bob"), w.Registry.PushPrivate("team/new:1", "bob")
-		want := func(after string, isReported bool) {
-			time.Sleep(11 * time.Second)
-			s, err := m.API().Status(t.Context())
-			if err != nil || strings.Contains(fmt.Sprint(s.Problems), "the node's login") != isReported {
-				t.Errorf("after %s: %v, %v", after, s.Problems, err)
-			}
-		}
 		refuseTokens := func(repo string) (undo func()) {
 			return w.Registry.Refuse("tokens for "+repo, http.StatusUnauthorized, func(r *http.Request) bool {
 				return strings.Contains(r.FormValue("scope"), repo)
@@ -180,17 +173,66 @@ func TestRejectedLoginWithValidToken(t *testing.T) {
 		m.Pull(old.Name).WantImage(old)
 		refuseTokens("team/typo")
 		m.Pull(world.RegistryName + "/team/typo:1").WantNothing()
-		want("a mistyped name", false)
+		wantLoginWarning(t, m, "a mistyped name", false)
 
 		undo := refuseTokens("team/")
 		m.Pull(fresh.Name).WantNothing()
-		want("a rejection", true)
+		wantLoginWarning(t, m, "a rejection", true)
 		second := w.Registry.PushPrivate("team/old:2", "bob")
 		m.Pull(second.Name).WantImage(second)
-		want("a pull with the old token", true)
+		wantLoginWarning(t, m, "a pull with the old token", true)
 
 		undo()
 		m.Pull(fresh.Name).WantImage(fresh)
-		want("an accepted login", false)
+		wantLoginWarning(t, m, "an accepted login", false)
 	})
+}
+
+// After a rejection the node asks anonymously, and some registries then hide their private images behind 404.
+func TestRejectedLoginBehindNotFound(t *testing.T) {
+	for _, name := range []string{"team/old:2", "team/new:1"} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				m := w.Site(1, world.Login("bob"))[0]
+				old, next := w.Registry.PushPrivate("team/old:1", "bob"), w.Registry.PushPrivate(name, "bob")
+				w.Registry.Refuse("anonymous tokens", http.StatusNotFound, func(r *http.Request) bool {
+					return strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ") && w.Registry.UserOf(r) == ""
+				})
+				refuseLogin := func(repo string) (undo func()) {
+					return w.Registry.Refuse("logins for "+repo, http.StatusUnauthorized, func(r *http.Request) bool {
+						return r.Header.Get("Authorization") != "" && strings.Contains(r.FormValue("scope"), repo)
+					})
+				}
+				m.Pull(old.Name).WantImage(old)
+				refuseLogin("team/typo")
+				m.Pull(world.RegistryName + "/team/typo:1").WantNothing()
+				m.Pull(world.RegistryName + "/team/old:typo").WantNothing()
+				wantLoginWarning(t, m, "mistyped names", false)
+
+				undo := refuseLogin("team/")
+				time.Sleep(10 * time.Minute) // the token expires
+				m.Pull(next.Name).WantNothing()
+				wantLoginWarning(t, m, "a rejection", true)
+				public := w.Registry.Push("org/public:1", 100)
+				m.Pull(public.Name).WantImage(public)
+				wantLoginWarning(t, m, "a public pull", true)
+
+				undo()
+				time.Sleep(2 * time.Minute) // the lockout ends
+				m.Pull(next.Name).WantImage(next)
+				wantLoginWarning(t, m, "an accepted login", false)
+			})
+		})
+	}
+}
+
+// wantLoginWarning checks m's status once the next check of its login is allowed.
+func wantLoginWarning(t *sim.T, m *world.Member, after string, want bool) {
+	t.Helper()
+	time.Sleep(11 * time.Second)
+	s, err := m.API().Status(t.Context())
+	if err != nil || strings.Contains(fmt.Sprint(s.Problems), "the node's login") != want {
+		t.Errorf("after %s: %v, %v", after, s.Problems, err)
+	}
 }

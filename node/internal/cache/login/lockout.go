@@ -3,6 +3,7 @@ package login
 import (
 	"errors"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -42,6 +43,17 @@ func (k *Authorizer) authorizeUnlessLockedOut(
 		k.lockouts.Set(key, lockout{err, length, k.cfg.Now().Add(length)})
 	}
 	return t, err
+}
+
+// IsLockedOut reports whether there are logins for target, and its token server has just rejected each for scope.
+func (k *Authorizer) IsLockedOut(target *url.URL, scope string) bool {
+	logins, _ := k.Logins(target) // an unreadable login was not rejected
+	for _, secret := range logins {
+		if l, _ := k.lockouts.Peek(loginKey{tokenKey{originOf(target), scope}, secret}); !l.until.After(k.cfg.Now()) {
+			return false
+		}
+	}
+	return len(logins) > 0
 }
 
 // expiryOf returns when to stop using t. A token that stands in for a locked-out login ends with the lockout, because

@@ -41,7 +41,8 @@ func (ts *Resolver) recordLogin(who access.Requester, ref upstream.Ref, r result
 // isRejection reports whether r refuses the request's credentials, rather than the image.
 func (r result) isRejection() bool {
 	res := response.Of(r.err)
-	return r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden)
+	return r.outcome == missing && res.LoginRejected ||
+		r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden)
 }
 
 // startLoginCheck logs in to ref's registry in the background, and asks for the last private image that the node's login
@@ -58,7 +59,7 @@ func (ts *Resolver) startLoginCheck(key string, ref upstream.Ref) {
 		defer cancel()
 		_, _, err := ts.deps.Source.Check(ctx, login.Identity{Node: true, Fresh: true}, control, access.ReadManifest)
 		switch r := (result{outcome: outcomeOf(err), err: err}); {
-		case r.outcome == answered, r.outcome == missing:
+		case r.outcome == answered, r.outcome == missing && !r.isRejection():
 			ts.health.setRejectsLogin(ref, false)
 		case r.isRejection() && !ts.memory.IsPartOfOutage(control, err):
 			ts.health.setRejectsLogin(ref, true)

@@ -71,7 +71,7 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		err = errorFromResponse(res)
 	}
 	if e, ok := errors.AsType[*response.Error](err); ok && e.Status == http.StatusNotFound && v.client == nil {
-		e.LoginRejected = v.keys.IsLockedOut(v.url(v.schemes()[0]), v.scope)
+		e.LoginRejected = v.keys.WasRejected(v.url(v.schemes()[0]), v.scope)
 	}
 	if errors.Is(err, ErrRateLimited) && c.identity.Client.Repository() != "" && !p.optional {
 		v.learnChallenge() // the client's own login may have a higher limit

@@ -144,15 +144,7 @@ type Send func(*http.Request) (*http.Response, error)
 // their destination. loggedIn says whether the accepted request carried a login, or a token that was obtained with one.
 func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
 	u := tokenKey{originOf(req.URL), scope}
-	return k.do(req, u, k.cachedToken(u, req.URL), send)
-}
-
-// DoFresh is like Do, but logs in even if a token is cached.
-func (k *Authorizer) DoFresh(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
-	return k.do(req, tokenKey{originOf(req.URL), scope}, token{}, send)
-}
-
-func (k *Authorizer) do(req *http.Request, u tokenKey, sent token, send Send) (_ *http.Response, loggedIn bool, _ error) {
+	sent := k.cachedToken(u, req.URL)
 	res, err := send(withAuthorization(req, sent.header))
 	if err != nil || res.StatusCode < http.StatusBadRequest {
 		return res, sent.secret != Secret{}, err
@@ -182,6 +174,13 @@ func (k *Authorizer) do(req *http.Request, u tokenKey, sent token, send Send) (_
 		return nil, false, reason
 	}
 	return res, loggedIn, err
+}
+
+// DoFresh is like Do, but neither uses nor replaces the cached tokens.
+func (k *Authorizer) DoFresh(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
+	fresh := *k
+	fresh.tokens = cache.New[tokenKey, token](1)
+	return fresh.Do(req, scope, send)
 }
 
 // shouldTryNextLogin reports whether other credentials might change a response with the given status code. Registries

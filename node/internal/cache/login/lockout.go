@@ -41,15 +41,17 @@ func (k *Authorizer) authorizeUnlessLockedOut(
 	case isTokenErr && tokenErr.Response.StatusCode == http.StatusUnauthorized && secret.isSet():
 		length := min(max(lockoutGrowth*last.length, minLockout), maxLockout)
 		k.lockouts.Set(key, lockout{err, length, k.cfg.Now().Add(length)})
+	case isTokenErr && tokenErr.isRefusal() && secret.isSet():
+		k.lockouts.Set(key, last) // recorded for WasRejected, but not locked out
 	}
 	return t, err
 }
 
-// IsLockedOut reports whether there are logins for target, and its token server has just rejected each for scope.
-func (k *Authorizer) IsLockedOut(target *url.URL, scope string) bool {
+// WasRejected reports whether there are logins for target, and its token server last rejected each for scope.
+func (k *Authorizer) WasRejected(target *url.URL, scope string) bool {
 	logins, _ := k.Logins(target) // an unreadable login was not rejected
 	for _, secret := range logins {
-		if l, _ := k.lockouts.Peek(loginKey{tokenKey{originOf(target), scope}, secret}); !l.until.After(k.cfg.Now()) {
+		if _, ok := k.lockouts.Peek(loginKey{tokenKey{originOf(target), scope}, secret}); !ok {
 			return false
 		}
 	}

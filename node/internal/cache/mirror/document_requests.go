@@ -42,6 +42,9 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 	if ref.Digest != "" && p.usesNodePermits(who, ref) {
 		p.recordAccess(ref, err)
 	}
+	if ref.Digest != "" { // the resolver records the results of tags
+		p.deps.Tags.RecordLoginResult(who, ref, err)
+	}
 	if err != nil {
 		return doc, errdefs.UpstreamError(err)
 	}

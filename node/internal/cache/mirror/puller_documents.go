@@ -98,6 +98,9 @@ func (p *Puller) downloadDocument(
 	if doc.isFromNamedRepository() && doc.origin.NeedsLogin() && openDigest() == doc.Digest {
 		doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, 0)
 	}
+	if ref.Digest != "" && doc.isFromNamedRepository() && doc.origin.NeedsLogin() {
+		p.deps.Tags.RecordPrivateRead(who, ref)
+	}
 	return doc, p.storeDocument(ctx, doc)
 }
 

@@ -127,7 +127,9 @@ func (ts *Resolver) recordHealth(who access.Requester, ref upstream.Ref, sentAt 
 	if r.outcome != down && r.outcome != localFault && faultOf(r.err) == noFault {
 		ts.deps.Waivers.outages.noteAnswer(ref, r.outcome == answered)
 	}
-	ts.recordLogin(who, ref, r)
+	if !r.outcome.isOutage() {
+		ts.RecordLoginResult(who, ref, r.err)
+	}
 	if status := response.Of(r.err).Status; isOwnLogin && r.outcome == down && status/100 == 4 {
 		return // the registry may only dislike that login
 	}

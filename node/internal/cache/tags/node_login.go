@@ -3,11 +3,13 @@ package tags
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
@@ -15,57 +17,107 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// loginCheckInterval limits how often mistyped names cause a check of the node's login.
+// loginCheckInterval limits how often pulls cause a check of the node's login.
 const loginCheckInterval = 10 * time.Second
 
-// recordLogin records whether the registry still accepts the node's login. Only a refusal of a private repository that
-// the login has read is proof. Any other result is a reason to check: registries also refuse mistyped names, and accept
-// the tokens of a revoked login until they expire.
-func (ts *Resolver) recordLogin(who access.Requester, ref upstream.Ref, r result) {
-	isRejected, wasRejected := r.isRejection(), ts.health.state(ref).rejectsLogin()
-	isRelevant := isRejected || wasRejected && r.outcome == answered
-	if !isRelevant || who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref) {
+// RecordPrivateRead records that the registry has let who read the private image ref.Digest. If the node's login counts
+// as rejected, it is checked again: the read is no proof, because a token outlives its login.
+func (ts *Resolver) RecordPrivateRead(who access.Requester, ref upstream.Ref) {
+	if !access.IsNode(who, ref) {
 		return
 	}
-	isPrivate := ts.memory.get(ref.Repository()).neededLogin() && !ts.deps.Restricted.Has(ref)
-	key := fmt.Sprint("login ", access.HostOf(ref), " ", isRejected)
-	switch {
-	case isPrivate && isRejected:
+	state := ts.health.update(ref, func(s *registryState) { s.lastPrivate = ref })
+	if !state.rejectsLogin() {
+		return
+	}
+	ts.startLoginCheck("accepted", ref, func(ctx context.Context, _ bool) {
+		if err := ts.logInFor(ctx, ref); err == nil {
+			ts.health.setRejectsLogin(ref, false)
+		}
+	})
+}
+
+// RecordLoginResult checks the node's login if err, the result of who's request for ref, is a rejection. That is no
+// proof either: registries also refuse mistyped names, quarantined images and single repositories.
+func (ts *Resolver) RecordLoginResult(who access.Requester, ref upstream.Ref, err error) {
+	if state := ts.health.state(ref); state.rejectsLogin() {
+		if access.IsNode(who, ref) && !ts.deps.Source.HasLogin(state.rejectedFor) {
+			ts.health.setRejectsLogin(ref, false) // the user has logged out
+		}
+		return
+	}
+	if !ts.isRejection(ref, err) || !access.IsNode(who, ref) || !ts.deps.Source.HasLogin(ref) {
+		return
+	}
+	res := response.Of(err)
+	coversRepository := res.FromTokenServer || !res.Forbids()
+	ts.startLoginCheck("rejected", ref, func(ctx context.Context, isDelayed bool) {
+		controls := ts.loginControls(ref)
+		if len(controls) == 0 {
+			return // the login has never worked
+		}
+		for _, control := range controls {
+			if coversRepository && !isDelayed && control.Repository() == ref.Repository() {
+				continue // each rejected password may count towards locking the account
+			}
+			if err := ts.logInFor(ctx, control); !ts.isRejection(control, err) {
+				return
+			}
+		}
 		ts.health.setRejectsLogin(ref, true)
-	case isPrivate, isRejected != wasRejected && !ts.loginChecks.Active(key, time.Now()):
-		ts.loginChecks.Set(key, time.Now().Add(loginCheckInterval))
-		ts.startLoginCheck(key, ref)
-	}
+	})
 }
 
-// isRejection reports whether r refuses the request's credentials, rather than the image.
-func (r result) isRejection() bool {
-	res := response.Of(r.err)
-	return r.outcome == missing && res.LoginRejected ||
-		r.outcome == refused && (!res.Forbids() || res.Status == http.StatusForbidden)
+// isRejection reports whether err may refuse the credentials of a request for ref.
+func (ts *Resolver) isRejection(ref upstream.Ref, err error) bool {
+	switch res := response.Of(err); outcomeOf(err) {
+	case missing:
+		return res.LoginRejected
+	case refused:
+		return (!res.Forbids() || res.Status == http.StatusForbidden) && !ts.memory.IsPartOfOutage(ref, err)
+	}
+	return false
 }
 
-// startLoginCheck logs in to ref's registry in the background, and asks for the last private image that the node's login
-// has read, if possible in ref's repository. Concurrent calls with one key share a check.
-func (ts *Resolver) startLoginCheck(key string, ref upstream.Ref) {
-	controls := slices.DeleteFunc(ts.memory.privateImages(ref), ts.deps.Restricted.Has)
-	if len(controls) == 0 {
-		return
-	}
-	control := controls[max(0, slices.IndexFunc(controls, func(c upstream.Ref) bool { return c.Repo == ref.Repo }))]
+// startLoginCheck runs check in the background, after a delay if one of its kind has just run for ref's registry.
+// Concurrent calls share a check.
+func (ts *Resolver) startLoginCheck(kind string, ref upstream.Ref, check func(ctx context.Context, isDelayed bool)) {
+	key := fmt.Sprint("login ", access.HostOf(ref), " ", kind)
 	// The task ends by itself.
 	_, _, _ = ts.probes.Join(key, func() any { return nil }, func(ctx context.Context, _ *transfers.Task[any]) error {
-		ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), classifyTimeout)
-		defer cancel()
-		_, _, err := ts.deps.Source.Check(ctx, login.Identity{Node: true, Fresh: true}, control, access.ReadManifest)
-		switch r := (result{outcome: outcomeOf(err), err: err}); {
-		case r.outcome == answered, r.outcome == missing && !r.isRejection():
-			ts.health.setRejectsLogin(ref, false)
-		case r.isRejection() && !ts.memory.IsPartOfOutage(control, err):
-			ts.health.setRejectsLogin(ref, true)
+		isDelayed := ts.loginChecks.Active(key, time.Now())
+		if isDelayed {
+			retry.Sleep(ctx, loginCheckInterval)
 		}
+		ts.loginChecks.Set(key, time.Now().Add(loginCheckInterval))
+		check(ctx, isDelayed)
 		return nil
 	})
+}
+
+// logInFor asks for a manifest with the node's login, and without its cached tokens.
+func (ts *Resolver) logInFor(ctx context.Context, ref upstream.Ref) error {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), classifyTimeout)
+	defer cancel()
+	_, _, err := ts.deps.Source.Check(ctx, login.Identity{Node: true, Fresh: true}, ref, access.ReadManifest)
+	return err
+}
+
+// loginControls returns up to two private images that the node's login has recently read at ref's registry, if possible
+// in different repositories.
+func (ts *Resolver) loginControls(ref upstream.Ref) []upstream.Ref {
+	all := slices.DeleteFunc(ts.memory.privateImages(ref), ts.deps.Restricted.Has)
+	if last := ts.health.state(ref).lastPrivate; last.Digest != "" {
+		all = append(all, last) // the memory has only pulls by tag
+	}
+	second := slices.IndexFunc(all, func(r upstream.Ref) bool { return r.Repository() != all[0].Repository() })
+	if second < 0 {
+		second = slices.IndexFunc(all, func(r upstream.Ref) bool { return r.Digest != all[0].Digest })
+	}
+	if second < 0 {
+		return all[:min(len(all), 1)]
+	}
+	return []upstream.Ref{all[0], all[second]}
 }
 
 // neededLogin reports whether this node has read a's image with a login.
@@ -73,17 +125,18 @@ func (a answer) neededLogin() bool {
 	return a.Image != nil && !a.Image.Anonymous && a.Image.FromMember == ""
 }
 
-// privateImages returns the last image of each repository of ref's registry that needed a login, the newest first.
-func (m *Answers) privateImages(ref upstream.Ref) (all []upstream.Ref) {
-	host := access.HostOf(ref)
+// privateImages returns the images of ref's registry that needed a login, the newest first.
+func (m *Answers) privateImages(ref upstream.Ref) []upstream.Ref {
+	host, readAt := access.HostOf(ref), map[upstream.Ref]time.Time{}
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	for name, a := range m.byName {
-		if repo, ok := strings.CutPrefix(name, host+"/"); ok && !strings.Contains(repo, ":") && a.neededLogin() {
-			all = append(all, upstream.Ref{Host: host, Repo: repo, Digest: a.Image.Root.Digest})
+		if rest, ok := strings.CutPrefix(name, host+"/"); ok && !strings.Contains(rest, "@") && a.neededLogin() {
+			repo, _, _ := strings.Cut(rest, ":")
+			if r := (upstream.Ref{Host: host, Repo: repo, Digest: a.Image.Root.Digest}); a.Image.Checked.After(readAt[r]) {
+				readAt[r] = a.Image.Checked
+			}
 		}
 	}
-	readAt := func(r upstream.Ref) time.Time { return m.byName[host+"/"+r.Repo].Image.Checked }
-	slices.SortFunc(all, func(a, b upstream.Ref) int { return readAt(b).Compare(readAt(a)) })
-	return all
+	m.mu.Unlock()
+	return slices.SortedFunc(maps.Keys(readAt), func(a, b upstream.Ref) int { return readAt[b].Compare(readAt[a]) })
 }

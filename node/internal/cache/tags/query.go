@@ -240,6 +240,9 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
 			rec.Unverified, rec.Alias = !ts.verifies(q.ref), ts.alias(q.ref)
 			ts.rememberImage(q.who, q.ref, rec)
+			if !ts.IsOpen(q.ref, rec) {
+				ts.RecordPrivateRead(q.who, access.WithDigest(q.ref, q.root.Digest))
+			}
 		}
 	case refused, missing:
 		// A refusal to others neither outdates the node's own queries, nor is outdated by them.

@@ -24,7 +24,7 @@ const (
 	recentSuccessTTL = 10 * time.Minute
 	// outageLogInterval is the least time between two warnings about a registry that fails only some requests.
 	outageLogInterval = time.Minute
-	// rejectedLoginTTL is how long a rejected login is reported if no pull needs it.
+	// rejectedLoginTTL is how long a rejected login is reported without another check.
 	rejectedLoginTTL = 24 * time.Hour
 	maxRegistries    = 128
 )
@@ -76,7 +76,9 @@ type registryHealth struct {
 type registryState struct {
 	outage
 	lastSuccess, lastWarning time.Time
-	loginRejected            time.Time // zero if the node's login has worked since
+	loginRejected            time.Time    // zero if the node's login has worked since
+	rejectedFor              upstream.Ref // the request that showed it
+	lastPrivate              upstream.Ref // the last private image that the node's login has read
 }
 
 func (s registryState) rejectsLogin() bool { return time.Since(s.loginRejected) < rejectedLoginTTL }
@@ -164,7 +166,7 @@ func (h *registryHealth) setRejectsLogin(ref upstream.Ref, isRejected bool) {
 	if isRejected {
 		at = time.Now()
 	}
-	h.update(ref, func(s *registryState) { s.loginRejected = at })
+	h.update(ref, func(s *registryState) { s.loginRejected, s.rejectedFor = at, ref })
 }
 
 // want records that a client needs ref's registry.
@@ -199,7 +201,7 @@ type RegistryContact struct {
 	Host           string
 	LastAnswer     time.Time
 	AnsweredLately bool
-	RejectsLogin   bool // it refuses the node's login a repository that the login has read
+	RejectsLogin   bool // it refuses the node's login the images that the login has read
 
 	// These are zero unless the registry has an outage.
 	Symptom       string
@@ -225,7 +227,7 @@ func (h *registryHealth) contacts(now time.Time) (all []RegistryContact) {
 			c.Symptom, c.IsRateLimited, c.Cause = s.symptom.text(), s.isRateLimited, s.cause
 			c.FailingSince, c.OldAnswers = onClock(s.since), s.staleServed
 		}
-		if c.Symptom != "" || !c.LastAnswer.IsZero() {
+		if c.Symptom != "" || c.RejectsLogin || !c.LastAnswer.IsZero() {
 			all = append(all, c)
 		}
 	}

@@ -192,6 +192,15 @@ func TestLoginWarningEndsWithLogout(t *testing.T) {
 		})[0]
 		app, public := w.Registry.PushPrivate("team/app:1", "bob"), w.Registry.Push("org/public:1", 100)
 		m.Pull(app.Name).WantImage(app)
+		other := w.Registry.PushPrivate("team/other:1", "alice")
+		for range 2 {
+			m.Pull(other.Name).WantNothing()
+			time.Sleep(time.Second)
+		}
+		isLoggedOut.Store(true)
+		wantLoginWarning(t, m, "a logout before a delayed check", false)
+
+		isLoggedOut.Store(false)
 		w.Registry.MakePrivate(app.Name, "alice")
 		m.Pull(app.Name).WantNothing()
 		wantLoginWarning(t, m, "a rejection", true)

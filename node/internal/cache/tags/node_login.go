@@ -53,8 +53,8 @@ func (ts *Resolver) RecordLoginResult(who access.Requester, ref upstream.Ref, er
 	coversRepository := res.FromTokenServer || !res.Forbids()
 	ts.startLoginCheck("rejected", ref, func(ctx context.Context, isDelayed bool) {
 		controls := ts.loginControls(ref)
-		if len(controls) == 0 {
-			return // the login has never worked
+		if len(controls) == 0 || !ts.deps.Source.HasLogin(ref) {
+			return // the login has never worked, or was removed during the delay
 		}
 		for _, control := range controls {
 			if coversRepository && !isDelayed && control.Repository() == ref.Repository() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -49,6 +50,7 @@ func fullViews(u *ui) map[string]view {
 		"publish":          publishedView(publishedUnderOneName()),
 		"pulls":            fullFor(u, pullsView),
 		"quickstart":       filled[quickstartResult]().view(),
+		"repair":           {value: filled[[]node.RepairReport]()},
 		"repo show":        fullFor(u, repoView),
 		"restart":          {value: filled[restartResult]()},
 		"restore":          fullFor(u, restoredView),

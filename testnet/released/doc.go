@@ -1,6 +1,6 @@
 // Package released checks backward compatibility. Its tests, and those named Released in
 // other packages, fail when the program breaks a released API. Commits 8170be9, e6f5ef7,
-// 79119c3, 76728a5, 6e7a6d8 and 35ef913 count as released.
+// 79119c3, 76728a5, 6e7a6d8, 35ef913 and 1d45a4f count as released.
 //
 //	testdata/names.txt       exported Go names with their types, see [Names]
 //	testdata/packages.txt    the public packages; any other must be below an internal directory
@@ -20,9 +20,10 @@
 //
 // The data of 76728a5 includes c, a site member that has cached four images of registry.example: a public one, a pinned
 // one, one behind the node's login, and one behind a client's login that the node relayed.
-// The c of 6e7a6d8 and 35ef913 also has a followed tag, a moved, a deleted and a refused one, and a partial download.
+// From 6e7a6d8 on, c also has a followed tag, a moved, a deleted and a refused one, and a partial download.
 //
-// testdata/35ef913/keeper has a keeper with its rule and releases, and a key for CI. The key's author exists only there.
+// From 35ef913 on, testdata/COMMIT/keeper has a keeper with its rule and releases, and a key for CI. The key's author
+// exists only there.
 //
 // # Internal types
 //

@@ -38,44 +38,49 @@ type expectedKeeper struct {
 
 // A keeper's data opens, its rule still applies, and its author's key for CI still publishes.
 func TestReleasedKeeper(t *testing.T) {
-	dayAfterData := time.Date(2027, time.January, 2, 12, 0, 0, 0, time.UTC) // jobs refuse entries from the future
-	sim.RunAt(t, dayAfterData, func(t *sim.T) {
-		const release = "testdata/35ef913/keeper"
-		var want expectedKeeper
-		d := json.NewDecoder(bytes.NewReader(readFile(t, release+"/expected.json")))
-		d.DisallowUnknownFields()
-		if err := d.Decode(&want); err != nil {
-			t.Fatal(err)
-		}
-		dir := released.Unpack(t, release)
-		home := filepath.Join(dir, "keeper")
-		forgetPorts(t, home)
-		backdate(t, home)
-		w := world.New(t) // after Unpack, so that the nodes stop before their data goes
-		loadBlobs(t, w, home)
-		address, id, _ := strings.Cut(want.Keeper, "/p2p/")
-		keeper := w.Site(1, world.NoSecret, func(cfg *node.Config) {
-			cfg.Home, cfg.Peer = home, []string{address}
-		})[0]
-		if got := keeper.Node.Host().ID().String(); got != id {
-			t.Fatalf("the keeper's peer ID is %s, want %s", got, id)
-		}
-		checkKeeper(t, keeper, want)
+	dayAfterData := time.Date(2027, time.January, 3, 12, 0, 0, 0, time.UTC) // jobs refuse entries from the future
+	for _, commit := range []string{"35ef913", "1d45a4f"} {
+		t.Run(commit, func(t *testing.T) {
+			sim.RunAt(t, dayAfterData, func(t *sim.T) { checkReleasedKeeper(t, "testdata/"+commit+"/keeper") })
+		})
+	}
+}
 
-		for _, name := range []string{"app:4", "new:1"} {
-			job := startJobBeside(w, keeper, string(readFile(t, filepath.Join(dir, "ci.key"))))
-			img := w.Registry.Push("org/"+name, 5000)
-			if err := job.StartPublish(name, img).Wait().Err; err != nil {
-				t.Fatalf("publishing %s: %v", name, err)
-			}
-			job.Stop()
-			want.Kept[name] = img.Root.Digest
+func checkReleasedKeeper(t *sim.T, release string) {
+	var want expectedKeeper
+	d := json.NewDecoder(bytes.NewReader(readFile(t, release+"/expected.json")))
+	d.DisallowUnknownFields()
+	if err := d.Decode(&want); err != nil {
+		t.Fatal(err)
+	}
+	dir := released.Unpack(t, release)
+	home := filepath.Join(dir, "keeper")
+	forgetPorts(t, home)
+	backdate(t, home)
+	w := world.New(t) // after Unpack, so that the nodes stop before their data goes
+	loadBlobs(t, w, home)
+	address, id, _ := strings.Cut(want.Keeper, "/p2p/")
+	keeper := w.Site(1, world.NoSecret, func(cfg *node.Config) {
+		cfg.Home, cfg.Peer = home, []string{address}
+	})[0]
+	if got := keeper.Node.Host().ID().String(); got != id {
+		t.Fatalf("the keeper's peer ID is %s, want %s", got, id)
+	}
+	checkKeeper(t, keeper, want)
+
+	for _, name := range []string{"app:4", "new:1"} {
+		job := startJobBeside(w, keeper, string(readFile(t, filepath.Join(dir, "ci.key"))))
+		img := w.Registry.Push("org/"+name, 5000)
+		if err := job.StartPublish(name, img).Wait().Err; err != nil {
+			t.Fatalf("publishing %s: %v", name, err)
 		}
-		delete(want.Kept, "app:2") // app:4 displaces it
-		checkKeeper(t, keeper, want)
-		keeper.Restart()
-		checkKeeper(t, keeper, want)
-	})
+		job.Stop()
+		want.Kept[name] = img.Root.Digest
+	}
+	delete(want.Kept, "app:2") // app:4 displaces it
+	checkKeeper(t, keeper, want)
+	keeper.Restart()
+	checkKeeper(t, keeper, want)
 }
 
 // backdate sets the times of all files below dir to a virtual day ago, so that gc does not depend on the real date.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 
@@ -48,75 +49,74 @@ func (l Ledgers) State(author ledger.AuthorID, key string) ([]byte, error) {
 
 // States returns all items of the key-value state that is derived from author's log.
 func (l Ledgers) States(author ledger.AuthorID) ([]ledger.Item, error) {
-	items := map[string][]byte{}
-	err := l.s.view(func(txn *badger.Txn) error {
-		for key, item := range each(txn, itemPrefix+string(author)+"/", "", true) {
-			value, err := item.ValueCopy(nil)
-			if err != nil {
-				return err
-			}
-			items[key] = value
-		}
-		pending, err := exists(txn, applyPrefix+string(author))
-		if err != nil || !pending {
-			return err
-		}
-		for key, item := range each(txn, redoPrefix+string(author)+"/", "", true) {
-			change, err := item.ValueCopy(nil)
-			if err != nil {
-				return err
-			}
-			if items[key], err = decodeChange(change); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("reading state of %s: %w", author, err)
-	}
-	out := make([]ledger.Item, 0, len(items))
-	for _, key := range slices.Sorted(maps.Keys(items)) {
-		if items[key] != nil {
-			out = append(out, ledger.Item{Key: key, Value: items[key]})
-		}
-	}
-	return out, nil
+	return l.StatesAfter(author, "", "", math.MaxInt)
 }
 
 // StatesAfter returns up to limit items of the key-value state that is derived from author's log. It selects the keys
 // that begin with prefix and sort after prefix+after, and returns them without the prefix.
 func (l Ledgers) StatesAfter(author ledger.AuthorID, prefix, after string, limit int) ([]ledger.Item, error) {
-	var out []ledger.Item
-	pending := false
-	err := l.s.view(func(txn *badger.Txn) (err error) {
-		if pending, err = exists(txn, applyPrefix+string(author)); err != nil || pending {
+	from := after
+	if after != "" {
+		from += "\x00" // the smallest greater key
+	}
+	items := map[string][]byte{}
+	err := l.s.view(func(txn *badger.Txn) error {
+		changes, err := pendingChanges(txn, author, prefix, from, limit)
+		if err != nil {
 			return err
 		}
-		from := after
-		if after != "" {
-			from += "\x00" // the smallest greater key
-		}
 		for key, item := range each(txn, itemPrefix+string(author)+"/"+prefix, from, false) {
-			if len(out) == limit {
+			if len(items) == limit {
 				break
 			}
-			value, err := item.ValueCopy(nil)
-			if err != nil {
+			if _, isChanged := changes[key]; isChanged {
+				continue
+			}
+			if items[key], err = item.ValueCopy(nil); err != nil {
 				return err
 			}
-			out = append(out, ledger.Item{Key: key, Value: value})
 		}
+		maps.DeleteFunc(changes, func(_ string, value []byte) bool { return value == nil })
+		maps.Copy(items, changes)
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading state of %s: %w", author, err)
 	}
-	if pending { // States merges in the pending redo records
-		all, err := l.States(author)
-		return ledger.ItemsAfter(all, prefix, after, limit), err
+	var out []ledger.Item
+	for _, key := range slices.Sorted(maps.Keys(items)) {
+		if len(out) == limit {
+			break
+		}
+		out = append(out, ledger.Item{Key: key, Value: items[key]})
 	}
 	return out, nil
+}
+
+// pendingChanges returns the committed changes that redo has not applied yet, for the keys with prefix that start at
+// prefix+from. A deletion has the value nil, and does not count towards limit.
+func pendingChanges(txn *badger.Txn, author ledger.AuthorID, prefix, from string, limit int) (map[string][]byte, error) {
+	pending, err := exists(txn, applyPrefix+string(author))
+	if err != nil || !pending {
+		return nil, err
+	}
+	changes := map[string][]byte{}
+	for key, item := range each(txn, redoPrefix+string(author)+"/"+prefix, from, false) {
+		if limit == 0 {
+			break
+		}
+		change, err := item.ValueCopy(nil)
+		if err != nil {
+			return nil, err
+		}
+		if changes[key], err = decodeChange(change); err != nil {
+			return nil, err
+		}
+		if changes[key] != nil {
+			limit--
+		}
+	}
+	return changes, nil
 }
 
 func encodeChange(value []byte) []byte {

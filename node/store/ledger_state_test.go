@@ -58,6 +58,31 @@ func TestLargeChangeSurvivesCrash(t *testing.T) {
 	}
 }
 
+// A page of a pending state has its changes and deletions, and costs no more than its size.
+func TestPageOfPendingState(t *testing.T) {
+	l, a := open(t).Ledgers(), author("a")
+	item := func(key, value string) ledger.Item { return ledger.Item{Key: key, Value: []byte(value)} }
+	before := []ledger.Item{item("r/a", "1"), item("r/b", "1"), item("r/d", "1"), item("r/e", "1"), item("r/g", "1")}
+	changes := []ledger.Item{{Key: "r/a"}, {Key: "r/b"}, item("r/c", "2"), item("r/e", "2"), item("r/f", "2"), {Key: "r/g"}}
+	for i, items := range [][]ledger.Item{before, append(changes, many("2")...)} {
+		if err := commitState(t, l, a, uint64(i), items); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all := []ledger.Item{item("r/c", "2"), item("r/d", "1"), item("r/e", "2"), item("r/f", "2")}
+	for _, after := range []string{"", "a", "c", "d", "f"} {
+		for limit := range 6 {
+			got, err := l.StatesAfter(a, "r/", after, limit)
+			if diff := cmp.Diff(ledger.ItemsAfter(all, "r/", after, limit), got); err != nil || diff != "" {
+				t.Errorf("%d after %q: %v\n%s", limit, after, err, diff)
+			}
+		}
+	}
+	if n := testing.AllocsPerRun(5, func() { _, _ = l.StatesAfter(a, "tag/", "", 1) }); n > maxDirect/4 {
+		t.Errorf("one item takes %.0f allocations", n)
+	}
+}
+
 // Redo records from a crash before the commit never take effect.
 func TestRemainsOfALargeChange(t *testing.T) {
 	t.Parallel()

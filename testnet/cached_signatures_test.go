@@ -2,7 +2,9 @@ package main_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -80,5 +82,46 @@ func TestCachedSignatureIsNoImage(t *testing.T) {
 		if tags := showCached(t, c, name+":1").Tags; fmt.Sprint(tags) != "[1]" {
 			t.Errorf("the repository's tags are %q", tags)
 		}
+	})
+}
+
+// Where pulls are limited, a pin gets its signatures only under a rule, which may come later.
+func TestSignaturesOfLimitedPins(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o, n := fixture.NewOrigin(t), testnet.New(t, 1).Start().Node(0)
+		c, name, keys := fixture.APIOf(n), o.Host+"/org/app:", []string{}
+		for i, tag := range []string{"before", "after"} {
+			l := fixture.TinyImage(8814 + uint64(i)).Lay(t)
+			o.Push(l, tag)
+			keys = append(keys, o.Sign(l))
+		}
+		var lookups atomic.Int32
+		o.Set(func() {
+			o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+				w.Header().Set("RateLimit-Limit", "100;w=21600")
+				w.Header().Set("RateLimit-Remaining", "99;w=21600")
+				if strings.HasSuffix(r.URL.Path, ".sig") {
+					lookups.Add(1)
+				}
+				return false
+			}
+		})
+		pin := func(tag string, wantLookups int32) {
+			t.Helper()
+			if _, err := c.Pin(t.Context(), api.PinRequest{Target: name + tag}, nil); err != nil || lookups.Load() != wantLookups {
+				t.Fatalf("pinning %s: %v; want %d lookups", tag, err, wantLookups)
+			}
+		}
+		pin("before", 0)
+		if _, err := c.Trust(t.Context(), api.TrustRequest{Name: "ci", Keys: keys}); err != nil {
+			t.Fatal(err)
+		}
+		fixture.Trust(t, n, nil).Require(1, o.Host+"/*")
+		time.Sleep(20 * time.Minute)
+		lookups.Store(0)
+		pin("after", 1)
+		o.GoOffline()
+		fixture.PullThrough(t, n, name+"before")
+		fixture.PullThrough(t, n, name+"after")
 	})
 }

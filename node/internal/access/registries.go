@@ -18,6 +18,7 @@ type Registries interface {
 	// As returns a client that may send the credentials of id, and adds to trace what it really sent. trace may be nil.
 	As(id login.Identity, trace *login.Trace) Registry
 	// The other methods are those of [upstream.Client].
+	Allowances() []upstream.Allowance
 	HasLogin(ref upstream.Ref) bool
 	IsInner(ctx context.Context, ref upstream.Ref) bool
 	IsPrivate(ref upstream.Ref) bool

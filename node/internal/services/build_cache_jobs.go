@@ -3,6 +3,7 @@ package services
 import (
 	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/cache/copies"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -30,12 +31,14 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		Names:       s.namesInUse,
 	}, s.Log)
 	s.Metadata = completion.NewMetadataKeeper(completion.MetadataKeeperDeps{
-		IsOffline:  deps.Registries == nil,
-		Pulled:     s.Pulled,
-		Tags:       s.Tags,
-		Puller:     s.Puller,
-		Parts:      parts,
-		Signatures: s.SignatureFinder,
+		IsOffline:       deps.Registries == nil,
+		Pulled:          s.Pulled,
+		Tags:            s.Tags,
+		Puller:          s.Puller,
+		Parts:           parts,
+		Signatures:      s.SignatureFinder,
+		Limits:          mirror.NewPullLimits(s.RegistryClient),
+		NeedsSignatures: s.Approver.NeedsCosign,
 	}, s.Log)
 	s.Completer = completion.NewCompleter(completion.CompleterDeps{
 		Clock:      deps.Clock,

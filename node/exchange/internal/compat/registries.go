@@ -39,6 +39,13 @@ func (c foreignClient) As(id login.Identity, trace *login.Trace) access.Registry
 	return foreignClient{c.client, id, trace}
 }
 
+func (c foreignClient) Allowances() []upstream.Allowance {
+	if u, ok := c.client.(interface{ Allowances() []upstream.Allowance }); ok {
+		return u.Allowances()
+	}
+	return nil
+}
+
 func (c foreignClient) HasLogin(ref upstream.Ref) bool {
 	u, ok := c.client.(interface{ HasLogin(upstream.Ref) bool })
 	return !ok || u.HasLogin(ref)

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/signatures"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
@@ -24,9 +25,10 @@ const (
 	MaxMetadata = 128
 	// metadataTimeout limits how long they and the signatures each delay a pin or a fetch.
 	metadataTimeout = 30 * time.Second
-	// metadataInterval is how often the metadata of a pin is renewed. An image may be signed after it was pinned.
-	metadataInterval = 24 * time.Hour
-	maxRenewed       = 20_000
+	// signatureInterval is how often the signatures of a pin are renewed. An image may be signed after it was pinned.
+	signatureInterval = 24 * time.Hour
+	retryInterval     = time.Hour
+	maxRenewed        = 20_000
 )
 
 // MetadataKeeperDeps are the dependencies of [MetadataKeeper].
@@ -37,45 +39,72 @@ type MetadataKeeperDeps struct {
 	Puller     Puller
 	Parts      *Parts
 	Signatures *signatures.Finder
+	Limits     *mirror.PullLimits
+	// NeedsSignatures reports whether a rule for the image accepts cosign's signatures.
+	NeedsSignatures func(target string) bool
 }
 
 // A MetadataKeeper stores what clients need besides the platform of an image that the node keeps on purpose: its
-// signatures, and the manifests and configs of all platforms, which ctr reads. The image is of use without these, so
-// failures are only logged.
+// signatures, and the manifests and configs of all platforms, which ctr reads. Each of these can count as a pull. So
+// where pulls are limited, it stores only the signatures that a rule needs. Failures are logged and retried, because
+// the image is of use without its metadata.
 type MetadataKeeper struct {
 	deps MetadataKeeperDeps
 	log  *slog.Logger
-	due  *cache.LRU[string, time.Time] // by HOST/REPO@DIGEST
+	// Both are keyed by HOST/REPO@DIGEST.
+	renewAt *cache.LRU[string, time.Time] // when to look for signatures again
+	retryAt *cache.LRU[string, time.Time] // when to repeat a failed Keep
 }
 
 // NewMetadataKeeper returns a MetadataKeeper.
 func NewMetadataKeeper(deps MetadataKeeperDeps, log *slog.Logger) *MetadataKeeper {
-	return &MetadataKeeper{deps: deps, log: log, due: cache.New[string, time.Time](maxRenewed)}
+	return &MetadataKeeper{
+		deps:    deps,
+		log:     log,
+		renewAt: cache.New[string, time.Time](maxRenewed),
+		retryAt: cache.New[string, time.Time](maxRenewed),
+	}
 }
 
-// Renew is Keep, unless that has run lately.
+// Renew repeats Keep if that has failed, or if a rule needs signatures and they are due. Other pins cost no request.
 func (k *MetadataKeeper) Renew(ctx context.Context, name string, d digest.Digest) {
-	if due, _ := k.due.Get(name + "@" + d.String()); !time.Now().Before(due) {
+	key := name + "@" + d.String()
+	due, hasFailed := k.retryAt.Get(key)
+	if !hasFailed {
+		due, _ = k.renewAt.Get(key)
+	}
+	if !time.Now().Before(due) && (hasFailed || k.deps.NeedsSignatures(key)) {
 		k.Keep(ctx, name, d)
 	}
 }
 
 // Keep stores the metadata of image d, if it is cached as name (HOST/REPO).
 func (k *MetadataKeeper) Keep(ctx context.Context, name string, d digest.Digest) {
-	ref, err := upstream.ParseRef(name + "@" + d.String())
+	key := name + "@" + d.String()
+	ref, err := upstream.ParseRef(key)
 	if err != nil || k.deps.IsOffline || !k.deps.Pulled.IsRecorded(name, d) {
 		return
 	}
 	if k.deps.Tags.IsUnreachable(ref) {
 		k.deps.Signatures.CopyFromMembers(ctx, ref.Repository(), d)
+		k.retryAt.Set(key, time.Now())
 		return
 	}
-	wait := metadataInterval
-	if err := errors.Join(k.keepSignatures(ctx, ref), k.keepPlatforms(ctx, ref)); err != nil {
-		k.log.Info("cannot keep an image's signatures or other manifests", "ref", ref, "err", err)
-		wait = time.Hour
+	isLimited, err := k.deps.Limits.IsLimited(ctx, ref)
+	isFree := err == nil && !isLimited
+	if isFree || k.deps.NeedsSignatures(key) {
+		err = errors.Join(err, k.keepSignatures(ctx, ref))
+		k.renewAt.Set(key, time.Now().Add(signatureInterval))
 	}
-	k.due.Set(name+"@"+d.String(), time.Now().Add(wait))
+	if isFree {
+		err = errors.Join(err, k.keepPlatforms(ctx, ref))
+	}
+	if err != nil {
+		k.log.Info("cannot keep an image's signatures or other manifests", "ref", ref, "err", err)
+		k.retryAt.Set(key, time.Now().Add(retryInterval))
+		return
+	}
+	k.retryAt.Delete(key)
 }
 
 func (k *MetadataKeeper) keepSignatures(ctx context.Context, ref upstream.Ref) error {
@@ -92,6 +121,9 @@ func (k *MetadataKeeper) keepPlatforms(ctx context.Context, ref upstream.Ref) er
 	for blob := range k.deps.Parts.MetadataOf(root) {
 		if k.deps.Parts.MissingOf(ref, []image.Descriptor{blob}) == nil {
 			continue
+		}
+		if isLimited, err := k.deps.Limits.IsLimited(ctx, ref); isLimited || err != nil {
+			return err // a registry may announce its limit only for some repositories
 		}
 		err := k.deps.Puller.Obtain(ctx, access.As(access.Local), ref.Name(), blob, func(int64) {})
 		if err != nil && !errdefs.IsNotFound(err) { // some registries have only a few platforms of an index

@@ -19,16 +19,32 @@ type signatureLookup func(
 	Signatures, context.Context, access.Requester, string, digest.Digest,
 ) ([]cosign.Signature, error)
 
+// NeedsCosign reports whether a rule for the image target accepts a cosign key, or might because the policy cannot be
+// read.
+func (ap *Approver) NeedsCosign(target string) bool {
+	u, own, err := ap.repositories(target)
+	if err != nil || own {
+		return false
+	}
+	trust, _, _ := ap.file.read()
+	return trust == nil || slices.ContainsFunc(matchingRules(trust, u), func(r people.Rule) bool {
+		return len(cosignKeys(trust.PeopleOf(r))) > 0
+	})
+}
+
+func cosignKeys(signers []people.Person) (keys []people.Key) {
+	for _, p := range signers {
+		keys = append(keys, p.Keys...)
+	}
+	return slices.DeleteFunc(keys, func(k people.Key) bool { return k.Cosign == nil })
+}
+
 // cosignSignatures returns the cosign signatures by signers on the image u. If a lookup fails, it returns the error
 // together with the signatures that it did find.
 func (ap *Approver) cosignSignatures(
 	ctx context.Context, signers []people.Person, u Use, lookup signatureLookup,
 ) (all []people.Said, err error) {
-	var keys []people.Key
-	for _, p := range signers {
-		keys = append(keys, p.Keys...)
-	}
-	keys = slices.DeleteFunc(keys, func(k people.Key) bool { return k.Cosign == nil })
+	keys := cosignKeys(signers)
 	if len(keys) == 0 {
 		return nil, nil
 	}

@@ -28,7 +28,8 @@ func (x *Exchange) Publish(ctx context.Context, req PublishRequest, report func(
 }
 
 // PublishReferrers publishes the referrers of subject that were pushed to name, a repository of this node's author. It
-// does nothing unless subject belongs to an image released in that repository.
+// does nothing unless subject belongs to an image released in that repository, or cosign has pushed them and the
+// repository publishes on push.
 func (x *Exchange) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
 	return x.services().Publisher.PublishReferrers(ctx, name, subject, Way{})
 }

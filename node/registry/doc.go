@@ -38,7 +38,7 @@
 // Repositories are records in a bucket (package kv). Structured values are JSON:
 //
 //	repo/<name>                          -> {"created":T,"publish_on_push":true}
-//	tag/<name>:<tag>                     -> {"digest":D,"time":T}
+//	tag/<name>:<tag>                     -> {"digest":D,"time":T,"ancestor":D}
 //	manifest/<name>:<digest>             -> {"media_type":M,"size":N,"artifact_type":A,"subject":D,"time":T}
 //	link/<name>:<digest>                 -> size of a blob that may be read under the name, and when it was linked
 //	used/<digest>:<name>                 -> empty; reverse index of the links

@@ -25,6 +25,11 @@ const maxAttached = 1000
 func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attached, err error) {
 	var referrers []manifestInfo
 	err = k.repositories.bucket.View(func(tx kv.Txn) error {
+		var repo repoRecord
+		if _, err := load(tx, repoKey(name), &repo); err != nil {
+			return err
+		}
+		a.PublishOnPush = repo.PublishOnPush
 		for range tx.Each(tombstoneKey(name, tombstoneManifest, ""), "") {
 			a.Deleted = true
 			break
@@ -43,6 +48,7 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attache
 				return err
 			}
 			if t.Root.Digest != "" {
+				t.MarkPublished = func() error { return k.repositories.markPublished(name, t.Tag, t.Root.Digest) }
 				a.Tags = append(a.Tags, t)
 			}
 		}
@@ -78,7 +84,8 @@ func tagged(tx kv.Txn, name, tag string) (t publish.Tagged, err error) {
 	if !ok || err != nil {
 		return t, err
 	}
-	return publish.Tagged{Tag: tag, Root: image.Descriptor{MediaType: m.MediaType, Digest: rec.Digest, Size: m.Size}}, nil
+	root := image.Descriptor{MediaType: m.MediaType, Digest: rec.Digest, Size: m.Size}
+	return publish.Tagged{Tag: tag, Root: root, Ancestor: rec.Ancestor}, nil
 }
 
 // Left returns the manifests in list that were not deleted from the named repository.

@@ -26,6 +26,7 @@ func (r *Registry) getManifest(x *requestState) error {
 	}
 	defer r.newIdleTimer(x).stop()
 	m, open, err := r.findForClient(x, ref)
+	r.recordRead(x, ref.tag, m.digest)
 	if err != nil {
 		return err
 	}
@@ -77,6 +78,9 @@ func (r *Registry) opener(d digest.Digest) opener {
 // findManifest looks ref up in the pushed repository, or else among the released or upstream images of that name.
 func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, opener, error) {
 	repo := x.repo
+	if m, ok := r.newerRelease(x, ref); ok {
+		return m, func() (io.ReadCloser, error) { return r.openPulled(x, m.digest) }, nil
+	}
 	if repo.writable() {
 		m, ok, gone, err := r.repositories.manifest(repo.name, ref)
 		if err != nil {
@@ -89,7 +93,7 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 			}
 			return m, func() (io.ReadCloser, error) { return r.openPushed(x, m.digest) }, err
 		}
-		if gone || repo.owner == ownLocal {
+		if gone || repo.owner == ownLocal || isCopyProbe(x, ref.tag) {
 			return manifestInfo{}, nil, r.unknownManifest(repo, ref)
 		}
 	}
@@ -120,7 +124,7 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 		target = x.repo.name + "@" + ref.digest.String()
 	}
 	if x.repo.owner == ownMine {
-		if here, err := r.releasedLocally(x, target, ref); err != nil || !here {
+		if here, err := r.mayBeReleased(x, target, ref); err != nil || !here {
 			return manifestInfo{}, errors.Join(err, noManifest(ref.String()))
 		}
 	}
@@ -149,15 +153,18 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
 }
 
-// releasedLocally reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.
+// mayBeReleased reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.
 // ref is target's tag or digest; a digest may also name a part of a published image. It is meant for this node's own
-// images, about which peers need not be queried.
-func (r *Registry) releasedLocally(x *requestState, target string, ref reference) (bool, error) {
+// images, about which peers need not be queried, except by a job that lacks their indexes.
+func (r *Registry) mayBeReleased(x *requestState, target string, ref reference) (bool, error) {
 	here, err := r.Exchange.Released(x.req.Context(), target)
 	if here || err != nil || ref.tag != "" {
 		return here, err
 	}
 	c, err := r.openPulled(x, ref.digest) // the digest may be a child of a released index
+	if err != nil && r.AwaitPublish {
+		return r.seeksPlatform(x)
+	}
 	if err != nil {
 		return false, nil //nolint:nilerr // not part of any local release
 	}

@@ -45,6 +45,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
 	p.awaited = r.AwaitPublish
+	p.read, _ = r.tagReads.Get(readerOf(x, ref.tag))
 	if p.adopted, err = r.adopt(x, doc); err != nil {
 		return err
 	}
@@ -63,6 +64,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	if err != nil {
 		return err
 	}
+	r.tagReads.Delete(readerOf(x, ref.tag))
 	if queued {
 		r.wake()
 		r.setAudienceWarning(x.w)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -20,9 +21,15 @@ type push struct {
 	size     int64
 	document *image.Document
 	tags     []string
+	read     digest.Digest // what the client last got for the tag, if that is one of cosign's
 	// adopted holds the sizes of the manifest's blobs that the client did not upload, because the repository already
 	// serves them as part of an image that this node published.
 	adopted map[digest.Digest]int64
+}
+
+// tagsToPublish leaves out the manifest's own referrers tag, under which cosign copy pushes each image.
+func (p push) tagsToPublish() []string {
+	return slices.DeleteFunc(slices.Clone(p.tags), func(tag string) bool { return tag == image.ReferrersTag(p.digest) })
 }
 
 // put checks that the repository has all blobs that a manifest references, and records the manifest. queued reports
@@ -39,6 +46,9 @@ func (s *repoStore) put(p push) (queued bool, err error) {
 			return err
 		}
 		publish := p.mine && repo.PublishOnPush && !image.IsBuildCache(p.document)
+		if publish {
+			p.tags = p.tagsToPublish()
+		}
 		queued = publish && (len(p.tags) > 0 || p.document.Subject != nil)
 		errs := []error{s.ensureRepo(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish)}
 		if publish && !p.awaited && p.document.Subject != nil {
@@ -67,11 +77,18 @@ func (s *repoStore) write(tx kv.Txn, p push) error {
 func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool) error {
 	var errs []error
 	for _, tag := range p.tags {
+		t := tagRecord{Digest: p.digest, Time: s.now().UTC()}
+		_, isSignature := signedBy(tag)
+		if isSignature {
+			var old tagRecord
+			_, _ = load(tx, tagKey(p.name, tag), &old) // a push repairs an unreadable record
+			t.Ancestor = old.ancestorAfter(p)
+		}
 		errs = append(errs,
 			tx.Delete(tombstoneKey(p.name, tombstoneTag, tag)),
-			save(tx, tagKey(p.name, tag), tagRecord{Digest: p.digest, Time: s.now().UTC()}),
+			save(tx, tagKey(p.name, tag), t),
 		)
-		if _, isSignature := signedBy(tag); queued && p.awaited && !isSignature {
+		if queued && p.awaited && !isSignature {
 			errs = append(errs, tx.Delete(tagKey(p.name, tag)))
 		}
 		if queued && !p.awaited {

@@ -4,12 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -103,12 +100,12 @@ func (r *Registry) awaitPublish(x *requestState, p push) (isPublished bool, _ er
 }
 
 func (r *Registry) publishNow(ctx context.Context, p push) error {
-	all := slices.Clone(p.tags)
+	all := p.tagsToPublish()
 	if subject := p.document.Subject; subject != nil {
 		all = append(all, "@"+subject.Digest.String())
 	}
 	for _, what := range all {
-		if subject, ok := signedBy(what); ok { // a keeper takes no signature before its image
+		if subject, ok := signedBy(what); ok { // it may have to wait for its image
 			what = "@" + subject
 		}
 		err := r.publish(ctx, pendingPublish{pendingRecord: pendingRecord{Digest: p.digest}, ref: p.name + ":" + what})
@@ -117,12 +114,6 @@ func (r *Registry) publishNow(ctx context.Context, p push) error {
 		}
 	}
 	return nil
-}
-
-// signedBy returns the digest of the subject, if tag is one of cosign's.
-func signedBy(tag string) (subject string, ok bool) {
-	subject, _, ok = strings.Cut(strings.Replace(tag, "-", ":", 1), ".")
-	return subject, ok && image.IsBesideTag(tag) && digest.Digest(subject).Validate() == nil
 }
 
 func isBuildCache(m manifestInfo, open opener) bool {

@@ -31,8 +31,9 @@ type (
 		PublishOnPush bool      `json:"publish_on_push,omitempty"`
 	}
 	tagRecord struct {
-		Digest digest.Digest `json:"digest"`
-		Time   time.Time     `json:"time"`
+		Digest   digest.Digest `json:"digest"`
+		Time     time.Time     `json:"time"`
+		Ancestor digest.Digest `json:"ancestor,omitempty"` // only for cosign's tags; see publish.Tagged
 	}
 	manifestRecord struct {
 		MediaType    string        `json:"media_type"`

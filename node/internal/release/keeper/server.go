@@ -43,6 +43,7 @@ type Logs interface {
 // Rules says what a keeper keeps.
 type Rules interface {
 	FollowedAuthors() []ledger.AuthorID
+	FollowsRepository(author ledger.AuthorID, repo string) (bool, error)
 	WouldKeep(ctx context.Context, author ledger.AuthorID, names ...string) (isKept bool, displaced []string, err error)
 	// WatchReplaced returns a function that names the old images of moved tags that were evicted since the call.
 	WatchReplaced(ledger.AuthorID) (evicted func() []string)

@@ -85,7 +85,7 @@ func (s *serverSession) run(nodeCtx context.Context) {
 // recordRefusal tells the operator why q failed, in more detail than a stranger gets.
 func (s *serverSession) recordRefusal(q request, err error) {
 	author := s.uploads.Author
-	if errors.Is(err, ErrMoved) || author == "" && q.Hello == nil {
+	if errors.Is(err, ErrMoved) || q.Offer.lacksSubject(err) || (author == "" && q.Hello == nil) {
 		return // the signer tries again, or is none
 	}
 	if author == "" {

@@ -42,7 +42,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 	if !s.deps.State.IsConfirmed(s.uploads.Author) {
 		return res, errUnconfirmed
 	}
-	if _, err := s.checkKept(ctx, o.Repo+":"+o.Tag); err != nil {
+	if err := s.checkOffer(ctx, o); err != nil {
 		return res, err
 	}
 	p := &pendingUpload{
@@ -71,6 +71,25 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 	res.HasGzip = len(p.missing) > 0 && len(s.deps.Gzip.GzipBases(ctx, s.uploads.Author, o.Repo)) > 0
 	s.offered, s.evicted, res.HasBases = p, append(s.evicted, evicted), len(p.bases) > 0
 	return res, nil
+}
+
+// checkOffer returns an error unless o would be kept. After [errdefs.ErrNotFollowed], a signer holds a signature back
+// until its image follows. So it gets another error where no image can follow.
+func (s *serverSession) checkOffer(ctx context.Context, o Offer) error {
+	_, refusal := s.checkKept(ctx, o.Repo+":"+o.Tag)
+	if !o.lacksSubject(refusal) {
+		return refusal
+	}
+	if ok, err := s.deps.Rules.FollowsRepository(s.uploads.Author, o.Repo); err != nil || ok {
+		return cmp.Or(err, refusal)
+	}
+	return fmt.Errorf("%w: it keeps neither the signed image nor %s:*; publish the image first, or follow that there",
+		errdefs.ErrKeeperRefused, o.Repo)
+}
+
+// lacksSubject reports whether err refuses referrers whose image is not kept. o may be nil.
+func (o *Offer) lacksSubject(err error) bool {
+	return o != nil && image.IsBesideTag(o.Tag) && errors.Is(err, errdefs.ErrNotFollowed)
 }
 
 // missingOf leases the blobs of o, and returns those that must be uploaded.

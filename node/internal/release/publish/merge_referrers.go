@@ -63,22 +63,45 @@ func (p *Publisher) checkBase(ctx context.Context, ref image.Ref, base digest.Di
 	return errStale
 }
 
-// extendTag is extend for the manifest root that a client has made for that tag.
-func (p *Publisher) extendTag(
-	ctx context.Context, pub *publication, ref image.Ref, root image.Descriptor,
-) (attachment, error) {
+// extendTag is extend for the manifest that a client has made for that tag.
+func (p *Publisher) extendTag(ctx context.Context, pub *publication, ref image.Ref, t Tagged) (attachment, error) {
+	if t.MarkPublished != nil && !t.isPublished() {
+		pub.onCommit = append(pub.onCommit, t.MarkPublished)
+	}
 	return p.extend(ctx, pub, ref, func(base image.Descriptor) (image.Descriptor, error) {
-		if base.Digest == "" || strings.HasSuffix(ref.Tag, ".sbom") { // cosign allows one SBOM there
-			return root, nil
+		switch {
+		case base.Digest == "" || base.Digest == t.Ancestor:
+			return t.Root, nil
+		case t.isPublished():
+			return base, nil
+		case strings.HasSuffix(ref.Tag, ".sbom"): // cosign allows one SBOM there
+			return t.Root, nil
+		}
+		if had, _ := p.referrersIn(base, ref.Tag); len(had) > 0 {
+			if more, isList := p.referrersIn(t.Root, ref.Tag); !isList { // an image must not replace the list
+				return p.mergeIndex(ctx, pub.lease, ref, base, more)
+			}
 		}
 		if isKnown, err := p.wasPushedOrDeleted(ref, base); err != nil || isKnown {
-			return root, err // its client has seen base, and dropped the rest on purpose
+			return t.Root, err // its client has seen base, and dropped the rest on purpose
 		}
-		if image.IsIndex(root.MediaType) {
-			return p.mergeIndex(ctx, pub.lease, ref, base, p.listedIn(root))
+		if image.IsIndex(t.Root.MediaType) {
+			return p.mergeIndex(ctx, pub.lease, ref, base, p.listedIn(t.Root))
 		}
-		return p.mergeManifests(ctx, pub.lease, root, base)
+		return p.mergeManifests(ctx, pub.lease, t.Root, base, p.storedDocument(image.Descriptor{Digest: t.Ancestor}).Layers)
 	})
+}
+
+// referrersIn returns the manifests in root whose subject has this referrers tag. isList reports whether root is an
+// index of nothing else.
+func (p *Publisher) referrersIn(root image.Descriptor, tag string) (referrers []image.Descriptor, isList bool) {
+	listed := p.listedIn(root)
+	for _, d := range listed {
+		if subject := p.storedDocument(d).Subject; subject != nil && image.ReferrersTag(subject.Digest) == tag {
+			referrers = append(referrers, d)
+		}
+	}
+	return referrers, image.IsIndex(root.MediaType) && len(referrers) == len(listed)
 }
 
 // wasPushedOrDeleted reports whether a client of this node's registry has pushed or deleted d in ref's repository.
@@ -100,6 +123,9 @@ func (p *Publisher) mergeIndex(
 	ctx context.Context, lease *blobs.Lease, ref image.Ref, base image.Descriptor, more []image.Descriptor,
 ) (_ image.Descriptor, err error) {
 	had := p.listedIn(base)
+	if image.ReferrersTag(base.Digest) == ref.Tag { // the image itself, whose platforms are no referrers
+		had = nil
+	}
 	all := slices.Clone(had)
 	if p.deps.Pushed != nil {
 		if all, err = p.deps.Pushed.Left(ref.Name(), had); err != nil {
@@ -136,12 +162,20 @@ func (p *Publisher) listedIn(index image.Descriptor) []image.Descriptor {
 	if !image.IsIndex(index.MediaType) {
 		return nil
 	}
-	b, _ := p.deps.Content.ReadBlob(index.Digest, image.MaxManifest) // parsing fails too
-	doc, err := image.Parse(index.MediaType, b)
-	if err != nil {
-		return nil
+	return p.storedDocument(index).Manifests
+}
+
+// storedDocument returns a manifest or index, which is empty if d is zero or unreadable.
+func (p *Publisher) storedDocument(d image.Descriptor) image.Document {
+	if d.Digest == "" {
+		return image.Document{}
 	}
-	return doc.Manifests
+	b, _ := p.deps.Content.ReadBlob(d.Digest, image.MaxManifest) // parsing fails too
+	doc, err := image.Parse(d.MediaType, b)
+	if err != nil {
+		return image.Document{}
+	}
+	return *doc
 }
 
 // newestOf returns as many descriptors from the end of all as fit into one OCI index of an image's referrers, such as

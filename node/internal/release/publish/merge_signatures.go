@@ -22,19 +22,22 @@ func (p *Publisher) mergeTags(ctx context.Context, lease *blobs.Lease, have, mor
 			have = append(have, t)
 			continue
 		}
-		joined, err := p.mergeManifests(ctx, lease, have[i].Root, t.Root)
+		joined, err := p.mergeManifests(ctx, lease, have[i].Root, t.Root, nil)
 		if err != nil {
 			return have, fmt.Errorf("merging the signatures tagged %s: %w", t.Tag, err)
+		}
+		if t.MarkPublished != nil { // it was pushed to the target repository
+			have[i] = t
 		}
 		have[i].Root = joined
 	}
 	return have, nil
 }
 
-// mergeManifests returns a manifest with the signature layers of both a and b. If one cannot be parsed, it returns the
-// other.
+// mergeManifests returns a manifest with the signature layers of both a and b, except those of their common ancestor
+// that either has removed. If one cannot be parsed, it returns the other.
 func (p *Publisher) mergeManifests(
-	ctx context.Context, lease *blobs.Lease, a, b image.Descriptor,
+	ctx context.Context, lease *blobs.Lease, a, b image.Descriptor, ancestor []image.Descriptor,
 ) (image.Descriptor, error) {
 	if a.Digest == b.Digest {
 		return a, nil
@@ -47,19 +50,23 @@ func (p *Publisher) mergeManifests(
 	case ferr != nil:
 		return b, nil //nolint:nilerr // a is not a signature manifest
 	}
-	n := len(first.Layers)
-	for i, l := range second.Layers {
-		if !slices.ContainsFunc(first.Layers, func(f image.Descriptor) bool { return sameLayer(f, l) }) {
-			first.Layers = append(first.Layers, l)
-			first.config.RootFS.DiffIDs = append(first.config.RootFS.DiffIDs, second.config.RootFS.DiffIDs[i])
+	layers := []image.Descriptor{}
+	var diffIDs []digest.Digest
+	for _, m := range []signatureManifest{first, second} {
+		for i, l := range m.Layers {
+			isRemoved := hasLayer(ancestor, l) && (!hasLayer(first.Layers, l) || !hasLayer(second.Layers, l))
+			if !isRemoved && !hasLayer(layers, l) {
+				layers, diffIDs = append(layers, l), append(diffIDs, m.config.RootFS.DiffIDs[i])
+			}
 		}
 	}
-	switch len(first.Layers) {
-	case n:
+	switch {
+	case sameLayers(layers, first.Layers):
 		return a, nil
-	case len(second.Layers):
+	case sameLayers(layers, second.Layers):
 		return b, nil
 	}
+	first.Layers, first.config.RootFS.DiffIDs = layers, diffIDs
 	config, err := p.putJSON(ctx, lease, first.Config.MediaType, first.config)
 	if err != nil {
 		return a, err
@@ -100,10 +107,17 @@ func (p *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManife
 	return m, nil
 }
 
-// sameLayer reports whether two layers hold the same cosign signature.
-func sameLayer(a, b image.Descriptor) bool {
+// hasLayer reports whether one of layers holds the same cosign signature as l.
+func hasLayer(layers []image.Descriptor, l image.Descriptor) bool {
 	const signature = "dev.cosignproject.cosign/signature"
-	return a.Digest == b.Digest && a.Annotations[signature] == b.Annotations[signature]
+	return slices.ContainsFunc(layers, func(other image.Descriptor) bool {
+		return other.Digest == l.Digest && other.Annotations[signature] == l.Annotations[signature]
+	})
+}
+
+// sameLayers reports whether b has the distinct layers of a, in any order, and no others.
+func sameLayers(a, b []image.Descriptor) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(l image.Descriptor) bool { return !hasLayer(b, l) })
 }
 
 func (p *Publisher) putJSON(

@@ -31,7 +31,8 @@ type publication struct {
 
 	entries  []*signing.Pending
 	releases []plannedRelease
-	unsent   keeper.Offer // content that the keeper has not got yet
+	unsent   keeper.Offer   // content that the keeper has not got yet
+	onCommit []func() error // their errors are only logged
 }
 
 type plannedRelease struct {
@@ -158,6 +159,11 @@ func (pub *publication) commit(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
+	}
+	for _, record := range pub.onCommit {
+		if err := record(); err != nil {
+			pub.publisher.log.Warn("cannot record that a push is published", "err", err)
+		}
 	}
 	return nil
 }

@@ -2,6 +2,8 @@ package publish
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/opencontainers/go-digest"
@@ -67,6 +69,9 @@ func (p *Publisher) collectReferrers(
 		if err != nil {
 			return all, err
 		}
+		if name != ref.Name() {
+			a.Tags = others.tagsToCopy(a.Tags)
+		}
 		a.addTo(lease)
 		found = append(found, a)
 	}
@@ -78,6 +83,32 @@ func (p *Publisher) collectReferrers(
 		}
 	}
 	return all, nil
+}
+
+// tagsToCopy returns the tags that were pushed to s.pushed, without their history there. It leaves out those for which
+// the releases in s.released stand.
+func (s referrerSources) tagsToCopy(pushed []Tagged) (tags []Tagged) {
+	for _, t := range pushed {
+		if s.released == "" || !t.isPublished() {
+			tags = append(tags, Tagged{Tag: t.Tag, Root: t.Root})
+		}
+	}
+	return tags
+}
+
+// pushedAs returns root under ref, a tag for referrers, with its history if a client has pushed it there.
+func (p *Publisher) pushedAs(ref image.Ref, root image.Descriptor) (Tagged, error) {
+	plain := Tagged{Tag: ref.Tag, Root: root}
+	subject, _, isCosign := strings.Cut(strings.Replace(ref.Tag, "-", ":", 1), ".")
+	if !isCosign || p.deps.Pushed == nil {
+		return plain, nil
+	}
+	a, err := p.deps.Pushed.Attached(ref.Name(), digest.Digest(subject))
+	i := slices.IndexFunc(a.Tags, func(t Tagged) bool { return t.Tag == ref.Tag && t.Root.Digest == root.Digest })
+	if i < 0 {
+		return plain, err
+	}
+	return a.Tags[i], err
 }
 
 // releasedReferrers downloads the referrers that subject has in a repository.
@@ -97,7 +128,7 @@ func (p *Publisher) releasedReferrers(
 		case suffix == "":
 			a.Referrers = p.listedIn(rootOf(e.Release))
 		default:
-			a.Tags = append(a.Tags, Tagged{tag, rootOf(e.Release)})
+			a.Tags = append(a.Tags, Tagged{Tag: tag, Root: rootOf(e.Release)})
 		}
 	}
 	return a, nil

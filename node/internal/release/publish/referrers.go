@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -46,13 +48,29 @@ type Attached struct {
 	// Deleted is set if manifests were deleted from the repository, so a previously released referrers index may be
 	// stale.
 	Deleted bool
+	// PublishOnPush is the repository's setting.
+	PublishOnPush bool
+}
+
+// hasCosign reports whether cosign has made any of a.
+func (a Attached) hasCosign() bool {
+	return len(a.Tags) > 0 || slices.ContainsFunc(a.Referrers, func(d image.Descriptor) bool {
+		return strings.HasPrefix(d.ArtifactType, "application/vnd.dev.sigstore.") ||
+			strings.HasPrefix(d.ArtifactType, "application/vnd.dev.cosign.")
+	})
 }
 
 // Tagged is a manifest under a tag.
 type Tagged struct {
 	Tag  string
 	Root image.Descriptor
+	// Ancestor is the manifest that a client has edited into Root, or "". Only their difference is published.
+	Ancestor digest.Digest
+	// MarkPublished makes Root its own ancestor, so that its changes are published once. It may be nil.
+	MarkPublished func() error
 }
+
+func (t Tagged) isPublished() bool { return t.Ancestor == t.Root.Digest }
 
 // An attachment is a referrers index or a cosign tag that is released together with an image.
 type attachment struct {
@@ -64,6 +82,9 @@ type attachment struct {
 
 // PublishReferrers releases the referrers of subject that were pushed to name, such as "me/app". If subject is not yet
 // part of an image released there, it does nothing: publishing the image will include them.
+//
+// The exception is what cosign pushes to a repository that publishes on push, because its subject may be anywhere. That
+// waits for its image only if the keeper does not take it alone.
 func (p *Publisher) PublishReferrers(
 	ctx context.Context, name string, subject digest.Digest, opts signing.SignOptions,
 ) error {
@@ -74,15 +95,38 @@ func (p *Publisher) PublishReferrers(
 	p.referrersMu.Lock() // waits for a publish that may have missed the referrer
 	covered, err := p.isManifestReleased(ctx, ref, subject)
 	p.referrersMu.Unlock()
-	if err != nil || !covered {
+	if err != nil {
 		return err
 	}
+	if covered {
+		return p.releaseReferrers(ctx, ref, subject, opts)
+	}
+	pushed, err := p.deps.Pushed.Attached(ref.Name(), subject)
+	if err != nil || !pushed.PublishOnPush || !pushed.hasCosign() {
+		return err
+	}
+	err = p.releaseReferrers(ctx, ref, subject, opts)
+	if errors.Is(err, errSubjectNotKept) {
+		p.log.Warn("a signature will be published only with its image", "ref", ref.Name(), "digest", subject)
+		return nil
+	}
+	return err
+}
+
+var errSubjectNotKept = errors.New("it does not keep the signed image")
+
+func (p *Publisher) releaseReferrers(
+	ctx context.Context, ref image.Ref, subject digest.Digest, opts signing.SignOptions,
+) error {
 	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{Keeper: opts.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
 	defer pub.close()
 	_, err = p.commitWithReferrers(ctx, pub, referrerSources{}, []digest.Digest{subject}, func() error { return nil })
+	if errors.Is(err, errdefs.ErrNotFollowed) { // it has accepted the author
+		return fmt.Errorf("%w: %w", err, errSubjectNotKept)
+	}
 	if err == nil {
 		pub.announce(ctx)
 	}
@@ -104,7 +148,7 @@ func (p *Publisher) commitWithReferrers(
 	defer p.referrersMu.Unlock()
 	earlier := len(pub.entries)
 	attempt := func() error {
-		pub.entries, pub.releases = pub.entries[:earlier], nil
+		pub.entries, pub.releases, pub.onCommit = pub.entries[:earlier], nil, nil
 		for _, ref := range pub.repositories() {
 			added, err := p.addAttached(ctx, pub, ref, others, subjects)
 			if err != nil {
@@ -209,7 +253,11 @@ func (p *Publisher) addAttachment(
 func (p *Publisher) addBesideTag(
 	ctx context.Context, pub *publication, ref image.Ref, root image.Descriptor,
 ) (plannedRelease, error) {
-	a, err := p.extendTag(ctx, pub, ref, root)
+	t, err := p.pushedAs(ref, root)
+	if err != nil {
+		return plannedRelease{}, err
+	}
+	a, err := p.extendTag(ctx, pub, ref, t)
 	if err != nil {
 		return plannedRelease{}, err
 	}
@@ -232,7 +280,7 @@ func (p *Publisher) attachedTo(
 			continue
 		}
 		ref.Tag = t.Tag
-		a, err := p.extendTag(ctx, pub, ref, t.Root)
+		a, err := p.extendTag(ctx, pub, ref, t)
 		if err != nil {
 			return nil, err
 		}

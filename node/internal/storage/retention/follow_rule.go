@@ -37,11 +37,22 @@ func isPattern(name string) bool {
 
 func (r followRule) isPattern() bool { return isPattern(r.key) }
 
+// tagIn returns the tag of r, which may be a pattern or "", and reports whether r applies to repo.
+func (r followRule) tagIn(repo string) (tag string, ok bool) {
+	_, name, _ := strings.Cut(r.key, "/")
+	ruleRepo, tag, _ := strings.Cut(name, ":")
+	return tag, ruleRepo == wildcard || ruleRepo == repo
+}
+
+func (r followRule) keepsEveryTag(repo string) bool {
+	tag, ok := r.tagIn(repo)
+	return ok && r.isPattern() && r.keep == 0 && (tag == "" || tag == wildcard)
+}
+
 // matches reports whether r covers repo:tag. The tag of a signature matches only if r spells it out.
 func (r followRule) matches(repo, tag string) bool {
-	_, name, _ := strings.Cut(r.key, "/")
-	ruleRepo, ruleTag, _ := strings.Cut(name, ":")
-	if ruleRepo != wildcard && ruleRepo != repo {
+	ruleTag, ok := r.tagIn(repo)
+	if !ok {
 		return false
 	}
 	isMatch, _ := path.Match(ruleTag, tag) // a tag has no other special character

@@ -59,7 +59,8 @@ func wantedImages(f wantedFacts) []wantedImage {
 			wanted = append(wanted, wantedImage{release: r, platforms: rule.platforms, rule: rule})
 		}
 	}
-	return f.withReferrers(wanted, referrersBySubject(tags))
+	detached, _ := f.detachedReferrers(tags)
+	return f.withReferrers(append(wanted, detached...), referrersBySubject(tags))
 }
 
 // A tagHistory holds the releases of one tag, newest first.

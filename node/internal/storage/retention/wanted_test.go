@@ -73,6 +73,7 @@ func TestWantedImages(t *testing.T) {
 		"signatures are extra":    {"app:1=a app:2=b app:@a=c app:@b=d", "*", 1, "bd"},
 		"dead tags displace none": {"app:1=a app:2=b app:3=c? app:4=d?", "*", 1, "bd"},
 		"nested referrers":        {"app:1=ap app:@A=b app:@b=c? app:@x=d", "", 0, "abc"},
+		"only signatures":         {"app:1=a! sigs:@a=b sigs:@x=c? app:@y=d", "*", 0, "c"},
 		"moving signature":        {"app:1=ap app:@a=b app:@a=c?", "", 0, "abc"},
 		"cycle":                   {"app:1=ap app:@a=b app:@b=a", "", 0, "ab"},
 		"lent space":              {"app:1=al app:@a=b? app:@b=c?", "", 0, "ab"},
@@ -102,6 +103,9 @@ func TestForecast(t *testing.T) {
 		"pinned too":                    {"app:1=ap", "*", 1, "app:2", true, ""},
 		"signature":                     {"app:1=a", "*", 1, "app:@a", true, ""},
 		"signature of a replaced image": {"app:1=a app:1=b", "*", 0, "app:@a", true, ""},
+		"signature before its image":    {"app:1=a", "app:*", 0, "app:@x", true, ""},
+		"the same with a tag pattern":   {"app:v1=a", "app:v*", 0, "app:@x", false, ""},
+		"the same with a limit":         {"app:1=a", "*", 1, "app:@x", false, ""},
 		"signature of an old tag":       {"app:1=a app:2=b", "*", 1, "app:@a", false, ""},
 	} {
 		f := factsOf(tt.log, tt.rules, tt.keep)
@@ -132,6 +136,7 @@ func TestReplacedImages(t *testing.T) {
 		"oldest first":       {"app:1=a db:1=b app:1=c db:1=d app:1=e", "*", 0, "abc"},
 		"released again":     {"app:1=a app:1=b app:1=a app:1=c", "*", 0, "ba"},
 		"with its signature": {"app:1=a app:1=b app:1=c app:@a=d app:@a=e", "*", 0, "aeb"},
+		"spare signature":    {"app:1=a app:1=b app:@A=c app:@x=d app:@y=e?", "*", 0, "dac"},
 		"still has a tag":    {"app:1=a app:2=a app:1=b", "*", 0, ""},
 		"revoked":            {"app:1=a! app:1=b app:1=c!", "*", 0, "b"},
 		"never here":         {"app:1=a? app:1=b", "*", 0, ""},

@@ -1,0 +1,46 @@
+package retention
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// detachedReferrers returns the signatures and SBOMs whose subject is no release, where a rule keeps every tag. Those
+// in a repository without images, as COSIGN_REPOSITORY makes, are wanted for their own sake. The spare ones may precede
+// their image, or be left from an evicted platform, and stay while there is space.
+func (f wantedFacts) detachedReferrers(tags []tagHistory) (wanted, spare []wantedImage) {
+	isReleased, hasImages := map[string]bool{}, map[string]bool{}
+	for _, r := range f.releases {
+		isReleased[image.ReferrersTag(r.digest)] = true
+		hasImages[r.repo] = hasImages[r.repo] || !image.IsBesideTag(r.tag)
+	}
+	for _, h := range tags {
+		subject, _, _ := strings.Cut(h[0].tag, ".")
+		i := slices.IndexFunc(f.rules, func(rule followRule) bool { return rule.keepsEveryTag(h[0].repo) })
+		if i < 0 || isReleased[subject] || !image.IsBesideTag(h[0].tag) {
+			continue
+		}
+		missing, here := f.imagesOf(h, nil)
+		for _, r := range slices.Concat(missing, here) {
+			w := wantedImage{release: r, rule: f.rules[i], isReferrer: true}
+			if !hasImages[r.repo] {
+				wanted = append(wanted, w)
+			} else if slices.Contains(here, r) {
+				spare = append(spare, w)
+			}
+		}
+	}
+	return wanted, spare
+}
+
+// FollowsRepository reports whether a follow rule could keep an image in one of author's repositories.
+func (pn *Pinner) FollowsRepository(author ledger.AuthorID, repo string) (bool, error) {
+	reasons, err := pn.reasonsByAuthor()
+	return slices.ContainsFunc(reasons[author].rules, func(rule followRule) bool {
+		_, ok := rule.tagIn(repo)
+		return ok
+	}), err
+}

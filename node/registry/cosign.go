@@ -1,0 +1,98 @@
+package registry
+
+import (
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// cosign reads the manifest under its tag, adds or replaces a layer, and pushes the result. Other machines may do that
+// at the same time. So the tag's record names the manifest that was read, as the ancestor for a three-way merge.
+
+// maxTagReads limits the remembered reads. A push without one only adds layers.
+const maxTagReads = 4096
+
+// A tagReader is a client that reads one of cosign's tags.
+type tagReader struct{ host, agent, name, tag string }
+
+func readerOf(x *requestState, tag string) tagReader {
+	host, _, _ := net.SplitHostPort(x.req.RemoteAddr) // "" for a unix socket
+	return tagReader{host, clip(x.req.UserAgent()), x.repo.name, tag}
+}
+
+// signedBy returns the digest of the subject, if tag is one of cosign's.
+func signedBy(tag string) (subject string, ok bool) {
+	subject, _, ok = strings.Cut(strings.Replace(tag, "-", ":", 1), ".")
+	return subject, ok && image.IsBesideTag(tag) && digest.Digest(subject).Validate() == nil
+}
+
+// recordRead remembers that the client gets the manifest d for tag, or none if d is "". HEAD does not count, because
+// clients send it after their edit.
+func (r *Registry) recordRead(x *requestState, tag string, d digest.Digest) {
+	if _, ok := signedBy(tag); ok && x.repo.owner == ownMine && x.req.Method == http.MethodGet {
+		r.tagReads.Set(readerOf(x, tag), d)
+	}
+}
+
+// ancestorAfter returns the ancestor of the tag t once p has moved it.
+func (t tagRecord) ancestorAfter(p push) digest.Digest {
+	isRetry := p.digest == t.Digest && !t.isPublished()
+	if isRetry || p.read == t.Digest { // unpublished edits add up
+		return t.Ancestor
+	}
+	return p.read
+}
+
+func (t tagRecord) isPublished() bool { return t.Ancestor != "" && t.Ancestor == t.Digest }
+
+// markPublished records that a release has the changes of the manifest d, unless tag has moved on.
+func (s *repoStore) markPublished(name, tag string, d digest.Digest) error {
+	return s.writes.update(func(tx kv.Txn) error {
+		var t tagRecord
+		if _, err := load(tx, tagKey(name, tag), &t); err != nil || t.Digest != d {
+			return err
+		}
+		t.Ancestor = d
+		return save(tx, tagKey(name, tag), t)
+	})
+}
+
+// newerRelease returns the release of one of cosign's tags, if it has superseded what was pushed here and is available.
+func (r *Registry) newerRelease(x *requestState, ref reference) (_ manifestInfo, ok bool) {
+	if _, ok := signedBy(ref.tag); !ok || x.repo.owner != ownMine {
+		return manifestInfo{}, false
+	}
+	var t tagRecord
+	err := r.repositories.bucket.View(func(tx kv.Txn) error {
+		_, err := load(tx, tagKey(x.repo.name, ref.tag), &t)
+		return err
+	})
+	if err != nil || !t.isPublished() {
+		return manifestInfo{}, false
+	}
+	m, err := r.pull(x, ref)
+	return m, err == nil && m.digest != t.Digest
+}
+
+func isCosign(req *http.Request) bool { return strings.HasPrefix(req.UserAgent(), "cosign/") }
+
+// isCopyProbe reports whether cosign copy asks if a referrers tag is free, to push the image itself there. It is free
+// in other registries with the referrers API.
+func isCopyProbe(x *requestState, tag string) bool {
+	return x.req.Method == http.MethodHead && isCosign(x.req) && image.IsBesideTag(tag) && !strings.Contains(tag, ".")
+}
+
+// seeksPlatform reports whether a job should look for an unknown digest in its released indexes, at one request for
+// each. Pushes must not pay that for their HEAD requests. cosign sends the one for its subject before any upload.
+func (r *Registry) seeksPlatform(x *requestState) (bool, error) {
+	if x.req.Method != http.MethodHead || !isCosign(x.req) {
+		return x.req.Method == http.MethodGet, nil
+	}
+	uploads, err := r.repositories.listAfter(linkKey(x.repo.name, ""))("", 1)
+	return len(uploads) == 0, err
+}

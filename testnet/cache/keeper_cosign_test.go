@@ -41,6 +41,7 @@ func (x *team) cosignAt(m *world.Member, path string) cosignClient {
 
 // publishing returns a client of a repository that publishes on push.
 func (x *team) publishing(m *world.Member, repo string) cosignClient {
+	x.must(m.API().Sync(x.t.Context(), api.SyncRequest{})) // a new job lacks the log
 	x.must(m.API().SetRepo(x.t.Context(), "me/"+repo, api.RepositorySettings{PublishOnPush: new(true)}))
 	return x.cosignAt(m, "me/"+repo)
 }

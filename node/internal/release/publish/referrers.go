@@ -67,7 +67,7 @@ type Tagged struct {
 	// Ancestor is the manifest that a client has edited into Root, or "". Only their difference is published.
 	Ancestor digest.Digest
 	// MarkPublished makes Root its own ancestor, so that its changes are published once. It may be nil.
-	MarkPublished func() error
+	MarkPublished func() error `json:"-"`
 }
 
 func (t Tagged) isPublished() bool { return t.Ancestor == t.Root.Digest }

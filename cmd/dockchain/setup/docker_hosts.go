@@ -103,7 +103,12 @@ func (d dockerd) planStrict(p *Plan, o Options, old record) error {
 
 func (d dockerd) hostDirs(o Options) hostDirs {
 	settings := d.settings.withoutMirrors(o.url(o.Registry), o.url(o.Mirror))
-	return hostDirs{read: []string{d.certs}, inherited: settings.hostsConfigFor}
+	dirs := hostDirs{read: []string{d.certs}, inherited: settings.hostsConfigFor}
+	isInherited := func(f started.Flag) bool { return f.Name == "registry-mirror" || f.Name == "insecure-registry" }
+	if !slices.ContainsFunc(d.flags, isInherited) {
+		dirs.daemon = d.daemon
+	}
+	return dirs
 }
 
 // hasInsecureLoopback reports whether Docker treats all names of loopback as insecure. With the containerd image store

@@ -29,6 +29,8 @@ type hostDirs struct {
 	// inherited, if set, returns the daemon.json settings for host. They stop applying once its hosts.toml names a
 	// mirror, so they must be copied there.
 	inherited func(host string) hostsConfig
+	// daemon is the path of that daemon.json, or "" if flags add to its settings.
+	daemon string
 }
 
 // hostsConfig is the parsed content of one registry's hosts.toml.

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"encoding/pem"
 	"errors"
 	"maps"
@@ -239,16 +240,32 @@ func (d hostDirs) passOn(p *Plan, host string, o Options, old record) error {
 	if !o.canPassOn() || text == "" && !hidesDefault || s.hasSecretPath() || s.conflictingClient(p.Client, o) != "" {
 		return nil
 	}
-	if len(s.aliases()) > 0 && !s.isInherited && !o.Strict { // that replaces the client's file
-		text = hoststoml.SourcePrefix + filepath.Join("/", strings.TrimPrefix(s.dir, o.Root), hostsTOML) + "\n" + text
-	}
 	p.note("the node gets the CAs, aliases and insecure registries of %s, and uses them for all its clients", p.Client)
 	for _, name := range slices.Sorted(maps.Keys(cas)) {
 		if err := p.replace(filepath.Join(o.passedOnDir(p.Client), name), cas[name]); err != nil {
 			return err
 		}
 	}
-	return p.replace(filepath.Join(o.passedOnDir(p.Client), host+".toml"), text)
+	return p.replace(filepath.Join(o.passedOnDir(p.Client), host+".toml"), d.sourceComments(s, o)+text)
+}
+
+// sourceComments names the files that s comes from, so that the node notices when trust is removed there.
+func (d hostDirs) sourceComments(s registrySettings, o Options) (text string) {
+	line := func(prefix, path string) string {
+		return prefix + filepath.Join("/", strings.TrimPrefix(path, o.Root)) + "\n"
+	}
+	if len(s.aliases()) > 0 && !s.isInherited && !o.Strict { // that replaces the client's file
+		text += line(hoststoml.SourcePrefix, filepath.Join(s.dir, hostsTOML))
+	}
+	text += line(hoststoml.FolderPrefix, cmp.Or(s.dir, filepath.Join(d.read[0], s.host)))
+	switch {
+	case !s.isInherited:
+	case d.daemon == "":
+		text += hoststoml.DaemonPrefix + hoststoml.DaemonFlags + "\n"
+	default:
+		text += line(hoststoml.DaemonPrefix, d.daemon)
+	}
+	return text
 }
 
 // replace adds to p a file that only setup writes, unless p has it.

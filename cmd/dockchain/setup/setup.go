@@ -38,6 +38,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/dockchains/dockchain/internal/hoststoml"
 )
 
 // Errors that are reported to the user.
@@ -97,9 +99,7 @@ type Options struct {
 }
 
 // DefaultHosts are the registries that are commonly pulled from.
-func DefaultHosts() []string {
-	return []string{"docker.io", "quay.io", "ghcr.io", "registry.k8s.io", "gcr.io", "public.ecr.aws", "mcr.microsoft.com"}
-}
+func DefaultHosts() []string { return hoststoml.PublicRegistries() }
 
 // Clients returns the names of the container runtimes that [For] can configure.
 func Clients() []string { return []string{"docker", "containerd", "podman", "buildkit"} }

@@ -17,10 +17,8 @@ import (
 var ErrNotHeld = errors.New("docker would get images that the node refuses from docker.io; only with the containerd image store can this be prevented")
 
 const (
-	// strictMarker is the first line of a block written with --strict.
-	strictMarker = "# --strict: nothing but the node is asked\n"
-	// disabledPrefix comments out the user's own lines until the setup is undone.
-	disabledPrefix = "# dockchain setup: aside: "
+	strictMarker   = hoststoml.StrictMarker
+	disabledPrefix = hoststoml.DisabledPrefix
 )
 
 // overrideEditor replaces all settings of a file with lines. The original content is kept, commented out.

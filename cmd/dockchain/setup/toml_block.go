@@ -10,12 +10,14 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/dockchains/dockchain/internal/hoststoml"
 )
 
 // Marker comments around the lines that setup adds to a file.
 const (
-	blockBegin = "# dockchain setup: begin"
-	blockEnd   = "# dockchain setup: end"
+	blockBegin = hoststoml.BlockBegin
+	blockEnd   = hoststoml.BlockEnd
 )
 
 // tomlBlock is an editor that inserts a marked block of lines into a TOML file.

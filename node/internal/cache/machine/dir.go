@@ -88,6 +88,10 @@ func loadHosts(dir string, entries []fs.DirEntry) ([]Host, error) {
 	if hosts, err := parseHosts(text, dir); err == nil && len(text) > 0 {
 		return hosts, nil
 	}
+	return []Host{serverWithCertificates(dir, entries)}, nil
+}
+
+func serverWithCertificates(dir string, entries []fs.DirEntry) Host {
 	server := Host{Pull: true, Resolve: true}
 	for _, e := range entries {
 		switch file := filepath.Join(dir, e.Name()); {
@@ -102,7 +106,7 @@ func loadHosts(dir string, entries []fs.DirEntry) ([]Host, error) {
 			server.TLS.Clients = append(server.TLS.Clients, pair)
 		}
 	}
-	return []Host{server}, nil
+	return server
 }
 
 func hasContent(file string) bool {

@@ -65,12 +65,13 @@ func loadPassedOn(file string) ([]Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w; repeat dockchain setup", file, err)
 	}
-	if _, rest, ok := strings.Cut(string(text), hoststoml.SourcePrefix); ok {
-		source, _, _ := strings.Cut(rest, "\n")
-		if err := checkSource(source, hosts); err != nil {
+	name := strings.TrimSuffix(filepath.Base(file), ".toml")
+	if source := commentAfter(string(text), hoststoml.SourcePrefix); source != "" {
+		if err := checkAliases(source, name, hosts); err != nil {
 			return nil, err
 		}
 	}
+	hosts = sourceOf(filepath.Dir(file), name, string(text)).limit(hosts)
 	for i := range hosts {
 		hosts[i].TLS.CAs = slices.DeleteFunc(hosts[i].TLS.CAs, func(ca string) bool { return !isProtected(ca) })
 	}
@@ -80,18 +81,28 @@ func loadPassedOn(file string) ([]Host, error) {
 // ErrOutdated means that a client no longer has an alias that was passed on.
 var ErrOutdated = errors.New("an alias has changed; repeat dockchain setup")
 
-// checkSource fails if the client's hosts.toml is gone, or lacks one of hosts. It accepts one that it cannot read.
-func checkSource(source string, hosts []Host) error {
-	text, err := os.ReadFile(source)
-	if errors.Is(err, fs.ErrNotExist) {
+// checkAliases fails if source, the client's hosts.toml for registry, is gone, or has replaced one of hosts. It accepts
+// a file that it cannot read, or that has only lost mirrors.
+func checkAliases(source, registry string, hosts []Host) error {
+	if _, err := os.Stat(source); errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	current, parseErr := parseHosts(text, filepath.Dir(source))
-	for _, h := range hosts {
-		isSame := func(c Host) bool { return c.URL != nil && c.URL.Host == h.URL.Host && c.URL.Path == h.URL.Path }
-		if err == nil && parseErr == nil && h.URL != nil && !slices.ContainsFunc(current, isSame) {
-			return fmt.Errorf("%s: %w", source, ErrOutdated)
-		}
+	current, ok := ownHosts(filepath.Dir(source))
+	lacks := func(all, some []Host) bool {
+		return slices.ContainsFunc(some, func(h Host) bool {
+			return !h.isRegistry(registry) && sameEndpoints(all, h, registry) == nil
+		})
+	}
+	server := hosts[len(hosts)-1:]
+	if ok && (lacks(current, server) || (lacks(current, hosts) && lacks(hosts, current))) {
+		return fmt.Errorf("%s: %w", source, ErrOutdated)
 	}
 	return nil
+}
+
+// commentAfter returns the rest of the line of text that has prefix, or "".
+func commentAfter(text, prefix string) string {
+	_, rest, _ := strings.Cut(text, prefix)
+	rest, _, _ = strings.Cut(rest, "\n")
+	return rest
 }

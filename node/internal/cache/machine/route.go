@@ -1,0 +1,8 @@
+package machine
+
+// A Route summarizes how the node reaches a registry.
+type Route struct {
+	HasMirrors     bool // "dockchain setup" has passed on mirrors, which are asked before the server
+	VerifiesServer bool // all other endpoints must present a valid certificate
+	IsAlias        bool // the clients never reach a registry of this name
+}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/internal/access"
 )
 
 // isMirrorClient reports whether the client uses this node as a mirror, and so can fall back to the upstream registry.
@@ -16,6 +18,17 @@ import (
 // direct pulls. After "setup --strict", containerd sends Dockchain-Only to say that it has no fallback.
 func (ex *requestState) isMirrorClient() bool {
 	return (ex.ns != "" || ex.host != "") && ex.req.Header.Get("Dockchain-Only") == ""
+}
+
+// fallback says from where the client would ask the upstream registry.
+func (ex *requestState) fallback() access.Fallback {
+	if !ex.isMirrorClient() {
+		return access.NoFallback
+	}
+	if from, err := netip.ParseAddrPort(ex.req.RemoteAddr); err == nil && from.Addr().IsLoopback() {
+		return access.LocalFallback
+	}
+	return access.RemoteFallback
 }
 
 // notFoundCodes maps endpoints to their OCI error codes for 404.

@@ -72,6 +72,7 @@ func (s *remoteHandler) handle(x *requestState) (err error) {
 	if x.repo, err = s.repositoryOf(x, verb, name); err != nil {
 		return err
 	}
+	x.who.Fallback = x.fallback()
 	if s.Prefix != "" && x.repo.owner != ownUpstream { // remote clients are not members of the private network
 		return noRepo(x.repo.requested)
 	}

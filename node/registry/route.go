@@ -153,7 +153,9 @@ func (r *Registry) route(x *requestState) (err error) {
 	if !x.repo.writable() && !slices.Contains([]string{http.MethodGet, http.MethodHead}, x.req.Method) {
 		return r.denied(x)
 	}
-	if x.who = r.requesterOf(x); x.who.Role == access.User && x.repo.owner == ownUpstream {
+	x.who = r.requesterOf(x)
+	x.who.Fallback = x.fallback()
+	if x.who.Role == access.User && x.repo.owner == ownUpstream {
 		if err := admit(x, verb, r.Guests); err != nil {
 			return err
 		}

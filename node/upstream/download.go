@@ -110,7 +110,7 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 		if err == nil && hasRange(res, from, to) {
 			a.wasReused.Store(true)
 			call.target = a
-			c.trace.Add(v.sent)
+			c.trace.Add(v.sent | c.via(v.to))
 			return c.checkPrivateHeader(call.Ref, res, nil)
 		}
 		discard(res)

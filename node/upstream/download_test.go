@@ -97,7 +97,7 @@ func TestStorageAddressKeepsItsLogin(t *testing.T) {
 	ann := login.Identity{Node: true, Client: login.NewClient(ref.Repository(), "Bearer ann")}
 	for i := range int64(2) {
 		var trace login.Trace
-		if wantDigit(t, c.As(ann, &trace), d, i); trace.Sent() != login.SentClient {
+		if wantDigit(t, c.As(ann, &trace), d, i); trace.Sent() != login.SentClient|login.ViaUnverified {
 			t.Errorf("range %d has sent %b", i, trace.Sent())
 		}
 	}

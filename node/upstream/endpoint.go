@@ -26,6 +26,8 @@ type endpoint struct {
 	entry    *machine.Host // the endpoint's settings in the machine's certs.d, or nil
 	ns       string        // the registry that a host in hosts.toml stands in for, sent as ?ns=
 	optional bool          // another endpoint is asked if this one fails
+
+	isPassedOnMirror bool // see Client.markedRouteOf
 }
 
 // settings returns p's settings in the machine's certs.d, or the defaults.

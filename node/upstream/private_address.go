@@ -27,10 +27,12 @@ type privateAddrResult struct {
 }
 
 // IsInner reports whether ref's registry has a non-public address: on this machine, on an intranet, or behind a VPN.
-// Its images are not public, even if they need no login. The same holds if any of its mirrors has such an address.
+// Its images are not public, even if they need no login. The same holds if any of its mirrors has such an address,
+// except those that "dockchain setup" has passed on.
 func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
-	r, err := c.routeOf(ref)
-	return err != nil || slices.ContainsFunc(r.reachable(ref), func(p endpoint) bool { return c.isInnerEndpoint(ctx, p) })
+	r, err := c.markedRouteOf(ctx, ref)
+	isInner := func(p endpoint) bool { return c.isInnerEndpoint(ctx, p) }
+	return err != nil || slices.ContainsFunc(r.withoutPassedOnMirrors().reachable(ref), isInner)
 }
 
 func (c *Client) isInnerEndpoint(ctx context.Context, p endpoint) bool {

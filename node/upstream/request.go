@@ -70,6 +70,9 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 	if err == nil {
 		err = errorFromResponse(res)
 	}
+	if err == nil && p.optional && webPage(res) != nil {
+		err = &response.Error{Err: webPage(res), Status: res.StatusCode, Form: response.Page}
+	}
 	if e, ok := errors.AsType[*response.Error](err); ok && e.Status == http.StatusNotFound && v.client == nil {
 		e.LoginRejected = v.keys.WasRejected(v.url(v.schemes()[0]), v.scope)
 	}
@@ -80,7 +83,7 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		discard(res)
 		return nil, unreachable(ctx, fmt.Errorf("asking %s: %w", v.host, v.withHost(v.withCertHint(v.tokenError(err)))))
 	}
-	c.trace.Add(v.sent)
+	c.trace.Add(v.sent | c.via(p))
 	return res, nil
 }
 

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 )
 
 // locationTTL is how long the client caches whether a host name means this machine.
@@ -16,10 +19,51 @@ const locationTTL = time.Minute
 // Verifies reports whether every endpoint that may resolve ref's tags must present a valid TLS certificate.
 func (c *Client) Verifies(ref Ref) bool {
 	r, err := c.routeOf(ref)
-	return err == nil && !slices.ContainsFunc(r.reachable(ref), func(p endpoint) bool {
-		h := p.settings()
-		return h.Resolve && (p.scheme == "http" || h.TryTLS || h.TLS.SkipVerify || c.isInsecureWith(p.host, h))
-	})
+	return err == nil && !slices.ContainsFunc(r.reachable(ref), c.resolvesUnverified)
+}
+
+func (c *Client) resolvesUnverified(p endpoint) bool {
+	h := p.settings()
+	return h.Resolve && (p.scheme == "http" || h.TryTLS || h.TLS.SkipVerify || c.isInsecureWith(p.host, h))
+}
+
+// via returns the facts about an answer from p.
+func (c *Client) via(p endpoint) (facts login.Sent) {
+	if p.ns != "" {
+		facts |= login.ViaOtherHost
+	}
+	if p.isPassedOnMirror {
+		facts |= login.ViaPassedOnMirror
+	}
+	if c.resolvesUnverified(p) {
+		facts |= login.ViaUnverified
+	}
+	return facts
+}
+
+// Route describes the endpoints of ref's registry to the other packages of this module.
+func (c *Client) Route(ctx context.Context, ref Ref) machine.Route {
+	r, err := c.markedRouteOf(ctx, ref)
+	others := r.withoutPassedOnMirrors()
+	route := machine.Route{
+		HasMirrors:     r.hasPassedOnMirrors(),
+		VerifiesServer: err == nil && !slices.ContainsFunc(others.reachable(ref), c.resolvesUnverified),
+	}
+	r, err = c.clientRouteOf(ref)
+	route.IsAlias = err != nil || r.server.ns != "" || (len(r.mirrors) > 0 && !c.isRealRegistry(ctx, ref))
+	return route
+}
+
+// ClientsVerify reports whether this machine's Docker and containerd are known to reject the certificates that c
+// rejects for ref's registry.
+func (c *Client) ClientsVerify(ref Ref) bool {
+	if _, isReplaced, _ := c.endpointOf(ref); isReplaced { // the clients ask another server
+		return false
+	}
+	if c.cfg.MachineDir != "" {
+		return c.cfg.machine().CAs() != nil
+	}
+	return c.passedOn.ClientsVerify(ref.registry())
 }
 
 // IsThisMachine reports whether ref's registry is another one on every machine: its name leads to loopback, or is
@@ -41,18 +85,18 @@ func (c *Client) IsThisMachine(ctx context.Context, ref Ref) bool {
 }
 
 // Alias returns a hash of the other servers that resolve ref's tags since "dockchain setup", or "". Machines with
-// different aliases may mean different images by one tag. The mirrors of Docker Hub do not count.
+// different aliases may mean different images by one tag. The mirrors of Docker Hub and Config.Instead do not count.
 func (c *Client) Alias(ref Ref) string {
 	if c.cfg.MachineDir != "" {
 		return ""
 	}
-	r, _ := c.routeOf(ref) // requests report the error
+	r, _ := c.clientRouteOf(ref) // requests report the error
 	if ref.isHub() {
 		r.mirrors = nil
 	}
 	var servers []string
 	for _, p := range append(r.mirrors, r.server) {
-		if !r.instead && p.ns != "" && p.settings().Resolve {
+		if p.ns != "" && p.settings().Resolve {
 			servers = append(servers, p.host+p.settings().URL.Path)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
@@ -101,6 +102,7 @@ func TestFailingMirrorNeitherStallsNorDeletes(t *testing.T) {
 	defer registry.Close()
 	for name, handler := range map[string]http.HandlerFunc{
 		"silent":  func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() },
+		"page":    func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", "text/html") },
 		"failing": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 	} {
 		mirror := httptest.NewServer(handler)
@@ -115,5 +117,39 @@ func TestFailingMirrorNeitherStallsNorDeletes(t *testing.T) {
 		}
 		cancel()
 		mirror.Close()
+	}
+}
+
+func TestPassedOnMirrorIsTracedAndSkipped(t *testing.T) {
+	t.Parallel()
+	registry := httptest.NewServer(http.NotFoundHandler())
+	defer registry.Close()
+	mirror := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer mirror.Close()
+	c := afterSetup(t, Config{}, "real.example", "server = '"+registry.URL+"'\n[host.'"+mirror.URL+"']")
+	ref := Ref{Host: "real.example", Repo: "app"}
+	var trace login.Trace
+	err := c.As(login.Identity{}, &trace).canRead(t.Context(), ref)
+	if err != nil || trace.Sent() != login.ViaOtherHost|login.ViaPassedOnMirror|login.ViaUnverified {
+		t.Errorf("with mirrors: %v, %b", err, trace.Sent())
+	}
+	if err := c.As(login.Identity{SkipMirrors: true}, nil).canRead(t.Context(), ref); !response.Of(err).SkippedMirrors {
+		t.Errorf("without mirrors: %v", err)
+	}
+}
+
+func TestListedMirrorSaysNothingAboutItsRegistry(t *testing.T) {
+	t.Parallel()
+	const hosts = "[host.'http://127.0.0.1:1']"
+	for _, host := range []string{"real.example", "ghcr.io"} { // the latter does not resolve
+		c, ref := afterSetup(t, Config{}, host, hosts), Ref{Host: host, Repo: "app"}
+		got := c.Route(t.Context(), ref)
+		if c.IsInner(t.Context(), ref) || got != (machine.Route{HasMirrors: true, VerifiesServer: true}) {
+			t.Errorf("%s counts as private, or has the route %+v", host, got)
+		}
+		drill := afterSetup(t, Config{Instead: map[string]string{host: "127.0.0.1:1"}}, host, hosts)
+		if drill.Alias(ref) != c.Alias(ref) {
+			t.Errorf("a drill changes the alias of %s", host)
+		}
 	}
 }

@@ -48,9 +48,14 @@ func (c *Client) routeOf(ref Ref) (route, error) {
 	if err != nil || instead {
 		return route{server: server, instead: instead}, err
 	}
+	return c.clientRouteOf(ref)
+}
+
+// clientRouteOf is routeOf without Config.Instead.
+func (c *Client) clientRouteOf(ref Ref) (route, error) {
 	hosts, err := c.hostsOf(ref)
 	if err != nil || len(hosts) == 0 {
-		return route{server: server}, err
+		return route{server: endpoint{host: ref.apiHost()}}, err
 	}
 	last := len(hosts) - 1
 	r := route{server: machineEndpoint(ref, hosts[last])}
@@ -107,21 +112,28 @@ func (c *Client) do(
 // sender returns c, or its anonymous variant if the request may carry no credentials.
 func (c *Client) sender(ctx context.Context) *Client {
 	if (!c.identity.Node || ctx.Value(anonymousKey{}) != nil) && !c.anonymous {
-		return c.anonymousClient()
+		return c.anonymousClient().As(c.identity.Anonymous(), c.trace)
 	}
 	return c
 }
 
 func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Response, error) {
 	c = c.sender(ctx)
-	r, err := c.routeOf(ref)
+	r, err := c.markedRouteOf(ctx, ref)
 	switch {
 	case errors.Is(err, machine.ErrUnknownKey), errors.Is(err, machine.ErrOutdated):
 		return nil, fmt.Errorf("%w: %w", ErrDenied, err)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
+	skipsMirrors := c.identity.SkipMirrors && r.hasPassedOnMirrors()
+	if skipsMirrors {
+		r = r.withoutPassedOnMirrors()
+	}
 	res, err := c.askRoute(ctx, r, ref, call)
+	if e, ok := errors.AsType[*response.Error](err); ok && skipsMirrors {
+		e.SkippedMirrors = true
+	}
 	return c.checkPrivateHeader(ref, res, err)
 }
 
@@ -172,7 +184,9 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 		}
 		return nil, mirrorErr
 	}
-	isMirrorDown := slices.ContainsFunc(r.mirrors, isSilent) || response.Of(mirrorErr).Status >= http.StatusInternalServerError
+	status := response.Of(mirrorErr).Status // 200 stands for a web page
+	isMirrorDown := slices.ContainsFunc(r.mirrors, isSilent) || status >= http.StatusInternalServerError ||
+		status == http.StatusOK
 	if e, ok := errors.AsType[*response.Error](err); ok && hasFallback && isMirrorDown {
 		e.FromMirror = true // the image may exist only there, so this is no deletion
 	}

@@ -23,7 +23,7 @@ const (
 	FromContainerd        // containerd's content store, which has anybody's layers
 	FromOldVersion        // the cache or a member of a version without origins, whose marks may be false
 	FromOldMark           // the same cache, which marked it as public although the node had a login
-	FromRedirect          // a repository that passed on private bytes of another host or a private network
+	FromRedirect          // private bytes of another host or a private network; see also Origin.IsFromMirror
 	FromNeighbour         // a nearby node that is not a member, so its word does not count
 	FromSwarm             // peers that seed a release with the same blob, or several repositories together
 	FromMember            // a member, which has the bytes from the repository or from another member
@@ -47,6 +47,10 @@ func (o Origin) NeedsLogin() bool { return o.Scope <= NodeLogin }
 
 // IsConfirmed reports whether o's repository is known to have the bytes.
 func (o Origin) IsConfirmed() bool { return o.Source >= FromMember }
+
+// IsFromMirror reports whether a mirror that "dockchain setup" has passed on sent the bytes without a login. It may
+// hold one of its own, so only clients and members get them without a proof.
+func (o Origin) IsFromMirror() bool { return o.Source == FromRedirect && !o.NeedsLogin() }
 
 // Host returns the registry of o's repository.
 func (o Origin) Host() string { return hostOf(o.Repository) }

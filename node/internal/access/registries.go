@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -26,6 +27,8 @@ type Registries interface {
 	MaxConnections() int
 	Alias(ref upstream.Ref) string
 	Verifies(ref upstream.Ref) bool
+	ClientsVerify(ref upstream.Ref) bool
+	Route(ctx context.Context, ref upstream.Ref) machine.Route
 	IsThisMachine(ctx context.Context, ref upstream.Ref) bool
 }
 
@@ -60,8 +63,10 @@ func OriginOf(ctx context.Context, r Registries, ref upstream.Ref, sent login.Se
 	switch {
 	case sent&login.SentClient != 0:
 		o.Scope = ClientLogin
-	case sent != 0:
+	case !sent.IsAnonymous():
 		o.Scope = NodeLogin
+	case sent&login.ViaPassedOnMirror != 0:
+		o.Source, o.Scope = FromRedirect, Intranet
 	case r.IsInner(context.WithoutCancel(ctx), ref): // a canceled lookup would look like a public address
 		o.Scope = Intranet
 	}

@@ -29,7 +29,21 @@ type Requester struct {
 	Copy bool
 	// SameMachine is set for a Neighbour on this machine, which can reach the same intranet.
 	SameMachine bool
+	Fallback    Fallback
 }
+
+// A Fallback says from where a client asks the registry itself, if the node fails.
+type Fallback int
+
+// The fallbacks.
+const (
+	NoFallback     Fallback = iota // the client names the node, or has no other source
+	LocalFallback                  // from this machine
+	RemoteFallback                 // from another machine, or from a container
+)
+
+// IsOutsider reports whether r is neither a client of the local registry nor a member.
+func (r Requester) IsOutsider() bool { return r.Role < Member }
 
 // As returns a requester that has only a role.
 func As(role Role) Requester { return Requester{Role: role} }
@@ -43,7 +57,7 @@ func (r Requester) WithApproval() Requester {
 // Identity returns the credentials that requests to registries may carry on r's behalf.
 func (r Requester) Identity() login.Identity {
 	if r.Role != Local {
-		return login.Identity{}
+		return login.Identity{SkipMirrors: r.IsOutsider()}
 	}
 	return login.Identity{Node: true, Client: r.Login}
 }

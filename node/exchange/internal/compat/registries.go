@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -174,3 +175,9 @@ func (foreignClient) Verifies(upstream.Ref) bool { return true }
 func (foreignClient) Alias(upstream.Ref) string { return "" }
 
 func (foreignClient) IsThisMachine(context.Context, upstream.Ref) bool { return false }
+
+func (foreignClient) Route(context.Context, upstream.Ref) machine.Route {
+	return machine.Route{VerifiesServer: true}
+}
+
+func (foreignClient) ClientsVerify(upstream.Ref) bool { return false }

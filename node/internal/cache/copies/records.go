@@ -100,9 +100,7 @@ func (c *Copier) recordCopy(img copiedImage) error {
 			return err
 		}
 	}
-	if img.Renamed == c.deps.Tags.Renamed(img.ref) { // or the tags stand for other images there
-		c.recordTags(img)
-	}
+	c.recordTags(img)
 	return nil
 }
 
@@ -116,7 +114,7 @@ func (c *Copier) recordTags(img copiedImage) {
 	}
 	for _, t := range slices.Concat(img.Tags, img.MoreTags) {
 		if at := img.timeOf(c.deps.Clock, t.Age); at.After(removedAt[img.ref.Repository()+":"+t.Tag]) {
-			c.deps.Tags.AddCopy(img.ref, t, img.Root, img.holder, at)
+			c.deps.Tags.AddCopy(img.ref, img.Renamed, t, img.Root, img.holder, at)
 		}
 	}
 }

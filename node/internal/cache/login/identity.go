@@ -8,18 +8,27 @@ type Identity struct {
 	Client Client // replaces the node's logins for its repository, if it has credentials; needs Node
 	// Fresh ignores the node's cached tokens, which outlive a revoked login. Other requests keep using them.
 	Fresh bool
+	// SkipMirrors leaves out the mirrors that "dockchain setup" has passed on, which may hold logins of their own.
+	SkipMirrors bool
 }
 
 // Key is equal for identities that send the same credentials. It does not reveal them.
 func (id Identity) Key() string {
-	if !id.Node {
-		return "anonymous"
+	key := "anonymous"
+	if id.Node {
+		key = "node" + id.Client.ID()
 	}
-	return "node" + id.Client.ID()
+	if id.SkipMirrors {
+		key += " without mirrors"
+	}
+	return key
 }
 
-// Sent is a set of facts about the credentials that a successful request really carried, at any step of a redirect. A
-// token counts as a credential if one was needed to obtain it.
+// Anonymous returns id without its credentials.
+func (id Identity) Anonymous() Identity { return Identity{SkipMirrors: id.SkipMirrors} }
+
+// Sent is a set of facts about a successful request: which endpoint answered it, and which credentials it really
+// carried, at any step of a redirect. A token counts as a credential if one was needed to obtain it.
 type Sent uint32
 
 // The facts in a Sent.
@@ -29,7 +38,14 @@ const (
 	SentToMirror                    // they went to one of the machine's mirrors
 	SentElsewhere                   // they went to another host, after a redirect, or the content is a private network's
 	SentRedirected                  // they followed a redirect on the same host, perhaps to another repository
+
+	ViaOtherHost      // a mirror or an alias from hosts.toml answered
+	ViaPassedOnMirror // it was a mirror that [Identity.SkipMirrors] leaves out
+	ViaUnverified     // the endpoint may use plain HTTP, or any certificate
 )
+
+// IsAnonymous reports whether the request carried no credentials.
+func (s Sent) IsAnonymous() bool { return s&(SentNode|SentClient) == 0 }
 
 // A Trace collects what requests have sent. It is safe for concurrent use. A nil Trace collects nothing.
 type Trace struct{ sent atomic.Uint32 }

@@ -98,8 +98,9 @@ func (c *Client) ask(
 		if sent = trace.Sent(); sent&login.SentToMirror != 0 {
 			c.mirrorLogins.Set(access.HostOf(ref), true)
 		}
-		isPolicy := response.Of(err).Status == http.StatusPreconditionFailed
-		if !id.Node && tags.IsDenial(err) && !isPolicy && !c.deps.Answers.IsPartOfOutage(ref, err) {
+		res := response.Of(err)
+		needsLogin := tags.IsDenial(err) && res.Status != http.StatusPreconditionFailed && !res.SkippedMirrors
+		if !id.Node && needsLogin && !c.deps.Answers.IsPartOfOutage(ref, err) {
 			c.refusedAnonymous.Set(ref.Repository(), c.deps.Clock.Now())
 		}
 		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
@@ -140,12 +141,12 @@ func (c *Client) Ping(ctx context.Context, ref upstream.Ref) error {
 	return c.deps.Registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
 }
 
-// Check asks ref's registry whether id may read ref, and returns its digest. isOpen means that it took no credentials.
+// Check asks ref's registry whether id may read ref, and returns its digest.
 func (c *Client) Check(
 	ctx context.Context, id login.Identity, ref upstream.Ref, kind access.Kind,
-) (d digest.Digest, isOpen bool, err error) {
+) (d digest.Digest, sent login.Sent, err error) {
 	if c.deps.Registries == nil {
-		return "", false, fmt.Errorf("%w: the node is offline", upstream.ErrUnreachable)
+		return "", 0, fmt.Errorf("%w: the node is offline", upstream.ErrUnreachable)
 	}
 	var trace login.Trace
 	if registry := c.deps.Registries.As(id, &trace); kind == access.ReadBlob {
@@ -153,7 +154,7 @@ func (c *Client) Check(
 	} else {
 		d, err = registry.CheckManifest(ctx, ref)
 	}
-	return d, err == nil && trace.Sent() == 0, err
+	return d, trace.Sent(), err
 }
 
 // HasOrigin reports whether the node knows where blob d came from.
@@ -166,6 +167,15 @@ func (c *Client) IsOpenIn(ref upstream.Ref, d digest.Digest) bool {
 	})
 }
 
+// IsOnlyFromMirror reports whether a passed-on mirror has served blob d for ref's repository, and the registry has not
+// shown that it is public there.
+func (c *Client) IsOnlyFromMirror(ref upstream.Ref, d digest.Digest) bool {
+	open := slices.DeleteFunc(slices.Clone(c.deps.Origins.Of(d)), func(o access.Origin) bool {
+		return o.NeedsLogin() || o.Repository != ref.Repository()
+	})
+	return slices.ContainsFunc(open, access.Origin.IsFromMirror) && !slices.ContainsFunc(open, access.Origin.IsConfirmed)
+}
+
 // expectsLogin reports whether who's download of the layer or config d will probably need credentials. It goes by the
 // manifests that list d, so it only chooses whom to ask first.
 func (c *Client) expectsLogin(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
@@ -176,7 +186,7 @@ func (c *Client) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 	for _, m := range c.deps.Pulled.ManifestsWith(ref.Name(), d) {
 		isOpen = isOpen || c.IsOpenIn(ref, m.Digest)
 		for _, o := range c.deps.Origins.Of(m.Digest) {
-			isRedirected = isRedirected || o.Source == access.FromRedirect && o.Repository == ref.Repository()
+			isRedirected = isRedirected || (o.Source == access.FromRedirect && o.Repository == ref.Repository())
 		}
 	}
 	if !c.HasCredentials(who, ref) {
@@ -196,11 +206,10 @@ func (c *Client) blobIdentities(who access.Requester, ref upstream.Ref, d digest
 	return ids
 }
 
-// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+// Head resolves ref as [upstream.Client.Head] does, on behalf of who.
 func (c *Client) Head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
-) (d digest.Digest, isOpen bool, err error) {
-	var sent login.Sent
+) (d digest.Digest, sent login.Sent, err error) {
 	err = c.retryLimited(ctx, who, func() error {
 		sent, err = c.ask(ctx, c.identities(who, ref), ref, func(ctx context.Context, r access.Registry) (err error) {
 			d, err = r.Head(ctx, ref)
@@ -208,44 +217,53 @@ func (c *Client) Head(
 		})
 		return err
 	})
-	if isOpen = d != "" && sent == 0; isOpen {
+	if d != "" && sent.IsAnonymous() {
 		c.ForgetPrivate(ref)
 	}
-	return d, isOpen, err
+	return d, sent, err
 }
 
-// CheckOpen returns the digest of the manifest that ref's registry offers without credentials.
-func (c *Client) CheckOpen(ctx context.Context, ref upstream.Ref) (d digest.Digest, err error) {
-	_, err = c.ask(ctx, []login.Identity{{}}, ref, func(ctx context.Context, r access.Registry) (err error) {
+// An OpenManifest is a manifest that a registry or its mirror offers without credentials.
+type OpenManifest struct {
+	Digest digest.Digest
+	Origin access.Origin // what that answer proves
+}
+
+// CheckOpen returns the manifest that who would get for ref without credentials.
+func (c *Client) CheckOpen(ctx context.Context, who access.Requester, ref upstream.Ref) (OpenManifest, error) {
+	var d digest.Digest
+	ids := []login.Identity{who.Identity().Anonymous()}
+	sent, err := c.ask(ctx, ids, ref, func(ctx context.Context, r access.Registry) (err error) {
 		d, err = r.CheckManifest(ctx, ref)
 		return err
 	})
-	if err == nil {
-		c.ForgetPrivate(ref)
+	if err != nil {
+		return OpenManifest{}, err
 	}
-	return d, err
+	c.ForgetPrivate(ref)
+	return OpenManifest{d, access.OriginOf(ctx, c.deps.Registries, ref, sent)}, nil
 }
 
 // startOpenCheck runs checkOpen beside who's download of a manifest, if that may use credentials. result waits at most
-// openCheckWait, and returns "" unless the manifest is public. The caller must cancel ctx eventually.
+// openCheckWait, and is zero unless the manifest is public. The caller must cancel ctx eventually.
 func (c *Client) startOpenCheck(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
-) (result func() digest.Digest) {
+) (result func() OpenManifest) {
 	if !c.HasCredentials(who, ref) || c.IsKnownPrivate(ref) {
-		return func() digest.Digest { return "" }
+		return func() OpenManifest { return OpenManifest{} }
 	}
-	var d digest.Digest
+	var open OpenManifest
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		d, _ = c.CheckOpen(upstream.Promptly(ctx), ref)
+		open, _ = c.CheckOpen(upstream.Promptly(ctx), who, ref)
 	}()
-	return func() digest.Digest {
+	return func() OpenManifest {
 		select {
 		case <-done:
-			return d
+			return open
 		case <-time.After(openCheckWait):
-			return ""
+			return OpenManifest{}
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (doc fetchedDocument) isFromNamedRepository() bool {
 // requestDocument downloads a manifest or index from ref's registry on behalf of who.
 func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (fetchedDocument, error) {
 	if !who.Identity().Node && !p.deps.Client.IsKnownPrivate(ref) && p.deps.Client.HasLogin(ref) {
-		doc, err := p.requestPublicDocument(ctx, ref)
+		doc, err := p.requestPublicDocument(ctx, who.Identity(), ref)
 		if err == nil {
 			return doc, nil
 		}
@@ -54,8 +54,11 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 // requestPublicDocument lets the node's login pay for a document that anybody may read. An anonymous HEAD, which
 // registries do not count, names the digest, and the login fetches exactly that. Unless the registry is down, every
 // error is errNotShownPublic, so the requester learns nothing that was said to the login.
-func (p *Puller) requestPublicDocument(ctx context.Context, ref upstream.Ref) (fetchedDocument, error) {
-	d, err := p.deps.Registries.As(login.Identity{}, nil).Head(ctx, ref)
+func (p *Puller) requestPublicDocument(
+	ctx context.Context, id login.Identity, ref upstream.Ref,
+) (fetchedDocument, error) {
+	var head login.Trace
+	d, err := p.deps.Registries.As(id, &head).Head(ctx, ref)
 	if upstream.IsAway(err) {
 		return fetchedDocument{}, err
 	}
@@ -63,13 +66,17 @@ func (p *Puller) requestPublicDocument(ctx context.Context, ref upstream.Ref) (f
 		return fetchedDocument{}, errNotShownPublic
 	}
 	ref.Tag, ref.Digest = "", d
-	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{{Node: true}}, ref)
+	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{{Node: true, SkipMirrors: id.SkipMirrors}}, ref)
+	doc.sent |= head.Sent()
+	if doc.origin.IsFromMirror() { // it took no login
+		return doc, nil
+	}
 	// A mirror may hold a private document whose digest another host has named. Docker Hub's users cannot do that.
 	isFromOtherHost := doc.sent&login.SentToMirror != 0 && access.HostOf(ref) != "docker.io"
 	if err != nil || !doc.isFromNamedRepository() || isFromOtherHost {
 		return fetchedDocument{}, errNotShownPublic
 	}
-	doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, 0)
+	doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, head.Sent())
 	return doc, nil
 }
 
@@ -84,7 +91,7 @@ func (p *Puller) getDocument(
 	if err != nil {
 		return doc, err
 	}
-	if sent == 0 {
+	if sent.IsAnonymous() {
 		p.deps.Client.ForgetPrivate(ref)
 	}
 	p.countUpstream(ref, doc.Size)

@@ -182,23 +182,23 @@ func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref 
 		return who, p.MayRead(ctx, who, ref, ref.Digest)
 	}
 	if who = p.approveStored(ctx, who, ref, access.ReadManifest); !who.Approved && !who.Waived {
-		_ = p.confirmOpen(ctx, ref) // the download that follows reports the error
+		_ = p.confirmOpen(ctx, who, ref) // the download that follows reports the error
 	}
 	return who, p.MayRead(ctx, who, ref, ref.Digest)
 }
 
 // confirmOpen makes a stored manifest or index public if its repository offers it without credentials. That word counts
 // only from a repository that has sent the document, or from Docker Hub, whose users cannot make up answers.
-func (p *Puller) confirmOpen(ctx context.Context, ref upstream.Ref) error {
+func (p *Puller) confirmOpen(ctx context.Context, who access.Requester, ref upstream.Ref) error {
 	hasSent := func(o access.Origin) bool { return o.IsConfirmed() && o.Repository == ref.Repository() }
 	if access.HostOf(ref) != "docker.io" && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
 		return errNoSample
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), site.SampleTimeout)
 	defer cancel()
-	_, err := p.deps.Client.CheckOpen(ctx, ref)
+	open, err := p.deps.Client.CheckOpen(ctx, who, ref)
 	if err == nil {
-		p.addOrigin(ref.Digest, access.OriginOf(ctx, p.deps.Registries, ref, 0))
+		p.addOrigin(ref.Digest, open.Origin)
 	}
 	return err
 }

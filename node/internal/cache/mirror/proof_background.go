@@ -182,7 +182,7 @@ func (p *Puller) proveWithRegistry(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) error {
 	if pulled.IsDocument(blob) {
-		if err := p.confirmOpen(ctx, ref); !errors.Is(err, errNoSample) {
+		if err := p.confirmOpen(ctx, who, ref); !errors.Is(err, errNoSample) {
 			return err
 		}
 		doc, err := p.requestDocument(upstream.Promptly(ctx), who, ref)

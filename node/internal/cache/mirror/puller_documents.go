@@ -5,6 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -17,6 +18,18 @@ func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstrea
 		return err
 	})
 	return d, err
+}
+
+// DocumentByTag is Document for a tag, and also says how the registry was asked.
+func (p *Puller) DocumentByTag(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (_ image.Descriptor, _ login.Sent, err error) {
+	var doc fetchedDocument
+	err = p.deps.Client.retryLimited(ctx, who, func() error {
+		doc, err = p.downloadDocument(ctx, who, ref)
+		return err
+	})
+	return doc.Descriptor, doc.sent, err
 }
 
 // documentOnce is one attempt of Document. Other requests and members wait for it, so it must not wait for a backoff.
@@ -80,12 +93,12 @@ func (p *Puller) downloadDocument(
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer p.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
-	openDigest := p.deps.Client.startOpenCheck(ctx, who, ref)
+	awaitOpenCheck := p.deps.Client.startOpenCheck(ctx, who, ref)
 	if ref.Digest == "" {
 		doc, err = p.requestDocument(ctx, who, ref)
 	} else {
 		if p.deps.Site.HasNeighbours() && !p.isUnreachable(ref) {
-			openDigest() // neighbours are not asked for a private manifest
+			awaitOpenCheck() // neighbours are not asked for a private manifest
 		}
 		blob := image.Descriptor{MediaType: image.MediaTypeDockerManifest, Digest: ref.Digest}
 		want := p.deps.Site.Want(blob, p.termsFor(who, ref, blob), nil)
@@ -95,8 +108,10 @@ func (p *Puller) downloadDocument(
 	if err != nil {
 		return fetchedDocument{}, err
 	}
-	if doc.isFromNamedRepository() && doc.origin.NeedsLogin() && openDigest() == doc.Digest {
-		doc.origin = access.OriginOf(ctx, p.deps.Registries, ref, 0)
+	if doc.isFromNamedRepository() && doc.origin.NeedsLogin() {
+		if open := awaitOpenCheck(); open.Digest == doc.Digest {
+			doc.origin = open.Origin
+		}
 	}
 	if ref.Digest != "" && doc.isFromNamedRepository() && doc.origin.NeedsLogin() {
 		p.deps.Tags.RecordPrivateRead(who, ref)

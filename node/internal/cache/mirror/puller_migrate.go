@@ -2,6 +2,8 @@ package mirror
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -14,11 +16,22 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Migrate gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
+// Migrate updates what earlier versions have recorded about the origins of cached blobs.
 func (p *Puller) Migrate(wasStrict bool) error {
 	defer p.deps.Tags.RememberCachedTags() // after the origins, which show the public ones
 
-	if p.deps.Registries == nil || !p.origins.NeedsMigration() { // offline, the node's logins are unknown
+	if p.deps.Registries == nil { // offline, the node's logins and mirrors are unknown
+		return nil
+	}
+	hasMirrors := func(host string) bool {
+		return p.deps.Registries.Route(context.Background(), upstream.Ref{Host: host}).HasMirrors
+	}
+	return errors.Join(p.migrateMarks(wasStrict), p.origins.MigrateMirrored(hasMirrors))
+}
+
+// migrateMarks gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
+func (p *Puller) migrateMarks(wasStrict bool) error {
+	if !p.origins.NeedsMigration() {
 		return nil
 	}
 	images, err := p.deps.Pulled.Images()

@@ -50,7 +50,9 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 			if err != nil || !p.gate.Allows(context.Background(), access.As(access.Guest), repository, a.Root.Digest) {
 				continue
 			}
-			if ref, _ := upstream.ParseRef(name); !p.deps.Client.IsOpenIn(ref, a.Root.Digest) && tags[a.Root.Digest] == nil {
+			ref, _ := upstream.ParseRef(name)
+			isOpen := p.deps.Client.IsOpenIn(ref, a.Root.Digest) || tags[a.Root.Digest] != nil
+			if !isOpen || p.deps.Client.IsOnlyFromMirror(ref, a.Root.Digest) {
 				continue // a private repository may have a copy of a public image
 			}
 			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {

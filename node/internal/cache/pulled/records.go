@@ -32,7 +32,7 @@ type TagRecord struct {
 	Anonymous bool `json:"anonymous,omitempty"`
 	// Waived means that the member has revealed a private tag, under a waiver.
 	Waived bool `json:"waived,omitempty"`
-	// Alias is the result of upstream.Client.Alias at that time.
+	// Alias is the result of upstream.Client.Alias at that time, or "" if the registry itself has answered.
 	Alias string `json:"alias,omitempty"`
 	// Unverified means that the answer may have come over plain HTTP, or with an unchecked certificate.
 	Unverified bool `json:"unverified,omitempty"`

@@ -44,6 +44,8 @@ type Error struct {
 	FromTokenServer bool
 	// FromMirror means that a mirror responded in place of the registry.
 	FromMirror bool
+	// SkippedMirrors means that mirrors were not asked, which may give the image to this machine's clients.
+	SkippedMirrors bool
 	// LoginRejected marks a 404 after the node's logins were rejected. It may hide a private image.
 	LoginRejected bool
 }

@@ -138,7 +138,7 @@ func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Des
 		return root, err
 	}
 	ref.Tag = ""
-	switch _, err := s.deps.Client.CheckOpen(ctx, ref); {
+	switch _, err := s.deps.Client.CheckOpen(ctx, access.As(access.Guest), ref); {
 	case upstream.IsAccessDenied(err):
 		return root, errdefs.ErrNotOpen
 	case err != nil:

@@ -303,6 +303,6 @@ func isMissing(err error) bool {
 func (s *signatureSearch) isPublic() bool {
 	return s.trace.Sent()&(login.SentClient|login.SentElsewhere) == 0 &&
 		slices.ContainsFunc(s.finder.deps.Transfers.Origins.Of(s.ref.Digest), func(o access.Origin) bool {
-			return !o.NeedsLogin() && (s.trace.Sent() == 0 || o.Repository == s.ref.Repository())
+			return !o.NeedsLogin() && (s.trace.Sent().IsAnonymous() || o.Repository == s.ref.Repository())
 		})
 }

@@ -38,6 +38,9 @@ func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagR
 	if a.Image == nil || isRestricted && !ts.usesLogin(who, ref) || !who.Identity().Node && !ts.IsOpen(ref, *a.Image) {
 		return nil, r
 	}
+	if who.IsOutsider() && ts.deps.Source.IsOnlyFromMirror(ref, a.Image.Root.Digest) {
+		return nil, r
+	}
 	return a.Image, cmp.Or(ts.refusalIn(who, ref, ts.memory.get(imageName(ref, a.Image.Root.Digest))), r)
 }
 

@@ -39,8 +39,8 @@ func (ts *Resolver) needsApproval(ctx context.Context, who access.Requester, ref
 // askApproval asks the registry whether who may read ref, and records the answer.
 func (ts *Resolver) askApproval(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
-) (d digest.Digest, isOpen bool, err error) {
-	d, isOpen, err = ts.deps.Source.Check(ctx, who.Identity(), ref, kind)
+) (d digest.Digest, sent login.Sent, err error) {
+	d, sent, err = ts.deps.Source.Check(ctx, who.Identity(), ref, kind)
 	if err == nil {
 		ref = access.WithDigest(ref, d)
 	} else if last := ts.memory.get(canonicalTag(ref)).Image; ref.Digest == "" && last != nil {
@@ -50,13 +50,13 @@ func (ts *Resolver) askApproval(
 	if err == nil && kind != access.ReadBlob {
 		ts.deps.Waivers.rememberLogin(who, ref)
 	}
-	if isOpen && kind != access.ReadBlob {
+	if err == nil && sent.IsAnonymous() && kind != access.ReadBlob {
 		ts.deps.Source.ForgetPrivate(ref)
 		if err := ts.deps.Restricted.Lift(ref); err != nil {
 			ts.log.Warn("cannot save that a repository is public", "ref", ref, "err", err)
 		}
 	}
-	return d, isOpen, err
+	return d, sent, err
 }
 
 // RecordApproval records the registry's answer to who's request for ref.Digest.

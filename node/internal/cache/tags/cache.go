@@ -105,7 +105,7 @@ func deleteTag(ref upstream.Ref) func(kv.Txn) error {
 func (ts *Resolver) ServableTags(ctx context.Context, who access.Requester, ref upstream.Ref) (tags []string) {
 	all := ts.storedTags(who, ref)
 	if ts.mayQueryMembers(ref) {
-		all = append(all, ts.tagsAtMembers(ctx, ref, listCached)...)
+		all = append(all, ts.tagsAtMembers(ctx, ref, answerRequest{List: listCached, ForOutsider: who.IsOutsider()})...)
 	}
 	for _, t := range all {
 		if _, refusal := ts.recall(who, t); refusal == nil && t.Repository() == ref.Repository() {

@@ -57,7 +57,7 @@ func (ts *Resolver) classifyRejection(ctx context.Context, ref upstream.Ref) (_ 
 	}
 	tags := ts.memory.publicTags(ref)
 	if repository.PublicTag == "" || len(tags) <= minControls {
-		tags = append(tags, ts.tagsAtMembers(ctx, ref, listPublic)...)
+		tags = append(tags, ts.tagsAtMembers(ctx, ref, answerRequest{List: listPublic})...)
 	}
 	controls, wasPublic := chooseControls(ref, tags)
 	if !wasPublic || len(controls) < minControls {

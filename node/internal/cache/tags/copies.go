@@ -18,6 +18,7 @@ type Copy struct {
 	Slack      int64  `json:"slack,omitempty"`
 	Anonymous  bool   `json:"anonymous,omitempty"`
 	Unverified bool   `json:"unverified,omitempty"` // see [pulled.TagRecord]
+	Direct     bool   `json:"direct,omitempty"`     // see Resolver.isDirect
 }
 
 // Describe returns tag ref for a copy of image d, unless the tag now means something else.
@@ -28,16 +29,25 @@ func (ts *Resolver) Describe(ref upstream.Ref, d digest.Digest) (_ Copy, ok bool
 		return Copy{}, false
 	}
 	return Copy{
-		Tag: ref.Tag, Age: a.Age, Slack: a.Slack, Anonymous: ts.IsOpen(ref, *rec), Unverified: ts.isUnverified(ref),
+		Tag:        ref.Tag,
+		Age:        a.Age,
+		Slack:      a.Slack,
+		Anonymous:  ts.IsOpen(ref, *rec),
+		Unverified: ts.isUnverified(ref),
+		Direct:     ts.Renamed(ref) != "" && ts.isDirect(ref, rec),
 	}, true
 }
 
 // AddCopy remembers that tag t of ref's repository meant root at the time checked, unless it knows a newer answer.
-func (ts *Resolver) AddCopy(ref upstream.Ref, t Copy, root image.Descriptor, holder peer.ID, checked time.Time) {
-	if t.Unverified && ts.verifies(ref) {
+// renamed is the holder's result of [Resolver.Renamed].
+func (ts *Resolver) AddCopy(
+	ref upstream.Ref, renamed string, t Copy, root image.Descriptor, holder peer.ID, checked time.Time,
+) {
+	ref.Tag = t.Tag
+	alias, isSameTag := ts.aliasOfHeard(ref, renamed, t.Direct)
+	if !isSameTag || (t.Unverified && ts.verifies(ref)) {
 		return
 	}
-	ref.Tag = t.Tag
 	rec := pulled.TagRecord{
 		Root:       root,
 		Checked:    checked,
@@ -46,7 +56,7 @@ func (ts *Resolver) AddCopy(ref upstream.Ref, t Copy, root image.Descriptor, hol
 		Anonymous:  t.Anonymous,
 		Waived:     !t.Anonymous,
 		Unverified: t.Unverified,
-		Alias:      ts.alias(ref),
+		Alias:      alias,
 	}
 	ts.memory.change(canonicalTag(ref), func(a *answer) { a.hearImage(rec, ts.deps.Clock.Now()) })
 	ts.cache(ref, rec)

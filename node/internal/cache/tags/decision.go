@@ -40,6 +40,7 @@ type tagFacts struct {
 	isFromMirror   bool // a mirror has answered, whose own upstream may be down
 	mayLogIn       bool // the client has sent no credentials yet, and returns with a token if it is challenged
 	mayBeLoggedOut bool // the helper has no login, which is also its answer after "docker logout"
+	dependsOnNode  bool // the client has no fallback, or cannot use an unusable registry either
 
 	hasImage bool     // this node or a member remembers an image that the client may know
 	refusal  *refusal // what the registry said after that image, if it was negative
@@ -60,7 +61,9 @@ const (
 func decideTag(f tagFacts) action {
 	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
 	switch {
-	case f.registry == answered, f.registry == localFault, f.registry == refused, f.registry == unusable, f.mayBeLoggedOut:
+	case f.registry == answered, f.registry == localFault, f.registry == refused, f.mayBeLoggedOut:
+		return passOn
+	case f.registry == unusable && !f.dependsOnNode:
 		return passOn
 	case f.registry == rejecting && f.rejectingFor > maxRejection:
 		return passOn

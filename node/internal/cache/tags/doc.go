@@ -18,7 +18,8 @@
 // Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
 // local network who can delay the registry could choose which image runs. Tags of private repositories are
 // revealed only under a waiver. A member gets no answer about a registry on another machine's loopback. It gets one from
-// an unverified connection only if it asks with "insecure":true.
+// an unverified connection only if it asks with "insecure":true. Members with different mirrors share only the
+// answers of the registry itself, which have "direct":true.
 //
 // Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
@@ -27,7 +28,8 @@
 // # Outages
 //
 // A registry is in an outage if it is unreachable, silent or limited, if it answers 5xx, or if a proxy sends an error
-// page for it. A local fault, such as a full disk or an unknown CA, never leads to an old answer.
+// page for it. A local fault, such as a full disk, never leads to an old answer. A rejected certificate does so only
+// for a client that cannot get the image from that server either, and never leads to a waiver.
 // Other responses mean this:
 //
 //   - 401 to the registry's own fresh token is an outage for up to 24 hours, if two more public repositories get it too

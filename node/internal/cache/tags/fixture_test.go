@@ -118,7 +118,8 @@ type node struct {
 	net      *directNet
 	hangs    bool
 	strange  bool
-	isOld    bool // an earlier release
+	isOld    bool       // an earlier release
+	via      login.Sent // which endpoint answers
 	blobs    *blobs.Store
 }
 
@@ -140,9 +141,9 @@ func (n *node) Members() (out []peer.ID) {
 
 func (n *node) MembersWithTag(context.Context, string) []peer.ID { return n.Members() }
 
-func (n *node) Head(ctx context.Context, _ access.Requester, ref upstream.Ref) (digest.Digest, bool, error) {
+func (n *node) Head(ctx context.Context, _ access.Requester, ref upstream.Ref) (digest.Digest, login.Sent, error) {
 	d, err := n.registry.Head(ctx, ref)
-	return d, !n.registry.closed, err
+	return d, n.sent(), err
 }
 
 func (*node) MayRead(context.Context, access.Requester, upstream.Ref, digest.Digest) bool {
@@ -163,9 +164,9 @@ func (*node) IsJoining() bool                          { return false }
 func (*node) ForgetPrivate(upstream.Ref)               {}
 func (*node) Ping(context.Context, upstream.Ref) error { return nil }
 
-func (n *node) Check(ctx context.Context, _ login.Identity, ref upstream.Ref, _ access.Kind) (digest.Digest, bool, error) {
+func (n *node) Check(ctx context.Context, _ login.Identity, ref upstream.Ref, _ access.Kind) (digest.Digest, login.Sent, error) {
 	d, err := n.registry.Head(ctx, ref)
-	return cmp.Or(ref.Digest, d), err == nil && !n.registry.closed, err
+	return cmp.Or(ref.Digest, d), n.sent(), err
 }
 
 func (*node) HasOrigin(digest.Digest) bool { return true }
@@ -247,3 +248,19 @@ func ignorePermit(kv.Txn, upstream.Ref, digest.Digest, time.Time) error { return
 var local = access.As(access.Local)
 
 func (*node) IsHere(peer.ID) bool { return false }
+
+func (*node) IsOnlyFromMirror(upstream.Ref, digest.Digest) bool { return false }
+
+func (n *node) sent() login.Sent {
+	if n.registry.closed {
+		return n.via | login.SentNode
+	}
+	return n.via
+}
+
+func (n *node) DocumentByTag(
+	ctx context.Context, who access.Requester, ref upstream.Ref,
+) (image.Descriptor, login.Sent, error) {
+	d, err := n.Document(ctx, who, ref)
+	return d, n.sent(), err
+}

@@ -35,7 +35,7 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 		return peers.Encode(answerResponse{}), nil
 	}
 	if q.List != "" {
-		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q.List)}), nil
+		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q)}), nil
 	}
 	a := ts.answerForMember(ctx, ref, q.Refresh)
 	if q.Waive && a.Root == nil {
@@ -44,6 +44,12 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 				a = ts.waivedAnswer(ref) // it has aged meanwhile
 			}
 		}
+	}
+	if a.isKnown() {
+		a.Direct, a.Verified = ts.isDirect(ref, ts.answerFor(ref).Image), !ts.isUnverified(ref)
+	}
+	if !a.Verified && !q.Insecure { // a mirror may have answered meanwhile
+		a = answerResponse{}
 	}
 	a.Renamed = ts.Renamed(ref)
 	return peers.Encode(a), nil
@@ -112,12 +118,16 @@ func (ts *Resolver) responseOf(rec *pulled.TagRecord, r *refusal) answerResponse
 	return a
 }
 
-func (ts *Resolver) listForMember(ref upstream.Ref, list string) (names []string) {
+func (ts *Resolver) listForMember(ref upstream.Ref, q answerRequest) (names []string) {
 	var tags []upstream.Ref
 	switch {
-	case list == listCached && !ts.deps.Source.IsKnownPrivate(ref):
-		tags = ts.storedTags(forMember(), ref)
-	case list == listPublic:
+	case q.List == listCached && !ts.deps.Source.IsKnownPrivate(ref):
+		who := forMember()
+		if q.ForOutsider {
+			who = access.As(access.Served)
+		}
+		tags = ts.storedTags(who, ref)
+	case q.List == listPublic:
 		var wasPublic bool
 		if tags, wasPublic = chooseControls(ref, ts.memory.publicTags(ref)); wasPublic {
 			tags = append(tags, ref)

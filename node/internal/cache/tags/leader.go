@@ -24,12 +24,14 @@ func (ts *Resolver) Leader(_ context.Context, ref upstream.Ref) peer.ID {
 // MayDisclose reports whether this node answers peer p's questions about tag ref. It asks the registry for p only
 // without credentials.
 func (ts *Resolver) MayDisclose(p peer.ID, ref upstream.Ref) bool {
-	return ts.mayTell(p, ref, false) && !ts.deps.Source.IsKnownPrivate(ref)
+	isVerified := ts.verifies(ref) || ts.isThisMachine(ref) // whichever endpoint answers
+	return isVerified && ts.mayTell(p, ref, false) && !ts.deps.Source.IsKnownPrivate(ref)
 }
 
 // Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
 func (ts *Resolver) Head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (d digest.Digest, isOpen bool, err error) {
-	return ts.deps.Source.Head(ctx, who, ref)
+	d, sent, err := ts.deps.Source.Head(ctx, who, ref)
+	return d, d != "" && sent.IsAnonymous(), err
 }

@@ -140,13 +140,16 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 
 // hear adds the answer for tag ref that member p gave to a request of sentAt, a result of time.Now.
 func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
-	if said.Renamed != ts.Renamed(ref) || !ts.isShared(p, ref) {
+	alias, isSameTag := ts.aliasOfHeard(ref, said.Renamed, said.Direct)
+	if !isSameTag || !ts.isShared(p, ref) {
 		return // the tag stands for other images on that machine
+	}
+	if said.Root == nil && said.Renamed != ts.Renamed(ref) && ts.alias(ref) != "" && ts.answerFor(ref).Image == nil {
+		return // the tag may exist only at this machine's mirrors
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
 	slack := time.Duration(said.Slack) * time.Millisecond
-	alias := ts.alias(ref)
-	isUnverified := !ts.verifies(ref) // or the member would not have sent such an answer
+	isUnverified := !said.Verified && !ts.verifies(ref) // or the member would not have sent such an answer
 	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
 		switch {
 		case said.Root != nil:
@@ -166,11 +169,11 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 	}
 }
 
-// tagsAtMembers returns the tags that members have in the given list for ref.
-func (ts *Resolver) tagsAtMembers(ctx context.Context, ref upstream.Ref, list string) (tags []upstream.Ref) {
+// tagsAtMembers returns the tags that members have in q.List for ref.
+func (ts *Resolver) tagsAtMembers(ctx context.Context, ref upstream.Ref, q answerRequest) (tags []upstream.Ref) {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	q := answerRequest{Ref: canonicalTag(ref), List: list, Insecure: !ts.verifies(ref)}
+	q.Ref, q.Insecure = canonicalTag(ref), !ts.verifies(ref)
 	members := slices.DeleteFunc(ts.deps.Site.Members(), func(p peer.ID) bool { return !ts.isShared(p, ref) })
 	for _, a := range requestAnswers(ctx, ts.deps.Net, members, q) {
 		for _, name := range a.Tags {

@@ -32,6 +32,7 @@ type Offer struct {
 	Waived     bool          `json:"waived,omitempty"`
 	Unverified bool          `json:"unverified,omitempty"`
 	Alias      string        `json:"alias,omitempty"`
+	Direct     bool          `json:"direct,omitempty"` // the registry itself has answered, despite Alias
 }
 
 // Whole says for which platforms somebody could get all blobs of an image. An artifact has the platform "".
@@ -74,6 +75,7 @@ func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
 	o := Offer{Age: a.age(), Waived: a.Waived, Unverified: a.isKnown() && f.tags.isUnverified(ref)}
 	if a.Root != nil {
 		o.Digest, o.Alias = a.Root.Digest, f.tags.alias(ref)
+		o.Direct = o.Alias != "" && f.tags.isDirect(ref, f.tags.answerFor(ref).Image)
 	} else if a.isKnown() {
 		o.Refusal = obstacleOf(&refusal{Missing: a.Missing})
 	}
@@ -135,7 +137,8 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 
 // wouldAccept reports whether a member's offer would be the newest image of tag ref here.
 func (f *Forecaster) wouldAccept(ref upstream.Ref, offer Offer) bool {
-	if offer.Unverified && f.tags.verifies(ref) || offer.Alias != f.tags.alias(ref) {
+	_, isSameTag := f.tags.aliasOfHeard(ref, f.tags.deps.Machine.Renamed(ref.Repository())+offer.Alias, offer.Direct)
+	if !isSameTag || (offer.Unverified && f.tags.verifies(ref)) {
 		return false
 	}
 	a, now := f.tags.memory.get(canonicalTag(ref)), f.tags.deps.Clock.Now()

@@ -9,7 +9,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -35,7 +37,8 @@ type tagQuery struct {
 	// These may be read when the query is done.
 	result result
 	root   image.Descriptor
-	isOpen bool // the answer took no credentials
+	isOpen bool       // the answer took no credentials
+	via    login.Sent // says which endpoint gave it
 }
 
 // queryKey is equal for the requests that may share an answer.
@@ -195,7 +198,7 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 	ref, timer := q.ref, ts.failAfter(q, silentAfter) // until the first response
 	defer timer.Stop()
 	if isNeeded := ts.needsApproval(ctx, q.who, ref, access.Resolve); isNeeded {
-		d, isOpen, err := ts.askApproval(ctx, q.who, ref, access.Resolve)
+		d, sent, err := ts.askApproval(ctx, q.who, ref, access.Resolve)
 		timer.Stop()
 		if err != nil {
 			return errdefs.UpstreamError(err)
@@ -205,14 +208,15 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 		}
 		q.hasDigest.Store(true)
 		who := q.who
-		q.isOpen, who.Approved = isOpen, ts.deps.Restricted.Has(ref)
+		q.isOpen, q.via, who.Approved = sent.IsAnonymous(), sent, ts.deps.Restricted.Has(ref)
 		q.root, err = ts.deps.Documents().Document(ctx, who, access.WithDigest(ref, d))
 		return err
 	}
 	if q.byTag != t.task {
-		d, isOpen, err := ts.deps.Source.Head(ctx, q.who, ref)
+		d, sent, err := ts.deps.Source.Head(ctx, q.who, ref)
 		timer.Stop()
-		if q.isOpen = isOpen; err != nil {
+		q.isOpen, q.via = d != "" && sent.IsAnonymous(), sent
+		if err != nil {
 			return errdefs.UpstreamError(err)
 		}
 		if q.hasLast && d == q.last.Root.Digest {
@@ -226,6 +230,10 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 			cancel()
 		}
 	}
+	if ref.Digest == "" {
+		q.root, q.via, err = ts.deps.Documents().DocumentByTag(ctx, q.who, ref)
+		return err
+	}
 	q.root, err = ts.deps.Documents().Document(ctx, q.who, ref)
 	return err
 }
@@ -238,13 +246,19 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	case answered:
 		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
 			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
-			rec.Unverified, rec.Alias = !ts.verifies(q.ref), ts.alias(q.ref)
+			rec.Unverified = q.via&login.ViaUnverified != 0
+			if q.via&login.ViaOtherHost != 0 {
+				rec.Alias = ts.alias(q.ref)
+			}
 			ts.rememberImage(q.who, q.ref, rec)
 			if !ts.IsOpen(q.ref, rec) {
 				ts.RecordPrivateRead(q.who, access.WithDigest(q.ref, q.root.Digest))
 			}
 		}
 	case refused, missing:
+		if response.Of(q.result.err).SkippedMirrors && !q.hasLast {
+			return // this requester has no old answer to lose, and the mirrors' answers stand for the others
+		}
 		// A refusal to others neither outdates the node's own queries, nor is outdated by them.
 		isOwn := access.IsNode(q.who, q.ref) || !ts.deps.Source.HasLogin(q.ref) && q.hasLast
 		if !isOwn || !ts.queue.markAnswered(t) {

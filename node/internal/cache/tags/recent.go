@@ -155,7 +155,8 @@ func (ts *Resolver) HandleRecent(ctx context.Context, from peer.ID, req []byte) 
 	if limit, ok := errors.AsType[*upstream.RateError](err); ok && !limit.Busy {
 		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.deps.Clock.Now()).Milliseconds())}), nil
 	}
-	if err != nil {
+	// Only now is it known which endpoint has answered.
+	if err != nil || !ts.mayTell(from, ref, q.Insecure) || !ts.isDirect(ref, ts.answerFor(ref).Image) {
 		return nil, errdefs.ErrNotFound // the member may be able to reach the registry itself
 	}
 	root := image.Descriptor{MediaType: a.Root.MediaType, Digest: a.Root.Digest, Size: a.Root.Size}

@@ -97,7 +97,7 @@ func (ts *Resolver) resolveInOutage(
 	}
 	ts.pollMembers(ctx, ref, timeout)
 	for pause, heardAll := time.Duration(0), false; ; pause = min(max(2*pause, minPollPause), maxPollPause) {
-		if !who.Waived {
+		if r, _ := resultSoFar(q); !who.Waived && r.outcome != unusable {
 			who.Waived = ts.awaitWaiver(ctx, who, ref)
 		}
 		r, isFinal := resultSoFar(q)
@@ -167,6 +167,7 @@ func (ts *Resolver) registryFacts(who access.Requester, ref upstream.Ref, r resu
 		registry:       r.outcome,
 		rejectingFor:   ts.memory.rejectingFor(ref),
 		mayBeLoggedOut: mayBeLoggedOut(r.err),
+		dependsOnNode:  r.outcome == unusable && ts.dependsOnNode(who, ref),
 		mayLogIn: r.outcome.isOutage() && !who.Login.IsFor(ref.Repository()) &&
 			strings.HasPrefix(ts.deps.Source.Challenge(who, r.err), "Bearer "),
 	}
@@ -216,7 +217,8 @@ func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstrea
 		got.Deleted = action == servePinned
 		return got, nil
 	}
-	if images[0].By == nil && !ts.IsOpen(ref, images[0]) && !ts.usesLogin(who, ref) && !who.Approved && !who.Waived {
+	isOpen := ts.IsOpen(ref, images[0]) && !who.IsOutsider() // it may be only a mirror's word
+	if images[0].By == nil && !isOpen && !ts.usesLogin(who, ref) && !who.Approved && !who.Waived {
 		return transfers.Pulled{}, r.err
 	}
 	newest := images[0].Root.Digest

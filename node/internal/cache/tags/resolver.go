@@ -24,11 +24,12 @@ import (
 
 // A Source asks registries on behalf of a requester. mirror.Client implements it.
 type Source interface {
-	Head(ctx context.Context, who access.Requester, ref upstream.Ref) (d digest.Digest, isOpen bool, err error)
-	Check(context.Context, login.Identity, upstream.Ref, access.Kind) (d digest.Digest, isOpen bool, err error)
+	Head(ctx context.Context, who access.Requester, ref upstream.Ref) (digest.Digest, login.Sent, error)
+	Check(context.Context, login.Identity, upstream.Ref, access.Kind) (digest.Digest, login.Sent, error)
 	HasOrigin(d digest.Digest) bool
 	Ping(ctx context.Context, ref upstream.Ref) error
 	IsOpenIn(ref upstream.Ref, d digest.Digest) bool
+	IsOnlyFromMirror(ref upstream.Ref, d digest.Digest) bool
 	IsKnownPrivate(ref upstream.Ref) bool
 	ForgetPrivate(ref upstream.Ref)
 	HasLogin(ref upstream.Ref) bool
@@ -38,6 +39,7 @@ type Source interface {
 // Documents downloads and stores manifests and indexes, and knows who may read them. mirror.Puller implements it.
 type Documents interface {
 	Document(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error)
+	DocumentByTag(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, login.Sent, error)
 	HasBlob(d image.Descriptor) bool
 	MayRead(ctx context.Context, who access.Requester, ref upstream.Ref, d digest.Digest) bool
 }

@@ -5,6 +5,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -12,6 +15,8 @@ import (
 type Routes interface {
 	Alias(upstream.Ref) string
 	Verifies(upstream.Ref) bool
+	ClientsVerify(upstream.Ref) bool
+	Route(context.Context, upstream.Ref) machine.Route
 	IsThisMachine(context.Context, upstream.Ref) bool
 }
 
@@ -29,10 +34,24 @@ func (ts *Resolver) verifies(ref upstream.Ref) bool {
 	return ts.deps.Routes == nil || ts.deps.Routes.Verifies(ref)
 }
 
+func (ts *Resolver) route(ref upstream.Ref) machine.Route {
+	if ts.deps.Routes == nil {
+		return machine.Route{VerifiesServer: true}
+	}
+	return ts.deps.Routes.Route(context.Background(), ref)
+}
+
+// dependsOnNode reports whether who cannot get ref from a server whose certificate this node rejects.
+func (ts *Resolver) dependsOnNode(who access.Requester, ref upstream.Ref) bool {
+	// A node in a pod does not see its machine's containerd on loopback.
+	isHere := who.Fallback == access.LocalFallback || (ts.deps.Machine != "" && !who.IsOutsider())
+	return who.Fallback == access.NoFallback || (isHere && ts.deps.Routes != nil && ts.deps.Routes.ClientsVerify(ref))
+}
+
 // isUnverified reports whether somebody between this node and the registry could have chosen the answer for tag ref.
 func (ts *Resolver) isUnverified(ref upstream.Ref) bool {
 	last := ts.memory.get(canonicalTag(ref)).Image
-	return (last != nil && last.Unverified || !ts.verifies(ref)) && !ts.isThisMachine(ref)
+	return ((last != nil && last.Unverified) || !ts.route(ref).VerifiesServer) && !ts.isThisMachine(ref)
 }
 
 // mayTell reports whether p may get this node's answers about ref. isInsecure means that p verifies no certificate there.
@@ -50,6 +69,24 @@ func (ts *Resolver) alias(ref upstream.Ref) string {
 // Renamed says what ref's repository stands for on this machine. Only members with the same result share its tags.
 func (ts *Resolver) Renamed(ref upstream.Ref) string {
 	return ts.deps.Machine.Renamed(ref.Repository()) + ts.alias(ref)
+}
+
+// isDirect reports whether the answer for tag ref is that of the registry with this name, whatever mirrors are listed.
+// last is the tag's newest image, or nil.
+func (ts *Resolver) isDirect(ref upstream.Ref, last *pulled.TagRecord) bool {
+	if ts.Renamed(ref) == "" {
+		return true
+	}
+	return (last == nil || last.Alias == "") && !ts.route(ref).IsAlias && ts.deps.Machine.Renamed(ref.Repository()) == ""
+}
+
+// aliasOfHeard returns the alias to record with a member's answer for tag ref. renamed and isDirect are that member's
+// results. ok is false if the tag may stand for other images there.
+func (ts *Resolver) aliasOfHeard(ref upstream.Ref, renamed string, isDirect bool) (alias string, ok bool) {
+	if (isDirect || renamed == "") && ts.isDirect(ref, ts.answerFor(ref).Image) {
+		return "", true
+	}
+	return ts.alias(ref), renamed == ts.Renamed(ref)
 }
 
 // answerFor returns what is known about tag ref, without an image that came from a former alias.

@@ -40,6 +40,8 @@ type answerRequest struct {
 	Waive   bool   `json:"waive,omitempty"` // the sender understands answers under a waiver
 	// Insecure means that the sender verifies no certificate of this registry, and takes unverified answers.
 	Insecure bool `json:"insecure,omitempty"`
+	// ForOutsider limits listCached to the tags that are known to be public.
+	ForOutsider bool `json:"outsider,omitempty"`
 }
 
 func (q answerRequest) Validate() error {
@@ -50,15 +52,17 @@ func (q answerRequest) Validate() error {
 }
 
 type answerResponse struct {
-	Root    *image.Descriptor `json:"root,omitempty"`
-	Missing bool              `json:"missing,omitempty"`
-	Refused bool              `json:"refused,omitempty"`
-	Reason  string            `json:"reason,omitempty"`
-	Age     int64             `json:"age,omitempty"`   // milliseconds since the registry said so
-	Slack   int64             `json:"slack,omitempty"` // milliseconds by which Age may be too high
-	Tags    []string          `json:"tags,omitempty"`
-	Waived  bool              `json:"waived,omitempty"`  // the tag is private, and a refusal is a ban
-	Renamed string            `json:"renamed,omitempty"` // see Resolver.Renamed
+	Root     *image.Descriptor `json:"root,omitempty"`
+	Missing  bool              `json:"missing,omitempty"`
+	Refused  bool              `json:"refused,omitempty"`
+	Reason   string            `json:"reason,omitempty"`
+	Age      int64             `json:"age,omitempty"`   // milliseconds since the registry said so
+	Slack    int64             `json:"slack,omitempty"` // milliseconds by which Age may be too high
+	Tags     []string          `json:"tags,omitempty"`
+	Waived   bool              `json:"waived,omitempty"`   // the tag is private, and a refusal is a ban
+	Renamed  string            `json:"renamed,omitempty"`  // see Resolver.Renamed
+	Direct   bool              `json:"direct,omitempty"`   // see Resolver.isDirect
+	Verified bool              `json:"verified,omitempty"` // see Resolver.isUnverified
 }
 
 func (a answerResponse) Validate() error {

@@ -1,0 +1,47 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// mirrorsMigratedKey exists once [Origins.MigrateMirrored] has run.
+const mirrorsMigratedKey = "mirrors-migrated"
+
+// MigrateMirrored corrects the origins of an earlier version, which took a passed-on mirror for its registry. Blobs of
+// registries with such mirrors then need a proof, except for clients and members. It runs once for each cache.
+func (s *Origins) MigrateMirrored(hasMirrors func(host string) bool) error {
+	err := s.records.View(func(tx kv.Txn) error {
+		_, err := tx.Get(mirrorsMigratedKey)
+		return err
+	})
+	if err == nil {
+		return nil
+	}
+	if err := s.save(s.demote(hasMirrors)...); err != nil {
+		return err
+	}
+	return kv.UpdateUnsynced(s.records, func(tx kv.Txn) error { return tx.Set(mirrorsMigratedKey, nil) })
+}
+
+// demote stops believing that the matching registries have sent blobs without a login, and returns those blobs.
+func (s *Origins) demote(matches func(host string) bool) (changed []digest.Digest) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	isMatch := map[string]bool{}
+	for d, origins := range s.stored {
+		for i, o := range origins {
+			if _, isKnown := isMatch[o.Host()]; !isKnown {
+				isMatch[o.Host()] = matches(o.Host())
+			}
+			if o.IsConfirmed() && !o.NeedsLogin() && isMatch[o.Host()] {
+				s.stored[d], changed = slices.Clone(s.stored[d]), append(changed, d)
+				s.stored[d][i].Source = FromOldVersion
+			}
+		}
+	}
+	return changed
+}

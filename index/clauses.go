@@ -24,13 +24,6 @@ func term(field, value string, boost float64) query {
 func allOf(qs ...query) query { return simplifyClauses(qs, bleve.NewConjunctionQuery(qs...)) }
 func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQuery(qs...)) }
 
-// atLeast matches the documents that match n or more of qs.
-func atLeast(n int, qs []query) query {
-	q := bleve.NewDisjunctionQuery(qs...)
-	q.SetMin(float64(n))
-	return q
-}
-
 // simplifyClauses returns qs[0] if it is the only clause. Otherwise it returns the argument all, the compound query
 // built from qs. Unwrapping is faster: in unscored searches Bleve combines bare term queries as bitmaps, but iterates
 // over a term that is nested in a compound query.

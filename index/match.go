@@ -19,6 +19,15 @@ func (set docSet) len() (n int) {
 	return n
 }
 
+// combine applies op, such as [roaring.And], to the documents of set and other.
+func (set docSet) combine(op func(a, b *roaring.Bitmap) *roaring.Bitmap, other docSet) docSet {
+	combined := make(docSet, len(set))
+	for i := range set {
+		combined[i] = op(set[i], other[i])
+	}
+	return combined
+}
+
 // match returns the documents that match q. If within is not nil, it considers only those.
 //
 // It combines the terms' bitmaps. Bleve's searchers would step through the matches of a nested query one by one, which
@@ -57,24 +66,9 @@ func (r *reader) matchSegment(ctx context.Context, s *segmentReader, q query) (*
 		return r.matchAll(ctx, s, q.Conjuncts)
 	case *blevequery.DisjunctionQuery:
 		sets, err := r.matchEach(ctx, s, q.Disjuncts)
-		return inAtLeast(int(q.Min), sets), err
+		return roaring.FastOr(sets...), err
 	}
 	return nil, fmt.Errorf("cannot match a %T", q)
-}
-
-// inAtLeast returns the documents that are in n or more of sets, and in at least one.
-func inAtLeast(n int, sets []*roaring.Bitmap) *roaring.Bitmap {
-	if n <= 1 {
-		return roaring.FastOr(sets...)
-	}
-	inMore := make([]roaring.Bitmap, n) // inMore[i] has the documents that were in more than i sets so far
-	for _, docs := range sets {
-		for i := n - 1; i > 0; i-- {
-			inMore[i].Or(roaring.And(&inMore[i-1], docs))
-		}
-		inMore[0].Or(docs)
-	}
-	return &inMore[n-1]
 }
 
 // matchAll intersects the matches of qs, and stops at the first that has none.

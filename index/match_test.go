@@ -17,7 +17,7 @@ func TestTiersAgreeWithBleve(t *testing.T) {
 		apply(t, x, corpus(scanBatch)...)
 		for _, text := range []string{"nginx", "ngnix", "data", "web server python", "databse toool", "cli cli 1 unknown"} {
 			words := splitWords(text)
-			for i, tier := range append(tiers(text), partialTiers(text)...) {
+			for i, tier := range append(tiers(text), partialTiers(words, 0, 1)...) {
 				want, got := bleveScores(t, x, tier), tierScores(t, x, tier, words)
 				if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-12, 0)); diff != "" {
 					t.Errorf("%q, tier %d (-want +got):\n%s", text, i, diff)

@@ -7,7 +7,8 @@ import (
 )
 
 // Rank merges the hits of several indexes. It returns those that match q, ordered and scored as by [Index.Search], with
-// this index's preferred authors, standings and word frequencies. It ignores q's offset and limit.
+// this index's preferred authors, standings and word frequencies. It ignores q's offset and limit. The words of partial
+// matches weigh by their rarity among the hits.
 //
 // Of several releases of one tag, only the latest counts. If q.Group is set, each repository has one hit, whose
 // OtherTags is the largest number known. Rank does not verify the hits, and does not add them to the index.

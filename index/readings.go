@@ -1,15 +1,14 @@
 package index
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/refhost"
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// plan returns the tiers of a search, and the query that matches the documents of all of them. That is nil if q has no
-// words. A text that begins with an author or a registry's host is first read as the name of an image.
+// plan returns the tiers of a search, and the query that matches their documents and the partial matches. That is nil
+// if q has no words. A text that begins with an author or a registry's host is first read as the name of an image.
 func plan(q Query) (all []tier, matching query) {
 	if len(splitWords(q.Text)) == 0 {
 		return tiers(""), nil
@@ -25,7 +24,7 @@ func plan(q Query) (all []tier, matching query) {
 	for _, t := range all {
 		clauses = append(clauses, t.q)
 	}
-	return slices.Concat(all, tiers(text), partialTiers(text)), anyOf(clauses...)
+	return append(all, tiers(text)...), anyOf(clauses...)
 }
 
 // authorTiers returns the tiers for the images of author, whom the first word of text names.

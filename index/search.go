@@ -32,7 +32,8 @@ type Hit struct {
 //  4. The name starts with the query or is one typo away.
 //  5. Every word matches a word of the name exactly, as its start or end, or with one typo (from four letters); then
 //     the title, exact matches anywhere, and the parts of words in mixed case, such as OpenJDK, count too.
-//  6. Some words match, the more the better. Among equally many, a word in the name comes first.
+//  6. Some words match. A word weighs more the fewer of the matches have it, and double if it is the whole name. Among
+//     equal sums, a word in the name comes first.
 //
 // Words match by their English stems, and punctuation and stop words do not matter. Before these tiers come the images
 // of [Query.NamedAuthor]. A registry's host at the start of the text counts only for shared and preferred images that
@@ -145,12 +146,12 @@ func (s *searcher) run(ctx context.Context, r *reader) error {
 		s.total = len(tags)
 	}
 	for _, t := range s.tiers {
-		if s.missing() == 0 {
-			break
-		}
 		if err := s.addTier(ctx, r, t, matches); err != nil {
 			return err
 		}
+	}
+	if err := s.addPartialMatches(ctx, r, matches); err != nil {
+		return err
 	}
 	for _, res := range s.page {
 		if res.hit.Record, err = res.doc.record(); err != nil {
@@ -168,6 +169,9 @@ func (s *searcher) missing() int { return min(s.query.Offset+s.query.Limit, s.to
 
 // addTier adds the best results of t that no higher tier has.
 func (s *searcher) addTier(ctx context.Context, r *reader, t tier, matches docSet) error {
+	if s.missing() == 0 {
+		return nil
+	}
 	matches, err := r.matchTier(ctx, t, matches)
 	if err != nil || matches.len() == 0 {
 		return err
@@ -219,11 +223,7 @@ func (r *reader) matchTier(ctx context.Context, t tier, matches docSet) (docSet,
 	if t.q == nil {
 		return matches, nil
 	}
-	q := t.q
-	if t.filter != nil {
-		q = allOf(t.filter, q)
-	}
-	set, err := r.match(ctx, q, matches)
+	set, err := r.match(ctx, t.q, matches)
 	if err != nil || t.unless == nil || set.len() == 0 {
 		return set, err
 	}

@@ -9,7 +9,6 @@ import (
 // tier is one ranking level of search results; see Index.Search.
 type tier struct {
 	q        query
-	filter   query    // a further condition, which does not affect the score; may be nil
 	unless   query    // skip the tier if any match also matches this; may be nil
 	sortMask uint16   // selects the sort criteria: trusted author, reputation, name length
 	scored   bool     // break ties by match score
@@ -60,36 +59,7 @@ func tiers(text string) []tier {
 	}
 }
 
-// partialTiers returns the tiers for images that have only some words of text: those with the most first, and among
-// them those with a word in their name.
-func partialTiers(text string) (all []tier) {
-	var words []string
-	var each []query
-	for _, w := range slices.Concat(queryTokens(text)...) {
-		if !slices.Contains(words, w) {
-			words, each = append(words, w), append(each, covering(w))
-		}
-	}
-	const highest, lowest = 0.3, 0.1
-	for n := len(words) - 1; n > 0; n-- {
-		for _, fields := range [][]textField{inName, anywhere} {
-			step := (highest - lowest) / float64(2*(len(words)-1))
-			hi := highest - step*float64(len(all))
-			all = append(all, tier{
-				q:        matchAnyWord(words, fields),
-				filter:   atLeast(n, each),
-				sortMask: byPreferred,
-				scored:   true,
-				words:    words,
-				lo:       hi - step,
-				hi:       hi,
-			})
-		}
-	}
-	return all
-}
-
-// anyTier matches the documents of all tiers and partial tiers. text must have a word.
+// anyTier matches the documents of all tiers, and the partial matches. text must have a word.
 func anyTier(text string) query {
 	ws := splitWords(text)
 	name, tokens := compound(ws), queryTokens(text)

@@ -1,0 +1,44 @@
+package index
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+func TestPartialMatches(t *testing.T) {
+	t.Parallel()
+	var entries []*ledger.Entry
+	add := func(by, repo, tag, text string) {
+		entries = append(entries, entry(by, uint64(len(entries)), repo, tag, titled("", text)))
+	}
+	for i := range 12 {
+		n := fmt.Sprint(i)
+		add("a", "linux"+n, "1", "The official base image")
+		add("a", "rust", n, "A compiler")
+		add(string(rune('b'+i)), "mysql", "1", "A relational database")
+	}
+	add("a", "base", "1", "")
+	add("a", "adminer", "1", "An image to manage MySQL")
+	add("a", "mysql-exporter", "1", "")
+	add("a", "proxysql", "1", "Pools connections to MySQL")
+	x := openAt(t, "")
+	apply(t, x, entries...)
+	for text, want := range map[string]string{
+		"official mysql image":       "mysql",
+		"rust base image":            "rust",
+		"official compiler image":    "rust",
+		"official mysql exporter":    "mysql-exporter",
+		"fast mysql connection pool": "proxysql",
+	} {
+		q := Query{Text: text, Group: true, Limit: 100}
+		hits, total := find(t, x, q)
+		if len(hits) != total || hits[0].Repo != want {
+			t.Errorf("%q gives %v of %d, want %s first", text, rows(hits), total, want)
+		}
+		if merged, err := openAt(t, "").Rank(t.Context(), q, hits); err != nil || merged[0].Repo != want {
+			t.Errorf("%q: another node ranks %v, %v", text, rows(merged), err)
+		}
+	}
+}

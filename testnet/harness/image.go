@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,8 @@ type Image struct {
 	// Platforms, if set, produces an index with one manifest per platform, each with an extra 64 KiB layer of its own.
 	// Otherwise the image is a single manifest for linux/amd64.
 	Platforms []string
+	// Architecture, if set, replaces amd64 in that single manifest.
+	Architecture string
 	// Nested wraps the image's index in a second index.
 	Nested bool
 	Title  string
@@ -140,7 +143,7 @@ func (w *layoutWriter) putJSON(mediaType string, v any) (ocispec.Descriptor, err
 // root writes the configs, manifests and any index for the given layers, and returns the top-level descriptor.
 func (w *layoutWriter) root(i Image, layers []ocispec.Descriptor, diffs []digest.Digest) (ocispec.Descriptor, error) {
 	if len(i.Platforms) == 0 {
-		return w.manifest(i, ocispec.Platform{OS: "linux", Architecture: "amd64"}, layers, diffs)
+		return w.manifest(i, ocispec.Platform{OS: "linux", Architecture: cmp.Or(i.Architecture, "amd64")}, layers, diffs)
 	}
 	index := ocispec.Index{Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex}
 	for n, s := range i.Platforms {

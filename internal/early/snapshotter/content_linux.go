@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -23,6 +24,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/dockchains/dockchain/internal/contentdir"
+	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/internal/early/mountpaths"
 	"github.com/dockchains/dockchain/internal/retry"
 )
@@ -32,7 +34,9 @@ const (
 	maxRecentManifests = 32
 	// maxDocumentSize limits a manifest or config, in bytes.
 	maxDocumentSize = 4 << 20
-	// lookupTimeout limits pulledLayers, for which containerd waits.
+	// is32Bit looks for a config in the newest maxRecentBlobs blobs of up to maxConfigSize bytes.
+	maxRecentBlobs, maxConfigSize = 128, 256 << 10
+	// lookupTimeout limits pulledLayers and is32Bit, for which containerd waits.
 	lookupTimeout = 2 * time.Second
 )
 
@@ -87,36 +91,71 @@ func (c *Content) pulledLayers(ctx context.Context, namespace, chain string) ([]
 	if c.plugin(ctx, "id=="+mountpaths.DifferName) == nil {
 		return nil, errors.New("containerd is not configured to use the differ")
 	}
-	var all []content.Info
-	err := c.store.Walk(ctx, func(info content.Info) error {
-		all = append(all, info)
-		return nil
-	}, `labels."containerd.io/gc.ref.content.config"`)
-	slices.SortFunc(all, func(a, b content.Info) int { return b.UpdatedAt.Compare(a.UpdatedAt) })
+	all, err := c.newest(ctx, maxDocumentSize, `labels."containerd.io/gc.ref.content.config"`)
 	for _, info := range all[:min(len(all), maxRecentManifests)] {
-		if layers := c.layersFrom(ctx, info, digest.Digest(chain)); layers != nil {
+		switch layers, architecture := c.layersFrom(ctx, info, digest.Digest(chain)); {
+		case layerindex.Is32Bit(architecture):
+			return nil, layerindex.Err32Bit
+		case layers != nil:
 			return layers, nil
 		}
 	}
 	return nil, cmp.Or[error](err, errdefs.ErrNotFound)
 }
 
-// layersFrom returns the layer of a manifest with a chain ID and those above it, or nil.
-func (c *Content) layersFrom(ctx context.Context, info content.Info, chain digest.Digest) []ocispec.Descriptor {
-	if info.Size > maxDocumentSize {
-		return nil
+// is32Bit reports whether the newest image that has the layer with a chain ID is known to be for a 32-bit platform. It
+// tries each small blob as a config, because BuildKit does not label the manifests of its base images.
+func (c *Content) is32Bit(ctx context.Context, chain string) bool {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	all, _ := c.newest(ctx, maxConfigSize) // reading the layer reports a broken store
+	for _, info := range all[:min(len(all), maxRecentBlobs)] {
+		chains, architecture := c.readConfig(ctx, ocispec.Descriptor{Digest: info.Digest, Size: info.Size})
+		if slices.Contains(chains, digest.Digest(chain)) {
+			return layerindex.Is32Bit(architecture)
+		}
 	}
+	return false
+}
+
+// newest returns the blobs of up to maxSize bytes that match filters, newest first.
+func (c *Content) newest(ctx context.Context, maxSize int64, filters ...string) (all []content.Info, err error) {
+	err = c.store.Walk(ctx, func(info content.Info) error {
+		if info.Size <= maxSize {
+			all = append(all, info)
+		}
+		return nil
+	}, filters...)
+	slices.SortFunc(all, func(a, b content.Info) int { return b.UpdatedAt.Compare(a.UpdatedAt) })
+	return all, err
+}
+
+// layersFrom returns the layer of a manifest with a chain ID, those above it and their architecture, or nothing.
+func (c *Content) layersFrom(ctx context.Context, info content.Info, chain digest.Digest) ([]ocispec.Descriptor, string) {
 	root := ocispec.Descriptor{MediaType: ocispec.MediaTypeImageManifest, Digest: info.Digest, Size: info.Size}
 	m, err := images.Manifest(ctx, c.store, root, nil)
 	if err != nil || m.Config.Size > maxDocumentSize {
-		return nil
+		return nil, ""
 	}
-	diffIDs, _ := images.RootFS(ctx, c.store, m.Config) // artifacts have none
-	i := slices.Index(identity.ChainIDs(diffIDs), chain)
-	if i < 0 || len(diffIDs) != len(m.Layers) {
-		return nil
+	chains, architecture := c.readConfig(ctx, m.Config)
+	i := slices.Index(chains, chain)
+	if i < 0 || len(chains) != len(m.Layers) {
+		return nil, ""
 	}
-	return m.Layers[i:]
+	return m.Layers[i:], architecture
+}
+
+// readConfig returns the chain IDs and the architecture of an image, or nothing if blob is no image's config.
+func (c *Content) readConfig(ctx context.Context, blob ocispec.Descriptor) (chains []digest.Digest, architecture string) {
+	b, err := content.ReadBlob(ctx, c.store, blob)
+	if err != nil {
+		return nil, ""
+	}
+	var config ocispec.Image
+	if err := json.Unmarshal(b, &config); err != nil {
+		return nil, ""
+	}
+	return identity.ChainIDs(config.RootFS.DiffIDs), config.Architecture
 }
 
 // OpenBlob opens a blob that a namespace has.

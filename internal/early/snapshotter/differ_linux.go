@@ -20,6 +20,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/dockchains/dockchain/internal/early/layerindex"
 )
 
 // A differ applies layers for containerd. It keeps a layer as a mounted tar where it can, and hands all other requests
@@ -72,7 +74,13 @@ func (d *differ) mount(ctx context.Context, namespace string, req *diffapi.Apply
 	if err := s.tars.CheckCapacity(); err != nil {
 		return t, err
 	}
-	t, err := d.passes.take(ctx, namespace, ocispec.Descriptor{Digest: digest.Digest(diff.GetDigest()), Size: diff.GetSize()})
+	blob := ocispec.Descriptor{Digest: digest.Digest(diff.GetDigest()), Size: diff.GetSize()}
+	_, chain, _ := strings.Cut(key, " ") // see isUnpackKey
+	// No pass begins for a 32-bit image, so most pulls need no second lookup.
+	if !d.passes.hasBegun(namespace, blob.Digest) && s.content.is32Bit(ctx, chain) {
+		return t, layerindex.Err32Bit
+	}
+	t, err := d.passes.take(ctx, namespace, blob)
 	if err != nil {
 		return t, err
 	}

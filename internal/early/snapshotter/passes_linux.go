@@ -23,7 +23,8 @@ const abandonedAfter = time.Minute
 
 // A contentStore reads containerd's blobs. [Content] implements it.
 type contentStore interface {
-	// pulledLayers returns the layer with a chain ID, and those above it, of the newest image that has it.
+	// pulledLayers returns the layer with a chain ID, and those above it, of the newest image that has it. It fails
+	// for an image of a 32-bit platform.
 	pulledLayers(ctx context.Context, namespace, chain string) ([]ocispec.Descriptor, error)
 	// follow waits for the download of a blob to begin. Reads wait for its bytes.
 	follow(ctx context.Context, namespace string, blob ocispec.Descriptor) (io.ReadCloser, error)
@@ -150,6 +151,13 @@ func (ps *passes) write(ctx context.Context, namespace string, blob ocispec.Desc
 		return Tar{}, err
 	}
 	return t, nil
+}
+
+// hasBegun reports whether a pass for blob awaits take.
+func (ps *passes) hasBegun(namespace string, blob digest.Digest) bool {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	return ps.waiting[passKey{namespace, blob}] != nil
 }
 
 // take returns the tar of a blob that containerd has. The caller discards it.

@@ -97,6 +97,7 @@ type fixture struct {
 	thirdParty  bool
 	paused      bool
 	mountError  string
+	arch        string
 	client      Client
 	accessError error // from the registry
 	relays      bool  // members may get the pieces of arriving layers
@@ -264,7 +265,7 @@ func (n *testNode) pullLayers(name string, layers ...testLayer) error {
 		blob := image.Descriptor{MediaType: image.MediaTypeDockerLayer, Digest: digest.FromBytes(l.blob), Size: int64(len(l.blob))}
 		diffIDs, all = append(diffIDs, l.diffID()), append(all, blob)
 	}
-	config := fmt.Appendf(nil, `{"author":%q,"rootfs":{"diff_ids":%s}}`, name, peers.Encode(diffIDs))
+	config := fmt.Appendf(nil, `{"author":%q,"architecture":%q,"rootfs":{"diff_ids":%s}}`, name, n.f.arch, peers.Encode(diffIDs))
 	manifest := peers.Encode(map[string]any{
 		"schemaVersion": 2,
 		"mediaType":     image.MediaTypeDockerManifest,

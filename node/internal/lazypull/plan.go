@@ -31,6 +31,7 @@ type mountPlan struct {
 	omitted         error        // why some layers are not mounted
 
 	isAttestation bool
+	architecture  string
 	client        Client
 	who           access.Requester
 	requested     time.Time
@@ -118,8 +119,9 @@ func (s *Starter) readLayers(ctx context.Context, p *mountPlan, manifest image.D
 		return nil, nil
 	}
 	var config struct {
-		OS     string `json:"os"`
-		RootFS struct {
+		Architecture string `json:"architecture"`
+		OS           string `json:"os"`
+		RootFS       struct {
 			DiffIDs []digest.Digest `json:"diff_ids"`
 		} `json:"rootfs"`
 	}
@@ -127,7 +129,7 @@ func (s *Starter) readLayers(ctx context.Context, p *mountPlan, manifest image.D
 	if err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
 		return nil, nil
 	}
-	p.isAttestation = config.OS == "unknown"
+	p.isAttestation, p.architecture = config.OS == "unknown", config.Architecture
 	if slices.ContainsFunc(config.RootFS.DiffIDs, func(d digest.Digest) bool { return image.CheckDigest(d) != nil }) {
 		return nil, nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -101,6 +102,9 @@ func (s *Starter) mountForPodman(ctx context.Context, p *mountPlan) (int, error)
 
 // mount offers as many of the given layers of p to the mount service as possible, lowest first, and returns them.
 func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ []*layer, err error) {
+	if layerindex.Is32Bit(p.architecture) {
+		return nil, layerindex.Err32Bit
+	}
 	if p.client == Containerd && s.missingBytes(layers) < s.minMissing {
 		return nil, fmt.Errorf("less than %s of it is missing", units.Bytes(s.minMissing))
 	}

@@ -29,6 +29,8 @@ func TestPrepare(t *testing.T) {
 		{"no signed index", func(f *fixture) { f.unsigned = true }, "", "signed no index"},
 		{"small", func(f *fixture) { f.unsigned, f.size = true, 32<<20-1 }, "", "smaller than"},
 		{"unmountable layer", func(f *fixture) { f.layer.index = nil }, "", "lowest layer has no index"},
+		{"32 bits", func(f *fixture) { f.arch = "arm" }, "", "32-bit platform"},
+		{"64 bits", func(f *fixture) { f.arch = "arm64" }, Early, ""},
 		{"paused", func(f *fixture) { f.paused = true }, "", "paused"},
 		{"other registry", func(f *fixture) { f.thirdParty = true }, "", "published with dockchain"},
 	} {

@@ -115,6 +115,25 @@ RUN ["/shell", "cp", "app/two", "copy"]`)
 RUN --mount=from=%[1]s,target=/single ["/shell", "cp", "single/word", "copy"]`, l.push(image, "single")))
 	l.docker.Must("build", "--network", "none", "-t", "built", "/build")
 	l.run("built").send("cat copy")("true")
+
+	l.want32BitUnpacked()
+}
+
+// want32BitUnpacked checks that neither a pull nor a build mounts the layers of a 32-bit image.
+func (l *dockerLab) want32BitUnpacked() {
+	before := tarFiles()
+	push := func(tag string) string {
+		layer := gzipLayer(l.t, file(tag, nil))
+		return l.push(testnet.Image{Blobs: []testnet.Blob{layer}, Architecture: "386"}, tag)
+	}
+	l.docker.Must("pull", "--platform", "linux/386", push("pulled"))
+	writeFile(l.t, "/build/Dockerfile", "FROM "+push("base")+"\nCOPY Dockerfile /\n")
+	l.docker.Must("build", "--platform", "linux/386", "-t", "small", "/build")
+	for _, path := range tarFiles() {
+		if !slices.Contains(before, path) {
+			l.t.Errorf("a 32-bit image has the mounted layer %s", path)
+		}
+	}
 }
 
 func wantOutdated(t *testing.T, dir string, service bool, containers int) {

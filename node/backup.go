@@ -50,6 +50,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 			Images:     images,
 			Mainline:   off == nil,
 			Keeper:     n.keeperState().IsKeeper(),
+			KeeperUsed: n.keeperState().IsUsed(),
 			KeptImages: kept,
 			LostAt:     lost.At,
 			Unclaimed:  n.healing().UnclaimedFile() != "",

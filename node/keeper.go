@@ -101,7 +101,7 @@ func (n *Node) keeperStatus(ctx context.Context) (*views.KeeperStatus, error) {
 	if !n.keeperState().IsKeeper() {
 		return nil, nil
 	}
-	var s views.KeeperStatus
+	s := views.KeeperStatus{Presumed: !n.keeperState().IsUsed()}
 	for _, author := range n.services.Keeper.Unconfirmed() {
 		if author != n.me.ID {
 			s.Unconfirmed = append(s.Unconfirmed, n.services.Catalog.NameOf(author))

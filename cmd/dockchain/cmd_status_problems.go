@@ -34,7 +34,7 @@ func addProblems(add func(name, value string), s api.Status) {
 			add("name", p.Text+more)
 		case p.Check == "releases":
 			add("missing", p.Text+"; "+p.Fix)
-		case p.Check == "keeper" && p.State == health.Warn && s.Keeper != nil:
+		case p.Text == health.UnconfirmedLogs && s.Keeper != nil:
 			add("keeper", p.Text+": "+strings.Join(s.Keeper.Unconfirmed, ", ")+"; "+p.Fix)
 		case p.Check == "keeper":
 			add("keeper", p.Text+fix)

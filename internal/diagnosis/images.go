@@ -54,7 +54,14 @@ func keptReleases(f Facts) found {
 	if k == nil {
 		return nil
 	}
-	return found{health.KeptImages(k.Images, k.Missing), health.KeptLogs(len(k.Unconfirmed))}
+	all := found{health.KeptImages(k.Images, k.Missing), health.KeptLogs(len(k.Unconfirmed))}
+	for _, p := range all {
+		if p != nil && k.Presumed {
+			p.Failed = false
+			p.Fix += ". If nobody publishes through this node, delete keeper/active in its data directory"
+		}
+	}
+	return all
 }
 
 // missingReleases warns if the user's releases are not on the disk, because this node may have been their only source.

@@ -16,13 +16,16 @@ func KeptImages(images, missing int) *Problem {
 	}
 }
 
+// UnconfirmedLogs is the text of the problem that [KeptLogs] returns.
+const UnconfirmedLogs = "this keeper takes no new entries for unconfirmed logs"
+
 // KeptLogs checks the number of logs that a keeper does not extend until somebody confirms them.
 func KeptLogs(unconfirmed int) *Problem {
 	if unconfirmed == 0 {
 		return nil
 	}
 	return &Problem{
-		Text:  "this keeper takes no new entries for unconfirmed logs",
+		Text:  UnconfirmedLogs,
 		Cause: "a restore or repair may have shortened them; dockchain status names their authors",
 		Fix: "check that dockchain ledger log AUTHOR shows the last entry that was signed, " +
 			"then run dockchain restore --nobody-else here or on the author's machine",

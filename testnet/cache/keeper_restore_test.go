@@ -56,6 +56,37 @@ func TestRestoredKeeperWaitsForConfirmation(t *testing.T) {
 	})
 }
 
+func TestOnlyAUsedKeeperFailsChecks(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		x.publish(x.laptop, "app:1", x.image(100))
+		x.laptop.Stop()
+		for _, step := range []struct{ node, lacks, want string }{
+			{"keeper", "nothing", "fail warn "},
+			{"follower that 1d45a4f took for a keeper", "used", "warn warn "},
+			{"follower", "active", ""},
+		} {
+			home := x.server.Config.Home
+			x.must(nil, os.RemoveAll(filepath.Join(home, "keeper", step.lacks)))
+			var archive bytes.Buffer
+			x.must(nil, x.server.Node.Backup(t.Context(), &archive, false))
+			x.server.LoseData()
+			x.must(node.Restore(t.Context(), &archive, x.server.Config.Home, false, slog.New(slog.DiscardHandler)))
+			x.server.Start()
+			s, err := x.server.API().Status(t.Context())
+			got := ""
+			for _, p := range s.Problems {
+				if p.Check == "keeper" {
+					got += string(p.State) + " "
+				}
+			}
+			if err != nil || got != step.want {
+				t.Errorf("a restored %s reports %q, %v; want %q", step.node, got, err, step.want)
+			}
+		}
+	})
+}
+
 func TestSoleSignerConfirmsRestoredKeeper(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)

@@ -2,7 +2,8 @@
 //
 // The state is a set of empty files in the folder keeper/ of the data directory:
 //
-//	active            a signer has used this node as its keeper, so keys for CI may name its peer ID
+//	active            this node is or may be a keeper, so keys for CI may name its peer ID
+//	used              a signer has used it, so "active" is no guess
 //	migrated          a program that writes "active" has opened the directory
 //	shortened         a restore or repair may have shortened the logs that the node keeps
 //	confirmed/AUTHOR  the author's node has confirmed that log since
@@ -23,6 +24,7 @@ import (
 
 const (
 	activeFile     = "active"
+	usedFile       = "used"
 	migratedFile   = "migrated"
 	shortenedFile  = "shortened"
 	confirmedDir   = "confirmed"
@@ -39,14 +41,17 @@ func In(home string) Dir { return Dir{home} }
 // IsKeeper reports whether signers may rely on this node and its peer ID.
 func (d Dir) IsKeeper() bool { return d.mayHave(activeFile) }
 
+// IsUsed reports whether the node is a keeper that a signer is known to have used. Any other may be a mere follower.
+func (d Dir) IsUsed() bool { return d.IsKeeper() && d.mayHave(usedFile) }
+
 // MarkKeeper records that a signer uses this node as its keeper.
-func (d Dir) MarkKeeper() error { return d.create(activeFile) }
+func (d Dir) MarkKeeper() error { return errors.Join(d.create(activeFile), d.create(usedFile)) }
 
 // Migrate takes a guess at whether the node was a keeper under a release that did not record it. Only the first call
 // for a directory counts.
 func (d Dir) Migrate(wasKeeper bool) error {
 	if wasKeeper && !d.has(migratedFile) {
-		if err := d.MarkKeeper(); err != nil {
+		if err := d.create(activeFile); err != nil {
 			return err
 		}
 	}

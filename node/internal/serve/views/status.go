@@ -121,6 +121,8 @@ type KeeperStatus struct {
 	Missing int `json:"missing"` // how many of them are not on the disk
 	// Unconfirmed lists the authors who cannot sign here, because a restore or repair may have shortened their logs.
 	Unconfirmed []string `json:"unconfirmed,omitempty"`
+	// Presumed is set if no signer has used the node since its upgrade, so it may be a mere follower.
+	Presumed bool `json:"presumed,omitempty"`
 }
 
 // Addresses holds the addresses that a node listens on. dockchain run --ready-file writes them as JSON.

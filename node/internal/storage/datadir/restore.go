@@ -103,7 +103,10 @@ func Restore(
 			return s, fmt.Errorf("listing the files whose records may be lost: %w", err)
 		}
 	}
-	if s.Keeper {
+	if err := keeperstate.In(part).Migrate(s.Keeper); err != nil { // the first start must not guess
+		return s, fmt.Errorf("recording whether the node is a keeper: %w", err)
+	}
+	if s.KeeperUsed {
 		if err := keeperstate.In(part).MarkKeeper(); err != nil {
 			return s, fmt.Errorf("marking the node as a keeper: %w", err)
 		}

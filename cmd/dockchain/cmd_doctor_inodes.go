@@ -14,7 +14,7 @@ import (
 )
 
 // checkInodes reports the restarts and setups that are needed before the containers of clients, which start images early,
-// have one device and distinct inode numbers.
+// have one device and distinct inode numbers. It also reports a setup that podman has outgrown.
 func checkInodes(ctx context.Context, clients []string) (lines []doctor.Line) {
 	if len(clients) == 0 {
 		return nil
@@ -35,6 +35,10 @@ func checkInodes(ctx context.Context, clients []string) (lines []doctor.Line) {
 		if store, _ := o.queryPodman(ctx); store.lacksXino() { // empty on error
 			warn("podman lacks the mount option "+mountpaths.Xino, "the files of its containers lie on several devices",
 				"sudo dockchain setup podman --early")
+		}
+		if o.breaksRootlessPodman(ctx) {
+			warn("rootless podman and buildah cannot read the image store in /etc/containers/storage.conf",
+				"this podman applies that file to all users", "sudo dockchain setup podman --early")
 		}
 	}
 	if n := len(outdated.Overlays); n > 0 {

@@ -88,6 +88,9 @@ additional image store. containerd 2.1 or later gets a snapshotter and a runtime
 dockchain. Docker 28 or later, with the containerd image store, switches to that snapshotter, which
 hides its existing containers until --undo. The command asks first, and restarts containerd and Docker.
 
+Mounted files have inode numbers above 2^63. npm pack after cp -al, and cpio -H odc, can then archive
+wrong contents. In 64-bit images, 32-bit programs need large file support. 32-bit images are unpacked.
+
 Images of other registries start early only if the node runs with --early-site. Until a layer is
 complete, any member of your site can put its own code into your containers.
 

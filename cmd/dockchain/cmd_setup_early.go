@@ -21,6 +21,9 @@ import (
 
 const mountsRunning = "nothing: the service dockchain-mounts is running"
 
+const inodesNote = "mounted files have inode numbers above 2^63: npm pack after cp -al, and cpio -H odc, can silently " +
+	"archive wrong contents, and 32-bit programs in 64-bit images need large file support"
+
 // setupEarly lets client start containers before the download ends (lazy pulls), and installs the mount service. It
 // also makes the node the client's mirror if that is not done yet. notes are warnings about that mirror.
 func setupEarly(ctx context.Context, g *global, client string, o *setupOptions, notes []string) error {
@@ -93,6 +96,7 @@ func setupPodmanEarly(ctx context.Context, g *global, o *setupOptions, e setup.E
 	}
 	steps := append(setup.Steps{store}, mirror...)
 	p := steps.Summary(store.Client)
+	p.Notes = append(p.Notes, inodesNote)
 	if p.Next = store.Next; o.print {
 		return g.ui.print(setupView(p, true))
 	}
@@ -146,7 +150,7 @@ func detectEarlySupport(ctx context.Context, g *global, client string, o *setupO
 	}
 	e.Paths = append(e.Paths, s.Home) // podman reads complete layers from the node's files
 	info, _ := o.queryPodman(ctx)     // on error, fall back to the files
-	e.PodmanVersion = o.podmanVersion(ctx)
+	e.PodmanVersion, e.ReadsDropIns = o.podmanVersion(ctx), o.podmanReadsDropIns(ctx)
 	e.Storage, err = setup.StorageOf(o.Root, info.Storage)
 	return e, err
 }

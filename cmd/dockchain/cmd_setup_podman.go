@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/internal/early/mounts"
 )
 
 // podmanStore is the "store" section of "podman info".
@@ -45,6 +46,27 @@ func (o *setupOptions) podmanVersion(ctx context.Context) string {
 	out, _ := exec.CommandContext(ctx, "podman", "--version").Output()
 	_, version, _ := strings.Cut(strings.TrimSpace(string(out)), " version ")
 	return version
+}
+
+// podmanReadsDropIns reports whether podman reads storage.rootful.conf.d, and applies storage.conf to rootless users. That
+// depends on a library, so Debian's 5.8 does and other builds of 5.8 do not. The same loader added the variable below,
+// and fails if its file is missing. So this probe needs neither root nor a change to the configuration.
+func (o *setupOptions) podmanReadsDropIns(ctx context.Context) bool {
+	if o.Root != "/" {
+		return false
+	}
+	const missing = "/nonexistent/dockchain-probe.conf"
+	cmd := exec.CommandContext(ctx, "podman", "--version")
+	cmd.Env = append(os.Environ(), "CONTAINERS_STORAGE_CONF_OVERRIDE="+missing)
+	out, err := cmd.CombinedOutput()
+	return err != nil && bytes.Contains(out, []byte(missing))
+}
+
+// breaksRootlessPodman reports whether rootless users get the mount service's store, which they cannot read.
+func (o *setupOptions) breaksRootlessPodman(ctx context.Context) bool {
+	text, _ := os.ReadFile("/etc/containers/storage.conf") // it may be missing
+	store := mounts.StoreDir(setup.MountsDir(o.Root, "podman"))
+	return bytes.Contains(text, []byte(store)) && o.podmanReadsDropIns(ctx)
 }
 
 // checkPodmanStore returns a warning if "podman info" does not list store. That is no error, because some versions

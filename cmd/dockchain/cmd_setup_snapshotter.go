@@ -36,7 +36,7 @@ func setupSnapshotter(ctx context.Context, g *global, client string, o *setupOpt
 		return fmt.Errorf("setting up %s: %w", client, err)
 	}
 	p := steps.Summary(client)
-	p.Notes = append(p.Notes, earlySiteNote)
+	p.Notes = append(p.Notes, earlySiteNote, inodesNote)
 	p.Next = "systemctl enable --now " + setup.MountsSocket + " " + setup.MountsUnit + "; restart " + daemonsOf(client)
 	if o.print {
 		p.Notes = append(p.Notes, switchWarnings[client])

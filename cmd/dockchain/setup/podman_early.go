@@ -34,6 +34,8 @@ type Early struct {
 	Storage Storage
 	// PodmanVersion is a version such as "6.0.1". If it is empty, a podman before version 6 is assumed.
 	PodmanVersion string
+	// ReadsDropIns says that podman reads its storage settings as version 6 does, whatever its version is.
+	ReadsDropIns bool
 	// Paths are the files and directories that must be mounted before the service starts.
 	Paths []string
 }
@@ -110,7 +112,7 @@ func ForEarly(e Early) (Plan, error) {
 // editStores adds e.Store to the additional image stores of root's podman, and the mount option that its layers need.
 func (p *Plan) editStores(e Early) error {
 	// Since version 6, rootless users read storage.conf too, and their podman fails on a store that they cannot read.
-	if versionAtLeast(e.PodmanVersion, 6, 0) {
+	if e.ReadsDropIns || versionAtLeast(e.PodmanVersion, 6, 0) {
 		lines := fmt.Sprintf("[storage.options]\nadditionalimagestores = [%q, {append = true}]\n", e.Store)
 		options, err := podman6MountOptions(e.Root)
 		if err != nil {

@@ -72,6 +72,14 @@ func TestEarlyMovesToDropInWithPodman6(t *testing.T) {
 	}
 }
 
+func TestEarlyUsesDropInIfPodman5ReadsIt(t *testing.T) {
+	t.Parallel()
+	e := Early{Root: t.TempDir(), Store: "/store", Command: []string{"/dockchain"}, PodmanVersion: "5.8.6", ReadsDropIns: true}
+	if p, err := ForEarly(e); err != nil || p.Apply() != nil || exists(storageConf(e.Root)) || !exists(storageDropIn(e.Root)) {
+		t.Errorf("want only the drop-in: %v", err)
+	}
+}
+
 func TestNeedsNetwork(t *testing.T) {
 	t.Parallel()
 	const fstab = "a:/ / nfs rw\na:/h /home nfs4 rw\n/dev/b /data/ xfs _netdev\n#a:/ /var nfs rw\n/dev/c /var xfs rw\n"

@@ -5,6 +5,7 @@ package early
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -91,6 +92,31 @@ func TestPodman(t *testing.T) {
 	c.send("cp word new")("new")
 	l.podman.Must("commit", "--pause=false", lastLine(l.podman.Must("ps", "-q")), "committed")
 	l.run("committed").send("cat new")("true")
+}
+
+// Rootless users keep their podman, and repeating the setup mends one that was made for an older podman.
+func TestPodmanRootlessUser(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l, sh := &podmanLab{t: t, podman: tool.New(t, "podman")}, tool.New(t, "sh")
+	l.alice = testnet.Run(t, fixture.Program(t), testnet.Home(t))
+	l.start(fixture.Program(t), testnet.Home(t))
+	sh.Must("-c", "useradd -m ann && install -d -o ann /run/user/ann")
+	sh.Must("-c", "mount -t tmpfs -o uid=ann,mode=700 home /home/ann") // podman cannot store images on an overlay
+	const asUser = "cd /home/ann && setpriv --reuid ann --regid ann --init-groups " +
+		"env -i PATH=$PATH HOME=/home/ann XDG_RUNTIME_DIR=/run/user/ann podman images"
+	for _, path := range []string{"/none", os.Getenv("PATH")} { // without podman, the setup assumes an old one
+		tool.New(t, "env").Must("PATH="+path, fixture.Program(t), "setup", "podman", "--early", "--home", l.node.Home())
+		report, _ := exec.Command(fixture.Program(t), "doctor", "-o", "json", "--home", l.node.Home()).Output()
+		out, err := exec.Command("sh", "-c", asUser).CombinedOutput()
+		if strings.Contains(string(report), "rootless podman and buildah") != (err != nil) {
+			t.Errorf("the user's podman prints %s, but doctor:\n%s", out, report)
+		}
+	}
+	sh.Must("-c", asUser)
+	fixture.WantWords(t, "root's podman", l.podman.Must("info"), mounts.StoreDir(mountpaths.DefaultDir), mountpaths.Xino)
 }
 
 func TestPodmanManyLayers(t *testing.T) {

@@ -17,13 +17,18 @@ func withEngine(ctx context.Context, c *api.Client, needed bool, do func(*api.Cl
 	if !needed {
 		return do(c)
 	}
+	return withEngineState(ctx, c, func(c *api.Client, _ bool) error { return do(c) })
+}
+
+// withEngineState is withEngine, and also tells do whether the user's Engine is down. The node cannot see that.
+func withEngineState(ctx context.Context, c *api.Client, do func(c *api.Client, isDown bool) error) error {
 	place, err := engine.Find()
 	var e *engine.Engine
 	if err == nil {
 		e, err = place.Open(ctx)
 	}
 	if err != nil && !place.Chosen {
-		return do(c)
+		return do(c, engine.IsDown(err) && !errors.Is(err, engine.ErrNotAllowed)) // the node may have the permission
 	}
 	if err == nil {
 		defer e.Close()
@@ -35,7 +40,7 @@ func withEngine(ctx context.Context, c *api.Client, needed bool, do func(*api.Cl
 		return e.Dial(ctx)
 	})
 	defer stop()
-	failed := do(lending)
+	failed := do(lending, engine.IsDown(err))
 	if err != nil && errors.Is(failed, api.ErrNoEngine) {
 		return noEngineError{err}
 	}

@@ -144,7 +144,11 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		return err
 	}
 	var res api.Published
-	publish := func(c *api.Client) (err error) {
+	publish := func(c *api.Client, isEngineDown bool) (err error) {
+		req := req
+		if isEngineDown {
+			req.Source = onlyFromEngine(req.Source)
+		}
 		show, stop := g.ui.progressWithWait(elapsedMessage(sourceWaitMessage(req.Source)))
 		defer stop()
 		res, err = c.Publish(ctx, req, show)
@@ -162,12 +166,13 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		}
 		req.Keeper = g.signing.keeper // now with its peer id
 		err = withFiles(ctx, c, req.Source, false, func(c *api.Client) error {
-			return withEngine(ctx, c, isInEngine(req.Source), publish)
+			if !isInEngine(req.Source) {
+				return publish(c, false)
+			}
+			return withEngineState(ctx, c, publish)
 		})
-		if errors.Is(err, api.ErrNoEngine) && !strings.HasPrefix(req.Source, "docker-daemon:") && !strings.HasPrefix(req.Source, "me/") {
-			err = fmt.Errorf("%w (docker://%s is the image in its registry)", err, req.Source)
-		} else if errors.As(err, new(noEngineError)) && strings.HasPrefix(req.Source, "me/") {
-			err = fmt.Errorf("you have no such release, and Docker gives no image: %w", err)
+		if errors.Is(err, api.ErrNoEngine) {
+			err = g.explainNoEngine(ctx, c, o, req, err)
 		}
 		if err != nil {
 			return fmt.Errorf("publishing %s: %w%s", source, err, withFileHint(source))

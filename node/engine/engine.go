@@ -81,6 +81,16 @@ func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err
 	return &Engine{api: api, fallback: &transport.Fallback{}}, nil
 }
 
+// IsDown reports whether err, from [Open] or [Place.Open], leaves open that there is an Engine with images. Only a
+// missing socket or an unknown host shows that there is none.
+func IsDown(err error) bool {
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok {
+		return lookup.IsTimeout // many resolvers answer an unknown name without dots with SERVFAIL
+	}
+	return err != nil && !errors.Is(err, fs.ErrNotExist) &&
+		!strings.Contains(err.Error(), "ssh: Could not resolve hostname") // ssh is another program
+}
+
 // Close closes the connections to the Engine.
 func (e *Engine) Close() error { return e.api.Close() }
 

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -27,6 +28,30 @@ func TestNoEngine(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "tcp://"+strings.TrimPrefix(broken.URL, "http://"))
 	if _, err := Open(t.Context()); !errors.Is(err, ErrNoEngine) {
 		t.Errorf("no entry: %v", err)
+	}
+}
+
+func TestIsDown(t *testing.T) {
+	open := func(host string) error {
+		t.Setenv("DOCKER_HOST", host)
+		_, err := Open(t.Context())
+		return err
+	}
+	stopped := httptest.NewServer(nil)
+	stopped.Close()
+	for err, want := range map[error]bool{
+		nil: false,
+		open("unix://" + filepath.Join(t.TempDir(), "none")):   false,
+		open("tcp://" + stopped.Listener.Addr().String()):      true,
+		&net.DNSError{IsNotFound: true}:                        false,
+		&net.DNSError{IsTemporary: true}:                       false,
+		&net.DNSError{IsTimeout: true}:                         true,
+		errors.New("stderr=ssh: Could not resolve hostname b"): false,
+		ErrNotAllowed: true,
+	} {
+		if got := IsDown(err); got != want {
+			t.Errorf("IsDown(%v) = %t", err, got)
+		}
 	}
 }
 

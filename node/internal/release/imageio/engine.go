@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -86,9 +87,12 @@ func (Engine) Names(ctx context.Context, ref string) (id string, names []string,
 // Engine that the docker command would use.
 func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
 	if dial, ok := api.LentEngine(ctx); ok {
-		e, err = engine.Over(ctx, dial)
+		e, err = engine.Over(ctx, dial) // only the client sees why this fails
 	} else {
 		e, err = engine.Open(ctx)
+		if errors.Is(err, engine.ErrNoEngine) && engine.IsDown(err) {
+			err = classifiedError{err, publish.ErrEngineDown}
+		}
 	}
 	if errors.Is(err, engine.ErrNotAllowed) {
 		err = classifiedError{err, errdefs.ErrEngineDenied}

@@ -18,6 +18,9 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
+// ErrEngineDown marks the error of an importer whose Docker Engine may exist, but cannot be asked for its images.
+var ErrEngineDown = fmt.Errorf("%w: it does not answer", errdefs.ErrNoEngine)
+
 // A source is an image to publish.
 type source struct {
 	*image.Image
@@ -58,9 +61,7 @@ func (p *Publisher) findSource(
 		return root, nil, importErr
 	}
 	t, err := p.deps.Catalog.ParseTarget(name)
-	isAbsent := errdefs.IsNotFound(importErr) ||
-		errors.Is(importErr, errdefs.ErrNoEngine) && !errors.Is(importErr, errdefs.ErrEngineDenied)
-	if err != nil || t.Magnet != nil || t.Author != p.deps.Me.ID || t.IsByTag() && !isAbsent {
+	if err != nil || t.Magnet != nil || t.Author != p.deps.Me.ID || (t.IsByTag() && !isAbsent(importErr)) {
 		return root, nil, importErr
 	}
 	e, err := p.releaseNamed(ctx, t.Ref)
@@ -75,6 +76,15 @@ func (p *Publisher) findSource(
 		root, err = p.selectPlatform(ctx, root, platform)
 	}
 	return root, e, err
+}
+
+// isAbsent reports whether err shows that Docker lacks an image, or that there is no Docker. One that cannot be asked
+// may have a newer build under the name.
+func isAbsent(err error) bool {
+	if errors.Is(err, ErrEngineDown) || errors.Is(err, errdefs.ErrEngineDenied) {
+		return false
+	}
+	return errdefs.IsNotFound(err) || errors.Is(err, errdefs.ErrNoEngine)
 }
 
 // inherit gives req the title, description and labels of the source's release, where it has none.

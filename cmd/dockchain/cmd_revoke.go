@@ -28,7 +28,8 @@ all names. Every node that learns of it rejects the image from then on. Existing
 deleted. On a terminal, the command asks first, unless CI is set or -o is json, jsonl or name.
 
 Other tags that point to the same image stay valid, and the command names them. Tags of the
-repository that have moved on, as latest does, no longer keep the image valid.
+repository that have moved on, as latest does, no longer keep the image valid. Without a valid tag,
+pulls of a pinned digest end too, and the command says so.
 
 The founder of a private network can also revoke a release of a removed or expired member, as
 NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member's log.`,
@@ -102,6 +103,7 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 			return fmt.Errorf("revoking %s: %w", shorten(req.Target+req.Key, 80), err)
 		}
 		defer g.noteStillValid(res)
+		defer g.noteEnded(res)
 		if res.Proposal != "" {
 			return g.saveProposal(p, api.Said{Type: "revoke", What: res.What, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
 		}
@@ -126,6 +128,15 @@ func (g *global) confirmRevoke(ctx context.Context, c *api.Client, req api.Revok
 	}
 	g.ui.note("Nodes reject what you revoke, and you cannot delete a revocation.")
 	return a.ask("Revoke "+sanitize(what)+"?", errAudienceDeclined)
+}
+
+// noteEnded warns if revoking a tag also ends pulls by digest.
+func (g *global) noteEnded(r api.Revoked) {
+	if r.Ended == "" {
+		return
+	}
+	g.ui.note("Pinned digests end too: nodes refuse this tag's images that have no other valid tag, such as")
+	fmt.Fprintln(g.ui.err, "  "+sanitize(r.Ended)) // a note would wrap it
 }
 
 // noteStillValid warns if the image of a revoked tag has other valid releases.

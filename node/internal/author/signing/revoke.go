@@ -10,10 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/tags"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -41,6 +39,8 @@ type Revoked struct {
 	ValidDigest string `json:"valid_digest,omitempty"`
 	// ValidTags lists that author's tags that still point to the image, separated by commas.
 	ValidTags string `json:"valid_tags,omitempty"`
+	// Ended is the newest image of a revoked tag that can no longer be pulled by digest, as NAME@DIGEST.
+	Ended string `json:"ended,omitempty"`
 }
 
 // Revoke revokes a tag, a digest or a key. A revoked tag can be released again. Revoking a digest is permanent, and
@@ -51,38 +51,10 @@ func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, e
 	if err != nil || req.Key != "" {
 		return res, err
 	}
-	if err := signer.addValidNames(ctx, &res, req.Target); err != nil {
+	if err := signer.addEffects(ctx, &res, req); err != nil {
 		signer.log.Warn("cannot list the other tags of a revoked image", "err", err)
 	}
 	return res, nil
-}
-
-// addValidNames adds to res what keeps the image of target valid, if target is a tag.
-func (signer *Signer) addValidNames(ctx context.Context, res *Revoked, target string) error {
-	catalog := signer.deps.Catalog
-	t, err := catalog.ParseTarget(target)
-	if err != nil || !t.IsByTag() {
-		return nil
-	}
-	revoked, err := catalog.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
-	if err != nil {
-		return err
-	}
-	all, err := catalog.Releases(ctx, authorlog.Target{Author: t.Author, Ref: image.Ref{Digest: revoked.Digest}})
-	var names []string
-	for _, r := range all {
-		isProposed := res.Proposal != "" && r.Repo == revoked.Repo && (r.Tag == revoked.Tag || !r.IsCurrent)
-		if r.Revoked != "" || isProposed {
-			continue
-		}
-		res.ValidDigest = r.Digest.String()
-		if r.IsCurrent {
-			names = append(names, catalog.RefOf(r.Author, r.Repo, r.Tag))
-		}
-	}
-	slices.SortFunc(names, tags.CompareNames)
-	res.ValidTags = strings.Join(names, ",")
-	return err
 }
 
 func (signer *Signer) revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {

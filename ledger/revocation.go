@@ -15,6 +15,8 @@ type revocationCheck struct {
 	known  bool     // the author's log is stored
 	keys   keyLog   // zero unless known
 	others []*Entry // restrictions, and the entries that set their keys
+
+	ignoresOtherTags bool // leaves out the rule for replaced releases
 }
 
 func (l *Ledger) newRevocationCheck(e *Entry) (c revocationCheck, err error) {
@@ -32,12 +34,17 @@ func (l *Ledger) newRevocationCheck(e *Entry) (c revocationCheck, err error) {
 
 // revokedReason returns why e is revoked, or "", and whether its author's log is stored.
 func (l *Ledger) revokedReason(e *Entry) (why string, known bool, err error) {
+	return l.checkRevocation(e, revocationCheck.reason)
+}
+
+// checkRevocation is revokedReason for the rules that reason applies.
+func (l *Ledger) checkRevocation(e *Entry, reason func(revocationCheck) (string, error)) (why string, known bool, err error) {
 	for {
 		// A freeze moves revocations from the state to the restrictions. A check that it overtakes may find neither.
 		before := l.freezes.Load()
 		check, err := l.newRevocationCheck(e)
 		if err == nil {
-			why, err = check.reason()
+			why, err = reason(check)
 		}
 		if l.freezes.Load() == before {
 			return why, check.known, err

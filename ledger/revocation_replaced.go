@@ -9,9 +9,22 @@ import (
 	"slices"
 )
 
+// IsRevokedItself reports whether the release e is invalid for any reason but the revocation of another tag of its
+// image. See Replaced releases in the package comment.
+func (l *Ledger) IsRevokedItself(e *Entry) (bool, error) {
+	why, _, err := l.checkRevocation(e, func(c revocationCheck) (string, error) {
+		c.ignoresOtherTags = true
+		return c.reason()
+	})
+	return why != "" || l.faultReason(e) != "", err
+}
+
 // replacedReason returns an explanation if the release r was replaced, and its image was then revoked under another
 // tag. See Replaced releases in the package comment.
 func (c revocationCheck) replacedReason(r *Release) (why string, _ error) {
+	if c.ignoresOtherTags {
+		return "", nil
+	}
 	if ok, err := c.needsTagHistory(r); !ok || err != nil {
 		return "", err
 	}

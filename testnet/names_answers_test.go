@@ -41,7 +41,10 @@ func (a namesAsker) nameOf(author int) string {
 
 func (a namesAsker) ref(r *modelRelease) string { return a.nameOf(r.author) + "/" + r.name() }
 
-var shownName = regexp.MustCompile(`&dn=[^&]*`)
+var (
+	shownName  = regexp.MustCompile(`&dn=[^&]*`)
+	pinnedName = regexp.MustCompile(`/(.+:.+)@sha256:`)
+)
 
 func (a namesAsker) askAll() {
 	m, targets, repos := a.model, map[string]modelReleases{}, map[string]modelReleases{}
@@ -52,6 +55,7 @@ func (a namesAsker) askAll() {
 		targets[a.ref(r)] = m.namedAs(r).current().valid()
 		targets[repo+"@"+a.digest(r.image)] = m.inRepoOf(r).of(r.image).preferred()
 		targets[a.digest(r.image)], targets[bareHash] = m.of(r.image).preferred(), m.of(r.image).preferred()
+		targets[a.ref(r)+"@"+a.digest(r.image)] = m.pinned(r)
 		targets[r.link] = m.namedAs(r).of(r.image).valid()
 		first := m.by(r.author).of(r.image)[0]
 		targets[shownName.ReplaceAllString(first.link, "&dn=game:1")] = m.by(r.author).of(r.image).preferred()
@@ -113,7 +117,9 @@ func (a namesAsker) fetch(target string, want modelReleases) {
 		return
 	}
 	name, isLink := r.name(), strings.HasPrefix(target, "magnet:")
-	switch {
+	switch pinned := pinnedName.FindStringSubmatch(target); {
+	case pinned != nil:
+		name = pinned[1]
 	case strings.Contains(target, "sha256:"):
 		name = ""
 	case isLink && shownName.FindString(target) != "&dn="+name && a.nameOf(r.author) == a.ids[r.author]:

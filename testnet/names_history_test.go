@@ -155,6 +155,12 @@ func (h *namesHistory) revokeTag(r *modelRelease) {
 	if (got.ValidDigest != "") != (len(left) > 0) {
 		h.t.Errorf("revoke names the digest %q, which has %d valid releases", got.ValidDigest, len(left))
 	}
+	ended := h.model.namedAs(r).where(func(old *modelRelease) bool {
+		return old.entry > req.LastValid && len(h.model.inRepoOf(r).of(old.image).valid()) == 0
+	})
+	if (got.Ended != "") != (len(ended) > 0) {
+		h.t.Errorf("revoke says that %q ends, but %d images do", got.Ended, len(ended))
+	}
 }
 
 // forkAndRecover lets the author and a thief both move the tag of r. The recovery moves it back.

@@ -14,6 +14,7 @@ type modelRelease struct {
 	link          string
 
 	isReplaced, isRevoked, isVoid bool
+	isRevokedItself               bool // by its own tag or its digest
 }
 
 func (r *modelRelease) name() string { return r.repo + ":" + r.tag }
@@ -55,6 +56,15 @@ func (all modelReleases) preferred() modelReleases {
 	})
 }
 
+// pinned returns the releases that the tag and the digest of r mean together.
+func (all modelReleases) pinned(r *modelRelease) modelReleases {
+	own := all.namedAs(r).of(r.image).where(func(r *modelRelease) bool { return !r.isRevokedItself && !r.isVoid })
+	if len(own) == 0 || len(own.valid()) > 0 {
+		return own.valid()
+	}
+	return all.inRepoOf(r).of(r.image).current().valid()
+}
+
 // isMarked reports whether an author has a revoked release of image, and no current tag.
 func (all modelReleases) isMarked(image int) bool {
 	return slices.ContainsFunc(all.of(image), func(r *modelRelease) bool {
@@ -82,6 +92,7 @@ func (m *namesModel) revokeTag(now *modelRelease, lastValid uint64) {
 	for _, r := range m.inRepoOf(now) {
 		if r.entry > lastValid && (r.tag == now.tag || r.image == now.image && r.isReplaced) {
 			r.isRevoked = true
+			r.isRevokedItself = r.isRevokedItself || r.tag == now.tag
 		}
 	}
 }
@@ -89,6 +100,6 @@ func (m *namesModel) revokeTag(now *modelRelease, lastValid uint64) {
 func (m *namesModel) revokeImage(author, image int) {
 	m.isBanned[[2]int{author, image}] = true
 	for _, r := range m.by(author).of(image) {
-		r.isRevoked = true
+		r.isRevoked, r.isRevokedItself = true, true
 	}
 }

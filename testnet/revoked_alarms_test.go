@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -132,5 +133,34 @@ func TestDiffOfRevokedImage(t *testing.T) {
 		if status, _ := pull(t, bob, "alice/app:1"); status == http.StatusOK {
 			t.Error("the revoked image can be pulled after a comparison")
 		}
+	})
+}
+
+// A container with a former tag is reported only once no valid current tag has its image.
+func TestNewsOfRevokedSpareTag(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		n, old := testnet.New(t, 1).Start().Node(0), smallImage(t, 6105)
+		for _, name := range []string{"db:rc1", "db:1.0.0", "db:1.0"} {
+			n.PublishLayout(name, old)
+		}
+		n.PublishLayout("db:1.0", smallImage(t, 6106))
+		err := n.Journal().Append(t.Context(), []runs.Event{{
+			At: time.Now().UTC(), Kind: runs.Container, Action: runs.Start, ID: strings.Repeat("c", 64), Name: "db-1",
+			Image: n.Addresses().Registry + "/me/db:1.0", Digest: old.Root.Digest.String(),
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		isReported := func() bool {
+			return slices.ContainsFunc(fixture.NewsOf(t, n).News, func(i api.NewsItem) bool {
+				return isRevokedNews(i) && len(i.RunsAs) > 0
+			})
+		}
+		mustRevoke(t, clientOf(n), "me/db:rc1")
+		if isReported() {
+			t.Error("the image is valid as 1.0.0, but is reported as revoked")
+		}
+		mustRevoke(t, clientOf(n), "me/db:1.0.0")
+		testnet.Await(t, "the report", isReported)
 	})
 }

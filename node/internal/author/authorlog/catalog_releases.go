@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -22,6 +23,8 @@ type Release struct {
 	index.Record
 	IsCurrent bool // its tag was not released again
 	IsKnown   bool // the user is its author, or has named or trusts her
+
+	entry *ledger.Entry // nil if the release was found by its tag alone
 }
 
 // Releases returns the releases in the local logs that t can mean, best first. It is the resolver for all names,
@@ -30,10 +33,49 @@ type Release struct {
 //   - A tag means its latest release, even if that is revoked.
 //   - A link means the release that it names, if the author signed that name for its image.
 //   - Other links, and digests, mean any release of the image.
+//   - TAG@DIGEST means that tag's releases of the image. If only another tag's revocation has ended them, it also means
+//     the repository's valid current tags of the image, as it does in a pull.
 //
 // Valid releases come first. Among them, the order is: the link's name, known authors, current tags, newer entries. If
 // the repository's current owner has no match, the previous owners are tried.
 func (c *Catalog) Releases(ctx context.Context, t Target) ([]Release, error) {
+	all, err := c.releasesOfAnyOwner(ctx, t)
+	if err != nil || !t.IsPinnedTag() || len(all) == 0 || all[0].Revoked == "" {
+		return all, err
+	}
+	substitutes, err := c.substitutesFor(ctx, t, all)
+	return append(substitutes, all...), err
+}
+
+// substitutesFor returns the valid current tags of the image of t, unless all of t's releases were revoked themselves.
+func (c *Catalog) substitutesFor(ctx context.Context, t Target, revoked []Release) ([]Release, error) {
+	t.Ref.Tag = ""
+	for _, r := range revoked {
+		isRevokedItself, err := c.deps.Ledger.IsRevokedItself(r.entry)
+		if err != nil {
+			return nil, err
+		}
+		if !isRevokedItself {
+			all, err := c.releasesOfAnyOwner(ctx, t)
+			return slices.DeleteFunc(all, func(r Release) bool { return r.Revoked != "" || !r.IsCurrent }), err
+		}
+	}
+	return nil, nil
+}
+
+// ResolvePinned returns the release that the tag and digest of rec mean together. That is rec unless it is revoked.
+func (c *Catalog) ResolvePinned(ctx context.Context, rec index.Record) (index.Record, error) {
+	if rec.Revoked == "" {
+		return rec, nil
+	}
+	all, err := c.Releases(ctx, Target{Author: rec.Author, Ref: image.Ref{Repo: rec.Repo, Tag: rec.Tag, Digest: rec.Digest}})
+	if err != nil || len(all) == 0 {
+		return rec, err
+	}
+	return all[0].Record, nil
+}
+
+func (c *Catalog) releasesOfAnyOwner(ctx context.Context, t Target) ([]Release, error) {
 	if len(t.owners) == 0 {
 		return c.releasesOfOwner(ctx, t)
 	}
@@ -62,7 +104,7 @@ func (c *Catalog) releasesOfOwner(ctx context.Context, t Target) ([]Release, err
 		}
 		rec.Revoked = cmp.Or(rec.Revoked, c.MovedAfterFork(ctx, rec))
 		isKnown, trustErr := c.Trusts(rec.Author)
-		return []Release{{rec, true, isKnown}}, cmp.Or(err, trustErr)
+		return []Release{{Record: rec, IsCurrent: true, IsKnown: isKnown}}, cmp.Or(err, trustErr)
 	}
 	all, err := c.releasesOfImage(ctx, t)
 	if err != nil {
@@ -102,11 +144,11 @@ func trueFirst(a, b bool) int {
 // releasesOfImage returns the releases of t's link or digest with t's author, repository and tag, where those are set.
 func (c *Catalog) releasesOfImage(ctx context.Context, t Target) (all []Release, err error) {
 	var places []store.ReleaseAt
-	image := cmp.Or(digest.Digest(t.Infohash()), t.Ref.Digest) // the store indexes both alike
-	if t.Author != "" {                                        // strangers' copies must not use up the store's limit
-		places, err = c.deps.Store.ReleasesOfDigestBy(image, t.Author)
+	key := cmp.Or(digest.Digest(t.Infohash()), t.Ref.Digest) // the store indexes both alike
+	if t.Author != "" {                                      // strangers' copies must not use up the store's limit
+		places, err = c.deps.Store.ReleasesOfDigestBy(key, t.Author)
 	} else {
-		places, err = c.deps.Store.ReleasesOfDigest(image)
+		places, err = c.deps.Store.ReleasesOfDigest(key)
 	}
 	if err != nil {
 		return nil, err
@@ -158,7 +200,7 @@ func (c *Catalog) releaseAt(ctx context.Context, at store.ReleaseAt) (Release, e
 	rec := index.RecordOf(e)
 	standing, err := c.deps.Ledger.Standing(e)
 	rec.Revoked = standing.Revoked
-	return Release{Record: rec, IsCurrent: standing.Latest == e.Index}, err
+	return Release{Record: rec, IsCurrent: standing.Latest == e.Index, entry: e}, err
 }
 
 // MovedAfterFork returns an explanation if rec is the last valid release of a tag that a history of its frozen log has

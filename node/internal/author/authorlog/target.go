@@ -85,6 +85,9 @@ func (t Target) SortByLinkName(all []*ledger.Proved) []*ledger.Proved {
 // IsByTag reports whether t names a mutable tag rather than a digest or magnet link.
 func (t Target) IsByTag() bool { return t.Magnet == nil && t.Ref.Digest == "" }
 
+// IsPinnedTag reports whether t is a name with both a tag and a digest.
+func (t Target) IsPinnedTag() bool { return t.Magnet == nil && t.Ref.Tag != "" && t.Ref.Digest != "" }
+
 // WrapNotFound adds a hint to a not-found or timeout error if t is a magnet link without addresses. The shell cuts an
 // unquoted link at the first &, which drops them.
 func (t Target) WrapNotFound(err error) error {

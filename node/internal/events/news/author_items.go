@@ -122,7 +122,8 @@ func (n *News) revokedReason(ctx context.Context, repo seed.Repo, h *localImage)
 	if len(releases) == 0 || slices.ContainsFunc(releases, func(r index.Record) bool { return r.Revoked == "" }) {
 		return "", nil
 	}
-	return releases[0].Revoked, nil
+	meant, err := n.deps.Catalog.ResolvePinned(ctx, releases[0])
+	return meant.Revoked, err
 }
 
 // tagsOf returns the tags of repo that are not revoked.

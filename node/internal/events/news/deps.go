@@ -85,6 +85,7 @@ type site interface {
 // A catalog reads releases from the local copies of authors' logs.
 type catalog interface {
 	Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error)
+	ResolvePinned(context.Context, index.Record) (index.Record, error)
 	RecordAt(context.Context, store.ReleaseAt) (index.Record, error)
 	Trusts(ledger.AuthorID) (bool, error)
 	Subscribe(func([]*ledger.Entry))

@@ -241,6 +241,10 @@ func (l *fakeLog) Resolve(_ context.Context, _ ledger.AuthorID, repo, tag string
 	return index.Record{}, errdefs.ErrNotFound
 }
 
+func (l *fakeLog) ResolvePinned(_ context.Context, rec index.Record) (index.Record, error) {
+	return rec, nil
+}
+
 func (l *fakeLog) RecordAt(_ context.Context, at store.ReleaseAt) (index.Record, error) {
 	return l.all()[at.Index], nil
 }

@@ -131,7 +131,7 @@ func (f *Fetcher) load(
 	if req.LoadAs != "" || c.ByName { // the user chose the name
 		return into.Load(ctx, c.Repo(), root, src, l)
 	}
-	if l.Name != "" && f.hasMovedOn(ctx, c.NamedImage) {
+	if l.Name != "" && !c.isPinned && f.hasMovedOn(ctx, c.NamedImage) {
 		l.Yields = func([]digest.Digest) bool { return false }
 		name, err := into.Load(ctx, c.Repo(), root, src, l)
 		if !errors.Is(err, errdefs.ErrNameTaken) || l.Name == f.nameWithAuthor(c.NamedImage) {

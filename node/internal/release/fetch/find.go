@@ -30,6 +30,8 @@ type Candidate struct {
 	trusted []ledger.Reason
 	refused bool      // the user's trust rules reject this upstream image, whichever author shares it
 	holders []peer.ID // peers found to have the image while its manifests were fetched
+
+	isPinned bool // it was requested as TAG@DIGEST, so it gets that tag in Docker even if the tag has moved on
 }
 
 // root returns the descriptor of the released manifest or index.
@@ -196,6 +198,7 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 		NamedImage: seed.NamedImage{Author: entry.Author, Release: entry.Release},
 		proved:     p,
 		size:       f.requiredLogSize(entry, checkpoint),
+		isPinned:   t.IsPinnedTag(),
 	}
 	if entry.Share != nil {
 		if s, ok := t.MatchShare(*entry.Share, entry.Author); ok {
@@ -207,10 +210,21 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 	if r == nil || !t.AcceptsAuthor(entry.Author) || t.Shared.Host != "" {
 		return nil, fmt.Errorf("%w: the entry is not a release of %s", errdefs.ErrMalformed, t.Text)
 	}
-	if t.Magnet == nil && (r.Repo != t.Ref.Repo || (t.Ref.Tag != "" && r.Tag != t.Ref.Tag)) {
+	if t.Magnet == nil && (r.Repo != t.Ref.Repo || !f.matchesTag(ctx, t, entry)) {
 		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", errdefs.ErrMalformed, r.Repo, r.Tag, t.Text)
 	}
 	return c, nil
+}
+
+// matchesTag reports whether the release e has the tag of t, if there is one, or is the resolver's substitute for it.
+func (f *Fetcher) matchesTag(ctx context.Context, t authorlog.Target, e *ledger.Entry) bool {
+	if t.Ref.Tag == "" || t.Ref.Tag == e.Release.Tag {
+		return true
+	}
+	meant, err := f.deps.Catalog.Releases(ctx, t)
+	return err == nil && slices.ContainsFunc(meant, func(r authorlog.Release) bool {
+		return r.Author == e.Author && r.Tag == e.Release.Tag
+	})
 }
 
 // findAmongPeers asks peers for t until one answers with a valid release. refused is why a locally known release of t

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
-// An image's local name is its name in Docker or in an exported file. It always comes from the signed entry. It omits
+// An image's local name is its name in Docker or in an exported file. It always comes from a signed entry. It omits
 // the author, so alice/team/app:1.0 becomes team/app:1.0, unless the image could then pass for another.
 
 // localName returns the local name of c, which was requested as t. It returns "" if t has only a digest, as docker pull
@@ -18,6 +18,11 @@ import (
 func (f *Fetcher) localName(ctx context.Context, t authorlog.Target, c seed.NamedImage) (string, error) {
 	if c.ByName {
 		return upstreamName(t.Text, c.Share), nil
+	}
+	if t.IsPinnedTag() { // c may be a substitute for the release with that tag
+		pinned := *c.Release
+		pinned.Tag = t.Ref.Tag
+		c.Release = &pinned
 	}
 	isKnown, err := f.deps.Catalog.Trusts(c.Author)
 	switch {

@@ -317,7 +317,7 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 			return false
 		}
 		return p.Author == t.Author &&
-			(p.Name == t.Ref.Repo+":"+t.Ref.Tag || t.Ref.Tag == "" && strings.HasPrefix(p.Name, t.Ref.Repo+":"))
+			(p.Name == t.Ref.Repo+":"+t.Ref.Tag || (t.Ref.Digest != "" && strings.HasPrefix(p.Name, t.Ref.Repo+":")))
 	}, nil
 }
 

@@ -172,7 +172,8 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it",
 			errdefs.ErrNotFound, ref, vf.deps.Catalog.NameOf(author))
 	}
-	return all[0], nil
+	unrevoked := slices.IndexFunc(all, func(r index.Record) bool { return r.Revoked == "" })
+	return all[max(unrevoked, 0)], nil
 }
 
 // namespaceVerdict builds the verification result for ref, an image in a registry namespace that an author owns. It

@@ -284,6 +284,10 @@ func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []d
 // releaseFinding combines the validity of rec with why and said, the results of [Approver.CheckLocal].
 func (vf *Verifier) releaseFinding(ctx context.Context, rec index.Record, why ledger.Reason, said bool) (finding, error) {
 	f := finding{}
+	rec, err := vf.deps.Catalog.ResolvePinned(ctx, rec)
+	if err != nil {
+		return f, err
+	}
 	t, err := vf.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
 		return f, err
@@ -372,10 +376,17 @@ func (vf *Verifier) releasesMeantBy(ctx context.Context, img Image, same []diges
 	named, seen := map[ledger.AuthorID]uint64{}, map[string]bool{}
 	for _, r := range all {
 		isSame := func(name string) bool { return qualifyName(name) == qualifyName(r.Repo+":"+r.Tag) }
-		if !seen[r.Ref()] && slices.ContainsFunc(img.Names, isSame) && (named[r.Author] == 0 || r.Revoked != "") {
-			named[r.Author] = r.Index
+		if seen[r.Ref()] || !slices.ContainsFunc(img.Names, isSame) {
+			continue
 		}
 		seen[r.Ref()] = true
+		meant, err := vf.deps.Catalog.ResolvePinned(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		if named[r.Author] == 0 || meant.Revoked != "" {
+			named[r.Author] = meant.Index
+		}
 	}
 	return slices.DeleteFunc(all, func(r index.Record) bool { return cmp.Or(named[r.Author], r.Index) != r.Index }), nil
 }

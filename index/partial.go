@@ -15,6 +15,10 @@ const (
 	// maxCountedTags is the number of matches up to which a word's rarity is counted in repositories. Beyond it, tags
 	// count, which needs no scan.
 	maxCountedTags = 20_000
+	// Weights are in half bits. nameBonus outweighs a word that a quarter of the matches have, but no rarer one.
+	nameBonus = 5
+	// minMatches is the fewest matches that rarity assumes, so that a word is not common just because there are few.
+	minMatches = 24
 )
 
 // addPartialMatches fills the page with the images that have only some words of the query, the heaviest first.
@@ -54,7 +58,7 @@ func partialTiers(words []string, lo, hi float64) []tier {
 }
 
 // groupByWeight groups matches by the sum of the weights of the words that they have. A weight is the word's inverse
-// document frequency, rounded so that trust decides between similar matches. The words of a whole name count twice.
+// document frequency, rounded so that trust decides between similar matches. A whole name gets nameBonus.
 func (r *reader) groupByWeight(ctx context.Context, words []string, matches docSet) (weightGroups, error) {
 	count := func(set docSet) (int, error) {
 		if matches.len() > maxCountedTags {
@@ -82,8 +86,8 @@ func (r *reader) groupByWeight(ctx context.Context, words []string, matches docS
 		if err != nil {
 			return nil, err
 		}
-		weight := int(math.Round(math.Log2(1 + float64(total)/float64(mentions+1))))
-		groups = groups.raise(having, weight).raise(named, weight)
+		weight := 2 * int(math.Round(math.Log2(1+float64(max(total, minMatches))/float64(mentions+1))))
+		groups = groups.raise(having, weight).raise(named, nameBonus)
 	}
 	return groups, nil
 }

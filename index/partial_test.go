@@ -20,13 +20,19 @@ func TestPartialMatches(t *testing.T) {
 		add(string(rune('b'+i)), "mysql", "1", "A relational database")
 	}
 	add("a", "base", "1", "")
+	add("a", "web", "1", "Our shop front")
+	add("a", "server", "1", "Our licence daemon")
+	add("a", "redis", "1", "A cache server")
+	add("a", "nginx", "1", "A web server and reverse proxy")
 	add("a", "adminer", "1", "An image to manage MySQL")
-	add("a", "mysql-exporter", "1", "")
+	add("a", "mysql-exporter", "1", "Metrics")
 	add("a", "proxysql", "1", "Pools connections to MySQL")
 	x := openAt(t, "")
 	apply(t, x, entries...)
 	for text, want := range map[string]string{
 		"official mysql image":       "mysql",
+		"fast web server":            "nginx",
+		"mysql metrics tool":         "mysql-exporter",
 		"rust base image":            "rust",
 		"official compiler image":    "rust",
 		"official mysql exporter":    "mysql-exporter",

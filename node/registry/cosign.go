@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -17,12 +18,21 @@ import (
 // maxTagReads limits the remembered reads. A push without one only adds layers.
 const maxTagReads = 4096
 
-// A tagReader is a client that reads one of cosign's tags.
-type tagReader struct{ host, agent, name, tag string }
+// editWindow is how long a client may take between its read and its push.
+const editWindow = time.Minute
 
-func readerOf(x *requestState, tag string) tagReader {
+// A tagRead is the oldest manifest that a tagClient may still be editing, with the time of its latest read.
+type tagRead struct {
+	digest digest.Digest
+	at     time.Time
+}
+
+// A tagClient is a client that reads one of cosign's tags.
+type tagClient struct{ host, agent, name, tag string }
+
+func tagClientOf(x *requestState, tag string) tagClient {
 	host, _, _ := net.SplitHostPort(x.req.RemoteAddr) // "" for a unix socket
-	return tagReader{host, clip(x.req.UserAgent()), x.repo.name, tag}
+	return tagClient{host, clip(x.req.UserAgent()), x.repo.name, tag}
 }
 
 // signedBy returns the digest of the subject, if tag is one of cosign's.
@@ -32,11 +42,15 @@ func signedBy(tag string) (subject string, ok bool) {
 }
 
 // recordRead remembers that the client gets the manifest d for tag, or none if d is "". HEAD does not count, because
-// clients send it after their edit.
+// clients send it after their edit. Two processes of one machine look alike, so a recent earlier read stays.
 func (r *Registry) recordRead(x *requestState, tag string, d digest.Digest) {
-	if _, ok := signedBy(tag); ok && x.repo.owner == ownMine && x.req.Method == http.MethodGet {
-		r.tagReads.Set(readerOf(x, tag), d)
+	if _, ok := signedBy(tag); !ok || x.repo.owner != ownMine || x.req.Method != http.MethodGet {
+		return
 	}
+	if earlier, ok := r.tagReads.Get(tagClientOf(x, tag)); ok && time.Since(earlier.at) < editWindow {
+		d = earlier.digest
+	}
+	r.tagReads.Set(tagClientOf(x, tag), tagRead{d, time.Now()})
 }
 
 // ancestorAfter returns the ancestor of the tag t once p has moved it.

@@ -45,7 +45,9 @@ func (r *Registry) putManifest(x *requestState) error {
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
 	p.awaited = r.AwaitPublish
-	p.read, _ = r.tagReads.Get(readerOf(x, ref.tag))
+	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok {
+		p.read = read.digest
+	}
 	if p.adopted, err = r.adopt(x, doc); err != nil {
 		return err
 	}
@@ -64,7 +66,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	if err != nil {
 		return err
 	}
-	r.tagReads.Delete(readerOf(x, ref.tag))
+	r.tagReads.Delete(tagClientOf(x, ref.tag))
 	if queued {
 		r.wake()
 		r.setAudienceWarning(x.w)

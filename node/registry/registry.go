@@ -162,7 +162,7 @@ type Registry struct {
 	publishing   *transfers.Tasks[time.Time] // of awaited pushes, with the time of their start
 	rangeReaders *rangeReaders
 	intact       *cache.LRU[repoManifest, time.Time] // when each manifest was last found complete on disk
-	tagReads     *cache.LRU[tagReader, digest.Digest]
+	tagReads     *cache.LRU[tagClient, tagRead]
 	slowHosts    *slowHosts
 	failedHeads  *failedHeads
 	encoder      *encoder
@@ -196,7 +196,7 @@ func New(cfg Config) (*Registry, error) {
 		publishing:   transfers.NewTasks[time.Time](cfg.Requests, publishLinger),
 		rangeReaders: newRangeReaders(),
 		intact:       cache.New[repoManifest, time.Time](maxIntact),
-		tagReads:     cache.New[tagReader, digest.Digest](maxTagReads),
+		tagReads:     cache.New[tagClient, tagRead](maxTagReads),
 		slowHosts:    newSlowHosts(),
 		failedHeads:  newFailedHeads(),
 		encoder:      newEncoder(sockets.OrSystem(cfg.Sockets), codings),

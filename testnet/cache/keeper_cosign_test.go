@@ -142,6 +142,7 @@ func TestCosignReplacesWhatItHasRead(t *testing.T) {
 		scanner.read(tag, "scan 1")
 		other.read(tag, "scan 1")
 		other.write(tag, "scan 1", "sbom")
+		scanner.read(tag, "sbom", "scan 1") // by another process of that job
 		scanner.write(tag, "scan 2")
 		kept.read(tag, "sbom", "scan 2")
 

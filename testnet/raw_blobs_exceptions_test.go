@@ -24,7 +24,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/release/imagediff", `^openLocalBlob:`, "reads an image that was just imported"},
 	{"node/internal/release/imageio", `^(storedRoot|fromEngine|ReadEngine):`, "import and hash images"},
 	{"node/internal/release/publish", `^(readSource|addImageOf|selectPlatform|attachedTo|readSignatureManifest):`, "read what is published"},
-	{"node/internal/release/publish", `^(extend|mergeIndex|listedIn):`, "read the author's own documents"},
+	{"node/internal/release/publish", `^(extend|mergeIndex|storedDocument):`, "read the author's own documents"},
 	{"node/internal/release/documents", `^backUpOwn:`, "reads the author's own documents"},
 	{"node/internal/release/publish/publication.go", `^upload:`, "sends the keeper what is published"},
 	{"node/internal/cache/listing/content.go", `^(Documents|Outline|config):`, "describe cached images, as the gate allows"},

@@ -146,7 +146,7 @@ var groups = []struct {
 			~blobfetch`},
 		{"node/internal/cache/blobfetch", 0, "schedules the ranges of a download between registry connections and peers", ""},
 		{"node/internal/access", 2, "who may read a blob: origins, requesters and the one check", `
-			node/blobs node/image node/kv node/upstream ~login ~response`},
+			node/blobs node/image node/kv node/upstream ~login ~machine ~response`},
 		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
 			internal/early/piecehash ~authorlog ~blobfetch ~documents ~fetch ~pull ~seed`},
 		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `

@@ -62,7 +62,7 @@ func (all modelReleases) pinned(r *modelRelease) modelReleases {
 	if len(own) == 0 || len(own.valid()) > 0 {
 		return own.valid()
 	}
-	return all.inRepoOf(r).of(r.image).current().valid()
+	return all.inRepoOf(r).of(r.image).preferred()
 }
 
 // isMarked reports whether an author has a revoked release of image, and no current tag.

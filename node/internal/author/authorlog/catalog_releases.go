@@ -34,7 +34,7 @@ type Release struct {
 //   - A link means the release that it names, if the author signed that name for its image.
 //   - Other links, and digests, mean any release of the image.
 //   - TAG@DIGEST means that tag's releases of the image. If only another tag's revocation has ended them, it also means
-//     the repository's valid current tags of the image, as it does in a pull.
+//     the repository's valid releases of the image, as it does in a pull.
 //
 // Valid releases come first. Among them, the order is: the link's name, known authors, current tags, newer entries. If
 // the repository's current owner has no match, the previous owners are tried.
@@ -47,7 +47,7 @@ func (c *Catalog) Releases(ctx context.Context, t Target) ([]Release, error) {
 	return append(substitutes, all...), err
 }
 
-// substitutesFor returns the valid current tags of the image of t, unless all of t's releases were revoked themselves.
+// substitutesFor returns the valid releases of the image of t, unless all of t's releases were revoked themselves.
 func (c *Catalog) substitutesFor(ctx context.Context, t Target, revoked []Release) ([]Release, error) {
 	t.Ref.Tag = ""
 	for _, r := range revoked {
@@ -57,7 +57,7 @@ func (c *Catalog) substitutesFor(ctx context.Context, t Target, revoked []Releas
 		}
 		if !isRevokedItself {
 			all, err := c.releasesOfAnyOwner(ctx, t)
-			return slices.DeleteFunc(all, func(r Release) bool { return r.Revoked != "" || !r.IsCurrent }), err
+			return slices.DeleteFunc(all, func(r Release) bool { return r.Revoked != "" }), err
 		}
 	}
 	return nil, nil

@@ -64,7 +64,7 @@ var groups = []struct {
 			~notices ~overview ~preheat ~publish ~pull ~pulled ~remotesearch ~retention ~scrub ~sealing ~seed ~seeders
 			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views ~completion ~copies`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
-			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~mirror ~preheat ~publish
+			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~machine ~mirror ~preheat ~publish
 			~pull ~retention ~seed ~seeders ~services ~share ~signatures ~signing ~site ~tags ~trustpolicy ~views`},
 		{"internal/diagnosis", 5, "the problems that a node knows, for `status`, `doctor`, the page and the metrics", `
 			node/api`},

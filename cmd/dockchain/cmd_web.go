@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"html"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,7 +43,7 @@ another machine, use ssh -L 4780:127.0.0.1:4780 THIS-MACHINE.`,
 
 func runWeb(ctx context.Context, g *global, printed bool) error {
 	return g.withNode(ctx, func(c *api.Client) error {
-		link, err := c.PageLink(ctx)
+		link, err := signInLink(ctx, c, g.network)
 		if err != nil {
 			return fmt.Errorf("asking for a link to the page: %w", err)
 		}
@@ -53,7 +54,7 @@ func runWeb(ctx context.Context, g *global, printed bool) error {
 				return err
 			}
 			g.ui.note("no browser opened the page (%v); open this link within a minute:", err)
-			if link, err = c.PageLink(ctx); err != nil {
+			if link, err = signInLink(ctx, c, g.network); err != nil {
 				return err
 			}
 		} else if !printed {
@@ -61,6 +62,17 @@ func runWeb(ctx context.Context, g *global, printed bool) error {
 		}
 		return g.ui.print(view{value: link, names: []string{link.URL}, lines: []string{link.URL}})
 	})
+}
+
+// signInLink returns a sign-in link whose page shows network, which c addresses. "" means the first.
+func signInLink(ctx context.Context, c *api.Client, network string) (api.PageLink, error) {
+	link, err := c.PageLink(ctx)
+	if err != nil || network == "" {
+		return link, err
+	}
+	link.URL += "&network=" + url.QueryEscape(network)
+	_, err = c.Status(ctx) // it fails for an unknown network
+	return link, err
 }
 
 // errNotOpened means that the sign-in link expired before a browser used it.
@@ -95,9 +107,9 @@ func openPage(ctx context.Context, c *api.Client, browser []string, link api.Pag
 	return err
 }
 
-// writeRedirect writes a temporary HTML file that redirects to url, and returns its path. It prefers the home
+// writeRedirect writes a temporary HTML file that redirects to link, and returns its path. It prefers the home
 // directory, because snap and flatpak browsers cannot read /tmp or hidden directories.
-func writeRedirect(url string) (_ string, err error) {
+func writeRedirect(link string) (_ string, err error) {
 	dir, err := os.UserHomeDir()
 	if err != nil {
 		dir = os.TempDir()
@@ -108,7 +120,7 @@ func writeRedirect(url string) (_ string, err error) {
 			return "", err
 		}
 	}
-	at := html.EscapeString(url)
+	at := html.EscapeString(link)
 	_, err = fmt.Fprintf(f, "<!doctype html>\n<meta charset=\"utf-8\">\n"+
 		"<meta http-equiv=\"refresh\" content=\"0;url=%s\">\n"+
 		"<title>dockchain</title>\n<a href=\"%s\">Open the page</a>\n", at, at)

@@ -77,7 +77,8 @@ func TestLanes(t *testing.T) {
 	_, reader := pair(t)
 	b := open(t, browser(t, phone), phone, link(t, reader))
 	b.press("Activity")
-	b.says("dockchain config set watch_docker true && dockchain restart")
+	b.says("dockchain config set watch_docker true --home /")
+	b.says("&& dockchain restart --home /")
 	now := time.Now()
 	var events []runs.Event
 	for i := range 14 {

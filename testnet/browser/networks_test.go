@@ -27,6 +27,7 @@ func TestNetworks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	openImages(t, browser(t, phone), phone, link(t, n)+"&network=acme").says("inner:1")
 	b := openImages(t, browser(t, phone), phone, link(t, n))
 	b.says("open:1")
 	const selected = `document.querySelector("header select").selectedOptions[0].text`
@@ -44,7 +45,12 @@ func TestNetworks(t *testing.T) {
 	has[bool](b, `(location.hash = "#/peers", true)`)
 	b.says("Members of acme")
 	b.says("This node is a member, as alice.")
-	b.says("--network acme")
+	status, err := c.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.holds("a command for this node", `[...document.querySelectorAll("code")].some(c => c.textContent.endsWith(`+
+		quote("--network acme --home "+status.Home)+`))`)
 	b.checkAppearance("members")
 	b.resize(desk)
 	b.checkAppearance("members")

@@ -1,6 +1,6 @@
 // What was saved, what ran on this machine, and what was pulled.
 import {choose, command, heading, make, sheet, shown, soft, table} from "./elements.js";
-import {get, isService, query} from "./node.js";
+import {get, isService, query, withHome} from "./node.js";
 import {ago, bytes, date, dayLong, duration, named, short, to} from "./words.js";
 import {bars, figures, key, share} from "./plots.js";
 import {lanes, runsOf} from "./lanes.js";
@@ -43,7 +43,7 @@ async function savings(box, signal) {
 async function running(box, signal) {
   const [runs, {images}] = await Promise.all([runsOf(signal), get("top?order=worst&limit=5", signal).catch(() => ({images: []}))]);
   const sudo = isService() ? "sudo " : "";
-  if (!runs) return box.append(soft("The node does not watch this machine's containers. To record them:"), command(`${sudo}dockchain config set watch_docker true && ${sudo}dockchain restart`));
+  if (!runs) return box.append(soft("The node does not watch this machine's containers. To record them:"), command(`${sudo}${withHome("dockchain config set watch_docker true")} && ${sudo}${withHome("dockchain restart")}`));
   box.firstChild.append(make("span", {class: "soft small"}, "last 24 hours"), make("span", {class: "end small"}, key("crash", "failed")));
   box.append(...lanes(runs));
   const worst = images.filter(i => i.bad > 0);

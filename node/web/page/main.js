@@ -1,6 +1,6 @@
 // The page: what the address shows, the search field and the keys.
 import {at, command, make, sheet, soft, trouble} from "./elements.js";
-import {get, look, signIn, signOut, token, when} from "./node.js";
+import {get, look, signIn, signOut, token, when, withHome} from "./node.js";
 import {isLink, linkName, to} from "./words.js";
 import {watch} from "./tray.js";
 import {imagesView} from "./images.js";
@@ -18,7 +18,7 @@ const views = [["Overview", "#/"], ["Images", "#/images"], ["Activity", "#/activ
 let leave = new AbortController(), whole = false, seek = null;
 
 function signedOut(why) {
-  return sheet(make("h1", {}, "Sign in"), make("p", {}, why || "To sign in, run this on the node's machine:"), command("dockchain web"),
+  return sheet(make("h1", {}, "Sign in"), make("p", {}, why || "To sign in, run this on the node's machine:"), command(withHome("dockchain web")),
     soft("If that machine has no browser, get a link with dockchain web --print."));
 }
 

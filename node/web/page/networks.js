@@ -1,6 +1,6 @@
 // The node's networks: which one the page shows, and who belongs to a private one.
 import {command, heading, make, sheet, soft, table} from "./elements.js";
-import {get, network, status} from "./node.js";
+import {get, network, status, withHome} from "./node.js";
 import {ago} from "./words.js";
 
 /** @type {(name: string, isPrivate: unknown) => string} */
@@ -25,6 +25,6 @@ export async function members(signal) {
   const all = (await get(`networks/${own.name}/members`, signal)).members.filter(m => m.state !== "removed");
   return sheet(heading("Members of " + own.name),
     own.state === "member" ? soft(`This node is a member, as ${own.member}${own.until ? ", until " + day(own.until) : ""}.`)
-      : [make("p", {}, `This node is not a member: ${own.reason}. To join with a new invitation:`), command("dockchain network join")],
+      : [make("p", {}, `This node is not a member: ${own.reason}. To join with a new invitation:`), command(withHome("dockchain network join"))],
     all.length > 0 && table(["Member^", "Permission", "Expires*", "#Nodes", "#Last seen*"], all.map(m => [m.name, m.state === "member" ? m.may : "none", day(m.until), m.online, m.me || m.online ? "now" : m.seen ? ago(m.seen) : "never"])));
 }

@@ -9,7 +9,7 @@ class Refusal extends Error {
 }
 
 export let token = sessionStorage.getItem("token");
-export const network = sessionStorage.getItem("network") ?? ""; // "": the first
+export let network = sessionStorage.getItem("network") ?? ""; // "": the first
 export let lost = null; // a timer, while the node does not answer
 /** @type {?Record<string, any>} the last answer of /api/v1/status */
 export let status = null;
@@ -50,10 +50,20 @@ export const look = async signal => status = await get("status", signal);
 /** Reports whether the node runs as the system service. */
 export const isService = () => status?.home.startsWith("/var/lib/");
 
+/**
+ * Adds --home to a command, unless the node has one of the usual data directories.
+ * @param {string} text
+ */
+export function withHome(text) {
+  const home = network ? status?.home.replace(/\/networks\/[^/]+$/, "") : status?.home;
+  if (!home || /\/(\.local\/share|var\/lib)\/dockchain$/.test(home)) return text;
+  return `${text} --home ${/^[\w/.-]+$/.test(home) ? home : `'${home.replaceAll("'", "'\\''")}'`}`;
+}
+
 // away says that the node is gone, with the command that starts it. What was read stays, in grey and without its buttons.
 function away() {
   if (lost) return;
-  trouble("The node is not responding. This page reconnects automatically. To start the node:", command(isService() ? "sudo systemctl start dockchain" : "dockchain run"));
+  trouble("The node is not responding. This page reconnects automatically. To start the node:", command(isService() ? "sudo systemctl start dockchain" : withHome("dockchain run")));
   at("main").inert = at("tray").inert = true;
   lost = setInterval(async () => {
     try {
@@ -78,12 +88,16 @@ export function signOut() {
 
 // signIn exchanges the code behind the # of the address, which works once.
 export async function signIn() {
-  const code = /^#code=(\w+)$/.exec(location.hash)?.[1];
+  const [, code, chosen] = /^#code=(\w+)(?:&network=(.+))?$/.exec(location.hash) ?? [];
   if (!code) return "";
   history.replaceState(null, "", "#/");
   try {
     token = (await ask("POST", "page/session", {code})).token;
     sessionStorage.setItem("token", token);
+    if (chosen) {
+      network = decodeURIComponent(chosen);
+      sessionStorage.setItem("network", network);
+    }
     return "";
   } catch (e) {
     return token ? "" : e.message;
@@ -100,9 +114,9 @@ export function registry() {
 // pull is the command that gets an image, and fetch the one of a node without a registry.
 export const pull = (ref, tool) => pullCached(full(ref), tool);
 // pullCached is pull for a name outside any network, such as that of a cached image.
-export const pullCached = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + ref : "dockchain fetch " + ref + " --load";
+export const pullCached = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + ref : withHome("dockchain fetch " + ref + " --load");
 const full = ref => (status?.private ? status.private.name + "/" : "") + ref;
 // inThis makes a command one of the network that the page shows.
-export const inThis = text => command(network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text);
+export const inThis = text => command(withHome(network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text));
 // audience is who can read what is signed in that network, as the start of a sentence.
 export const audience = () => status.private ? "All members of " + status.private.name : "Anyone";

@@ -1,6 +1,6 @@
 // The overview of this node or its site: answers for each use of the node, and the details below them.
 import {command, make, shown, soft} from "./elements.js";
-import {get, inThis, look, pullCached, query} from "./node.js";
+import {get, inThis, look, pullCached, query, withHome} from "./node.js";
 import {count} from "./words.js";
 import {everywhere, extent} from "./site.js";
 import {unread} from "./talk.js";
@@ -169,6 +169,6 @@ const nextStepCard = () => card("Next step: pull an image", null,
   soft("No pulls in the last 30 days. To cache an image, pull it through this node:"),
   command(pullCached("docker.io/library/alpine:latest")),
   soft("To send Docker's ordinary pulls through the node:"),
-  command("sudo dockchain setup docker"),
+  command(withHome("sudo dockchain setup docker")),
   soft("To sign and publish an image of your own:"),
   inThis("dockchain publish IMAGE"));

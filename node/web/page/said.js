@@ -1,6 +1,6 @@
 // What others say of an image.
 import {make, quoted, sheet, heading, soft, table, theirs} from "./elements.js";
-import {get, query} from "./node.js";
+import {get, query, withHome} from "./node.js";
 import {ago, count, displayName, to} from "./words.js";
 import {sharers} from "./signer.js";
 
@@ -26,7 +26,7 @@ function sealedBy({author, name, entry, sealed}) {
   return make("p", {}, make("b", {title: author}, displayName(name)), " sealed a document on " + sealed.since.slice(0, 10), sealed.for && " for " + whom(sealed.for), ".",
     sealed.trustees && ` ${sealed.need} of ${whom(sealed.trustees)} can disclose it.`,
     (sealed.opened ?? []).map(d => ` ${displayName(d.by)} ${d.part ? "disclosed a share of the key to" : "disclosed it to"} ${whom(d.to)}.`),
-    " ", make("code", {}, `dockchain open ${name} ${entry}`));
+    " ", make("code", {}, withHome(`dockchain open ${name} ${entry}`)));
 }
 
 // builtFrom reads a provenance: version 1, or 0.2 with other names.

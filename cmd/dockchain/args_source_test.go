@@ -103,3 +103,18 @@ func TestFileHint(t *testing.T) {
 		}
 	}
 }
+
+func TestBareFolders(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for version, want := range map[string]bool{"Directory Transport Version: 1.1\n": true, "1.1\n": false} {
+		if err := os.MkdirAll("app", 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile("app/version", []byte(version), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, _, got := splitPath("app"); got != want {
+			t.Errorf("a folder with the version %q is an image: %v", version, got)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,12 +17,13 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
 	"github.com/dockchains/dockchain/node/api"
 )
 
 // "dockchain run --detach" is for users without the packaged systemd service. It starts "dockchain run" as a child
 // process, which logs to node.log in the data directory and writes its addresses to a pipe when it is ready. If the
-// child exits first, the parent reads EOF.
+// child fails first, it writes its error there, because the log's disk may be full.
 
 // readyPipeEnv is the environment variable that marks the background process of "dockchain run --detach". readyFD is
 // the file descriptor, the first after stderr, on which that process tells its parent that the node has started.
@@ -30,6 +32,12 @@ const (
 	readyFD      = 3
 	noReadyPipe  = "none" // the value of readyPipeEnv after a restart
 )
+
+// A startReport is what the background process writes to the pipe.
+type startReport struct {
+	api.Addresses
+	Failure *nodectl.Failure `json:"failure,omitempty"`
+}
 
 // runDetached starts the node in the background and returns when it is ready. A node that is already running counts as
 // success.
@@ -127,14 +135,17 @@ func startDetached(ctx context.Context, g *global, args []string) (a api.Address
 	defer ready.Close()
 	defer context.AfterFunc(ctx, func() { _ = child.Process.Signal(syscall.SIGTERM) })() // the child does not receive Ctrl-C
 	told, err := io.ReadAll(ready)
+	var report startReport
 	if err == nil && len(told) > 0 {
-		return a, json.Unmarshal(told, &a)
+		if err := json.Unmarshal(told, &report); err != nil || report.Failure == nil {
+			return report.Addresses, err
+		}
 	}
 	ended := child.Wait()
 	if ctx.Err() != nil {
 		return a, ctx.Err()
 	}
-	why := exitErrorFromLog(log, before, errors.Join(err, ended))
+	why := exitErrorFromLog(log, before, report.Failure, errors.Join(err, ended))
 	if errors.Is(missing, fs.ErrNotExist) { // remove a new directory that holds only the log
 		if entries, err := os.ReadDir(g.home); err == nil && len(entries) == 1 {
 			_ = os.RemoveAll(g.home)
@@ -180,9 +191,12 @@ func (e *nodeExitError) Error() string { return e.message }
 
 // exitErrorFromLog explains why the background node failed to start, using the message and hint that it wrote to log.
 // The from argument is the byte offset where its output begins. cause, the error from waiting for the process,
-// supplies the exit code.
-func exitErrorFromLog(log *os.File, from int64, cause error) error {
+// supplies the exit code. reported, if not nil, stands in for what the log lacks.
+func exitErrorFromLog(log *os.File, from int64, reported *nodectl.Failure, cause error) error {
 	e := &nodeExitError{message: "the node did not start: " + fmt.Sprint(cause), hint: "see its log: " + log.Name(), code: 1}
+	if reported != nil {
+		e.message, e.hint = reported.Message, cmp.Or(reported.Hint, e.hint)
+	}
 	var exit *exec.ExitError
 	if errors.As(cause, &exit) && exit.ExitCode() > 0 {
 		e.code = exit.ExitCode()
@@ -226,6 +240,14 @@ func (g *global) initDetached() (*os.File, error) {
 	}
 	syscall.CloseOnExec(readyFD)
 	return os.NewFile(readyFD, "ready pipe"), nil
+}
+
+// notifyFailure tells the parent process of "run --detach" why the node did not start. It does nothing if pipe or err
+// is nil.
+func notifyFailure(pipe *os.File, err error) {
+	if pipe != nil && err != nil { // after notifyReady, the pipe is closed
+		_ = json.NewEncoder(pipe).Encode(startReport{Failure: newFailure("the node did not start", err)})
+	}
 }
 
 // notifyReady tells the parent process of "run --detach" that the node has started, by writing the node's addresses to

@@ -32,6 +32,7 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 	if err != nil {
 		return err
 	}
+	defer func() { notifyFailure(pipe, err) }()
 	env := os.Environ() // before the proxy settings are added
 	if detached {
 		env = append(env, readyPipeEnv+"="+noReadyPipe)

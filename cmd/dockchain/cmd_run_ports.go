@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/ports"
@@ -114,14 +116,50 @@ func (o *runOptions) newNodeOnFreePorts(ctx context.Context, g *global, log *slo
 			return n, nil
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || !policy.second || races == maxPortRaces {
-			return nil, err
+			return nil, withBusyPorts(err, cfg)
 		}
 		tried := moves
 		moves = policy.plan(ctx, o.node, g.file, nil)
 		if slices.Equal(moves, tried) && ports.Check(nil, listenersOf(cfg), nil) != nil {
-			return nil, err
+			return nil, withBusyPorts(err, cfg)
 		}
 	}
+}
+
+// A busyPortError is a failed start, with the settings whose ports are in use.
+type busyPortError struct {
+	error
+	settings []string
+}
+
+func (e *busyPortError) Unwrap() error { return e.error }
+
+// withBusyPorts returns err as a busyPortError if a port was in use.
+func withBusyPorts(err error, cfg node.Config) error {
+	if !errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, node.ErrLocked) {
+		return err
+	}
+	busy := &busyPortError{error: err}
+	for _, l := range listenersOf(cfg) {
+		if errors.Is(ports.Check(nil, []ports.Listener{l}, nil), syscall.EADDRINUSE) {
+			busy.settings = append(busy.settings, l.Setting)
+		}
+	}
+	return busy
+}
+
+// busyPortHint says how to move the listeners of these settings.
+func busyPortHint(settings []string) string {
+	examples := map[string]string{
+		"registry": "127.0.0.1:5001",
+		"api":      "127.0.0.1:4781",
+	}
+	text := "dockchain doctor shows which program uses the port, and the flag for another one; "
+	for _, setting := range slices.Compact(settings) {
+		text += "to move it for good: dockchain config set " + strings.ReplaceAll(setting, "-", "_") + " " +
+			cmp.Or(examples[setting], "ADDRESS") + "; "
+	}
+	return text + "a second node needs --home DIR"
 }
 
 // noteMovedPorts prints the ports that the node uses in place of the configured ones.

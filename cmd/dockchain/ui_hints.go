@@ -52,6 +52,9 @@ func hint(err error) string {
 	if missing, ok := errors.AsType[*missingProxyError](err); ok {
 		return missing.hint()
 	}
+	if busy, ok := errors.AsType[*busyPortError](err); ok {
+		return busyPortHint(busy.settings)
+	}
 	var nobody *noPeersError
 	if errors.As(err, &nobody) {
 		return nobody.hint
@@ -203,9 +206,7 @@ func hints() []errorHint {
 		{errMustStop, "stop it first: dockchain stop, or sudo systemctl stop dockchain. Its status shows what it has lost"},
 		{errPartial, "the lines above show what was left out"},
 		{syscall.EROFS, doctor.ReadOnlyFix},
-		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; " +
-			"to move the registry for good: dockchain config set registry 127.0.0.1:5001; " +
-			"a second node needs --home DIR"},
+		{syscall.EADDRINUSE, busyPortHint(nil)},
 	}
 }
 

@@ -33,8 +33,8 @@ const (
 	pruneInterval = time.Hour
 )
 
-// Run does periodic upkeep until ctx ends. It proves the blobs that came from earlier versions or mere neighbours, and
-// deletes expired records.
+// Run does periodic upkeep until ctx ends. It proves the blobs that came from earlier versions, mere neighbours or
+// passed-on mirrors, and deletes expired records.
 func (p *Puller) Run(ctx context.Context) {
 	var pruned time.Time
 	// The first round assumes a neighbour, because none has connected yet.
@@ -74,7 +74,8 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 			} else if !isKnown {
 				who = audience
 			}
-			isHearsay := o.Source <= access.FromOldMark || o.Source == access.FromNeighbour
+			isHearsay := o.Source <= access.FromOldMark || o.Source == access.FromNeighbour ||
+				(o.IsFromMirror() && p.deps.ServesOthers)
 			if isHearsay && access.Decide(who, o.Repository, origins...) != access.Allow {
 				repositories[o.Repository] = who
 			}
@@ -87,7 +88,7 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 	for _, a := range all {
 		ref, err := upstream.ParseRef(a.Name)
 		who, ok := repositories[ref.Repository()]
-		if err != nil || !ok || p.deps.Client.IsKnownPrivate(ref) {
+		if err != nil || !ok || p.deps.Client.IsKnownPrivate(ref) || p.isPrivateToMirror(who, ref, a.Root.Digest) {
 			continue
 		}
 		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !access.IsRefusal(err) {
@@ -127,6 +128,20 @@ func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.D
 	if err == nil {
 		leave()
 	}
+}
+
+// proveIfMirrored is proveLater for a manifest or index that only a passed-on mirror has sent. No client may ever
+// request it: pins, fetches and up-to-date pulls do not.
+func (p *Puller) proveIfMirrored(who access.Requester, ref upstream.Ref, document image.Descriptor) {
+	if p.deps.Client.IsOnlyFromMirror(ref, document.Digest) {
+		p.proveLater(who, ref, document)
+	}
+}
+
+// isPrivateToMirror reports whether a passed-on mirror has sent blob d, and the registry has refused it to who.
+func (p *Puller) isPrivateToMirror(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
+	_, hasFailed := p.failedProofs.Get(access.RequestKey(who, access.WithDigest(ref, d)))
+	return hasFailed && p.deps.Client.IsOnlyFromMirror(ref, d)
 }
 
 func (p *Puller) isInOpenImage(ctx context.Context, ref upstream.Ref) bool {

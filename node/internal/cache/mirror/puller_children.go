@@ -49,6 +49,7 @@ func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name st
 			if err := index.Add(name, child); err != nil {
 				p.log.Warn("cannot record a manifest of an index", "digest", child.Digest, "err", err)
 			}
+			p.proveIfMirrored(who, ref, child)
 			return
 		}
 	}

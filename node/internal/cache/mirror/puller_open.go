@@ -81,6 +81,7 @@ func (p *Puller) openDocument(
 	if err := p.deps.Pulled.Add(ref.Name(), want); err != nil {
 		return nil, err
 	}
+	p.proveIfMirrored(who, ref, want)
 	_ = p.deps.Content.FlushDocument(ctx, want.Digest) // there may be space by now
 	return p.deps.Content.OpenDocument(ctx, p.gate, who, ref.Repository(), want.Digest)
 }

@@ -43,7 +43,9 @@ func (p *Puller) PullUpstream(
 	}
 	if err == nil {
 		p.deps.Transfers.NoteDocument(got.Root.Digest)
-		if !req.Peek {
+		if req.Peek {
+			p.proveIfMirrored(who, ref, got.Root)
+		} else {
 			p.proveLater(who, ref, got.Root)
 		}
 		o = p.deps.Transfers.PullList.RestartIfChanged(o, req, name, got)

@@ -17,7 +17,7 @@ var nextSteps = map[string]string{
 const (
 	nextRootless = "systemctl --user restart docker"
 	nextSnap     = "snap restart docker"
-	nextHosts    = "nothing: Docker reads hosts.toml at each pull"
+	nextHosts    = "nothing for pulls; restart Docker so that builds apply this to base images that they have used before"
 )
 
 // nextStepAfterUndo returns the reload instructions for the files that an undo plan changes.

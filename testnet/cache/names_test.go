@@ -139,3 +139,23 @@ func TestRemovedTagIsNotCopiedBack(t *testing.T) {
 		}
 	})
 }
+
+func TestForecastNamesRefusals(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m, blocked := w.Site(1, world.NoSecret)[0], w.Registry.Push("org/blocked:1", 1000)
+		revoked := m.Publish("app:1", 1000)
+		m.Pull(revoked.Name).WantImage(revoked)
+		m.Pull(blocked.Name).WantImage(blocked)
+		if _, err := m.API().Revoke(t.Context(), api.RevokeRequest{Target: revoked.Name}); err != nil {
+			t.Fatal(err)
+		}
+		block := api.BlockRequest{Target: blocked.Root.Digest.String(), Reason: "spam"}
+		if _, err := m.API().Block(t.Context(), block); err != nil {
+			t.Fatal(err)
+		}
+		wantForecast(t, m, map[string]string{revoked.Name: "revoked", blocked.Name: "is blocked"})
+		removeImage(t, m, revoked)
+		wantForecast(t, m, map[string]string{blocked.Name: "is blocked"})
+	})
+}

@@ -3,10 +3,12 @@ package services
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
@@ -28,6 +30,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Net:           deps.Net,
 		Records:       deps.Store.Upstream(),
 		Released:      s.releasedDigest,
+		IsRevoked:     s.isRevoked,
 		CheckRules:    s.checkStoredSignatures,
 		Cache:         s.Cache,
 		Status:        func(ctx context.Context) (views.Status, error) { return deps.Node.Status(ctx, s.StatusReader) },
@@ -63,6 +66,18 @@ func (s *Services) releasedDigest(ctx context.Context, name string) digest.Diges
 	}
 	rec, _ := s.Catalog.Resolve(ctx, t.Author, t.Ref.Repo, cmp.Or(t.Ref.Tag, image.DefaultTag)) // zero if there is none
 	return rec.Digest
+}
+
+func (s *Services) isRevoked(ctx context.Context, name string) bool {
+	t, err := s.Catalog.ParseTarget(name)
+	if err != nil {
+		return false
+	}
+	if t.Ref.Digest != "" {
+		return errors.Is(s.Validator.CheckNotRevoked(t.Author, t.Ref.Digest), ledger.ErrRevoked)
+	}
+	rec, _ := s.Catalog.Resolve(ctx, t.Author, t.Ref.Repo, cmp.Or(t.Ref.Tag, image.DefaultTag)) // zero if there is none
+	return rec.Revoked != ""
 }
 
 func (s *Services) checkStoredSignatures(ctx context.Context, name string, d digest.Digest) (hasRule, isUnsigned bool) {

@@ -27,3 +27,9 @@ func EngineOf(agent string) Engine {
 	}
 	return NoEngine
 }
+
+// storesImages reports whether the client with this user agent may depend on an image of which it reads nothing.
+// BuildKit does, but is no Engine: it also skips the layers of cached steps, so its pulls are not completed.
+func storesImages(agent string) bool {
+	return EngineOf(agent) != NoEngine || strings.HasPrefix(agent, "buildkit/")
+}

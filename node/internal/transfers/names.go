@@ -153,8 +153,7 @@ func (p *PullList) resolvedName(who clientID, repo, target string, d digest.Dige
 
 // RecordBypass notes that the node could not resolve the name in req, whose repository is repo.
 func (p *PullList) RecordBypass(req PullRequest, repo string, err error) {
-	mayFallBack := EngineOf(req.Client) != NoEngine || strings.HasPrefix(req.Client, "buildkit/")
-	if !mayFallBack || p.asksForPart(req, repo) {
+	if !storesImages(req.Client) || p.asksForPart(req, repo) {
 		return
 	}
 	kind := kindOf(err)

@@ -38,3 +38,12 @@ func TestBypassedNames(t *testing.T) {
 		}
 	}
 }
+
+func TestBaseOfBuildIsInUse(t *testing.T) {
+	t.Parallel()
+	p, head := newPullList(time.Now, nil), PullRequest{Target: "quay.io/org/app:1", Client: "buildkit/v0.25", Peek: true}
+	p.RecordTagLookup(head, "quay.io/org/app", digest.FromString(""))
+	if got := p.Names(); len(got) != 1 {
+		t.Errorf("got %+v", got)
+	}
+}

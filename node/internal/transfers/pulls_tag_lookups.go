@@ -21,7 +21,7 @@ type tagLookup struct {
 
 // RecordTagLookup records that a client's HEAD request for a tag or digest resolved to got.
 func (p *PullList) RecordTagLookup(req PullRequest, repo string, got digest.Digest) {
-	p.recordServed(req.Target, got, EngineOf(req.Client) != NoEngine)
+	p.recordServed(req.Target, got, storesImages(req.Client))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.tagLookups = append(p.tagLookups, tagLookup{p.now(), clientOf(req.Client, req.From), repo, req.Target, got})

@@ -108,6 +108,10 @@ func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, wi
 		held := slices.DeleteFunc(holders.Of[i], func(h listing.Holder) bool { return !withSite && !h.Self })
 		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
 		img := e.judge()
+		if u.id().Repository == "" && r.deps.IsRevoked(ctx, u.Name) {
+			img.Fails, img.Reason = true, "its author has revoked it"
+			img.Fix = "use another release, and run dockchain rm " + u.Name
+		}
 		if member := e.onlyOneWithTag(offers[i]); img.Reason == "" && missed == 0 && member != "" {
 			img.Reason, img.Fix = "only "+member+" knows the tag", copyFix+u.Name
 		}

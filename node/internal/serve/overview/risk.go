@@ -39,6 +39,10 @@ func (e evidence) judge() ImageAtRisk {
 		}
 		return img
 	}
+	if len(img.Holders) == 0 && len(e.outlooks) > 0 && e.outlooks[0].Obstacle == tags.Blocked {
+		img.Reason, img.Fix = explain(tags.Blocked, u.Name, u.id().Repository)
+		return img
+	}
 	if len(img.Holders) == 0 {
 		img.Reason, img.Fix = "no complete copy", "dockchain pin "+u.Name+platformFlag(img.Platform)
 		return img

@@ -22,7 +22,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := cmp.Or(err, n.healing().CheckDoubts()); err != nil { // the restored node would have none
 		return err
 	}
-	if !lost.NeedsBackup() {
+	if lost.Fillable().IsEmpty() { // no restore proves that it has filled every gap
 		lost.At = time.Time{}
 	}
 	if err := n.shareLog(ctx); err != nil {
@@ -60,6 +60,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 		Store:  n.store,
 		Blobs:  n.blobs,
 		Layers: n.services.Layers,
+		Losses: lossFinder{n},
 	})
 }
 

@@ -98,6 +98,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Sync:         s.Publisher.Sync,
 		ViaKeeper:    keeperAPI{s, n.registry},
 		Backups:      n,
+		LostBlobs:    n.missingBlobs,
 		Stop:         n.stopSignal.stopper(n.online),
 		Limits:       n.apiLimits(),
 		Statistics:   n.notify,

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,7 @@ type RepairReport struct {
 	Fillable bool         `json:"fillable"`            // records are lost, and [Refill] has not been tried
 	Doubts   []string     `json:"doubts"`              // why the node stays offline, unless they were accepted
 	Returned []RepairLine `json:"returned,omitempty"`  // set by Refill
+	HasMore  bool         `json:"-"`                   // another Refill from the same backup brings more blobs
 }
 
 // A RepairLine names records of one kind, such as a range of pushed tags.
@@ -99,13 +101,15 @@ func WasRepaired(home string) bool {
 	return err == nil && (lost.SetAside != "" || !lost.Fillable().IsEmpty())
 }
 
-// Refill takes from a backup the records that [Repair] could not read, and changes no others. The node must be stopped.
+// Refill takes from a backup the records that [Repair] could not read, and the lost blobs that the records name. It
+// changes nothing else. The node must be stopped.
+//
 // After an error, the report lists what has returned until then.
 func Refill(cfg Config, archive io.Reader, log *slog.Logger) (r RepairReport, _ backup.Summary, _ error) {
 	var refill healing.Refill
 	var refillErr error
 	err := whileOffline(cfg, log, func(n *Node) error {
-		refill, refillErr = n.healing().Refill(n.store, archive)
+		refill, refillErr = n.healing().Refill(context.Background(), n.refillDeps(), archive)
 		return nil
 	})
 	if err != nil {
@@ -114,6 +118,9 @@ func Refill(cfg Config, archive io.Reader, log *slog.Logger) (r RepairReport, _ 
 	err = whileOffline(cfg, log, func(n *Node) (err error) {
 		if r, err = n.repairReport(); err == nil {
 			r.Returned, err = refill.Returned(n.store)
+		}
+		if err == nil {
+			r.HasMore, err = refill.HasMore(context.Background(), n.refillDeps())
 		}
 		return err
 	})

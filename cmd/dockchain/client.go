@@ -131,7 +131,7 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 		if _, statErr := os.Stat(g.home); errors.Is(statErr, fs.ErrNotExist) {
 			return err // a query must not create the data directory
 		}
-		if g.useService && belongsToAnother(g.home) {
+		if g.useService && belongsToAnother(g.home) && !g.actsAsOwner() {
 			return err
 		}
 		err = g.offline(network, work, do)
@@ -171,7 +171,7 @@ func (g *global) offline(network string, work int, do func(*api.Client) error) e
 // empty, is the witness policy file to use instead of the configured one. If the directory is not initialized yet,
 // network names its network and work sets the new author's proof-of-work bits.
 func (g *global) offlineWith(log *slog.Logger, policy, network string, work int, do func(*api.Client) error) (err error) {
-	if os.Geteuid() == 0 && belongsToAnother(g.home) {
+	if os.Geteuid() == 0 && belongsToAnother(g.home) && !g.actsAsOwner() {
 		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir) // the owner could not read root's files
 	}
 	cfg, err := g.offlineConfig()
@@ -182,6 +182,16 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	if policy != "" {
 		cfg.Policy = policy
 	}
+	if g.actsAsOwner() {
+		resume, failed := actAsOwner(g.home)
+		defer func() { err = errors.Join(err, resume()) }()
+		if failed != nil {
+			return fmt.Errorf("switching to the owner of %s: %w", g.home, failed)
+		}
+		if !g.configSet {
+			cfg.File = "" // root's settings are not this node's
+		}
+	}
 	n, err := node.OpenOffline(cfg, log)
 	if err != nil {
 		return fmt.Errorf("opening %s: %w", g.home, g.wrapOwnerError(err))
@@ -190,6 +200,11 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	c := api.NewLocalClient(n.Handler())
 	defer c.Close()
 	return g.use(context.Background(), c, do)
+}
+
+// actsAsOwner reports whether this process is root, and opens an existing database as its owner.
+func (g *global) actsAsOwner() bool {
+	return g.mayActAsOwner && os.Geteuid() == 0 && belongsToAnother(g.home) && belongsToAnother(filepath.Join(g.home, "db"))
 }
 
 // offlineConfig returns the settings with which a command opens the data directory.
@@ -202,6 +217,9 @@ func (g *global) offlineConfig() (cfg node.Config, _ error) {
 	addDateFlags(settings, &o.node.Dates)
 	addStorageFlags(settings, &o.node.Storage)
 	bindAllSettings(settings.Flags())
+	if g.actsAsOwner() && g.usesService() && !g.configSet && pathExists(g.service.config) {
+		g.config, g.configSet = g.service.config, true
+	}
 	if err := g.resolveSettings(settings); err != nil && g.configErr == nil {
 		return cfg, err
 	}

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -74,20 +73,23 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	g.ui.startSpinner("writing the backup")
 	var s backup.Summary
 	var size int64
-	err = g.withData(ctx, func(c *api.Client) error {
-		seal := func(w io.Writer) error {
+	g.mayActAsOwner = true
+	seal := func(w io.Writer) error { // the owner of the data may have no access to file
+		err := g.withData(ctx, func(c *api.Client) (err error) {
+			defer g.warnSecondaryNetworks(ctx, c)
 			s, size, err = encryptBackup(ctx, c, w, passphrase, o.images)
-			if err == nil && o.force && !stdout {
-				err = g.keepBackupFromBefore(s.LostAt, file)
-			}
+			return err
+		})
+		if err != nil || !o.force || stdout {
 			return err
 		}
-		defer g.warnSecondaryNetworks(ctx, c)
-		if stdout {
-			return seal(cmd.OutOrStdout())
-		}
-		return writeAtomic(file, o.force, seal)
-	})
+		return g.keepEarlierBackup(ctx, file, passphrase, s)
+	}
+	if stdout {
+		err = seal(cmd.OutOrStdout())
+	} else {
+		err = writeAtomic(file, o.force, seal)
+	}
 	if err != nil {
 		return fmt.Errorf("writing a backup: %w", err)
 	}
@@ -100,24 +102,14 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy; add --images",
 			plural(s.KeptImages, "image"))
 	}
+	if s.Lost != nil {
+		return &nameError{fmt.Errorf("%w: the backup lacks %s: %s",
+			errPartial, plural(s.Lost.Count, "damaged or missing file"), s.Lost.Names()), g.lostBlobsFix()}
+	}
 	if s.Damaged > 0 {
-		return fmt.Errorf("%w: the backup lacks %s; keep your previous backup",
-			errPartial, plural(s.Damaged, "damaged file"))
+		return fmt.Errorf("%w: the backup lacks %s", errPartial, plural(s.Damaged, "damaged file"))
 	}
 	return nil
-}
-
-// keepBackupFromBefore renames file if it is older than a loss, so that a nightly backup does not replace it.
-func (g *global) keepBackupFromBefore(lostAt time.Time, file string) error {
-	if info, err := os.Stat(file); err != nil || !info.ModTime().Before(lostAt) {
-		return nil //nolint:nilerr // there is no earlier backup
-	}
-	kept := file + ".before-repair-" + lostAt.Format("20060102-150405")
-	if _, err := os.Lstat(kept); err == nil {
-		return nil // the file server's clock is behind
-	}
-	g.warn("a repair has lost records that only the previous backup has; it is now %s", kept)
-	return os.Rename(file, kept)
 }
 
 // warnSecondaryNetworks warns that a backup made without --network covers only the node's first network. It prints the

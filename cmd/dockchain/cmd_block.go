@@ -46,6 +46,7 @@ func runBlock(ctx context.Context, g *global, reason string, targets []string) e
 	if err := readTorrents(targets); err != nil {
 		return err
 	}
+	g.mayActAsOwner = true
 	return g.withData(ctx, func(c *api.Client) error {
 		if len(targets) > 0 {
 			return g.changeBlocks(targets, "blocking", "blocked", func(target string) (api.Block, error) {
@@ -78,6 +79,7 @@ func newUnblockCommand(g *global) command {
 		Example: "  dockchain unblock alice/app:1.0",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			g.mayActAsOwner = true
 			return g.withData(cmd.Context(), func(c *api.Client) error {
 				return g.changeBlocks(args, "unblocking", "unblocked", func(target string) (api.Block, error) {
 					b, err := c.Unblock(cmd.Context(), target)

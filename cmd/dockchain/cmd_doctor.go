@@ -95,13 +95,18 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		p.Start, p.Closed = "sudo systemctl start dockchain", os.Geteuid() != 0 && belongsToAnother(g.home)
 	}
 	var lines []doctor.Line
+	g.mayActAsOwner = true
+	fix := g.lostBlobsFix()
 	examine := func(c *api.Client) error {
+		var lost []doctor.Line
 		if c != nil {
-			p.Node, lines = c, checkNodeVersion(ctx, c)
+			p.Node, lines, lost = c, checkNodeVersion(ctx, c), checkLostBlobs(ctx, c, fix)
+		} else if g.actsAsOwner() {
+			lost = g.checkAsOwner(ctx, p, fix)
 		}
 		p.Bypasses, p.Registries = g.bypasses(ctx, c), g.usedRegistries(ctx, c)
-		lines = append(lines, doctor.Examine(ctx, p)...)
-		if c == nil && g.isForeignData() && !g.useService {
+		lines = append(append(lines, doctor.Examine(ctx, p)...), lost...)
+		if c == nil && g.isForeignData() && !g.useService && !g.actsAsOwner() {
 			lines = append(lines, doctor.Line{
 				Check: "store",
 				State: doctor.Warn,

@@ -59,6 +59,7 @@ func newLedgerLogCommand(g *global) command {
 }
 
 func runLedgerLog(ctx context.Context, g *global, req api.LogRequest) error {
+	g.mayActAsOwner = true
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.Log(ctx, req)
 		if err != nil {

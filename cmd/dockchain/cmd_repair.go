@@ -149,41 +149,73 @@ func doubtLines(r node.RepairReport, areAccepted bool) []string {
 	return append(lines, next)
 }
 
-// refillResult is the JSON output of the restore command in a repaired directory.
+// refillResult is the JSON output of the restore command in a directory that has data.
 type refillResult struct {
 	restoreResult
 	Returned []node.RepairLine `json:"returned"`
 }
 
-// runRefill restores a backup into a repaired data directory.
-func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader) error {
+// runRefill restores a backup into a data directory that is in use. If nothing returns, it fails with refusal,
+// which is nil after a repair.
+func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader, refusal error) error {
 	if o.nobodyElse {
 		const text = "in a repaired directory, first restore FILE and read what is still lost. Then use --nobody-else alone"
 		return &usageError{err: errors.New(text), command: "dockchain restore"}
 	}
-	passphrase, err := o.passphrase.readExisting(ctx, g)
-	if err != nil {
-		return err
+	r, summary, err := g.refill(ctx, o, from)
+	if refusal != nil && len(r.Returned) == 0 {
+		err = fmt.Errorf("%w: %v", refusal, cmp.Or(err, errors.New("the backup has no file that this node has lost")))
 	}
-	archive, err := backup.Unseal(from, passphrase)
 	if err != nil {
-		return fmt.Errorf("restoring a backup: %w", err)
-	}
-	cfg, err := g.repairConfig()
-	if err != nil {
-		return err
-	}
-	g.ui.startSpinner("filling the gaps")
-	r, summary, err := node.Refill(cfg, archive, slog.New(slog.DiscardHandler))
-	if err != nil {
-		err = fmt.Errorf("restoring a backup: %w", g.explainRepairError(err))
+		err = fmt.Errorf("restoring a backup: %w", err)
 		if len(r.Returned) == 0 {
 			return err
 		}
 	}
-	result := refillResult{restoreResult{Home: g.home, Asks: true, Summary: summary}, []node.RepairLine{}}
+	result := refillResult{restoreResult{Home: g.home, Asks: refusal == nil, Summary: summary}, []node.RepairLine{}}
 	result.Returned = append(result.Returned, r.Returned...)
 	return errors.Join(g.ui.print(refillView(result, r)), err)
+}
+
+// refill reads the backup as often as needed: a lost manifest may come after the lost layers that it names.
+func (g *global) refill(
+	ctx context.Context, o *restoreOptions, from io.Reader,
+) (r node.RepairReport, s backup.Summary, _ error) {
+	passphrase, err := o.passphrase.readExisting(ctx, g)
+	if err != nil {
+		return r, s, err
+	}
+	cfg, err := g.repairConfig()
+	if err != nil {
+		return r, s, err
+	}
+	g.ui.startSpinner("filling the gaps")
+	for {
+		archive, err := backup.Unseal(from, passphrase)
+		if err != nil {
+			return r, s, err
+		}
+		before := r.Returned
+		r, s, err = node.Refill(cfg, archive, slog.New(slog.DiscardHandler))
+		isDone := !r.HasMore || len(r.Returned) == 0
+		isListed := func(l node.RepairLine) bool { return slices.Contains(before, l) }
+		r.Returned = append(before, slices.DeleteFunc(r.Returned, isListed)...)
+		if err != nil || isDone {
+			return r, s, g.explainRepairError(err)
+		}
+		if err := cmp.Or(ctx.Err(), rewind(from)); err != nil {
+			return r, s, &nameError{fmt.Errorf("%w: the backup has more lost files: %v", errPartial, err), "repeat the command"}
+		}
+	}
+}
+
+func rewind(r io.Reader) error {
+	file, ok := r.(io.Seeker)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	_, err := file.Seek(0, io.SeekStart)
+	return err
 }
 
 func refillView(result refillResult, r node.RepairReport) view {

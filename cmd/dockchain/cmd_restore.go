@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
@@ -25,8 +26,9 @@ func newRestoreCommand(g *global) command {
 		Use:   "restore [FILE]",
 		Short: "Restore a data directory from a backup",
 		Long: `Restore a data directory from a backup of dockchain backup; - is standard input. The directory
-must be empty or missing. It is restored completely or not at all. After dockchain repair, the
-command instead adds the lost records to that directory, and lists them.
+must be empty or missing. It is restored completely or not at all. In the directory of the same,
+stopped node, the command instead adds the lost files of images, and the records that dockchain
+repair has lost. It lists them, and keeps everything newer.
 
 The node gets a new peer id. It signs nothing until other nodes have reported the current length
 of your author's log. Start the node, and follow this with dockchain status. If no other node can
@@ -40,6 +42,7 @@ keeper, --nobody-else confirms all of them. On an author's machine, it confirms 
   dockchain restore --nobody-else`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			g.mayActAsOwner = true
 			if len(args) == 0 && o.nobodyElse {
 				return runNobodyElse(cmd.Context(), g)
 			}
@@ -80,9 +83,12 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		g.home = node.FurtherHome(g.home, g.network)
 	}
 	if node.WasRepaired(g.home) {
-		return runRefill(cmd.Context(), g, o, from)
+		return runRefill(cmd.Context(), g, o, from, nil)
 	}
 	if err := node.MayRestore(g.home); err != nil {
+		if errors.Is(err, node.ErrHasData) && !o.nobodyElse && !dirtree.IsEmpty(filepath.Join(g.home, "db", "records")) {
+			return runRefill(cmd.Context(), g, o, from, err)
+		}
 		return fmt.Errorf("restoring a backup: %w", err)
 	}
 	passphrase, err := o.passphrase.readExisting(cmd.Context(), g)

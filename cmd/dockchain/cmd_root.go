@@ -28,7 +28,10 @@ type global struct {
 	// node. The home field then names the service's data directory, and own.home names the user's.
 	service    systemService
 	useService bool
-	own        struct {
+	// mayActAsOwner lets root open another user's stopped node as that user. A command may set it if it writes to the
+	// data directory only through the node.
+	mayActAsOwner bool
+	own           struct {
 		home string
 		err  error
 	}

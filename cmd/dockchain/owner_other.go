@@ -5,3 +5,5 @@ package main
 func belongsToAnother(string) bool { return false }
 
 func becomeOwner(string) error { return nil }
+
+func actAsOwner(string) (resume func() error, _ error) { return func() error { return nil }, nil }

@@ -26,3 +26,17 @@ func becomeOwner(dir string) error {
 	}
 	return errors.Join(syscall.Setgroups(nil), syscall.Setgid(int(owner.Gid)), syscall.Setuid(int(owner.Uid)))
 }
+
+// actAsOwner is like becomeOwner, until the caller calls resume. It must do so after an error too.
+func actAsOwner(dir string) (resume func() error, _ error) {
+	var owner syscall.Stat_t
+	group := os.Getegid()
+	groups, err := os.Getgroups()
+	if err := errors.Join(err, syscall.Stat(dir, &owner)); err != nil {
+		return func() error { return nil }, err
+	}
+	resume = func() error {
+		return errors.Join(syscall.Seteuid(0), syscall.Setegid(group), syscall.Setgroups(groups))
+	}
+	return resume, errors.Join(syscall.Setgroups(nil), syscall.Setegid(int(owner.Gid)), syscall.Seteuid(int(owner.Uid)))
+}

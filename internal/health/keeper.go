@@ -11,7 +11,8 @@ func KeptImages(images, missing int) *Problem {
 		Text:  fmt.Sprintf("kept images are missing: %d of %d", missing, images),
 		Cause: "a backup without images was restored, files were lost, or they are still being fetched",
 		Fix: "dockchain pin ls shows the rules. Start a node that has the images, " +
-			"restore a backup made with --images into an empty directory, or have their author publish them again or revoke them",
+			"stop this one and run dockchain restore FILE with a backup made with --images, " +
+			"or have their author publish them again or revoke them",
 		Failed: true,
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"os"
 	"strconv"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/health"
 )
 
 // Backups writes a backup of the node, in the format that package node/backup reads.
@@ -21,6 +23,18 @@ func (s *server) backupsRoutes(mux *router) {
 	if s.Backups != nil {
 		mux.HandleFunc("GET /api/v1/backup", s.backup)
 	}
+	if s.LostBlobs != nil {
+		mux.HandleFunc("GET /api/v1/lost-blobs", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.LostBlobs) })
+	}
+}
+
+// LostBlobs describes the blobs of own, kept and pushed images that the node once had, and that are missing.
+type LostBlobs = health.LostBlobs
+
+// LostBlobs looks for missing blobs. It hashes none.
+func (c *Client) LostBlobs(ctx context.Context) (lost LostBlobs, err error) {
+	err = c.call(ctx, http.MethodGet, "lost-blobs", nil, &lost)
+	return lost, err
 }
 
 func (s *server) backup(w http.ResponseWriter, r *http.Request) {

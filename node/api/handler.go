@@ -88,6 +88,8 @@ type Options struct {
 	Backups    Backups      // serves /api/v1/backup; if nil, that route returns 404
 	Stop       func()       // starts the node's shutdown without waiting; nil: /api/v1/stop is not found
 	Events     http.Handler // receives registry notifications and limits their size; nil: /events is not found
+
+	LostBlobs func(context.Context) (LostBlobs, error) // serves /api/v1/lost-blobs; if nil, that route returns 404
 }
 
 // Check is a readiness check. If Warning is set, a failure shows in /readyz?verbose but does not make the node

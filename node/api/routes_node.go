@@ -176,6 +176,11 @@ func nodeRouteDocs() []Route {
 			Plain: "a tar archive",
 		},
 		{
+			Pattern: "GET /api/v1/lost-blobs",
+			Does:    "Lists the missing files of own, kept and pushed images.",
+			Answer:  LostBlobs{},
+		},
+		{
 			Pattern: "POST /api/v1/stop",
 			Does: "Stops the node. The answer ends when its process has ended. Only the unix socket has this " +
 				"route, for root and the user that runs the node.",

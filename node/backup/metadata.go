@@ -3,6 +3,7 @@ package backup
 import (
 	"time"
 
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -60,6 +61,8 @@ type Total struct {
 	Files   int   `json:"files"`             // number of image blobs
 	Bytes   int64 `json:"bytes"`             // total size of the blobs
 	Damaged int   `json:"damaged,omitempty"` // number of blobs that the backup found damaged and left out
+	// Lost lists the blobs that the backup should have and lacks, if there are any.
+	Lost *health.LostBlobs `json:"lost,omitempty"`
 }
 
 // Summary is a backup's metadata and totals.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -13,12 +14,22 @@ import (
 func ReadRecords(
 	r io.Reader, author string, use func(next func() (key string, value []byte, err error)) error,
 ) (Summary, error) {
-	return read(r, &recordSink{want: author, use: use})
+	return ReadContent(r, author, use, func(digest.Digest, int64, io.Reader) error { return nil })
+}
+
+// ReadContent is like [ReadRecords], and then calls useBlob with each blob, unverified. It skips the records if use
+// is nil.
+func ReadContent(
+	r io.Reader, author string, use func(next func() (key string, value []byte, err error)) error,
+	useBlob func(d digest.Digest, size int64, content io.Reader) error,
+) (Summary, error) {
+	return read(r, &recordSink{want: author, use: use, useBlob: useBlob})
 }
 
 type recordSink struct {
 	want, author string
 	use          func(next func() (string, []byte, error)) error
+	useBlob      func(digest.Digest, int64, io.Reader) error
 }
 
 func (s *recordSink) file(name string, content io.Reader) error {
@@ -34,7 +45,18 @@ func (s *recordSink) records(_ int, next func() (string, []byte, error)) error {
 	if s.author != s.want {
 		return fmt.Errorf("it is the backup of another node or network: its author is %.64q, not %s", s.author, s.want)
 	}
-	return s.use(next)
+	if s.use != nil {
+		return s.use(next)
+	}
+	for {
+		if _, _, err := next(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
 }
 
-func (*recordSink) blob(digest.Digest, int64, io.Reader) error { return nil }
+func (s *recordSink) blob(d digest.Digest, size int64, content io.Reader) error {
+	return s.useBlob(d, size, content)
+}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -31,6 +32,12 @@ type Source struct {
 	Store  *store.Store
 	Blobs  *blobs.Store
 	Layers BlobSource // replaces Blobs, if some layers are stored elsewhere
+	Losses LossFinder // may be nil
+}
+
+// A LossFinder lists the blobs that a backup should have, and that are missing or among the damaged ones.
+type LossFinder interface {
+	LostBlobs(ctx context.Context, damaged map[digest.Digest]bool) (health.LostBlobs, error)
 }
 
 // A BlobSource supplies the blobs of a backup, as [blobs.Store] does.
@@ -51,7 +58,7 @@ func Write(ctx context.Context, w io.Writer, s Source) error {
 	if s.Layers == nil {
 		s.Layers = s.Blobs
 	}
-	a := &archiveWriter{ctx: ctx, Source: s, tar: tar.NewWriter(w)}
+	a := &archiveWriter{ctx: ctx, Source: s, tar: tar.NewWriter(w), damaged: map[digest.Digest]bool{}}
 	err = a.write()
 	if err != nil && a.begun {
 		err = errors.Join(err, a.add(failedName, []byte(err.Error())))
@@ -68,6 +75,8 @@ type archiveWriter struct {
 	tar   *tar.Writer
 	begun bool
 	total Total
+
+	damaged map[digest.Digest]bool
 }
 
 func (a *archiveWriter) write() error {
@@ -77,6 +86,15 @@ func (a *archiveWriter) write() error {
 	if a.About.Images {
 		if err := a.Layers.Walk(a.addBlob); err != nil {
 			return fmt.Errorf("reading images: %w", err)
+		}
+	}
+	if a.About.Images && a.Losses != nil {
+		lost, err := a.Losses.LostBlobs(a.ctx, a.damaged)
+		if err != nil {
+			return fmt.Errorf("looking for lost files of images: %w", err)
+		}
+		if lost.Count > 0 {
+			a.total.Lost = &lost
 		}
 	}
 	return a.addJSON(endName, a.total)
@@ -227,6 +245,7 @@ func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 	}
 	if errors.Is(a.Layers.CheckPaced(a.ctx, d, nil), blobs.ErrDigestMismatch) {
 		a.total.Damaged++
+		a.damaged[d] = true
 		return nil // it would make the whole backup fail to restore
 	}
 	f, err := a.Layers.Open(d)

@@ -192,7 +192,7 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the blob may have just been garbage-collected
 			lines = append(lines, fail("blobs", "a file of an image is damaged", err.Error(),
-				fmt.Sprintf("rm -f %s; dockchain fetch its image again", path))...)
+				fmt.Sprintf("rm -f %s; dockchain fetch its image again, or dockchain restore FILE", path))...)
 		}
 	}
 	if lines != nil {

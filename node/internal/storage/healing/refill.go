@@ -1,48 +1,88 @@
 package healing
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// A Refill is what a backup has added to a repaired database.
+// RefillDeps are the parts of a node that [Dir.Refill] uses.
+type RefillDeps struct {
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Retention retention
+	Images    Images
+	KeptBlobs func(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error)
+	IsRemoved func(infohash string) bool
+	ReadMap   func(digest.Digest) (image.TorrentMap, error)
+}
+
+type retention interface {
+	Protected(context.Context, []store.Held) ([]store.Held, error)
+	BlobsOf(store.Held) []digest.Digest
+	NameOf(context.Context, store.Held) string
+}
+
+// A Refill is what a backup has added to a data directory.
 type Refill struct {
 	Backup backup.Summary
 
 	added []string
 	heads []ledger.Head // before
+	blobs blobRefill
 }
 
-// Refill adds the lost records that a backup has to db. The node must then be opened again. After an error, some may
+// Refill adds the lost records and blobs that a backup has. The node must then be opened again. After an error, some may
 // have been added.
-func (d Dir) Refill(db *store.Store, archive io.Reader) (r Refill, _ error) {
+func (d Dir) Refill(ctx context.Context, deps RefillDeps, archive io.Reader) (r Refill, _ error) {
 	lost, err := loss.Read(d.path("db"))
 	if err != nil {
 		return r, err
 	}
-	if r.heads, err = db.Ledgers().Heads("", math.MaxInt); err != nil {
+	if r.heads, err = deps.Store.Ledgers().Heads("", math.MaxInt); err != nil {
 		return r, err
 	}
-	author := string(authorkeys.In(d.home).ID())
-	r.Backup, err = backup.ReadRecords(archive, author, func(next func() (string, []byte, error)) (err error) {
-		lost.Stage, lost.HasBackup, lost.Set, lost.Earlier = loss.Refilled, true, lost.Fillable(), loss.Set{}
-		if err := lost.Write(d.path("db")); err != nil {
-			return err
+	r.blobs = blobRefill{subsets: map[string][]byte{}, returned: map[digest.Digest]string{}}
+	useRecords := func(next func() (string, []byte, error)) (err error) {
+		if !lost.Fillable().IsEmpty() {
+			lost.Stage, lost.Set, lost.Earlier = loss.Refilled, lost.Fillable(), loss.Set{}
+			if err := lost.Write(d.path("db")); err != nil {
+				return err
+			}
 		}
-		r.added, err = db.Refill(next)
+		r.added, err = deps.Store.Refill(func() (string, []byte, error) {
+			key, value, err := next()
+			r.blobs.noteRecord(key, value)
+			return key, value, err
+		})
 		return err
-	})
-	return r, err
+	}
+	useBlob := func(blob digest.Digest, size int64, content io.Reader) error {
+		return r.blobs.offer(ctx, deps, blob, size, content)
+	}
+	r.Backup, err = backup.ReadContent(archive, string(authorkeys.In(d.home).ID()), useRecords, useBlob)
+	hasSameGaps := r.Backup.LostAt.Equal(lost.At)
+	if err == nil && lost.NeedsBackup() && !hasSameGaps {
+		lost.HasBackup = true
+		err = lost.Write(d.path("db"))
+	}
+	return r, errors.Join(err, r.blobs.register(ctx, deps))
 }
 
 // Returned lists what has returned to db, once the node has been opened again.
@@ -63,6 +103,9 @@ func (r Refill) Returned(db *store.Store) (lines []Line, _ error) {
 			l.Note = "that the backup had"
 		}
 		lines = append(lines, l)
+	}
+	for _, name := range slices.Compact(slices.Sorted(maps.Values(r.blobs.returned))) {
+		lines = append(lines, Line{Kind: "files of images", From: name, To: name})
 	}
 	return lines, err
 }

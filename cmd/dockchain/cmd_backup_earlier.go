@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/backup"
+)
+
+// keptTimeFormat is the format of the time in the name of a kept backup.
+const keptTimeFormat = "20060102-150405"
+
+// keepEarlierBackup renames file if it has something that the node has lost, so that the backup s does not replace it.
+func (g *global) keepEarlierBackup(ctx context.Context, file, passphrase string, s backup.Summary) error {
+	if err := g.keepBackupFromBefore(s.LostAt, file); err != nil {
+		return err
+	}
+	if !pathExists(file) || !mayHaveLostBlobs(ctx, file, passphrase, s) {
+		return nil
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	base := file + ".before-loss-" + s.Made.Format(keptTimeFormat)
+	kept := base
+	for i := 2; pathExists(kept); i++ {
+		kept = fmt.Sprintf("%s-%d", base, i)
+	}
+	g.warn("the previous backup may have the last copy of lost files; it is now %s", kept)
+	return os.Rename(file, kept)
+}
+
+// mayHaveLostBlobs reports whether the backup in file has a blob that s lists as lost, or cannot be read.
+func mayHaveLostBlobs(ctx context.Context, file, passphrase string, s backup.Summary) bool {
+	if s.Lost == nil {
+		return false
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return true
+	}
+	defer f.Close()
+	archive, err := backup.Unseal(f, passphrase)
+	if err != nil {
+		return true
+	}
+	isLost := map[digest.Digest]bool{}
+	for _, b := range s.Lost.Blobs {
+		isLost[b.Digest] = true
+	}
+	earlier, err := backup.ReadContent(archive, s.Author, nil, func(d digest.Digest, _ int64, _ io.Reader) error {
+		if isLost[d] {
+			return errors.New("it has a lost blob")
+		}
+		return ctx.Err()
+	})
+	isListCut := s.Lost.Count > len(s.Lost.Blobs)
+	return err != nil || (isListCut && earlier.Images && (earlier.Lost == nil || earlier.Lost.Sum != s.Lost.Sum))
+}
+
+// lostBlobsFix says how to get lost blobs back.
+func (g *global) lostBlobsFix() string {
+	command := "dockchain restore FILE --home " + quoteArg(g.home)
+	if g.network != "" {
+		command += " --network " + quoteArg(g.network)
+	}
+	if belongsToAnother(g.home) {
+		command = "sudo " + command
+	}
+	return "stop the node, and take them from an earlier backup made with --images: " + command +
+		". Or push, publish or fetch these images again, or remove them"
+}
+
+// keepBackupFromBefore renames file if it is older than a loss, so that a nightly backup does not replace it.
+func (g *global) keepBackupFromBefore(lostAt time.Time, file string) error {
+	if info, err := os.Stat(file); err != nil || !info.ModTime().Before(lostAt) {
+		return nil //nolint:nilerr // there is no earlier backup
+	}
+	kept := file + ".before-repair-" + lostAt.Format(keptTimeFormat)
+	if _, err := os.Lstat(kept); err == nil {
+		return nil // the file server's clock is behind
+	}
+	g.warn("a repair has lost records that only the previous backup has; it is now %s", kept)
+	return os.Rename(file, kept)
+}

@@ -1,0 +1,115 @@
+package retention
+
+import (
+	"context"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// KeptBlobs returns the blobs of all images that once arrived and are exempt from eviction, stored or not. It maps each
+// blob for which match is true to the name of an image.
+func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error) {
+	records, err := gc.deps.Store.AllHeld()
+	if err != nil {
+		return nil, err
+	}
+	subsets := map[string][]digest.Digest{}
+	for _, hold := range gc.deps.Inventory.Partial() {
+		files := []digest.Digest{hold.Record.Map}
+		for _, b := range hold.Map.Blobs {
+			files = append(files, b.Digest)
+		}
+		records, subsets[hold.Record.Infohash] = append(records, hold.Record), files
+	}
+	if records, err = gc.Protected(ctx, records); err != nil {
+		return nil, err
+	}
+	found := map[digest.Digest]string{}
+	for _, rec := range records {
+		files, isSubset := subsets[rec.Infohash]
+		if !isSubset {
+			files = gc.BlobsOf(rec)
+		}
+		for _, d := range files {
+			if found[d] == "" && match(d) {
+				found[d] = gc.NameOf(ctx, rec)
+			}
+		}
+	}
+	for _, pin := range gc.deps.PinState.Pins.List() {
+		for _, d := range gc.upstreamBlobs(ctx, pin) {
+			if match(d) {
+				found[d] = pin.Name
+			}
+		}
+	}
+	return found, ctx.Err()
+}
+
+// Protected returns those of the images that are exempt from eviction.
+func (gc *Collector) Protected(ctx context.Context, images []store.Held) (protected []store.Held, _ error) {
+	if _, err := gc.deps.Pinner.updateWanted(ctx); err != nil {
+		return nil, err
+	}
+	for _, rec := range images {
+		ih, err := metainfo.ParseInfohash(rec.Infohash)
+		if err != nil {
+			return nil, err
+		}
+		why, err := gc.retentionReason(ih, rec.Root.Digest)
+		if err != nil {
+			return nil, err
+		}
+		if u := (storedImage{reason: why, refused: why == ownImage && gc.isRevoked(ctx, ih)}); u.isProtected() {
+			protected = append(protected, rec)
+		}
+	}
+	return protected, nil
+}
+
+// NameOf returns the display name of an image.
+func (gc *Collector) NameOf(ctx context.Context, rec store.Held) string {
+	ih, _ := metainfo.ParseInfohash(rec.Infohash) // without one, the name is the digest
+	return gc.imageName(ctx, ih, rec.Root.Digest)
+}
+
+// BlobsOf returns an image's torrent map and blobs, as far as the map or the manifests are readable.
+func (gc *Collector) BlobsOf(rec store.Held) []digest.Digest {
+	all := []digest.Digest{rec.Map}
+	m, err := gc.deps.Content.ReadMap(rec.Map)
+	if err != nil {
+		return append(all, gc.knownBlobs(rec.Root.Digest)...)
+	}
+	for _, b := range m.Blobs {
+		all = append(all, b.Digest)
+	}
+	return all
+}
+
+// upstreamBlobs returns the blobs of the pinned platforms, if pin is for an image of another registry.
+func (gc *Collector) upstreamBlobs(ctx context.Context, pin pinRecord) []digest.Digest {
+	if pin.Infohash != "" || pin.Name == "" {
+		return nil
+	}
+	entries := gc.deps.Pinner.indexEntries(pin.Digest)
+	if entries == nil {
+		return gc.knownBlobs(pin.Digest)
+	}
+	all := []digest.Digest{pin.Digest}
+	for _, platform := range pin.platforms {
+		if manifest, err := manifestFor(ctx, gc.deps.Pinner.deps.Content, pin.Digest, platform); err == nil {
+			all = slices.Concat(all, gc.knownBlobs(manifest))
+		}
+	}
+	return all
+}
+
+// knownBlobs returns root and the blobs below it, up to the first damaged manifest.
+func (gc *Collector) knownBlobs(root digest.Digest) (all []digest.Digest) {
+	_ = gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { all = append(all, d) }) // it visits that one too
+	return all
+}

@@ -20,6 +20,7 @@ func (n *Node) openRegistry() error {
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
+	cfg.PublishRefusal = n.audienceRefusal()
 	cfg.Observer = n.notify
 	cfg.Sockets = n.cfg.Sockets
 	cfg.IsOwn = n.isRegistry
@@ -116,6 +117,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Remover:      s.Collector,
 		Events:       n.notify.Handler(""), // the API's middleware checks the token
 	}
+	options.PublishRefusal = n.audienceRefusal()
 	if n.online {
 		options.Turn = n.awaitWebSeed
 		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast

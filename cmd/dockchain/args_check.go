@@ -59,8 +59,8 @@ func isImageName(arg string) bool {
 	_, _, _, isPath := splitPath(arg)
 	_, isDigest := image.BareDigest(strings.TrimPrefix(arg, "docker-daemon:"))
 	lower := strings.ToLower(arg)
-	isLink := strings.Contains(lower, "magnet:") || strings.Contains(lower, "btih") || strings.HasSuffix(lower, ".torrent")
-	return !isPath && !isDigest && !pathExists(arg) && !isLink && strings.TrimSpace(lower) != sampleSource &&
+	isTorrent := isLink(arg) || strings.HasSuffix(lower, ".torrent")
+	return !isPath && !isDigest && !pathExists(arg) && !isTorrent && strings.TrimSpace(lower) != sampleSource &&
 		(isInEngine(arg) || strings.HasPrefix(arg, "docker:"))
 }
 

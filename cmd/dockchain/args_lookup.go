@@ -116,6 +116,12 @@ func isNameInNetwork(name string) bool {
 
 // selectNetwork sets g.network to the network in which cmd acts on args. It may rewrite args.
 func (g *global) selectNetwork(cmd *cobra.Command, args []string) error {
+	if pick := g.commands[cmd].ids.args; pick != nil {
+		targets := pick(args)
+		for i := range targets {
+			targets[i] = unwrapLink(targets[i])
+		}
+	}
 	if err := g.chooseNetwork(cmd, args); err != nil {
 		return err
 	}

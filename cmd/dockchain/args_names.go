@@ -103,7 +103,7 @@ func (kind nameKind) mayBeShort(name string) bool {
 // transport prefix such as oci:.
 func isBare(name string) bool {
 	name = strings.ToLower(typed.Word(name))
-	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !strings.HasPrefix(name, "magnet:") && !strings.HasSuffix(name, ".torrent")
+	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !isLink(name) && !strings.HasSuffix(name, ".torrent")
 }
 
 // expandName asks the node to complete a name whose author id is abbreviated or omitted. Other names are returned

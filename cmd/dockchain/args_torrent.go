@@ -26,6 +26,9 @@ func readTorrents(targets []string) (err error) {
 // resolveTarget converts a command argument into a target for the node. A .torrent file or a file containing a magnet
 // link is read locally and replaced by the magnet link.
 func resolveTarget(arg string) (string, error) {
+	if isLink(arg) {
+		return unwrapLink(arg), nil
+	}
 	if !strings.EqualFold(filepath.Ext(arg), ".torrent") {
 		return readLinkFile(arg), nil
 	}
@@ -58,10 +61,10 @@ func readLinkFile(name string) string {
 		line, _, _ := strings.Cut(after, "\n")
 		link = "magnet:" + line
 	}
-	if !strings.HasPrefix(strings.ToLower(typed.Word(link)), "magnet:") {
+	if first, _, _ := strings.Cut(link, "\n"); !isLink(first) {
 		return name
 	}
-	return link
+	return unwrapLink(link)
 }
 
 // maxLinkFile bounds a file with a magnet link, in bytes.

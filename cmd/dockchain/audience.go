@@ -74,6 +74,9 @@ func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience,
 	if err != nil {
 		return a, err
 	}
+	if err := g.checkEmptyValues(a); err != nil {
+		return a, err
+	}
 	g.ui.noteAudience(a)
 	return a, g.beforeSigning(ctx, c)
 }

@@ -191,6 +191,7 @@ key of this data directory signs too. A proposal with a first entry starts the l
 		},
 	}
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		revokes:  true, // a proposal may, and its author decides the network
 		args:     []nameKind{notAName},
 		complete: offerFiles,
 		spinner:  true,

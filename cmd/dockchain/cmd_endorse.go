@@ -61,12 +61,13 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
 	_ = cmd.MarkFlagFilename("openpgp-text")
 	_ = cmd.MarkFlagFilename("openpgp-signature")
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
-		args:      []nameKind{shortImage}, // a name without an author is an image of Docker Hub
-		nameFlags: []string{"rebuilt"},
-		check:     checkSoleImage,
-		complete:  offerImages,
-		ids:       idLookup{args: firstArg, purpose: api.ToSign},
-		revision:  func([]string) int { return revisionIf(hasAnyFlag(cmd, "rebuilt"), revision.Lockout) },
+		nonEmptyFlags: []string{"rebuilt", "openpgp-text"},
+		args:          []nameKind{shortImage}, // a name without an author is an image of Docker Hub
+		nameFlags:     []string{"rebuilt"},
+		check:         checkSoleImage,
+		complete:      offerImages,
+		ids:           idLookup{args: firstArg, purpose: api.ToSign},
+		revision:      func([]string) int { return revisionIf(hasAnyFlag(cmd, "rebuilt"), revision.Lockout) },
 	})
 }
 

@@ -19,7 +19,7 @@ type fetchOptions struct {
 	load     bool
 	loadAs   string
 	export   string
-	platform string
+	platform platformFlag
 	timeout  time.Duration
 	detach   bool
 	tempNode bool
@@ -69,6 +69,7 @@ docker-archive:FILE:NAME:TAG, as with skopeo.`,
 			if err := readTorrents(args); err != nil {
 				return err
 			}
+			g.warnDroppedPlatforms(o.platform)
 			if o.detach && o.tempNode {
 				return &usageError{
 					err:     errors.New("--detach needs a node that keeps running, and cannot be combined with --temp-node"),
@@ -97,7 +98,7 @@ func (o *fetchOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.load, "load", false, "load the image into Docker")
 	f.StringVar(&o.loadAs, "load-as", "", "`name`: name in Docker, even if another image has it; implies --load (default: REPO:TAG if that is free)")
 	f.StringVar(&o.export, "export", "", "`oci:DIR`: write the image there, or to oci-archive:FILE or docker-archive:FILE; add :NAME to name it")
-	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: the only platform to fetch")
+	f.Var(&o.platform, "platform", "`os/arch[/variant]`: the only platform to fetch")
 	f.BoolVarP(&o.detach, "detach", "d", false, "fetch in the background (dockchain fetches lists these)")
 	f.BoolVar(&o.tempNode, "temp-node", false, "start a node for this fetch if none is running (always done on a terminal)")
 	f.DurationVar(&o.timeout, "timeout", time.Minute, "`time`: longest wait without progress")
@@ -166,7 +167,7 @@ func fetchedTTYLines(f api.Fetched) []ttyLine {
 
 func (o *fetchOptions) request(target string) (api.FetchRequest, error) {
 	req := api.FetchRequest{
-		Target: target, Timeout: o.timeout, Load: o.load || o.loadAs != "", LoadAs: o.loadAs, Platform: o.platform,
+		Target: target, Timeout: o.timeout, Load: o.load || o.loadAs != "", LoadAs: o.loadAs, Platform: o.platform.value,
 	}
 	usage := func(format string, args ...any) error {
 		return &usageError{err: fmt.Errorf(format, args...), command: "dockchain fetch"}

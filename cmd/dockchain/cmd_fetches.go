@@ -60,7 +60,7 @@ arrived are kept for a while, so a later fetch can use them.`,
 
 // detachFetch starts a background fetch on the node and returns without waiting for it.
 func (o *fetchOptions) detachFetch(ctx context.Context, g *global, target string) error {
-	if o.load || o.loadAs != "" || o.export != "" || o.platform != "" {
+	if o.load || o.loadAs != "" || o.export != "" || o.platform.value != "" {
 		return &usageError{
 			err: fmt.Errorf("--detach only downloads the image and cannot be combined with --load, --load-as, " +
 				"--export or --platform; run dockchain fetch again with them when the image is here"),

@@ -152,7 +152,7 @@ func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) 
 	if len(args) == 1 && args[0] != "-" {
 		return node.ReadInvitation(g.expandPath(args[0]))
 	}
-	if named, _ := g.env("DOCKCHAIN_INVITATION"); named != "" && len(args) == 0 {
+	if named, _ := g.env(invitationEnv); named != "" && len(args) == 0 {
 		return node.ReadInvitation(named)
 	}
 	if f, ok := stdin.(*os.File); ok && term.IsTerminal(int(f.Fd())) {

@@ -19,7 +19,7 @@ type publishOptions struct {
 	title       string
 	description string
 	labels      []string
-	platform    string
+	platform    platformFlag
 	insecure    bool
 	readme      string
 	fromPrivate fromPrivateFlag
@@ -77,6 +77,7 @@ everything. Machines that name the same keeper can sign at the same time. See al
 	o.addFlags(cmd)
 	addLayersFlag(cmd, g)
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		offersImages:  true,
 		args:          []nameKind{plainName},
 		check:         checkDockerSource,
 		complete:      offerFiles,
@@ -94,7 +95,7 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.title, "title", "", "`text`: title, for search")
 	f.StringVar(&o.description, "description", "", "`text`: description, for search")
 	f.StringArrayVar(&o.labels, "label", nil, "`key=value`: label, for search; repeatable")
-	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: the only platform to publish")
+	f.Var(&o.platform, "platform", "`os/arch[/variant]`: the only platform to publish")
 	f.StringVar(&o.readme, "readme", "", "`file`: README of the image in Markdown, up to 64 KiB; - for standard input")
 	o.fromPrivate.addTo(f)
 	f.BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// source")
@@ -263,8 +264,14 @@ func publishedTTYLines(p api.Published) []ttyLine {
 
 func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	req := api.PublishRequest{
-		Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure,
+		Title: o.title, Description: o.description, Platform: o.platform.value, Insecure: o.insecure,
 		FromPrivate: o.fromPrivate.all, PrivateLayers: o.fromPrivate.String(), Way: o.mode(),
+	}
+	if o.platform.dropsSome() {
+		return req, &usageError{
+			err:     errors.New("--platform takes one platform; leave it out to publish all of them"),
+			command: "dockchain publish",
+		}
 	}
 	if len(o.as) > 0 {
 		req.As, req.AlsoAs = o.as[0], o.as[1:]

@@ -76,9 +76,10 @@ publishes them by itself; dockchain publish does.`,
 	}
 	cmd.Flags().BoolVar(&publish, "publish-on-push", false, "publish every tag that is pushed")
 	return declare(cmd, inDefaultNetwork, signsLater, traits{
-		args:        []nameKind{plainName},
-		spinner:     true,
-		adoptsCIKey: true,
+		offersImages: true,
+		args:         []nameKind{plainName},
+		spinner:      true,
+		adoptsCIKey:  true,
 	})
 }
 

@@ -47,6 +47,7 @@ NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member'
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
 	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "releases up to this `entry` of your log stay valid")
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		revokes:     true,
 		args:        []nameKind{shortImage},
 		check:       checkSoleImage,
 		complete:    offerImages,
@@ -83,6 +84,7 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
 	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "what the key signed up to this `entry` of your log stays valid")
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		revokes:     true,
 		args:        []nameKind{plainName},
 		spinner:     true,
 		syncsAlways: true,

@@ -24,6 +24,8 @@ type global struct {
 	homeSet bool   // true if the user chose the data directory explicitly
 	// networkFlag is the value of network before arguments and the default changed it.
 	networkFlag string
+	// emptyAudienceFlag is a flag that chooses the audience and was given an empty value, such as "--home".
+	emptyAudienceFlag string
 	// service is the systemd service that the OS package installs. If useService is true, commands use that service's
 	// node. The home field then names the service's data directory, and own.home names the user's.
 	service    systemService
@@ -47,6 +49,7 @@ type global struct {
 
 	// commands has the declared commands. The root and those that cobra adds by itself get the zero value.
 	commands map[*cobra.Command]command
+	command  command // the one that runs
 
 	signing     signing
 	ciKey       string // the key for CI, if the command uses one
@@ -75,6 +78,9 @@ for a whole team, and publish signed images. Every image is verified before it i
 		Args:          cobra.NoArgs,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return printShortHelp(cmd) },
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			if err := g.readEmptyFlags(cmd); err != nil {
+				return err
+			}
 			if err := g.prepare(cmd); err != nil {
 				return err
 			}

@@ -82,6 +82,7 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 			if o.detach {
 				return runDetached(cmd.Context(), g, o)
 			}
+			o.node.EmptySetting = g.emptySetting(o.node)
 			return runRun(cmd.Context(), g, o)
 		},
 	}

@@ -133,6 +133,7 @@ its first minute to its last. Times have the forms that dockchain journal accept
 	f.StringVar(&o.until, "until", "", "`time`: end of the range (default: now)")
 	f.BoolVar(&o.yes, "yes", false, "skip the question")
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		nonEmptyFlags: []string{"until"},
 		args:          []nameKind{shortAuthor, plainName},
 		nameFlags:     []string{"to"},
 		ids:           idLookup{args: firstArg},

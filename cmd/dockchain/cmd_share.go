@@ -20,7 +20,7 @@ import (
 
 type shareOptions struct {
 	follow       bool
-	platform     string
+	platform     platformFlag
 	allPlatforms bool
 	yes          bool
 	fromPrivate  fromPrivateFlag
@@ -62,7 +62,7 @@ questions. If only some images were shared, the exit code is 3.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&o.follow, "follow", false, "also share later versions of the tag")
-	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: platform to share (default: that of the node's machine)")
+	f.Var(&o.platform, "platform", "`os/arch[/variant]`: platform to share (default: that of the node's machine)")
 	f.BoolVar(&o.allPlatforms, "all-platforms", false, "share all platforms of the image")
 	f.BoolVar(&o.yes, "yes", false, "skip the questions")
 	o.fromPrivate.addTo(f)
@@ -70,6 +70,7 @@ questions. If only some images were shared, the exit code is 3.`,
 	addLayersFlag(cmd, g)
 	cmd.MarkFlagsMutuallyExclusive("platform", "all-platforms")
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
+		offersImages:  true,
 		args:          []nameKind{plainName},
 		check:         checkSoleImage,
 		complete:      offerHubImages,
@@ -132,6 +133,7 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 	if o.file != "" && len(names) > 1 {
 		return &usageError{err: errors.New("--propose needs a single name, because each proposal is a file of its own"), command: "dockchain share"}
 	}
+	g.warnDroppedPlatforms(o.platform)
 	return g.withNode(ctx, func(c *api.Client) error {
 		if err := o.confirm(ctx, g, c, names); err != nil {
 			return err
@@ -140,7 +142,7 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 		err := g.forEach(names, "sharing", func(name string) error {
 			show, stop := g.ui.progress()
 			s, err := c.Share(ctx, api.ShareRequest{
-				Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms,
+				Name: name, Follow: o.follow, Platform: o.platform.value, AllPlatforms: o.allPlatforms,
 				FromPrivate: o.fromPrivate.all, PrivateLayers: o.fromPrivate.String(), Way: o.mode(),
 			}, show)
 			stop()

@@ -81,6 +81,12 @@ type traits struct {
 	adoptsCIKey bool
 	// signsOnlyWith names a flag without which the command signs nothing.
 	signsOnlyWith string
+	// offersImages means that the command gives images to its audience. An empty invitation or --as then matters.
+	offersImages bool
+	// revokes lets the command sign although a flag that chooses the audience is empty. So does changesKeys.
+	revokes bool
+	// nonEmptyFlags reject an empty value, because the command signs more without them.
+	nonEmptyFlags []string
 	// changesKeys lets the command sign although the keeper does not answer.
 	changesKeys bool
 	// leavesContent reports whether the entry names a text or an image that keepers do not store.

@@ -23,6 +23,9 @@ func (g *global) defaultNetwork() string {
 // If the node is not in that network, the command fails: it must not fall back to a public one.
 func (g *global) applyDefaultNetwork(cmd *cobra.Command, args []string) {
 	c := g.commands[cmd]
+	if c.signs != signsNothing {
+		args = c.ids.read(cmd, args).values // a link in a text must not make that text public
+	}
 	if g.network != "" || c.scope == onWholeNode || slices.ContainsFunc(args, isOpenLink) {
 		return
 	}
@@ -42,7 +45,7 @@ func (g *global) noteRuleNetwork(cmd *cobra.Command) {
 // isOpenLink reports whether arg is a magnet link that does not belong to a private network. Links of private networks
 // are recognizable because they name their network.
 func isOpenLink(arg string) bool {
-	return strings.HasPrefix(strings.ToLower(arg), "magnet:") && api.NetworkOfLink(arg) == ""
+	return isLink(arg) && api.NetworkOfLink(arg) == ""
 }
 
 // noteDefaultNetwork warns that the network that the user has just created or joined is not the default for commands.

@@ -45,7 +45,7 @@ func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 // warnNoPeers warns that the node has no peers, before a fetch by name that would wait for them. It reports whether it
 // printed anything.
 func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) (warned bool) {
-	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // a magnet link can carry peer addresses
+	if isLink(target) { // a magnet link can carry peer addresses
 		return false
 	}
 	s, err := c.Status(ctx)

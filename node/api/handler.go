@@ -43,6 +43,8 @@ type Options struct {
 	// MemberImages lists the images that could be lost if a member leaves a private network. If it is nil, its route
 	// returns 404.
 	MemberImages MemberImages
+	// PublishRefusal, if not nil, answers the requests to publish or share that do not name their network.
+	PublishRefusal error
 	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)
 
@@ -136,7 +138,7 @@ func (s *server) router() *router {
 	mux.HandleFunc("PUT /api/v1/aliases/{name}", s.setAlias)
 	mux.HandleFunc("DELETE /api/v1/aliases/{name}", s.removeAlias)
 	mux.HandleFunc("POST /api/v1/connect", s.connect)
-	mux.HandleFunc("POST /api/v1/publish", s.publish)
+	mux.HandleFunc("POST /api/v1/publish", s.guardAudience(s.publish))
 	mux.HandleFunc("POST /api/v1/fetch", s.fetch)
 	mux.HandleFunc("POST /api/v1/engine/{id}", s.handleConnOffer)
 	mux.HandleFunc("POST /api/v1/files/{id}", s.handleConnOffer)

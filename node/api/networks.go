@@ -94,6 +94,17 @@ type networkMembersResponse struct {
 // NetworkHeader selects the network that a request applies to. The default is the node's primary network.
 const NetworkHeader = "Dockchain-Network"
 
+// guardAudience applies Options.PublishRefusal to a route that gives an image to the network.
+func (s *server) guardAudience(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if s.PublishRefusal != nil && members.NormalizeName(r.Header.Get(NetworkHeader)) == "" {
+			writeError(w, s.PublishRefusal)
+			return
+		}
+		next(w, r)
+	}
+}
+
 // routeToNetwork returns a handler that dispatches each request to the network named in its NetworkHeader. Requests
 // without the header, and those that concern the whole process, go to first, the handler of the primary network.
 func (s *server) routeToNetwork(first http.Handler) http.Handler {

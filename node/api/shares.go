@@ -36,7 +36,9 @@ func (s *server) sharesRoutes(mux *router) {
 			return sharesResponse{orEmpty(list)}, err
 		})
 	})
-	mux.HandleFunc("POST /api/v1/shares", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.Shares.Share) })
+	mux.HandleFunc("POST /api/v1/shares", s.guardAudience(func(w http.ResponseWriter, r *http.Request) {
+		stream(s, w, r, s.Shares.Share)
+	}))
 	mux.HandleFunc("DELETE /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
 		respondEmpty(w, s.Shares.Unshare(r.Context(), r.URL.Query().Get("name")))
 	})

@@ -44,7 +44,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
-	p.awaited = r.AwaitPublish
+	p.awaited, p.refusal = r.AwaitPublish, r.PublishRefusal
 	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok {
 		p.read = read.digest
 	}

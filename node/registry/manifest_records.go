@@ -16,7 +16,8 @@ import (
 type push struct {
 	name     string
 	mine     bool
-	awaited  bool // see Config.AwaitPublish
+	awaited  bool  // see Config.AwaitPublish
+	refusal  error // see Config.PublishRefusal
 	digest   digest.Digest
 	size     int64
 	document *image.Document
@@ -50,6 +51,9 @@ func (s *repoStore) put(p push) (queued bool, err error) {
 			p.tags = p.tagsToPublish()
 		}
 		queued = publish && (len(p.tags) > 0 || p.document.Subject != nil)
+		if queued && p.refusal != nil {
+			return newError(http.StatusForbidden, "DENIED", "publishing it: "+p.refusal.Error())
+		}
 		errs := []error{s.ensureRepo(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish)}
 		if publish && !p.awaited && p.document.Subject != nil {
 			errs = append(errs, save(tx, pendingKey(p.name, "@"+p.document.Subject.Digest.String()), pendingRecord{Digest: p.digest, Since: s.now().UTC()}))

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -113,6 +114,7 @@ func (f *file) skip(line int, format string, args ...any) {
 var (
 	comment   = lazyregexp.New(`(^|\s)#.*`)
 	pasted    = lazyregexp.New("(?m)^(```|[ \t]*// ).*")
+	linkLabel = lazyregexp.New(`^[> ]*(\[[^]]*\])?`)
 	knownKey  = lazyregexp.New(`(?m)^[ \t]*(kind|services):(\s|$)|"(kind|services)":`)
 	yamlStart = lazyregexp.New(`^(---|%YAML|-(\s|$)|\{|\[(\s|["'{\]a-z]|$)|\S+\s*:(\s|$))`)
 )
@@ -132,10 +134,16 @@ func withoutComment(line string) string {
 func isYAML(text string) bool {
 	for line := range strings.Lines(text) {
 		if line = withoutComment(line); line != "" {
-			return yamlStart().MatchString(line) || knownKey().MatchString(text)
+			return (yamlStart().MatchString(line) && !isLink(line)) || knownKey().MatchString(text)
 		}
 	}
 	return false
+}
+
+// isLink reports whether line begins with a magnet link, which may be quoted or have a Markdown label.
+func isLink(line string) bool {
+	first, _, _ := strings.Cut(linkLabel().ReplaceAllString(line, ""), " ")
+	return !strings.HasPrefix(first, "{") && strings.Contains(first, ":") && metainfo.IsMagnet(first)
 }
 
 func (f *file) list(text string) {
@@ -155,7 +163,7 @@ func (f *file) listLine(line int, text string) {
 		return
 	}
 	names := typed.List(expanded)
-	if link := typed.Word(expanded); strings.HasPrefix(link, "magnet:") {
+	if link := typed.Word(expanded); isLink(link) {
 		names = []string{link} // it may contain commas
 	}
 	if len(names) > 1 && slices.ContainsFunc(names, func(s string) bool { return !strings.ContainsAny(s, ":/") }) {

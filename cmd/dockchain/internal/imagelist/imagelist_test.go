@@ -208,3 +208,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestWrappedLinkIsOneImage(t *testing.T) {
+	t.Parallel()
+	const link = "magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567&dn=a,b"
+	for _, line := range []string{link, "[my app](" + link + ")", "`" + link + "`", "<" + link + ">", "> " + link} {
+		if r := parse(line + "\napp:1\n"); len(r.Images) != 2 || !strings.Contains(r.Images[0].Name, link) {
+			t.Errorf("%s: got %s", line, summary(r))
+		}
+	}
+}

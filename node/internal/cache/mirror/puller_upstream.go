@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Upstream is a client for third-party registries.
@@ -27,7 +28,7 @@ type Upstream interface {
 // not an author's name.
 func (p *Puller) IsThirdParty(name string) bool {
 	first, _, ok := strings.Cut(name, "/")
-	if !ok || !upstream.IsHost(first) || strings.HasPrefix(strings.ToLower(name), "magnet:") {
+	if !ok || !upstream.IsHost(first) || metainfo.IsMagnet(name) {
 		return false
 	}
 	owner, _ := p.deps.Catalog.OwnerOf(first)

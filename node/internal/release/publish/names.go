@@ -64,6 +64,10 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	if author != p.deps.Me.ID {
 		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
 	}
+	isAlias := ref.Author != authorlog.SelfAuthor && ref.Author != string(author)
+	if isAlias && strings.HasPrefix(ref.Repo, authorlog.SelfAuthor+"/") { // NETWORK/me/NAME must stay private
+		return ref, fmt.Errorf("%w: this node does not take part in %.64q", errdefs.ErrNoNetwork, ref.Author)
+	}
 	ref.Author = authorlog.SelfAuthor
 	return ref, nil
 }

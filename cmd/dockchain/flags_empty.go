@@ -1,0 +1,103 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// A script passes an empty value when its variable or secret is missing. Mostly that selects the default. This file
+// has the exceptions, where the default reaches more people than a real value would.
+
+const invitationEnv = "DOCKCHAIN_INVITATION"
+
+// emptyFlag returns the first of the named flags that was given an empty value, as "--name", or "".
+func emptyFlag(cmd *cobra.Command, names ...string) string {
+	for _, name := range names {
+		f := cmd.Flags().Lookup(name)
+		if f == nil || !f.Changed {
+			continue
+		}
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		if slices.ContainsFunc(values, isEmptyValue) {
+			return "--" + name
+		}
+	}
+	return ""
+}
+
+func isEmptyValue(s string) bool { return typed.Word(s) == "" }
+
+func (g *global) isEnvEmpty(name string) bool {
+	value, isSet := g.env(name)
+	return isSet && isEmptyValue(value)
+}
+
+// readEmptyFlags rejects the flags that need a value, and sets g.emptyAudienceFlag. It must run before defaults
+// replace empty values.
+func (g *global) readEmptyFlags(cmd *cobra.Command) error {
+	g.command = g.commands[cmd]
+	if flag := cmp.Or(emptyFlag(cmd, "propose"), emptyFlag(cmd, g.command.nonEmptyFlags...)); flag != "" {
+		return fmt.Errorf("%s is empty: give it a value, or leave it out", flag)
+	}
+	g.emptyAudienceFlag = emptyFlag(cmd, "network", "invitation", "home")
+	if g.command.offersImages {
+		g.emptyAudienceFlag = cmp.Or(g.emptyAudienceFlag, emptyFlag(cmd, "as"))
+	}
+	return nil
+}
+
+// checkEmptyValues returns an error if a is an open network that an empty value may have chosen.
+func (g *global) checkEmptyValues(a audience) error {
+	c := g.command
+	isNamed := g.networkFlag != "" || g.ciKey != ""
+	if a.private || isNamed || !c.signs.confirmsAudience() || c.changesKeys || c.revokes {
+		return nil
+	}
+	cause := g.emptyAudienceFlag // no setting overrides it, because a real value would outrank the setting
+	if c.offersImages && g.isEnvEmpty(invitationEnv) && !g.isNamedBySetting(a.network) {
+		cause = cmp.Or(cause, invitationEnv)
+	}
+	if cause != "" {
+		return &nameError{
+			&usageError{err: fmt.Errorf("%s is empty, so this would reach %s", cause, a)},
+			"give it a value, or choose that audience with --network " + a.network,
+		}
+	}
+	for _, name := range []string{"DOCKCHAIN_HOME", "DOCKCHAIN_NETWORK"} {
+		if c.offersImages && g.isEnvEmpty(name) {
+			g.warn("%s is empty, and is ignored", name)
+		}
+	}
+	return nil
+}
+
+// isNamedBySetting reports whether the setting default_network or network names this network.
+func (g *global) isNamedBySetting(network string) bool {
+	name, _ := g.env("DOCKCHAIN_NETWORK")
+	if name == "" && g.file.Network != nil {
+		name = *g.file.Network
+	}
+	return g.defaultNetwork() == network || strings.EqualFold(typed.Word(name), network)
+}
+
+// emptySetting returns node.Config.EmptySetting for a node that starts with cfg.
+func (g *global) emptySetting(cfg node.Config) string {
+	switch {
+	case cfg.Network != "" || g.ciKey != "":
+		return ""
+	case cfg.Invitation == "" && g.isEnvEmpty(invitationEnv):
+		return invitationEnv
+	}
+	return g.emptyAudienceFlag
+}

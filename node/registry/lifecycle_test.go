@@ -102,6 +102,21 @@ func TestEvents(t *testing.T) {
 }
 
 // With publish-on-push, each push is published exactly once, despite failures and restarts.
+func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, func(c *Config) { c.PublishRefusal = errors.New("--invitation was empty") })
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	img := makeImage(t, "layer")
+	f.push("me/other", "1", img)
+	f.push("me/app", img.digest.String(), img)
+	f.want(f.do("PUT", "/v2/me/app/manifests/1", img.manifest, "Content-Type", img.mediaType), 403)
+	if w := f.waiting(); len(w) != 0 {
+		t.Errorf("waiting: %+v", w)
+	}
+}
+
 func TestPublishOnPush(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -54,6 +54,10 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	if ref.Digest != "" {
 		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
 	}
+	isOwn := ref.Author == authorlog.SelfAuthor || ref.Author == string(p.deps.Me.ID)
+	if !isOwn && strings.HasPrefix(ref.Repo, authorlog.SelfAuthor+"/") { // NETWORK/me/NAME, even if an alias matches
+		return ref, fmt.Errorf("%w: %.64q, so nothing was published", errdefs.ErrNoNetwork, ref.Author)
+	}
 	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
 		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
@@ -63,10 +67,6 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	}
 	if author != p.deps.Me.ID {
 		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
-	}
-	isAlias := ref.Author != authorlog.SelfAuthor && ref.Author != string(author)
-	if isAlias && strings.HasPrefix(ref.Repo, authorlog.SelfAuthor+"/") { // NETWORK/me/NAME must stay private
-		return ref, fmt.Errorf("%w: this node does not take part in %.64q", errdefs.ErrNoNetwork, ref.Author)
 	}
 	ref.Author = authorlog.SelfAuthor
 	return ref, nil

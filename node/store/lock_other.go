@@ -19,3 +19,5 @@ func (*dirLock) isStamped() bool { return false }
 func (*dirLock) sync() error { return nil }
 
 func (*dirLock) wasAbandoned() bool { return false }
+
+func (*dirLock) wasCopiedOpen() bool { return false }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/durable"
@@ -28,6 +29,9 @@ const (
 	// lockStamp is the second line. Programs that do not maintain the pureCacheFile truncate the lock file before they
 	// write a record, and so remove the stamp.
 	lockStamp = "maintains pure-cache\n"
+	// identitySize is the length of the third line. While the database is open, it has the pid and the lock file's own
+	// fileIdentity. Older programs may leave the line as it is, so it counts only if both pids agree.
+	identitySize = 64
 )
 
 // locks is true because lockDir excludes other processes on this platform.
@@ -51,14 +55,15 @@ func lockDir(dir string) (*dirLock, error) {
 // writePID writes this process's pid to the lock file, for LockedError. Taking the lock alone writes nothing.
 func (l *dirLock) writePID() error {
 	l.wrotePID = true
-	if err := l.write(strconv.Itoa(os.Getpid())); err != nil {
+	if err := l.write(strconv.Itoa(os.Getpid()), fileIdentity(l.f)); err != nil {
 		return fmt.Errorf("writing lock: %w", err)
 	}
 	return nil
 }
 
-func (l *dirLock) write(pid string) error {
-	_, err := l.f.WriteAt(fmt.Appendf(nil, "%-*s\n%s", pidSize-1, pid, lockStamp), 0)
+func (l *dirLock) write(pid, identity string) error {
+	lines := fmt.Appendf(nil, "%-*s\n%s%-*s\n", pidSize-1, pid, lockStamp, identitySize-1, pid+" "+identity)
+	_, err := l.f.WriteAt(lines, 0)
 	return err
 }
 
@@ -71,6 +76,16 @@ func (l *dirLock) isStamped() bool {
 
 // wasAbandoned reports whether the last process ended, or was copied, with the database open. Call it before writePID.
 func (l *dirLock) wasAbandoned() bool { return readPID(l.f) != 0 }
+
+// wasCopiedOpen reports whether the lock file is known to be a copy of one that was not released. Call it before
+// writePID.
+func (l *dirLock) wasCopiedOpen() bool {
+	b := make([]byte, identitySize)
+	n, _ := l.f.ReadAt(b, int64(pidSize+len(lockStamp)))
+	original, ok := strings.CutPrefix(strings.TrimSpace(string(b[:n])), strconv.Itoa(readPID(l.f))+" ")
+	current := fileIdentity(l.f)
+	return ok && n == identitySize && current != "" && current != original
+}
 
 func (l *dirLock) sync() error { return durable.Sync(l.f) }
 
@@ -88,7 +103,7 @@ func readPID(f *os.File) int {
 // has a copy of the descriptor, and would hold the lock until it execs.
 func (l *dirLock) release() error {
 	if l.wrotePID {
-		_ = l.write("") // the pid is advisory, and the disk may be full
+		_ = l.write("", "") // the pid is advisory, and the disk may be full
 	}
 	if err := errors.Join(syscall.Flock(int(l.f.Fd()), syscall.LOCK_UN), l.f.Close()); err != nil {
 		return fmt.Errorf("releasing lock: %w", err)

@@ -59,6 +59,7 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 	if err := cmp.Or(datadir.CheckComplete(cfg.Home), datadir.CheckLinks(cfg.Home)); err != nil {
 		return r, err
 	}
+	wasEmpty := healing.In(cfg.Home, log).CheckMounted() != nil
 	if err := store.Repair(cfg.dbDir(), log); err != nil {
 		return r, err
 	}
@@ -72,7 +73,7 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 		}
 		return n.healing().AcceptDoubts()
 	})
-	r.Repaired = lost.Stage == loss.Found
+	r.Repaired = wasEmpty || lost.Stage == loss.Found
 	return r, err
 }
 

@@ -76,7 +76,11 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 // checkOffer returns an error unless o would be kept. After [errdefs.ErrNotFollowed], a signer holds a signature back
 // until its image follows. So it gets another error where no image can follow.
 func (s *serverSession) checkOffer(ctx context.Context, o Offer) error {
-	_, refusal := s.checkKept(ctx, o.Repo+":"+o.Tag)
+	names := append([]string{o.Repo + ":" + o.Tag}, o.Also...)
+	var refusal error
+	for n := 1; n <= min(len(names), MaxBatch) && refusal == nil; n++ { // as append will, but before any eviction
+		_, refusal = s.checkKept(ctx, names[:n]...)
+	}
 	if !o.lacksSubject(refusal) {
 		return refusal
 	}

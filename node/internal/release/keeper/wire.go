@@ -75,6 +75,8 @@ type Offer struct {
 	Tag    string             `json:"tag"`
 	Images []image.Descriptor `json:"images"` // their roots
 	Blobs  []image.Descriptor `json:"blobs"`  // all blobs of the images, and documents such as a README
+	// Also has the further names to be signed, as REPO:TAG. Older signers send none, and older keepers ignore them.
+	Also []string `json:"also,omitempty"`
 }
 
 type match struct {

@@ -79,6 +79,17 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
+// offerNames lets the keeper refuse any new name of the image root before it makes room for the next upload.
+func (pub *publication) offerNames(ctx context.Context, root digest.Digest) {
+	for _, ref := range pub.refs[1:] {
+		e, _ := pub.publisher.validRelease(ctx, ref) // in doubt, the name is new
+		isNew := e == nil || e.Release.Image.Digest != root
+		if isNew && !image.IsBesideTag(ref.Tag) {
+			pub.unsent.Also = append(pub.unsent.Also, ref.Repo+":"+ref.Tag)
+		}
+	}
+}
+
 // addImageOf lets the next upload send the stored image of r, under r's name.
 func (pub *publication) addImageOf(ctx context.Context, r *ledger.Release) error {
 	pub.lease.AddImage(r.Image.Digest)

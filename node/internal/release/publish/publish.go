@@ -129,6 +129,7 @@ func (p *Publisher) addNames(
 func (p *Publisher) prepare(
 	ctx context.Context, pub *publication, img *image.Image, isProposed bool,
 ) (d *seed.DerivedTorrents, _ error) {
+	pub.offerNames(ctx, img.Root.Digest)
 	if signed, err := pub.promote(ctx, img); err != nil || signed != nil {
 		return signed, err
 	}

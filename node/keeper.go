@@ -115,6 +115,26 @@ func (n *Node) keeperStatus(ctx context.Context) (*views.KeeperStatus, error) {
 	return &s, err
 }
 
+// keptReleases returns nothing unless the node is a keeper.
+func (n *Node) keptReleases(ctx context.Context) ([]string, error) {
+	if !n.keeperState().IsKeeper() {
+		return nil, nil
+	}
+	return n.services.Pinner.KeptReleases(ctx)
+}
+
+// unpublishedPushes returns nothing unless the node is a job's. Any other node keeps its pushes.
+func (n *Node) unpublishedPushes(ctx context.Context) ([]string, error) {
+	if n.ciKey == nil {
+		return nil, nil
+	}
+	released, err := n.services.Publisher.Contents(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return n.registry.Unpublished(released)
+}
+
 // keeperNetwork implements keeper.Network.
 type keeperNetwork struct {
 	*p2p.Host

@@ -98,6 +98,8 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Restored:     s.Signer.Restoration,
 		Sync:         s.Publisher.Sync,
 		ViaKeeper:    keeperAPI{s, n.registry},
+		KeptReleases: n.keptReleases,
+		Unpublished:  n.unpublishedPushes,
 		Backups:      n,
 		LostBlobs:    n.missingBlobs,
 		Stop:         n.stopSignal.stopper(n.online),

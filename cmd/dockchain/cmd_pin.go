@@ -119,7 +119,8 @@ func newUnpinCommand(g *global) command {
 		Use:   "unpin TARGET...",
 		Short: "Unpin images, or stop following repositories",
 		Long: `Unpin images, by the name you pinned, by digest or by magnet link, or stop following a repository.
-The images stay until their space is needed (dockchain gc).`,
+The images stay until their space is needed (dockchain gc). A keeper names the current releases that
+it no longer keeps, and the command that keeps them. With -o name, it prints only their names.`,
 		Example: `  dockchain unpin alice/app:1.0
   dockchain unpin alice/app
   dockchain unpin 'alice/*'`,
@@ -221,8 +222,37 @@ func runUnpin(ctx context.Context, g *global, targets []string) error {
 		return err
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		return g.forEach(targets, "unpinning", func(target string) error { return withListHint("dockchain pin ls", c.Unpin(ctx, target)) })
+		kept, _ := c.KeptReleases(ctx) // an older node cannot tell
+		err := g.forEach(targets, "unpinning", func(target string) error {
+			return withListHint("dockchain pin ls", c.Unpin(ctx, target))
+		})
+		if len(kept) > 0 {
+			return errors.Join(err, printNoLongerKept(ctx, g, c, kept))
+		}
+		return err
 	})
+}
+
+// printNoLongerKept names the releases that a keeper kept before, and may now delete.
+func printNoLongerKept(ctx context.Context, g *global, c *api.Client, before []string) error {
+	after, err := c.KeptReleases(ctx)
+	if err != nil {
+		g.ui.note("Cannot tell which releases this keeper still keeps: %v", err)
+		return nil
+	}
+	dropped := slices.DeleteFunc(before, func(ref string) bool {
+		_, isKept := slices.BinarySearch(after, ref)
+		return isKept
+	})
+	if g.ui.format == formatName {
+		return g.ui.print(view{names: dropped})
+	}
+	if len(dropped) > 0 {
+		g.ui.note("No rule keeps %s any more, and this keeper may have the only copy. To prevent eviction, run:",
+			plural(len(dropped), "current release"))
+		g.ui.noteCommand(g.commandLine("pin " + strings.Join(dropped, " ") + g.networkArgs()))
+	}
+	return nil
 }
 
 func runPinList(ctx context.Context, g *global) error {

@@ -20,7 +20,8 @@ func newStopCommand(g *global) command {
 		SuggestFor: []string{"down", "shutdown"},
 		Short:      "Stop the running node",
 		Long: `Stop the node that runs with this data directory, and wait until it has ended. If none
-runs, there is nothing to do, and the exit code is 0. Pushes that still wait to be published are named.`,
+runs, there is nothing to do, and the exit code is 0. Pushes that still wait to be published are named.
+In a job, so are all pushes that no published image contains or has attached.`,
 		Example: `  dockchain run --detach
   dockchain stop`,
 		Args: cobra.NoArgs,
@@ -40,9 +41,7 @@ func runStop(ctx context.Context, g *global) error {
 		return errStopService
 	}
 	err := g.withNode(ctx, func(c *api.Client) error {
-		if names := unpublishedPushes(ctx, c); len(names) > 0 {
-			g.ui.note("Not published until the node runs again: %s", strings.Join(names, ", "))
-		}
+		noteUnpublished(ctx, g.ui, c)
 		return c.Stop(ctx)
 	})
 	res := stopResult{Home: g.home, Stopped: err == nil}
@@ -56,31 +55,47 @@ func runStop(ctx context.Context, g *global) error {
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
 }
 
-// unpublishedPushes returns the names in the publish queues of all networks. No error may keep a node from stopping.
-func unpublishedPushes(ctx context.Context, c *api.Client) (names []string) {
+// noteUnpublished names the unpublished pushes of all networks. No error may keep a node from stopping.
+func noteUnpublished(ctx context.Context, u *ui, c *api.Client) {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
+	var queued, left []string
 	networks, _ := c.Networks(ctx)
 	for i, network := range networks {
 		in, prefix := c.In(""), ""
 		if i > 0 {
 			in, prefix = c.In(network.Name), network.Name+"/"
 		}
-		repos, _ := in.Repos(ctx)
-		for _, listed := range repos {
-			if listed.Waiting == 0 {
-				continue
+		queued = append(queued, queuedPushes(ctx, in, prefix)...)
+		refs, _ := in.Unpublished(ctx)
+		for _, ref := range refs {
+			left = append(left, prefix+ref)
+		}
+	}
+	if len(queued) > 0 {
+		u.note("Not published until the node runs again: %s", strings.Join(queued, ", "))
+	}
+	if len(left) > 0 {
+		u.note("Pushed but not published, so other jobs cannot get them: %s", strings.Join(left, ", "))
+	}
+}
+
+// queuedPushes returns the names in the publish queue of one network.
+func queuedPushes(ctx context.Context, c *api.Client, prefix string) (names []string) {
+	repos, _ := c.Repos(ctx)
+	for _, listed := range repos {
+		if listed.Waiting == 0 {
+			continue
+		}
+		repo, _ := c.Repo(ctx, listed.Name)
+		for _, t := range repo.Tags {
+			if t.Waiting {
+				names = append(names, prefix+repo.Name+":"+t.Tag)
+				repo.Waiting--
 			}
-			repo, _ := in.Repo(ctx, listed.Name)
-			for _, t := range repo.Tags {
-				if t.Waiting {
-					names = append(names, prefix+repo.Name+":"+t.Tag)
-					repo.Waiting--
-				}
-			}
-			if repo.Waiting > 0 {
-				names = append(names, "signatures or SBOMs in "+prefix+repo.Name)
-			}
+		}
+		if repo.Waiting > 0 {
+			names = append(names, "signatures or SBOMs in "+prefix+repo.Name)
 		}
 	}
 	return names

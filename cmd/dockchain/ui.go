@@ -203,6 +203,12 @@ func (u *ui) note(format string, args ...any) {
 	u.printMarked("", tonePlain, fmt.Sprintf(format, args...))
 }
 
+// noteCommand prints a command on stderr. It is never wrapped, so that it can be copied.
+func (u *ui) noteCommand(line string) {
+	u.stopSpinner()
+	fmt.Fprintln(u.err, "  "+sanitize(line))
+}
+
 // printMarked prints mark in the colour t, followed by text, on stderr. It wraps long lines on a terminal.
 func (u *ui) printMarked(mark string, t tone, text string) {
 	u.stopSpinner()

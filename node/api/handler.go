@@ -92,6 +92,9 @@ type Options struct {
 	Events     http.Handler // receives registry notifications and limits their size; nil: /events is not found
 
 	LostBlobs func(context.Context) (LostBlobs, error) // serves /api/v1/lost-blobs; if nil, that route returns 404
+
+	// KeptReleases and Unpublished answer the methods of [Client] with those names. Both may be nil.
+	KeptReleases, Unpublished func(context.Context) ([]string, error)
 }
 
 // Check is a readiness check. If Warning is set, a failure shows in /readyz?verbose but does not make the node

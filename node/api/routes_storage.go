@@ -47,6 +47,11 @@ func storageRouteDocs() []Route {
 			Answer: Pins{},
 		},
 		{
+			Pattern: "GET /api/v1/kept-releases",
+			Does:    "Lists the current releases that a keeper's rules and pins keep. Other nodes list none.",
+			Answer:  refsResponse{},
+		},
+		{
 			Pattern: "POST /api/v1/pins",
 			Does:    "Pins an image, and fetches it if necessary.",
 			Body:    PinRequest{},
@@ -111,6 +116,11 @@ func storageRouteDocs() []Route {
 
 func registryRouteDocs() []Route {
 	return []Route{
+		{
+			Pattern: "GET /api/v1/unpublished",
+			Does:    "Lists the pushes that no release contains, if the node has a key for CI.",
+			Answer:  refsResponse{},
+		},
 		{
 			Pattern: "GET /api/v1/repositories",
 			Does:    "Lists the repositories pushed to this node, without tags.",

@@ -78,6 +78,7 @@ func TestPublishFromCI(t *testing.T) {
 	job.run("dockchain publish app --as me/app:4")
 
 	tut.step("7. Keep pull requests apart")
+	wantOutput(t, server.run("dockchain pin ls"), "alice/app:3")
 	job.run("dockchain publish me/app:4 --as me/app:v4 --as me/app:latest --as me/app:pr-1")
 }
 

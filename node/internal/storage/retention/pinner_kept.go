@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -74,4 +75,46 @@ func (pn *Pinner) KeptBytes() (byAuthor map[ledger.AuthorID]int64, total int64) 
 		}
 	}
 	return byAuthor, total
+}
+
+// KeptReleases returns the current releases of other authors that a rule or pin keeps, as AUTHOR/REPO:TAG.
+func (pn *Pinner) KeptReleases(ctx context.Context) (names []string, _ error) {
+	reasons, err := pn.reasonsByAuthor()
+	if err != nil {
+		return nil, err
+	}
+	delete(reasons, pn.deps.Me) // they need no rule
+	for author, f := range reasons {
+		if f, err = pn.completeFacts(ctx, author, f); err != nil {
+			return nil, err
+		}
+		for _, r := range keptReleases(f) {
+			names = append(names, pn.deps.Catalog.RefOf(author, r.repo, r.tag))
+		}
+	}
+	return compacted(names), nil
+}
+
+// keptReleases implements [Pinner.KeptReleases]. A rule for another tag of the same image does not count, because that
+// tag may move. Signatures are listed only in repositories without images.
+func keptReleases(f wantedFacts) (kept []release) {
+	isNamed, isPinned, hasImages := map[string]bool{}, map[digest.Digest]bool{}, map[string]bool{}
+	for _, w := range wantedImages(f) {
+		switch {
+		case w.rule.key != "":
+			isNamed[w.name()] = true
+		case w.pin != nil && w.pin.Follows == "":
+			isPinned[w.digest] = true
+		}
+	}
+	for _, r := range f.releases {
+		hasImages[r.repo] = hasImages[r.repo] || !image.IsBesideTag(r.tag)
+	}
+	for _, h := range tagHistories(f.releases) {
+		r := h[0]
+		if (isNamed[r.name()] || isPinned[r.digest]) && (!image.IsBesideTag(r.tag) || !hasImages[r.repo]) {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }

@@ -172,6 +172,7 @@ func (m *Member) Kill() {
 	m.Host.Reset()
 	m.shutDown()
 	m.Host.Reset()
+	m.w.must(moveLocks(home, saved))
 	m.w.must(errors.Join(os.RemoveAll(home), os.Rename(saved, home)))
 }
 

@@ -52,3 +52,20 @@ func copySparse(from, to string, info fs.FileInfo) (err error) {
 		}
 	}
 }
+
+// moveLocks moves the lock files of home into its snapshot, with the snapshot's content. A kill keeps their inodes, by
+// which a node tells it from a copy.
+func moveLocks(home, saved string) error {
+	further, _ := fs.Glob(os.DirFS(saved), "networks/*/db/lock") // the pattern is valid
+	for _, name := range append(further, "db/lock") {
+		original, copied := filepath.Join(home, name), filepath.Join(saved, name)
+		b, err := os.ReadFile(copied)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(os.WriteFile(original, b, 0o600), os.Rename(original, copied)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -132,7 +132,7 @@ func (n *Node) unpublishedPushes(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.registry.Unpublished(released)
+	return n.registry.Unpublished(ctx, released)
 }
 
 // keeperNetwork implements keeper.Network.

@@ -2,22 +2,24 @@ package registry
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // Unpublished returns the pushes that no release contains, as NAME:TAG or else NAME@DIGEST. An index stands for its
 // untagged manifests.
-func (r *Registry) Unpublished(released publish.Contents) (all []string, _ error) {
+func (r *Registry) Unpublished(ctx context.Context, released publish.Contents) (all []string, _ error) {
 	err := r.repositories.bucket.View(func(tx kv.Txn) error {
 		for name := range tx.Each(repoKey(""), "") {
-			refs, err := r.unpublishedIn(tx, name, released)
+			refs, err := r.unpublishedIn(ctx, tx, name, released)
 			if err != nil {
 				return err
 			}
@@ -28,7 +30,9 @@ func (r *Registry) Unpublished(released publish.Contents) (all []string, _ error
 	return all, err
 }
 
-func (r *Registry) unpublishedIn(tx kv.Txn, name string, released publish.Contents) (refs []string, _ error) {
+func (r *Registry) unpublishedIn(
+	ctx context.Context, tx kv.Txn, name string, released publish.Contents,
+) (refs []string, _ error) {
 	isCovered := map[digest.Digest]bool{} // by a tag or an index
 	for tag := range tx.Each(tagKey(name, ""), "") {
 		var t tagRecord
@@ -53,7 +57,7 @@ func (r *Registry) unpublishedIn(tx kv.Txn, name string, released publish.Conten
 		if _, err := load(tx, manifestKey(name, m.digest), &m.manifestRecord); err != nil {
 			return nil, err
 		}
-		doc := r.documentOrEmpty(m)
+		doc := r.documentOrEmpty(ctx, name, m)
 		for _, child := range doc.Manifests {
 			isCovered[child.Digest] = true
 		}
@@ -70,8 +74,10 @@ func (r *Registry) unpublishedIn(tx kv.Txn, name string, released publish.Conten
 }
 
 // documentOrEmpty returns the content of m, or an empty document if that cannot be read.
-func (r *Registry) documentOrEmpty(m manifestInfo) *image.Document {
-	b, _ := readDocument(m, func() (io.ReadCloser, error) { return r.Blobs.Open(m.digest) })
+func (r *Registry) documentOrEmpty(ctx context.Context, name string, m manifestInfo) *image.Document {
+	b, _ := readDocument(m, func() (io.ReadCloser, error) {
+		return r.pushed.Open(ctx, access.As(access.Local), name, m.digest)
+	})
 	doc, _ := image.Parse(m.MediaType, b)
 	return cmp.Or(doc, &image.Document{})
 }

@@ -181,6 +181,9 @@ func refFromSource(source string) string {
 	if host, rest, ok := strings.Cut(repo, "/"); ok && (strings.ContainsAny(host, ".:") || host == "localhost") {
 		repo = rest
 	}
+	if first, rest, _ := strings.Cut(repo, "/"); first != "me" && strings.HasPrefix(rest, "me/") {
+		return "" // NETWORK/me/NAME is private, and must not become a name in another network
+	}
 	repo = strings.TrimPrefix(strings.TrimPrefix(repo, "library/"), "me/")
 	return ownRef(repo, tag)
 }

@@ -296,7 +296,11 @@ func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	if req.As == "" && len(req.AlsoAs) == 0 {
 		isOwnDigest := strings.HasPrefix(source, "me/") && strings.Contains(source, "@") // it must not move latest
 		if req.As = refFromSource(source); req.As == "" || isOwnDigest {
-			err = &usageError{err: fmt.Errorf("%s has no name: choose one with --as me/NAME:TAG", source), command: "dockchain publish"}
+			text := "%s has no name: choose one with --as me/NAME:TAG"
+			if strings.Contains(source, "/me/") {
+				text = "%s may be meant for a private network: choose with --as NETWORK/me/NAME:TAG"
+			}
+			err = &usageError{err: fmt.Errorf(text, source), command: "dockchain publish"}
 		}
 	}
 	return req, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -19,7 +20,7 @@ var errAtRisk = errors.New("not ready for an outage")
 func runForecast(cmd *cobra.Command, g *global, files imageFiles) error {
 	run := func(images []namedImage) error {
 		return g.withNode(cmd.Context(), func(c *api.Client) error {
-			f, err := forecastOf(cmd.Context(), c, images)
+			f, err := forecastOf(cmd.Context(), c, g.withoutOwnRegistry(cmd.Context(), c, images))
 			if err != nil {
 				return fmt.Errorf("checking the images: %w", err)
 			}
@@ -30,6 +31,36 @@ func runForecast(cmd *cobra.Command, g *global, files imageFiles) error {
 		return run(nil)
 	}
 	return g.withImages(cmd, nil, files, run)
+}
+
+// withoutOwnRegistry replaces names such as localhost:5000/alice/app by those that the node serves under them.
+func (g *global) withoutOwnRegistry(ctx context.Context, c *api.Client, images []namedImage) []namedImage {
+	if images == nil {
+		return nil
+	}
+	status, _ := c.In("").Status(ctx) // the forecast reports a failing node
+	networks := g.networks(ctx)
+	for i, img := range images {
+		host, name, _ := strings.Cut(img.name, "/")
+		if !endpoint.Same(host, status.Addresses.Registry) {
+			continue
+		}
+		img.name, img.network = name, ""
+		first, rest, _ := strings.Cut(name, "/")
+		if slices.ContainsFunc(networks, func(n api.Network) bool { return n.Private && n.Name == first }) {
+			img.name, img.network = rest, first
+		}
+		owner, _, hasOwner := strings.Cut(img.name, "/")
+		if !hasOwner {
+			continue // it was only pushed
+		}
+		if strings.Contains(owner, ".") {
+			images[i] = img
+		} else if _, err := c.In(img.network).Author(ctx, owner); err == nil {
+			images[i] = img
+		}
+	}
+	return images
 }
 
 // forecastOf sends one request for each network and platform. Without images, it asks about those of the last week.

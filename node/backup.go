@@ -25,6 +25,9 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if lost.Fillable().IsEmpty() { // no restore proves that it has filled every gap
 		lost.At = time.Time{}
 	}
+	if images && lost.At.IsZero() {
+		lost.At = datadir.ImagesLostAt(n.cfg.Home)
+	}
 	if err := n.shareLog(ctx); err != nil {
 		return fmt.Errorf("sending the author's log to peers: %w", err)
 	}

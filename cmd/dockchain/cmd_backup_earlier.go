@@ -74,7 +74,7 @@ func (g *global) lostBlobsFix() string {
 		command = "sudo " + command
 	}
 	return "stop the node, and take them from an earlier backup made with --images: " + command +
-		". Or push, publish or fetch these images again, or remove them"
+		". Or push, publish or fetch these images again, or remove them; dockchain gc --untagged removes pushes without a tag"
 }
 
 // keepBackupFromBefore renames file if it is older than a loss, so that a nightly backup does not replace it.
@@ -86,6 +86,6 @@ func (g *global) keepBackupFromBefore(lostAt time.Time, file string) error {
 	if _, err := os.Lstat(kept); err == nil {
 		return nil // the file server's clock is behind
 	}
-	g.warn("a repair has lost records that only the previous backup has; it is now %s", kept)
+	g.warn("a repair or restore has left gaps that only the previous backup may fill; it is now %s", kept)
 	return os.Rename(file, kept)
 }

@@ -39,7 +39,7 @@ type About struct {
 	KeeperUsed bool `json:"keeper_used,omitempty"`
 	// KeptImages is the number of images that a keeper keeps for others, whether the backup has them or not.
 	KeptImages int `json:"kept_images,omitempty"`
-	// LostAt is the time of a repair whose gaps only an earlier backup can fill, if there was one.
+	// LostAt is the time of a repair or restore whose gaps only an earlier backup can fill, if there was one.
 	LostAt time.Time `json:"lost_at,omitzero"`
 	// Unclaimed reports whether the node keeps blobs whose records it has lost.
 	Unclaimed bool `json:"unclaimed,omitempty"`

@@ -36,6 +36,24 @@ func (x *team) clone(m *world.Member) *world.Member {
 	return clone
 }
 
+func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		earlier := x.publish(x.laptop, "app:1", x.image(5000))
+		x.publish(x.laptop, "app:1", x.image(6000))
+		x.laptop.Stop()
+		for d, size := range earlier.Blobs {
+			if size == 5000 {
+				x.server.Corrupt(d)
+			}
+		}
+		x.backUp()
+		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 1 {
+			t.Errorf("lost are %+v, %v", lost, err)
+		}
+	})
+}
+
 func TestRestoredKeeperWaitsForConfirmation(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)

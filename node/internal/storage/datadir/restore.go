@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
@@ -98,6 +99,11 @@ func Restore(
 			return s, err
 		}
 	}
+	if !s.Images {
+		if err := durable.Write(filepath.Join(part, withoutImagesFile), nil, 0o600); err != nil {
+			return s, err
+		}
+	}
 	if s.Unclaimed {
 		if err := keepAllContent(part, log); err != nil {
 			return s, fmt.Errorf("listing the files whose records may be lost: %w", err)
@@ -120,6 +126,18 @@ func Restore(
 		return s, fmt.Errorf("changing the files' owner to that of %s: %w", home, err)
 	}
 	return s, moveUp(part, home)
+}
+
+// withoutImagesFile marks a directory that was restored from a backup without images.
+const withoutImagesFile = "restored-without-images"
+
+// ImagesLostAt returns when home was restored from a backup without images, or the zero time.
+func ImagesLostAt(home string) time.Time {
+	info, err := os.Stat(filepath.Join(home, withoutImagesFile))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime().UTC()
 }
 
 func keepAllContent(home string, log *slog.Logger) error {

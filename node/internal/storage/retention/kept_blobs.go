@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// KeptBlobs returns the blobs of all images that once arrived and are exempt from eviction, stored or not. It maps each
-// blob for which match is true to the name of an image.
+// KeptBlobs returns the blobs of all images that once arrived and are exempt from eviction, or are replaced releases,
+// stored or not. It maps each blob for which match is true to the name of an image.
 func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error) {
 	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
@@ -25,11 +25,17 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 		}
 		records, subsets[hold.Record.Infohash] = append(records, hold.Record), files
 	}
-	if records, err = gc.Protected(ctx, records); err != nil {
+	protected, err := gc.Protected(ctx, records)
+	if err != nil {
 		return nil, err
 	}
+	isReplaced := map[string]bool{}
+	for _, w := range gc.deps.PinState.wanted.Load().replaced {
+		isReplaced[w.infohash.String()] = true
+	}
+	replaced := slices.DeleteFunc(records, func(rec store.Held) bool { return !isReplaced[rec.Infohash] })
 	found := map[digest.Digest]string{}
-	for _, rec := range records {
+	for _, rec := range slices.Concat(protected, replaced) {
 		files, isSubset := subsets[rec.Infohash]
 		if !isSubset {
 			files = gc.BlobsOf(rec)

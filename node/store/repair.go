@@ -56,7 +56,7 @@ func (s *Store) verifyOrRepair() error {
 		err = &damage.Error{Path: records, Cause: errors.New("its write-ahead log is missing")}
 	}
 	switch {
-	case errors.Is(err, fsck.ErrBehind), err == nil && s.mayLagOriginal():
+	case errors.Is(err, fsck.ErrBehind):
 		return s.acceptBehind()
 	case damage.In(err) == nil:
 		return err
@@ -82,9 +82,6 @@ func (s *Store) lacksLog() bool {
 	_, logs := s.disk.unflushed()
 	return logs == 0 && s.lock.wasAbandoned()
 }
-
-// mayLagOriginal reports whether the database is a copy of an open one, whose later writes would matter.
-func (s *Store) mayLagOriginal() bool { return !s.IsPureCache() && s.lock.wasCopiedOpen() }
 
 func (s *Store) acceptBehind() error {
 	previous, err := loss.Read(s.disk.dir)
@@ -120,7 +117,6 @@ func (s *Store) repair(write func(dir string) (loss.Loss, error)) error {
 	if err != nil {
 		return err
 	}
-	lost.IsBehind = lost.IsBehind || s.mayLagOriginal()
 	lost.Stage, lost.SetAside, lost.IsPureCache = loss.Found, s.newSetAsideName(), s.IsPureCache()
 	if err := errors.Join(lost.After(previous).Write(part), durable.SyncDir(part)); err != nil {
 		return err

@@ -43,7 +43,6 @@ func randomHistory(t *testing.T, r *rand.Rand) (dir string, model map[string]str
 		if round > 0 {
 			awaitFlush(s)
 			dir = damagetest.Copy(t, dir)
-			write(t, filepath.Join(dir, "lock"), "1\n") // as after a crash
 		}
 		succeed(t, s.Close())
 	}

@@ -48,6 +48,9 @@ func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 			}
 		}
 		x.backUp()
+		x.server.Restart()
+		time.Sleep(time.Hour)
+		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{}, nil))
 		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 1 {
 			t.Errorf("lost are %+v, %v", lost, err)
 		}

@@ -253,7 +253,8 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 		return err
 	}
 	u := storedImage{reason: why, refused: why == ownImage && gc.isRevoked(ctx, ih)}
-	if !u.isProtected() {
+	isReplaced := slices.ContainsFunc(gc.deps.PinState.wanted.Load().replaced, func(w wantedImage) bool { return w.infohash == ih })
+	if !u.isProtected() && !isReplaced { // a backup must be able to name the loss
 		s.stale = append(s.stale, rec)
 		return nil
 	}

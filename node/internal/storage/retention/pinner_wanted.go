@@ -103,6 +103,12 @@ func (pn *Pinner) completeFacts(ctx context.Context, author ledger.AuthorID, f w
 		return all
 	}
 	f.releases, err = pn.releases.of(ctx, author)
+	f.lost = map[metainfo.Infohash]bool{}
+	for _, r := range f.releases {
+		if pn.deps.Inventory.IsLost(r.infohash) {
+			f.lost[r.infohash] = true
+		}
+	}
 	return f, err
 }
 

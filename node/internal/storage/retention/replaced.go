@@ -20,7 +20,7 @@ func replacedImages(f wantedFacts, wanted []wantedImage) (replaced []wantedImage
 	for _, r := range slices.Backward(f.releases) { // an image is as old as its last release
 		i := slices.IndexFunc(f.rules, func(rule followRule) bool {
 			return !r.revoked && !seen[r.infohash] && rule.isPattern() && rule.keep == 0 && rule.matches(r.repo, r.tag) &&
-				f.isHere(r, rule.platforms)
+				(f.isHere(r, rule.platforms) || f.lost[r.infohash])
 		})
 		if i < 0 {
 			continue

@@ -27,6 +27,8 @@ func (r release) name() string { return r.repo + ":" + r.tag }
 
 // wantedFacts are the input of wantedImages, for one author.
 type wantedFacts struct {
+	lost map[metainfo.Infohash]bool // images that were complete, and have lost a file
+
 	releases []release // the author's log, oldest first
 	rules    []followRule
 	named    []wantedImage // pins and replicas, which name their image themselves

@@ -59,6 +59,9 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 	if err := cmp.Or(datadir.CheckComplete(cfg.Home), datadir.CheckLinks(cfg.Home)); err != nil {
 		return r, err
 	}
+	if err := healing.In(cfg.Home, log).GuardCopiedKeeper(); err != nil {
+		return r, err
+	}
 	wasEmpty := healing.In(cfg.Home, log).CheckMounted() != nil
 	if err := store.Repair(cfg.dbDir(), log); err != nil {
 		return r, err

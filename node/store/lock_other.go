@@ -20,4 +20,5 @@ func (*dirLock) sync() error { return nil }
 
 func (*dirLock) wasAbandoned() bool { return false }
 
-func (*dirLock) wasCopiedOpen() bool { return false }
+// WasCopiedOpen returns false, because this platform has no lock file.
+func WasCopiedOpen(string) bool { return false }

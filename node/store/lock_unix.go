@@ -77,13 +77,18 @@ func (l *dirLock) isStamped() bool {
 // wasAbandoned reports whether the last process ended, or was copied, with the database open. Call it before writePID.
 func (l *dirLock) wasAbandoned() bool { return readPID(l.f) != 0 }
 
-// wasCopiedOpen reports whether the lock file is known to be a copy of one that was not released. Call it before
-// writePID.
-func (l *dirLock) wasCopiedOpen() bool {
+// WasCopiedOpen reports whether the database in dir is known to be a copy of one that was not closed. Opening it
+// removes the evidence.
+func WasCopiedOpen(dir string) bool {
+	f, err := os.Open(filepath.Join(dir, "lock"))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
 	b := make([]byte, identitySize)
-	n, _ := l.f.ReadAt(b, int64(pidSize+len(lockStamp)))
-	original, ok := strings.CutPrefix(strings.TrimSpace(string(b[:n])), strconv.Itoa(readPID(l.f))+" ")
-	current := fileIdentity(l.f)
+	n, _ := f.ReadAt(b, int64(pidSize+len(lockStamp)))
+	original, ok := strings.CutPrefix(strings.TrimSpace(string(b[:n])), strconv.Itoa(readPID(f))+" ")
+	current := fileIdentity(f)
 	return ok && n == identitySize && current != "" && current != original
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // CheckMounted returns an error if the database's folder is empty, like a mount point without its disk, although the
@@ -22,6 +23,16 @@ func (d Dir) CheckMounted() error {
 		}
 	}
 	return nil
+}
+
+// GuardCopiedKeeper treats the copy of a running keeper as a restored one, because the original may have taken more
+// entries. Call it before the database is opened.
+func (d Dir) GuardCopiedKeeper() error {
+	keeper := keeperstate.In(d.home)
+	if !keeper.IsKeeper() || !store.WasCopiedOpen(d.path("db")) {
+		return nil
+	}
+	return keeper.MarkRestored()
 }
 
 // wasMoreThanCache reports whether the files outside the database prove that.

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/backup"
 )
 
@@ -33,7 +35,7 @@ func (g *global) keepEarlierBackup(ctx context.Context, file, passphrase string,
 		kept = fmt.Sprintf("%s-%d", base, i)
 	}
 	g.warn("the previous backup may have the last copy of lost files; it is now %s", kept)
-	return os.Rename(file, kept)
+	return setAside(file, kept)
 }
 
 // mayHaveLostBlobs reports whether the backup in file has a blob that s lists as lost, or cannot be read.
@@ -87,5 +89,13 @@ func (g *global) keepBackupFromBefore(lostAt time.Time, file string) error {
 		return nil // the file server's clock is behind
 	}
 	g.warn("a repair or restore has left gaps that only the previous backup may fill; it is now %s", kept)
-	return os.Rename(file, kept)
+	return setAside(file, kept)
+}
+
+// setAside renames file durably, before the new backup takes its name.
+func setAside(file, kept string) error {
+	if err := os.Rename(file, kept); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(kept))
 }

@@ -115,7 +115,11 @@ func TestDoctorAgreesWithClients(t *testing.T) {
 
 	l.asAnn("dockchain stop; dockchain config set storage.quota=50 api_cert=" + cert + " api_key=" + key)
 	fixture.WantWords(t, "doctor", l.asAnn("! dockchain doctor"), "api_cert has expired", "quota is too small")
-	fixture.WantWords(t, "sudo doctor", l.sudo("! dockchain doctor"), "api_cert has expired", "cannot check the database")
+	asRoot := l.sudo("! dockchain doctor")
+	fixture.WantWords(t, "sudo doctor", asRoot, "api_cert has expired")
+	if strings.Contains(asRoot, "cannot check the database") {
+		t.Errorf("root does not open the database as its owner: %s", asRoot)
+	}
 	fixture.WantWords(t, "run", l.asAnn("dockchain run -d --find-peers=false --mdns=off; dockchain stop"), "has expired")
 	if files := l.sudo("find /home/ann ! -user ann; test ! -e ~/.local/share/dockchain"); files != "" {
 		t.Errorf("root left %s", files)

@@ -78,7 +78,9 @@ func TestPublishFromCI(t *testing.T) {
 	job.run("dockchain publish app --as me/app:4")
 
 	tut.step("7. Keep pull requests apart")
-	wantOutput(t, server.run("dockchain pin ls"), "alice/app:3")
+	// Tags of one image share a pin, which shows only one of them.
+	third := server.run("skopeo inspect --raw --tls-verify=false docker://localhost:8080/alice/app:3 | sha256sum")
+	wantOutput(t, server.run("dockchain pin ls"), "sha256:"+strings.Fields(third)[0])
 	job.run("dockchain publish me/app:4 --as me/app:v4 --as me/app:latest --as me/app:pr-1")
 }
 

@@ -79,7 +79,7 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
-// offerNames lets the keeper refuse any new name of the image root before it makes room for the next upload.
+// offerNames lets the keeper refuse any new name of the image root before it frees space for the next upload.
 func (pub *publication) offerNames(ctx context.Context, root digest.Digest) {
 	for _, ref := range pub.refs[1:] {
 		e, _ := pub.publisher.validRelease(ctx, ref) // in doubt, the name is new

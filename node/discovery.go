@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 
@@ -19,3 +20,16 @@ func (n *Node) discoveryConfig() p2p.FindFunc {
 		return n.swarm.AskMainline(ctx, at, port, heard)
 	}
 }
+
+// expectsOutside reports whether this node looks for the public network, so that neighbours alone are too few.
+func (n *Node) expectsOutside() bool {
+	return n.discoveryEnabled() && cmp.Or(n.cfg.Network, "public") == "public"
+}
+
+// noticeRouter implements notices.Router.
+type noticeRouter struct {
+	*p2p.Host
+	expectsOutside bool
+}
+
+func (r noticeRouter) ExpectsOutside() bool { return r.expectsOutside }

@@ -135,7 +135,7 @@ func (n *Node) servicesDeps() services.Deps {
 	}
 	if n.online {
 		deps.Net = networkAdapter{n.host, n}
-		deps.Router, deps.Reannounce = n.host, n.cfg.Reannounce
+		deps.Router, deps.Reannounce = noticeRouter{n.host, n.expectsOutside()}, n.cfg.Reannounce
 		deps.Swarm, deps.KeeperNet = n.swarm, keeperNetwork{n.host, n.swarm}
 		deps.LayerOpener = n.streamLayer
 		deps.SiteNetwork, deps.IsHere = neighbourAdapter{n}, neighbourAdapter{n}.IsHere

@@ -302,9 +302,22 @@ func (n *Node) knownPeers() []string {
 	return out
 }
 
+// knownVisitors implements p2p.Config.Visitors.
+func (n *Node) knownVisitors() map[peer.ID]bool {
+	saved, _ := n.store.Peers() // knownPeers logs the error
+	visitors := map[peer.ID]bool{}
+	for _, p := range saved {
+		if id, err := peer.Decode(p.ID); err == nil && p.Visitor != nil {
+			visitors[id] = *p.Visitor
+		}
+	}
+	return visitors
+}
+
 // rememberPeer saves a peer's addresses, for rejoining the network after a restart.
 func (n *Node) rememberPeer(id peer.ID, addrs []string) {
-	if err := n.store.SavePeers(store.Peer{ID: id.String(), Addrs: addrs, Seen: time.Now()}); err != nil {
+	p := store.Peer{ID: id.String(), Addrs: addrs, Seen: time.Now(), Visitor: new(n.host.IsVisitor(id))}
+	if err := n.store.SavePeers(p); err != nil {
 		n.log.Warn("cannot save a peer", "peer", id, "err", err)
 	}
 }

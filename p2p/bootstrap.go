@@ -3,10 +3,10 @@ package p2p
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/sec"
 
@@ -14,37 +14,43 @@ import (
 )
 
 const (
-	minMembers    = 4 // with fewer peers of its own network connected, the node looks for more
-	maxCandidates = 64
-	maxDials      = 8 // most concurrent dials to bootstrap and remembered peers
-	minBackoff    = time.Second
-	maxBackoff    = 5 * time.Minute
-	dialTimeout   = 20 * time.Second
+	minMembers  = 4 // with fewer peers of its own network connected, the node looks for more
+	maxDials    = 8 // most concurrent dials to bootstrap and remembered peers
+	minBackoff  = time.Second
+	maxBackoff  = 5 * time.Minute
+	dialTimeout = 20 * time.Second
 )
 
 // backoff schedules the next dial attempt after a failure.
 type backoff struct {
-	delay time.Duration
-	next  time.Time
+	delay    time.Duration
+	next     time.Time
+	attempts int // including those left to neighbours
 }
 
-// failed doubles the delay, up to a limit, and shortens it by up to a quarter
+// failed doubles the delay, up to limit, and shortens it by up to a quarter
 // at random, so that nodes which lost the same peer do not return in step.
-func (b *backoff) failed(now time.Time) {
-	b.delay = retry.Backoff{Min: minBackoff, Max: maxBackoff}.Next(b.delay)
+func (b *backoff) failed(now time.Time, limit time.Duration) {
+	b.attempts++
+	b.delay = retry.Backoff{Min: minBackoff, Max: limit}.Next(b.delay)
 	b.next = now.Add(retry.Jitter(b.delay, 0.75, 1))
 }
 
 // bootstrap dials configured and previously known peers whenever fewer than minMembers peers of this network are
-// connected.
+// connected, or only neighbours.
 func (h *Host) bootstrap(ctx context.Context) error {
 	history := map[peer.ID]*backoff{}
+	var visitors visitorSchedule
 	for {
 		h.permitBootstrap() // each time, because other permits can evict these
-		lost := h.presence.lost.wait()
+		lost, moved := h.presence.lost.wait(), h.presence.moved.wait()
+		maps.DeleteFunc(history, func(id peer.ID, _ *backoff) bool { return h.isConnected(id) })
 		wait := maxBackoff
-		if h.memberCount() < minMembers {
-			wait = h.dialCandidates(ctx, history)
+		switch c := h.census(); {
+		case c.hasFew():
+			wait = h.dialCandidates(ctx, c, visitors.next(h.directIPs()), history)
+		case c.isIsolated():
+			wait = h.dialCandidates(ctx, c, outsidePeers, history)
 		}
 		timer := time.NewTimer(wait)
 		select {
@@ -52,6 +58,8 @@ func (h *Host) bootstrap(ctx context.Context) error {
 			timer.Stop()
 			return ctx.Err()
 		case <-lost:
+			timer.Stop()
+		case <-moved:
 			timer.Stop()
 		case <-timer.C:
 		}
@@ -79,8 +87,8 @@ func (h *Host) memberCount() int {
 
 // dialCandidates dials the bootstrap and remembered peers whose backoff in history has expired. It updates history and
 // returns the time until the next retry.
-func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff) time.Duration {
-	candidates := h.candidates()
+func (h *Host) dialCandidates(ctx context.Context, c census, which selection, history map[peer.ID]*backoff) time.Duration {
+	candidates := h.candidates(which)
 	for id := range history {
 		if _, ok := candidates[id]; !ok {
 			delete(history, id)
@@ -98,6 +106,10 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 		if time.Now().Before(b.next) {
 			continue
 		}
+		if !c.hasTurn(b.attempts) {
+			b.failed(time.Now(), info.maxBackoff)
+			continue
+		}
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
@@ -107,7 +119,7 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 			if h.IsNamed(id) {
 				way = ByBootstrap
 			}
-			err := h.connectBy(dialCtx, info, way)
+			err := h.connectBy(dialCtx, info.AddrInfo, way)
 			if other, ok := errors.AsType[sec.ErrPeerIDMismatch](err); ok {
 				h.dialSuccessor(dialCtx, peer.AddrInfo{ID: other.Actual, Addrs: info.Addrs}, way)
 			}
@@ -117,7 +129,7 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 				*b = backoff{}
 				return
 			}
-			b.failed(time.Now())
+			b.failed(time.Now(), info.maxBackoff)
 			h.log.Debug("cannot reach a bootstrap peer", "peer", info.ID, "err", err, "retry_in", b.delay)
 		})
 	}
@@ -142,25 +154,4 @@ func (h *Host) dialSuccessor(ctx context.Context, info peer.AddrInfo, way Way) {
 	if err := h.connectBy(ctx, info, way); err != nil {
 		h.log.Debug("cannot reach the new node at a bootstrap address", "peer", info.ID, "err", err)
 	}
-}
-
-// candidates returns the peers to dial, with all their addresses: the configured bootstrap peers and those remembered
-// from earlier runs, unless they are already connected.
-func (h *Host) candidates() map[peer.ID]peer.AddrInfo {
-	addrs := h.cfg.Bootstrap
-	if h.cfg.Known != nil {
-		known := h.cfg.Known()
-		addrs = append(addrs[:len(addrs):len(addrs)], known[:min(len(known), maxCandidates)]...)
-	}
-	out := map[peer.ID]peer.AddrInfo{}
-	for _, s := range addrs {
-		info, err := ParseAddr(s)
-		if err != nil || info.ID == h.ID() || h.bans.has(info.ID) ||
-			h.base.Network().Connectedness(info.ID) == network.Connected {
-			continue
-		}
-		info.Addrs = append(info.Addrs, out[info.ID].Addrs...)
-		out[info.ID] = info
-	}
-	return out
 }

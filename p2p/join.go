@@ -62,7 +62,22 @@ func (h *Host) IsNamed(id peer.ID) bool {
 }
 
 // Favour keeps the connections to a peer open while they are idle, and prefers them when there are too many.
-func (h *Host) Favour(id peer.ID) { h.base.ConnManager().TagPeer(id, favouredTag, favouredWeight) }
+// It marks the peer as a member of this node's site.
+func (h *Host) Favour(id peer.ID) {
+	wasVisitor, wasOutside := h.IsVisitor(id), h.IsOutside(id)
+	h.base.ConnManager().TagPeer(id, favouredTag, favouredWeight)
+	if wasVisitor {
+		h.remember(id)
+	}
+	if wasOutside != h.IsOutside(id) {
+		h.updateCensus()
+	}
+}
+
+func (h *Host) isFavoured(id peer.ID) bool {
+	info := h.base.ConnManager().GetTagInfo(id)
+	return info != nil && info.Tags[favouredTag] > 0
+}
 
 // favouredWeight is a connection manager tag value that outweighs the tags of the DHT and gossip.
 const favouredWeight = 100
@@ -79,8 +94,7 @@ func (j *joinState) setNamed(id peer.ID, is bool) {
 	}
 }
 
-// joinLoop dials the bootstrap addresses that have no peer ID, while fewer than minMembers peers of this network are
-// connected.
+// joinLoop dials the bootstrap addresses that have no peer ID, while needsJoin holds.
 func (h *Host) joinLoop(ctx context.Context) error {
 	if len(h.joinAddrs()) == 0 {
 		return nil
@@ -90,7 +104,7 @@ func (h *Host) joinLoop(ctx context.Context) error {
 	for {
 		lost := h.presence.lost.wait()
 		var round joinRound
-		if h.memberCount() < minMembers {
+		if c := h.census(); h.needsJoin(c) && c.hasTurn(b.attempts) {
 			round = h.dialJoinAddrs(ctx)
 		}
 		b = round.nextBackoff(b, time.Since(started))
@@ -111,6 +125,14 @@ func (h *Host) joinLoop(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
+}
+
+// needsJoin reports whether the node has too few peers, or is isolated and has no bootstrap peer beyond its subnets.
+// One is enough, because a bootstrap name may list every node of a cluster.
+func (h *Host) needsJoin(c census) bool {
+	return c.hasFew() || c.isIsolated() && !slices.ContainsFunc(h.base.Network().Conns(), func(conn network.Conn) bool {
+		return h.IsNamed(conn.RemotePeer()) && h.isOffLink(conn.RemoteMultiaddr())
+	})
 }
 
 // joinAddrs returns the bootstrap addresses without a peer ID, and those with this node's ID, where a copy may run.
@@ -139,7 +161,7 @@ func (r joinRound) nextBackoff(b backoff, uptime time.Duration) backoff {
 	case r.unresolved && uptime < dnsGracePeriod:
 		b.delay = min(b.delay, minBackoff)
 	}
-	b.failed(time.Now())
+	b.failed(time.Now(), maxBackoff)
 	return b
 }
 
@@ -171,7 +193,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (round joinRound) {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if h.memberCount() >= minMembers {
+			if c := h.census(); !h.needsJoin(c) || c.isIsolated() && !h.isOffLink(a) {
 				return
 			}
 			way := ByBootstrap
@@ -297,6 +319,7 @@ func (h *Host) probePeerID(ctx context.Context, addrs ...ma.Multiaddr) (peer.ID,
 		h.base.Peerstore().ClearAddrs(nobody)
 		h.base.Peerstore().RemovePeer(nobody)
 	}()
+	h.unblockInOutage()
 	err = h.base.Connect(ctx, peer.AddrInfo{ID: nobody, Addrs: addrs})
 	var other sec.ErrPeerIDMismatch
 	if errors.As(err, &other) {

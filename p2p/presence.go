@@ -25,7 +25,8 @@ type presence struct {
 	onDisconnect []func(peer.ID)
 	wake         chan struct{}
 	joined       *signal // signalled when a peer of this network connects
-	lost         *signal // signalled when a peer disconnects
+	lost         *signal // signalled when a peer disconnects, or the last outside peer proves to be a neighbour
+	moved        *signal // signalled when this node's addresses change
 }
 
 // A role is a peer's connection and membership state. A peer that just started may list its protocols only in a second
@@ -41,7 +42,7 @@ const (
 func newPresence() *presence {
 	return &presence{
 		current: map[peer.ID]role{}, notified: map[peer.ID]role{}, queued: map[peer.ID]bool{},
-		wake: make(chan struct{}, 1), joined: newSignal(), lost: newSignal(),
+		wake: make(chan struct{}, 1), joined: newSignal(), lost: newSignal(), moved: newSignal(),
 	}
 }
 
@@ -109,6 +110,8 @@ func (h *Host) onEvent(e any) {
 		if h.cfg.Reach != ReachPublic { // libp2p repeats the setting, which proves nothing
 			h.policy.reach.setVerdict(e.Reachability)
 		}
+	case event.EvtLocalAddressesUpdated:
+		h.presence.moved.broadcast()
 	case event.EvtPeerConnectednessChanged:
 		if e.Connectedness != network.Connected {
 			h.policy.reach.forget(e.Peer)
@@ -134,10 +137,7 @@ func (p *presence) mark(id peer.ID, as role) {
 	}
 	p.queued[id] = true
 	p.queue = append(p.queue, id)
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	sendIfFree(p.wake, struct{}{})
 }
 
 // next dequeues a peer whose state has changed. It returns whether the peer is connected, and the connect or
@@ -178,6 +178,7 @@ func (h *Host) dispatchPresence(ctx context.Context) error {
 			}
 			continue
 		}
+		h.updateCensus()
 		if connected {
 			h.recordJoin(id)
 			h.onPeerJoined(id)
@@ -193,7 +194,7 @@ func (h *Host) dispatchPresence(ctx context.Context) error {
 }
 
 // onPeerJoined handles a newly connected peer, if it belongs to this network. It wakes the goroutines that wait for
-// peers. It passes the peer's addresses to Config.Seen if this node dialled the peer or knows few others.
+// peers.
 func (h *Host) onPeerJoined(id peer.ID) {
 	h.log.Debug("peer connected", "peer", id)
 	if h.isOnlyServer(id) { // if it has restarted, nobody has this node's DHT records
@@ -203,6 +204,11 @@ func (h *Host) onPeerJoined(id peer.ID) {
 		h.presence.joined.broadcast()
 		h.copies.enqueue(id)
 	}
+	h.remember(id)
+}
+
+// remember passes a member's addresses to Config.Seen if this node dialled it or knows few others.
+func (h *Host) remember(id peer.ID) {
 	if h.cfg.Seen == nil || !h.isMember(id) {
 		return
 	}

@@ -2,7 +2,6 @@ package p2p
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/netip"
 	"sync"
@@ -11,7 +10,6 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -25,8 +23,8 @@ const (
 	probeTimeout          = 5 * time.Second
 	maxProbes             = 64 // most dials per probeWindow to addresses from the BitTorrent DHT
 	probeWindow           = time.Hour
-	probeCooldown         = 24 * time.Hour // wait before redialling an address where no node was found
-	maxMisses             = 4              // failed dials of a node before it is skipped for probeCooldown
+	probeCooldown         = 24 * time.Hour // longest wait before redialling an address where no node was found
+	maxMisses             = 4              // failed dials of a node before it counts as absent
 	lookupTimeout         = 90 * time.Second
 	minLookupInterval     = time.Second // first pause between BitTorrent DHT lookups; it doubles each time
 	maxLookupInterval     = time.Hour
@@ -56,16 +54,15 @@ type memberFinder struct {
 	log     *slog.Logger
 
 	port              func() uint16 // public TCP port, or 0 if unreachable
-	members           func() int
+	census            func() census
+	outages           func() int64              // see rejoinState
+	seeksStrangers    bool                      // whether to search while the node is isolated
 	knowsPeers        func() bool               // whether there are bootstrap or remembered peers
 	lost              func() <-chan struct{}    // the channel is closed when a peer disconnects
 	isSelfOrConnected func(netip.AddrPort) bool // whether an address is this node's or a connected peer's
 	dial              func(context.Context, ma.Multiaddr) error
 
-	mu     sync.Mutex
-	probes []time.Time                     // recent dial times, oldest first; guarded by mu
-	failed map[netip.AddrPort]time.Time    // when each address failed, to delay redialling; guarded by mu
-	missed *cache.LRU[netip.AddrPort, int] // number of failed dials per address; guarded by mu
+	probes probeHistory
 }
 
 // findMembers uses Config.Find to discover other nodes of this network and to announce this node.
@@ -75,10 +72,10 @@ func (h *Host) findMembers(ctx context.Context) error {
 	}
 	s := &memberFinder{
 		network: h.cfg.Network, find: h.cfg.Find, log: h.log,
-		port: h.publicPort, members: h.memberCount, knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
-		dial:   func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
-		failed: map[netip.AddrPort]time.Time{},
-		missed: cache.New[netip.AddrPort, int](maxProbes),
+		port:   h.publicPort,
+		census: h.census, outages: h.rejoin.outages.Load, seeksStrangers: h.seeksStrangers(),
+		knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
+		dial: func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.run(ctx) })
@@ -91,9 +88,11 @@ type lookupBackoff struct {
 	delay     time.Duration
 	next      time.Time
 	lastReset time.Time
+	attempts  int // including those left to neighbours
 }
 
 func (p *lookupBackoff) increase(now time.Time) {
+	p.attempts++
 	p.delay = retry.Backoff{Min: minLookupInterval, Max: maxLookupInterval}.Next(p.delay)
 	p.next = now.Add(p.delay)
 }
@@ -106,27 +105,32 @@ func (p *lookupBackoff) reset(now time.Time) {
 	}
 }
 
-// run searches the BitTorrent DHT for other nodes of this network whenever few are connected.
+func (s *memberFinder) wantsPeers(c census) bool {
+	return c.hasFew() || s.seeksStrangers && c.isIsolated()
+}
+
+// run searches the BitTorrent DHT for other nodes of this network whenever few are connected, or only neighbours.
 func (s *memberFinder) run(ctx context.Context) error {
 	var p lookupBackoff
-	few, met := time.Now(), false // when members became too few; whether any was connected
+	var few time.Time // since when the node wants peers
+	var outages int64
 	for {
 		lost, now := s.lost(), time.Now()
-		wait := maxLookupInterval
-		switch n := s.members(); {
-		case n >= minMembers:
-			few, met = time.Time{}, true
-		case n == 0 && met:
+		if n := s.outages(); n != outages {
+			outages = n
 			p.reset(now)
-			met = false
-			fallthrough
-		default:
-			met = met || n > 0
+		}
+		wait := maxLookupInterval
+		if c := s.census(); !s.wantsPeers(c) {
+			few = time.Time{}
+		} else {
 			if few.IsZero() {
 				few = now
 			}
 			if wait = max(few.Add(s.initialDelay()).Sub(now), p.next.Sub(now)); wait <= 0 {
-				s.lookup(ctx)
+				if c.hasTurn(p.attempts) {
+					s.lookup(ctx)
+				}
 				p.increase(time.Now())
 				continue
 			}
@@ -160,11 +164,18 @@ func (h *Host) knowsPeers() bool {
 func (s *memberFinder) lookup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	found := newLookupResults(s.shouldDial, s.allowProbe)
+	s.probes.expire()
+	c := s.census()
+	found := newLookupResults(
+		func(at netip.AddrPort) bool {
+			return isSafeToDial(at) && !s.isSelfOrConnected(at) && s.probes.isDue(at, c)
+		},
+		func(at netip.AddrPort, votes int) bool { return s.probes.spend(at, votes, c) },
+	)
 	var wg sync.WaitGroup
 	for range maxConcurrentProbes {
 		wg.Go(func() {
-			for s.members() < minMembers {
+			for s.wantsPeers(s.census()) {
 				at, ok := found.next(ctx)
 				if !ok {
 					return
@@ -183,55 +194,10 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	err := s.dial(ctx, multiaddrOf(at))
-	if err == nil {
-		return
+	if err != nil {
+		s.log.Debug("no member at a rendezvous address", "addr", at, "err", err)
 	}
-	s.log.Debug("no member at a rendezvous address", "addr", at, "err", err)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if _, is := errors.AsType[*peerDialError](err); is { // the peer may be busy, or a NAT may still track the ID probe
-		misses, _ := s.missed.Get(at)
-		misses++
-		s.missed.Set(at, misses)
-		if misses < maxMisses {
-			return
-		}
-	}
-	s.failed[at] = time.Now()
-}
-
-// shouldDial reports whether to dial an address from the BitTorrent DHT. It must be safe to dial, must not belong to
-// this node or a connected peer, and must not have failed recently.
-func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
-	if !isSafeToDial(at) || s.isSelfOrConnected(at) {
-		return false
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	when, failed := s.failed[at]
-	return !failed || time.Since(when) >= probeCooldown
-}
-
-// allowProbe reports whether the rate limit allows dialling one more address from the BitTorrent DHT, and if so counts
-// the dial. votes is the number of DHT nodes that returned the address; more votes raise the limit. It also expires
-// old dial failures.
-func (s *memberFinder) allowProbe(votes int) bool {
-	now := time.Now()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for at, when := range s.failed {
-		if now.Sub(when) >= probeCooldown {
-			delete(s.failed, at)
-		}
-	}
-	for len(s.probes) > 0 && now.Sub(s.probes[0]) >= probeWindow {
-		s.probes = s.probes[1:]
-	}
-	if len(s.probes) >= min(maxUnconfirmedProbes+(votes-1)*probesPerVote, maxProbes) {
-		return false
-	}
-	s.probes = append(s.probes, now)
-	return true
+	s.probes.record(at, err)
 }
 
 // announce periodically publishes this node's address in the BitTorrent DHT while the node is reachable. The network's

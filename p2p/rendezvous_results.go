@@ -23,7 +23,7 @@ const maxLookupAddrs = 1 << 14
 // n*probesPerVote addresses were chosen before it.
 type lookupResults struct {
 	allow func(netip.AddrPort) bool
-	spend func(votes int) bool // asks the rate limiter for a dial; votes is how many DHT nodes returned the address
+	spend func(at netip.AddrPort, votes int) bool // asks the rate limiter for a dial
 
 	mu    sync.Mutex
 	votes map[netip.AddrPort]int
@@ -34,7 +34,7 @@ type lookupResults struct {
 	more  *signal
 }
 
-func newLookupResults(allow func(netip.AddrPort) bool, spend func(votes int) bool) *lookupResults {
+func newLookupResults(allow func(netip.AddrPort) bool, spend func(netip.AddrPort, int) bool) *lookupResults {
 	return &lookupResults{
 		allow: allow,
 		spend: spend,
@@ -108,10 +108,15 @@ func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 func (f *lookupResults) tryNext() (at netip.AddrPort, more <-chan struct{}, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch i, votes := f.best(); {
+	i, votes := f.best()
+	if votes > 0 && !f.allow(f.queue[i]) { // retries that are over their limit must not hold up new addresses
+		f.queue = slices.DeleteFunc(f.queue, func(at netip.AddrPort) bool { return !f.allow(at) })
+		i, votes = f.best()
+	}
+	switch {
 	case f.taken >= maxFound:
 		return at, nil, false
-	case votes > 0 && f.isDue(votes) && f.spend(votes):
+	case votes > 0 && f.isDue(votes) && f.spend(f.queue[i], votes):
 		at = f.queue[i]
 		f.queue = slices.Delete(f.queue, i, i+1)
 		f.sites[siteOfAddr(at.Addr())] = at

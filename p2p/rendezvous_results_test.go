@@ -46,7 +46,7 @@ func TestConfirmedAddressIsDialledFirst(t *testing.T) {
 
 func TestResultsAreRankedByVotes(t *testing.T) {
 	t.Parallel()
-	found := newLookupResults(func(netip.AddrPort) bool { return true }, func(int) bool { return true })
+	found := newLookupResults(func(netip.AddrPort) bool { return true }, func(netip.AddrPort, int) bool { return true })
 	withVotes := func(n byte) netip.AddrPort { return netip.AddrPortFrom(netip.AddrFrom4([4]byte{11, 0, n, 1}), 4747) }
 	for n := range byte(9) {
 		for range n {

@@ -15,8 +15,6 @@ import (
 
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
-
-	"github.com/dockchains/dockchain/internal/cache"
 )
 
 func TestRendezvous(t *testing.T) {
@@ -54,6 +52,7 @@ func TestIsSafeToDial(t *testing.T) {
 // world is a meeting place and what stands at its addresses.
 type world struct {
 	members atomic.Int64
+	outages atomic.Int64
 	left    *signal
 	fresh   bool // the node knows no peers to dial
 
@@ -71,9 +70,10 @@ type world struct {
 func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(context.Context) error) *memberFinder {
 	w.left, w.told, w.visited = newSignal(), map[Rendezvous]int{}, map[netip.AddrPort]time.Time{}
 	return &memberFinder{
-		network: "test", log: slog.New(slog.DiscardHandler), failed: map[netip.AddrPort]time.Time{},
-		missed: cache.New[netip.AddrPort, int](maxProbes),
-		port:   func() uint16 { return port }, members: func() int { return int(w.members.Load()) }, lost: w.left.wait,
+		network: "test", log: slog.New(slog.DiscardHandler),
+		census:  func() census { return census{members: int(w.members.Load()), hasOutside: w.members.Load() > 0} },
+		outages: w.outages.Load,
+		port:    func() uint16 { return port }, lost: w.left.wait,
 		knowsPeers:        func() bool { return !w.fresh },
 		isSelfOrConnected: func(at netip.AddrPort) bool { return at == netip.MustParseAddrPort("11.9.9.9:4747") },
 		find: func(_ context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error {
@@ -165,13 +165,14 @@ func TestNewNodeAsksSoon(t *testing.T) {
 	})
 }
 
-// Few bogus addresses are dialled, and none twice in a day.
+// A node with an outside peer dials few bogus addresses, and none twice in a day.
 func TestLiarsHaveFewDialled(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w, lies := &world{}, []netip.AddrPort{
 			netip.MustParseAddrPort("11.9.9.9:4747"), netip.MustParseAddrPort("127.0.0.1:4747"), netip.MustParseAddrPort("11.0.0.1:0"), netip.MustParseAddrPort("11.0.0.1:25"),
 		}
+		w.members.Store(1)
 		for i := range 5000 { // of 200 networks
 			lies = append(lies, netip.AddrPortFrom(netip.AddrFrom4([4]byte{11, 1, byte(i % 200), byte(i / 200)}), 4747))
 		}
@@ -217,6 +218,7 @@ func TestMissedPeerIsDialledAgain(t *testing.T) {
 		s := w.seeker(0, func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("11.0.0.1:4747")} }, func(context.Context) error {
 			return &peerDialError{context.DeadlineExceeded}
 		})
+		w.members.Store(1)
 		defer start(t, s.run)()
 		for _, passes := range []time.Duration{time.Minute, 10 * time.Hour} {
 			time.Sleep(passes)
@@ -243,6 +245,7 @@ func TestMembersEndTheSearch(t *testing.T) {
 		}
 		gone := time.Now()
 		w.members.Store(0)
+		w.outages.Add(1)
 		w.left.broadcast()
 		time.Sleep(time.Minute)
 		if asked, _ := w.seen(); len(asked) != 2 || asked[1].Sub(gone) != discoveryDelay {
@@ -250,6 +253,7 @@ func TestMembersEndTheSearch(t *testing.T) {
 		}
 		for range 24 * 60 {
 			w.members.Store(0)
+			w.outages.Add(1)
 			w.left.broadcast()
 			time.Sleep(30 * time.Second)
 			w.members.Store(1)

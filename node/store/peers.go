@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,12 +29,22 @@ type Peer struct {
 	ID    string    `json:"id"`
 	Addrs []string  `json:"addrs"` // multiaddrs, best first; at most 16
 	Seen  time.Time `json:"seen"`  // last seen, accurate to an hour
+	// Visitor is true if the peer has only ever called in. It is nil if that is unknown, as for the peers that earlier
+	// releases saved. A peer that is already saved never becomes a visitor.
+	Visitor *bool `json:"visitor,omitempty"`
 }
 
 type peerRecord struct {
 	Addrs []string  `json:"addrs"`
 	Seen  time.Time `json:"seen"`
 }
+
+// Peer.Visitor is stored in Badger's user metadata, because earlier releases refuse records with unknown fields.
+const (
+	metaUnknown byte = iota
+	metaVisitor
+	metaRegular
+)
 
 // SavePeers atomically adds or updates known peers, and keeps the 1,000 most recently seen. Invalid or oversized ids
 // and addresses are skipped, because they come from the network.
@@ -52,12 +63,17 @@ func (s *Store) SavePeers(peers ...Peer) error {
 		fresh := map[string]bool{}
 		for _, p := range peers {
 			p, ok := p.bounded()
-			old := merged[p.ID]
+			old, isSaved := merged[p.ID]
+			isPromoted := p.isRegular() && !old.isRegular()
+			if isSaved && !isPromoted {
+				p.Visitor = old.Visitor
+			}
 			later := p.Seen.Sub(old.Seen)
 			if later < -lastSeenGranularity { // old.Seen was recorded while the clock was ahead
 				later = 0
 			}
-			if ok && later >= 0 && (later > lastSeenGranularity || p.Seen.Before(old.Seen) || !slices.Equal(p.Addrs, old.Addrs)) {
+			isChanged := isPromoted || p.Seen.Before(old.Seen) || !slices.Equal(p.Addrs, old.Addrs)
+			if ok && later >= 0 && (later > lastSeenGranularity || isChanged) {
 				merged[p.ID], fresh[p.ID] = p, true
 			}
 		}
@@ -74,11 +90,27 @@ func writePeers(txn *badger.Txn, peers []Peer, fresh map[string]bool) error {
 		case i >= maxPeers:
 			errs = append(errs, txn.Delete([]byte(peerPrefix+p.ID)))
 		case fresh[p.ID]:
-			errs = append(errs, putJSON(txn, peerPrefix+p.ID, peerRecord{p.Addrs, p.Seen}))
+			errs = append(errs, putPeer(txn, p))
 		}
 	}
 	return errors.Join(errs...)
 }
+
+func putPeer(txn *badger.Txn, p Peer) error {
+	b, err := json.Marshal(peerRecord{p.Addrs, p.Seen})
+	if err != nil {
+		return err
+	}
+	meta := metaUnknown
+	if p.isRegular() {
+		meta = metaRegular
+	} else if p.Visitor != nil {
+		meta = metaVisitor
+	}
+	return txn.SetEntry(badger.NewEntry([]byte(peerPrefix+p.ID), b).WithMeta(meta))
+}
+
+func (p Peer) isRegular() bool { return p.Visitor != nil && !*p.Visitor }
 
 // bounded returns p without invalid, duplicate or excess addresses, and reports whether it can be stored.
 func (p Peer) bounded() (Peer, bool) {
@@ -116,7 +148,11 @@ func allPeers(txn *badger.Txn) ([]Peer, error) {
 		if err := item.Value(func(b []byte) error { return decode(peerPrefix+id, b, &r) }); err != nil {
 			return nil, err
 		}
-		peers = append(peers, Peer{id, r.Addrs, r.Seen})
+		p := Peer{ID: id, Addrs: r.Addrs, Seen: r.Seen}
+		if meta := item.UserMeta(); meta != metaUnknown {
+			p.Visitor = new(meta == metaVisitor)
+		}
+		peers = append(peers, p)
 	}
 	return peers, nil
 }

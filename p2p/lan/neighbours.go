@@ -38,6 +38,25 @@ func (n *Neighbours) Has(addr netip.Addr) bool {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.refresh()
+	return !slices.Contains(n.hosts, addr) &&
+		slices.ContainsFunc(n.nets, func(p netip.Prefix) bool { return p.Contains(addr) })
+}
+
+// OnLink reports whether addr is in a subnet of this machine, even a public one. Unlike Has, it is no ground for trust.
+// An IPv6 subnet is at least a /64, because DHCPv6 assigns addresses without a prefix.
+func (n *Neighbours) OnLink(addr netip.Addr) bool {
+	addr = addr.Unmap().WithZone("")
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.refresh()
+	return slices.ContainsFunc(n.nets, func(p netip.Prefix) bool {
+		return netip.PrefixFrom(p.Addr(), min(p.Bits(), 64)).Contains(addr)
+	})
+}
+
+// refresh reads the interfaces again after interfacesTTL. The caller holds mu.
+func (n *Neighbours) refresh() {
 	if now := time.Now(); n.refreshed.IsZero() || now.Sub(n.refreshed) > interfacesTTL {
 		n.refreshed = now
 		var own []netip.Addr
@@ -46,7 +65,6 @@ func (n *Neighbours) Has(addr netip.Addr) bool {
 			n.hosts = append(n.hosts, own...)
 		}
 	}
-	return !slices.Contains(n.hosts, addr) && slices.ContainsFunc(n.nets, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
 func (n *Neighbours) containerHosts() []netip.Addr {

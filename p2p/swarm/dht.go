@@ -53,8 +53,10 @@ func newMainline(s *Swarm) (*mainline, error) {
 	cfg.SendLimiter = rate.NewLimiter(mainlinePacketRate, mainlinePacketRate/10)
 	cfg.Passive = !s.cfg.DHT
 	start := newMainlineBootstrap(s.cfg.DHTNodes, s.cfg.DHTBootstrap)
-	cfg.StartingNodes = start.addrs
-	server, err := dht.NewServer(cfg)
+	names := &routerResolver{lookup: sockets.OrSystem(s.cfg.Sockets).Lookup}
+	var server *dht.Server
+	cfg.StartingNodes = func() ([]dht.Addr, error) { return start.addrs(server, names), nil }
+	server, err = dht.NewServer(cfg)
 	if err != nil {
 		return nil, errors.Join(err, pc.Close())
 	}

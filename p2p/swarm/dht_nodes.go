@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/anacrolix/dht/v2"
+	"github.com/anacrolix/dht/v2/int160"
 )
 
 const (
@@ -74,23 +75,24 @@ func parseNodes(b []byte, by string) []netip.AddrPort {
 }
 
 // addrs returns the DHT's starting nodes. The DHT library calls it while its routing table is empty.
-func (s *mainlineBootstrap) addrs() ([]dht.Addr, error) {
+func (s *mainlineBootstrap) addrs(server *dht.Server, names *routerResolver) []dht.Addr {
 	var out []dht.Addr
 	for _, n := range s.nodes {
 		out = append(out, dht.NewAddr(net.UDPAddrFromAddrPort(n)))
 	}
 	if len(out) > 0 && time.Since(s.opened) < savedNodesHeadStart {
-		return out, nil
+		return out
 	}
 	hosts := s.routers
 	if len(hosts) == 0 {
 		hosts = dht.DefaultGlobalBootstrapHostPorts
 	}
-	routers, err := dht.ResolveHostPorts(hosts)
-	if len(out) > 0 {
-		err = nil
+	if len(hosts) == 1 {
+		return append(out, names.resolve(hosts[0])...)
 	}
-	return append(out, routers...), err
+	return append(out, liveRouters(hosts, names.resolve, func(a dht.Addr) bool {
+		return server.FindNode(a, int160.FromByteArray(server.ID()), dht.QueryRateLimiting{}).Err == nil
+	})...)
 }
 
 // pingSaved pings all saved nodes concurrently, so that live nodes enter the routing table.

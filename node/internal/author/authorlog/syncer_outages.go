@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,27 +18,36 @@ const (
 	minSuspend = 4 * onlinePoll
 )
 
-// outages counts the times when the node had no peers or was suspended. What it learned before may be outdated.
+// outages counts the times when the node had no peers, had only neighbours, or was suspended. What it learned before
+// may be outdated. A time with only neighbours counts when it ends, because in an air gap it never does.
 type outages struct {
-	mu      sync.Mutex
-	count   int
-	checked time.Time
+	mu       sync.Mutex
+	count    int
+	checked  time.Time
+	isolated bool // the node had only neighbours at the last check
 }
 
 // check returns a number that differs from all results before the latest outage. It is never 0.
-func (o *outages) check(hasPeers bool) int {
+func (o *outages) check(hasPeers, hasOutside bool) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now().Round(0) // only the wall clock advances while a laptop sleeps
-	if !hasPeers || now.Sub(o.checked) > minSuspend {
+	if !hasPeers || o.isolated && hasOutside || now.Sub(o.checked) > minSuspend {
 		o.count++
 	}
-	o.checked = now
+	o.checked, o.isolated = now, hasPeers && !hasOutside
 	return o.count
 }
 
-// OnlinePeriod identifies the time since the latest outage, which is a suspend or a time without peers. It is never 0.
-func (syncer *Syncer) OnlinePeriod() int { return syncer.outages.check(syncer.HasPeers()) }
+// OnlinePeriod identifies the time since the latest outage. It is never 0.
+func (syncer *Syncer) OnlinePeriod() int {
+	var connected []peer.ID
+	if syncer.deps.Net != nil {
+		connected = syncer.deps.Net.Connected()
+	}
+	hasOutside := syncer.deps.Router != nil && slices.ContainsFunc(connected, syncer.deps.Router.IsOutside)
+	return syncer.outages.check(len(connected) > 0, hasOutside)
+}
 
 // HasPeers reports whether any peer is connected.
 func (syncer *Syncer) HasPeers() bool {

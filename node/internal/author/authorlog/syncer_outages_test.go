@@ -24,11 +24,25 @@ func TestOutages(t *testing.T) {
 			{"the last peer leaves", 0, false, true},
 		} {
 			time.Sleep(step.after)
-			now := o.check(step.hasPeers)
+			now := o.check(step.hasPeers, step.hasPeers)
 			if (now != last) != step.isOutage {
 				t.Errorf("%s: period %d follows %d", step.name, now, last)
 			}
 			last = now
+		}
+	})
+}
+
+func TestIsolationCountsWhenItEnds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var o outages
+		first := o.check(true, true)
+		if o.check(true, false) != first || o.check(true, false) != first {
+			t.Error("an air gap counts as outages")
+		}
+		if o.check(true, true) == first {
+			t.Error("the period continues after a time with only neighbours")
 		}
 	})
 }

@@ -23,6 +23,8 @@ type wakingNet struct {
 }
 
 func (n *wakingNet) Walk(context.Context, []byte, func(peer.ID, bool)) { n.walks.Add(1) }
+func (*wakingNet) IsOutside(peer.ID) bool                              { return true }
+func (*wakingNet) ExpectsOutside() bool                                { return false }
 func (*wakingNet) IsClosest([]byte) bool                               { return false }
 
 func (*wakingNet) Connected() []peer.ID { return []peer.ID{"\x00\x01a"} } // a valid multihash

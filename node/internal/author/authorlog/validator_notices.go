@@ -42,6 +42,9 @@ func (j *Validator) addAsOf(v ledger.Verdict, author ledger.AuthorID) ledger.Ver
 		return v
 	}
 	switch st := j.notices.Status(author); {
+	case st.OnlyNeighbours:
+		v.Reasons[i].Text += " Only neighbours answered. They knew of no revocation as of " +
+			st.LookedUp.UTC().Format(time.RFC3339) + "."
 	case !st.LookedUp.IsZero():
 		v.Reasons[i].Text += " The DHT had no revocation as of " + st.LookedUp.UTC().Format(time.RFC3339) + "."
 	case st.Log.Rank > 0:

@@ -42,13 +42,20 @@ type Lookup struct {
 	done     chan struct{}
 	fetching chan struct{} // held while notices are downloaded, so that only one node sends them
 
-	mu        sync.Mutex
-	asked     map[peer.ID]bool // true for providers
-	logs      map[peer.ID]Version
-	transfers int  // running downloads
-	isNear    bool // a node near the key has answered
-	lastEvent time.Time
-	quiet     time.Duration
+	mu         sync.Mutex
+	asked      map[peer.ID]bool // true for providers
+	logs       map[peer.ID]Version
+	transfers  int  // running downloads
+	isNear     bool // a node near the key has answered
+	hasOutside bool // a node that is not a neighbour has answered
+	lastEvent  time.Time
+	quiet      time.Duration
+}
+
+// A lookupResult says when a lookup was answered, and by whom. See Status.
+type lookupResult struct {
+	at             time.Time
+	onlyNeighbours bool
 }
 
 // LookUp starts to search for author's notices, unless it has just done so.
@@ -170,10 +177,14 @@ func (s *Service) ask(ctx context.Context, l *Lookup, p peer.ID) {
 		s.log.Debug("cannot get notices", "peer", p, "author", l.author, "err", err)
 		return
 	}
-	if !a.Far {
-		l.update(func() { l.isNear = true })
-		s.deps.Store.lookedUp.Set(l.author, s.deps.Now())
-	}
+	isOutside := s.deps.Router.IsOutside(p)
+	l.update(func() {
+		l.isNear, l.hasOutside = l.isNear || !a.Far, l.hasOutside || isOutside
+		if l.isNear {
+			onlyNeighbours := !l.hasOutside && s.deps.Router.ExpectsOutside()
+			s.deps.Store.lookedUp.Set(l.author, lookupResult{s.deps.Now(), onlyNeighbours})
+		}
+	})
 }
 
 // update runs f under mu, and counts as progress.

@@ -28,7 +28,7 @@ const (
 	maxPeers    = 1024
 )
 
-// A Router finds the nodes of the DHT that are near a key. p2p.Host implements it.
+// A Router finds the nodes of the DHT that are near a key.
 type Router interface {
 	// Walk calls visit for the nodes on the way to key, and for its providers. It may name a node twice.
 	Walk(ctx context.Context, key []byte, visit func(p peer.ID, isProvider bool))
@@ -36,6 +36,10 @@ type Router interface {
 	IsClosest(key []byte) bool
 	// Nearest returns up to n peers of the routing table, the closest to key first.
 	Nearest(key []byte, n int) []peer.ID
+	// IsOutside reports whether p is connected and is not a neighbour.
+	IsOutside(p peer.ID) bool
+	// ExpectsOutside reports whether the network is known to extend beyond this node's neighbours.
+	ExpectsOutside() bool
 }
 
 type requester interface {

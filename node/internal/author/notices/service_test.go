@@ -46,6 +46,8 @@ func (n *fakeNode) runFor(t *testing.T, d time.Duration) {
 }
 
 func (n *fakeNode) IsClosest([]byte) bool { return !n.isFar }
+func (*fakeNode) IsOutside(peer.ID) bool  { return true }
+func (*fakeNode) ExpectsOutside() bool    { return false }
 func (*fakeNode) Connected() []peer.ID    { return []peer.ID{"0"} }
 
 func (n *fakeNode) Nearest([]byte, int) (all []peer.ID) {

@@ -42,7 +42,7 @@ type StoreDeps struct {
 type Store struct {
 	deps     StoreDeps
 	log      *slog.Logger
-	lookedUp *cache.LRU[ledger.AuthorID, time.Time]
+	lookedUp *cache.LRU[ledger.AuthorID, lookupResult]
 
 	writeMu sync.Mutex               // serializes changes; readers do not wait for the disk
 	custody map[ledger.AuthorID]bool // the authors with a saved custodyKey
@@ -57,7 +57,7 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 	s := &Store{
 		deps:     deps,
 		log:      log,
-		lookedUp: cache.New[ledger.AuthorID, time.Time](maxLookupTimes),
+		lookedUp: cache.New[ledger.AuthorID, lookupResult](maxLookupTimes),
 		custody:  map[ledger.AuthorID]bool{},
 		sets:     map[ledger.AuthorID]set{},
 	}
@@ -244,13 +244,15 @@ type Status struct {
 	Proof    []byte    // of the head
 	Evidence []byte    // of a fork; may be nil
 	LookedUp time.Time // when a node near the key last answered a lookup; zero if none has since the start
+	// OnlyNeighbours means that no outside node answered that lookup, although the Router expects some.
+	OnlyNeighbours bool
 }
 
 // Status returns what is known about author.
 func (s *Store) Status(author ledger.AuthorID) Status {
 	set, log := s.get(author), s.localLog(author)
-	st := Status{Log: log.Version}
-	st.LookedUp, _ = s.lookedUp.Peek(author)
+	last, _ := s.lookedUp.Peek(author)
+	st := Status{Log: log.Version, LookedUp: last.at, OnlyNeighbours: last.onlyNeighbours}
 	if n := set[headSlot]; n != nil {
 		st.Head, st.Proof = n.version, n.data
 	}

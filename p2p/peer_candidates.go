@@ -1,0 +1,118 @@
+package p2p
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
+)
+
+const (
+	maxCandidates = 64 // most remembered addresses in one round of dials; as many again for visitors
+	// maxUnclassifiedBackoff replaces maxBackoff for peers that an earlier release saved, which may be visitors.
+	maxUnclassifiedBackoff = 24 * time.Hour
+)
+
+// A candidate is a configured or remembered peer that is not connected.
+type candidate struct {
+	peer.AddrInfo
+	maxBackoff time.Duration
+}
+
+// A selection says which candidates a round of dials includes.
+type selection int
+
+const (
+	allPeers     selection = iota
+	regularPeers           // all but visitors
+	outsidePeers           // regular peers, at their addresses beyond this machine's subnets
+)
+
+// candidates returns the peers to dial, with all their addresses.
+func (h *Host) candidates(which selection) map[peer.ID]candidate {
+	out := map[peer.ID]candidate{}
+	add := func(info peer.AddrInfo, limit time.Duration) {
+		if c, ok := out[info.ID]; ok {
+			info.Addrs, limit = append(info.Addrs, c.Addrs...), c.maxBackoff
+		}
+		out[info.ID] = candidate{info, limit}
+	}
+	for _, info := range h.unconnected(h.cfg.Bootstrap, which) {
+		add(info, maxBackoff)
+	}
+	if h.cfg.Known == nil {
+		return out
+	}
+	var visitors map[peer.ID]bool
+	if h.cfg.Visitors != nil {
+		visitors = h.cfg.Visitors()
+	}
+	taken := map[bool]int{} // addresses of visitors, and of the others
+	for _, info := range h.unconnected(h.cfg.Known(), which) {
+		isVisitor, isClassified := visitors[info.ID]
+		if h.cfg.Visitors == nil || h.IsNamed(info.ID) {
+			isVisitor, isClassified = false, true
+		}
+		if isVisitor && which != allPeers || taken[isVisitor] == maxCandidates {
+			continue
+		}
+		// Neighbours that have left also list relays, and the private addresses of their other interfaces.
+		if which == outsidePeers && !h.IsNamed(info.ID) && !slices.ContainsFunc(info.Addrs, isPublicDirect) {
+			continue
+		}
+		taken[isVisitor]++
+		if isClassified {
+			add(info, maxBackoff)
+		} else {
+			add(info, maxUnclassifiedBackoff)
+		}
+	}
+	return out
+}
+
+// unconnected parses addrs, and returns those that are worth dialling.
+func (h *Host) unconnected(addrs []string, which selection) (out []peer.AddrInfo) {
+	for _, s := range addrs {
+		info, err := ParseAddr(s)
+		if err != nil || info.ID == h.ID() || h.bans.has(info.ID) || h.isConnected(info.ID) {
+			continue
+		}
+		if which != outsidePeers || slices.ContainsFunc(info.Addrs, h.isOffLink) {
+			out = append(out, info)
+		}
+	}
+	return out
+}
+
+func (h *Host) isConnected(id peer.ID) bool {
+	return h.base.Network().Connectedness(id) == network.Connected
+}
+
+// IsVisitor reports whether a peer has opened all its connections itself, and is not a site member (see Favour).
+func (h *Host) IsVisitor(id peer.ID) bool { return !h.hasDialled(id) && !h.isFavoured(id) }
+
+// A visitorSchedule includes visitors in the first round of dials, and in the first after this node gains an IP. At
+// other times they know where to find it.
+type visitorSchedule struct {
+	started bool
+	ips     []netip.Addr // this node's, when visitors were last included
+}
+
+func (v *visitorSchedule) next(ips []netip.Addr) selection {
+	if v.started && !slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !slices.Contains(v.ips, ip) }) {
+		return regularPeers
+	}
+	v.started, v.ips = true, ips
+	return allPeers
+}
+
+func (h *Host) directIPs() (ips []netip.Addr) {
+	for _, a := range h.addrs() {
+		if ip, relayed := remoteIP(a); !relayed {
+			ips = append(ips, ip)
+		}
+	}
+	return ips
+}

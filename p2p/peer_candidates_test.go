@@ -1,0 +1,52 @@
+package p2p
+
+import (
+	"maps"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+)
+
+func TestCandidates(t *testing.T) {
+	t.Parallel()
+	var known []string
+	remember := func(ip string) peer.ID {
+		id, err := peer.IDFromPrivateKey(testKey(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		known = append(known, "/ip4/"+ip+"/tcp/4747/p2p/"+id.String())
+		return id
+	}
+	server, visitor, old, near := remember("11.0.0.1"), remember("11.0.0.2"), remember("11.0.0.3"), remember("127.0.0.1")
+	h := openHost(t, func(c *Config) { // it does not run, and so dials nobody
+		c.Known = func() []string { return known }
+		c.Visitors = func() map[peer.ID]bool { return map[peer.ID]bool{server: false, visitor: true, near: false} }
+	})
+	for which, want := range map[selection]map[peer.ID]time.Duration{
+		allPeers:     {server: maxBackoff, old: maxUnclassifiedBackoff, near: maxBackoff, visitor: maxBackoff},
+		regularPeers: {server: maxBackoff, old: maxUnclassifiedBackoff, near: maxBackoff},
+		outsidePeers: {server: maxBackoff, old: maxUnclassifiedBackoff},
+	} {
+		got := h.candidates(which)
+		if !maps.EqualFunc(got, want, func(c candidate, d time.Duration) bool { return c.maxBackoff == d }) {
+			t.Errorf("selection %d: got %v, want %v", which, got, want)
+		}
+	}
+}
+
+func TestVisitorSchedule(t *testing.T) {
+	t.Parallel()
+	home, work := []netip.Addr{netip.MustParseAddr("10.0.0.1")}, []netip.Addr{netip.MustParseAddr("10.1.0.1")}
+	var v visitorSchedule
+	for i, step := range []struct {
+		ips  []netip.Addr
+		want selection
+	}{{home, allPeers}, {nil, regularPeers}, {home, regularPeers}, {work, allPeers}, {home, allPeers}} {
+		if got := v.next(step.ips); got != step.want {
+			t.Errorf("step %d: selection %d", i, got)
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package swarm
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/anacrolix/dht/v2"
+)
+
+func TestSilentRoutersDelayNobody(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		names := routerResolver{lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
+			if host == "slow" {
+				time.Sleep(10 * time.Second)
+			}
+			return []netip.Addr{netip.MustParseAddr("192.0.2.1")}, nil
+		}}
+		began := time.Now()
+		live := liveRouters([]string{"slow:1", "a:2", "b:3", "c:4", "d:5", "live:6"}, names.resolve, func(a dht.Addr) bool {
+			if a.Port() != 6 {
+				time.Sleep(2 * time.Second)
+			}
+			return a.Port() == 6
+		})
+		if took := time.Since(began); len(live) != 1 || took > routerGrace {
+			t.Errorf("got %v after %s", live, took)
+		}
+		time.Sleep(time.Minute) // the other queries end
+	})
+}
+
+func TestRouterNameIsRetriedSoon(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		lookups := 0
+		names := routerResolver{lookup: func(context.Context, string) ([]netip.Addr, error) {
+			lookups++
+			if lookups == 1 {
+				return nil, errors.New("no network")
+			}
+			return []netip.Addr{netip.MustParseAddr("192.0.2.1")}, nil
+		}}
+		for i, want := range []int{0, 0, 1, 1} {
+			if got := names.resolve("router:6881"); len(got) != want || lookups != want+1 {
+				t.Errorf("call %d: %v after %d lookups", i, got, lookups)
+			}
+			time.Sleep(time.Second / 2)
+		}
+	})
+}

@@ -384,7 +384,7 @@ func TestBackoffGrowsToALimit(t *testing.T) {
 	now := time.Now()
 	last := time.Duration(0)
 	for range 20 {
-		b.failed(now)
+		b.failed(now, maxBackoff)
 		if b.delay < last || b.delay > maxBackoff || b.next.Sub(now) > b.delay || b.next.Sub(now) < b.delay/2 {
 			t.Fatalf("delay %s after %s, next in %s", b.delay, last, b.next.Sub(now))
 		}

@@ -1,9 +1,11 @@
 package main_test
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,6 +31,9 @@ func officeOutage(t *sim.T, subnet string, findPeers bool) {
 	nodes := testnet.New(t, len(hosts)).Configure(func(i int, cfg *node.Config) {
 		cfg.Sockets, cfg.Peer = silentUDP{hosts[i]}, []string{fmt.Sprintf("/ip4/%s/tcp/4747", hosts[i].IP())}
 		cfg.Network, cfg.FindPeers, cfg.MainlineBootstrap = "public", findPeers, []string{"192.0.2.1:6881"}
+		if i == 0 {
+			cfg.Sockets = neverDials{silentUDP{hosts[i]}}
+		}
 	}).Start().Connect().Nodes()
 	author, office := nodes[0], nodes[1:]
 	app := author.Publish("app:1", testnet.Image{Seed: 1, Layers: []int64{100}})
@@ -75,6 +80,13 @@ func officeOutage(t *sim.T, subnet string, findPeers bool) {
 	if isAccepted, _ := verify(office[0]); isAccepted {
 		t.Error("the revoked image is accepted")
 	}
+}
+
+// neverDials is a machine that cannot call the office, as if that were behind NAT.
+type neverDials struct{ silentUDP }
+
+func (neverDials) Dial(context.Context, net.Dialer, string, string) (net.Conn, error) {
+	return nil, syscall.EHOSTUNREACH
 }
 
 // silentUDP is a machine whose UDP sockets send and receive nothing, so that BitTorrent's DHT never answers.

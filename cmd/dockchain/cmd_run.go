@@ -137,7 +137,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.relay, "relay", true, "relay limited traffic for nodes behind NAT")
 	f.BoolVar(&c.PortMapping, "port-mapping", c.PortMapping, "open the ports of --peer and --bittorrent on the router, by UPnP or NAT-PMP")
 	f.BoolVar(&c.MDNS, "mdns", c.MDNS, "find nodes on the local network")
-	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT when there are no peers; "+
+	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT if peers are few or all local; "+
 		"this reveals that your address runs a node (default: in open networks)")
 	f.Lookup("find-peers").NoOptDefVal = "true"
 	f.Var((*negatedBool)(&c.NoRemoteSearch), "remote-search", "let searches ask index nodes about logs that this node left out")

@@ -87,7 +87,9 @@ func (h *Host) memberCount() int {
 
 // dialCandidates dials the bootstrap and remembered peers whose backoff in history has expired. It updates history and
 // returns the time until the next retry.
-func (h *Host) dialCandidates(ctx context.Context, c census, which selection, history map[peer.ID]*backoff) time.Duration {
+func (h *Host) dialCandidates(
+	ctx context.Context, c census, which selection, history map[peer.ID]*backoff,
+) time.Duration {
 	candidates := h.candidates(which)
 	for id := range history {
 		if _, ok := candidates[id]; !ok {

@@ -17,7 +17,8 @@ func (q debugHandler) Enabled(ctx context.Context, _ slog.Level) bool {
 
 func (q debugHandler) Handle(ctx context.Context, r slog.Record) error {
 	r.Level = slog.LevelDebug
-	return q.Handler.Handle(ctx, r)
+	_ = q.Handler.Handle(ctx, r) // anacrolix/log panics on an error, such as that of a closed or full log
+	return nil
 }
 
 func (q debugHandler) WithAttrs(attrs []slog.Attr) slog.Handler {

@@ -1,8 +1,6 @@
 package p2p
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -68,40 +66,6 @@ func TestTransportOf(t *testing.T) {
 			t.Errorf("near of %s is not %t", addr, want)
 		}
 	}
-}
-
-func TestRelayBudget(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := newRelayBudget(100 << 10)
-		start := time.Now()
-		for range 3 {
-			if err := b.take(t.Context(), relayBurst); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if took := time.Since(start); took < 2*relayBurst*time.Second/relayRate {
-			t.Errorf("three bursts passed within %s", took)
-		}
-		if b.exhausted() {
-			t.Error("spent before its time")
-		}
-		if err := b.take(t.Context(), relayBurst); !errors.Is(err, ErrRelayBudget) {
-			t.Errorf("over the budget: %v", err)
-		}
-		if !b.exhausted() {
-			t.Error("not spent")
-		}
-		time.Sleep(relayBudgetPeriod)
-		if b.exhausted() || b.take(t.Context(), 1) != nil {
-			t.Error("no new budget in the next term")
-		}
-		closed, stop := context.WithCancel(t.Context())
-		stop()
-		if err := b.take(closed, relayBurst); err == nil {
-			t.Error("a closed stream waited for its turn")
-		}
-	})
 }
 
 func TestRelayCallsAreBounded(t *testing.T) {

@@ -168,7 +168,7 @@ var (
 	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program uses the listen address
 	ErrBadRecord   = errors.New("bad record")              // key or value of a DHT record out of bounds
 	ErrStale       = errors.New("a newer record is known") // PutValue was given an outdated DHT record
-	ErrRelayBudget = errors.New("the peer is reachable only through a relay, whose limit is used up for now")
+	ErrRelayBudget = sentinel.ErrRelayBudget               // this node or the peer has used up Config.RelayBytes
 	ErrKeyMode     = errors.New("key file is readable by others")
 	ErrBadKey      = errors.New("key file is damaged")
 )

@@ -86,9 +86,13 @@ func (r *relayManager) options(cfg Config) []libp2p.Option {
 }
 
 // relayResources returns the limits of the relay service.
-func relayResources() relay.Resources {
+func relayResources(cfg Config) relay.Resources {
 	res := relay.DefaultResources()
 	res.Limit = &relay.RelayLimit{Duration: circuitTime, Data: circuitBytes}
+	if cfg.Members != nil && cfg.RelayBytes > defaultRelayBytes {
+		// One circuit carries any image. With a nil limit, libp2p would take it for a direct connection.
+		res.Limit = &relay.RelayLimit{Duration: 365 * 24 * time.Hour, Data: 1 << 62}
+	}
 	res.MaxCircuits, res.MaxReservations, res.BufferSize = circuitsPerPeer, maxReservations, 16<<10
 	res.MaxReservationsPerIP, res.MaxReservationsPerASN = maxReservations/2, maxReservations
 	res.ReservationTTL = reservationTTL

@@ -31,7 +31,7 @@ func (h *Host) startRelayService() error {
 	if !slices.ContainsFunc(h.base.Peerstore().Addrs(h.ID()), isPublicDirect) {
 		return nil
 	}
-	service, err := relay.New(h.base, relay.WithResources(relayResources()), relay.WithACL(h.relays))
+	service, err := relay.New(h.base, relay.WithResources(relayResources(h.cfg)), relay.WithACL(h.relays))
 	h.relays.service.Store(service)
 	return err
 }

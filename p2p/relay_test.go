@@ -14,7 +14,7 @@ import (
 func TestRelayKeepsPlacesForFastClocks(t *testing.T) {
 	t.Parallel()
 	host := stranger(t)
-	r, err := relay.New(host, relay.WithResources(relayResources()))
+	r, err := relay.New(host, relay.WithResources(relayResources(Config{})))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,11 +29,14 @@ func (h *Host) HandleStream(f func(from peer.ID, c net.Conn)) { h.streams.f.Stor
 
 func (h *Host) acceptStream(s network.Stream) {
 	f := h.streams.f.Load()
-	if f == nil || s.Conn().Stat().Limited && h.budget.exhausted() {
+	switch {
+	case f == nil:
 		s.Reset()
-		return
+	case s.Conn().Stat().Limited && h.budget.exhausted():
+		s.ResetWithError(h.budget.resetCode())
+	default:
+		h.dispatchStream(s, s)
 	}
-	h.dispatchStream(s, s)
 }
 
 func (h *Host) dispatchStream(s network.Stream, bytes byteStream) {
@@ -79,9 +82,10 @@ func (h *Host) openStream(ctx context.Context, to peer.ID) (network.Stream, erro
 		}
 	}
 	if h.budget.exhausted() {
-		return nil, ErrRelayBudget
+		return nil, h.budget.refusal()
 	}
-	return h.routed.NewStream(allowRelay(ctx, "bt"), to, h.rawProtocols(to)...)
+	s, err := h.routed.NewStream(allowRelay(ctx, "bt"), to, h.rawProtocols(to)...)
+	return s, explainReset(err)
 }
 
 func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (network.Stream, error) {
@@ -166,7 +170,7 @@ func (c *streamConn) Read(b []byte) (int, error) {
 			return n, berr
 		}
 	}
-	return n, normalizeTimeout(err)
+	return n, c.explain(err)
 }
 
 func (c *streamConn) Write(b []byte) (int, error) {
@@ -183,7 +187,7 @@ func (c *streamConn) Write(b []byte) (int, error) {
 		written += n
 		c.count.out.Add(uint64(n))
 		if b = b[n:]; err != nil || len(b) == 0 {
-			return written, normalizeTimeout(err)
+			return written, c.explain(err)
 		}
 	}
 }
@@ -227,11 +231,22 @@ func (c *streamConn) waitBudget(n int) error {
 	if c.budget == nil {
 		return nil
 	}
-	err := c.budget.take(c.closed, n)
-	if err != nil {
-		c.stream.Reset()
+	if fits := c.budget.take(n); !fits {
+		c.stream.ResetWithError(c.budget.resetCode())
+		return c.budget.refusal()
 	}
-	return err
+	if !c.budget.limitsRate(c.stream.Conn()) {
+		return nil
+	}
+	return c.budget.limiter.WaitN(c.closed, n)
+}
+
+// explain converts the error of a read or write.
+func (c *streamConn) explain(err error) error {
+	if c.budget != nil {
+		err = explainReset(err)
+	}
+	return normalizeTimeout(err)
 }
 
 // normalizeTimeout converts yamux and QUIC timeout errors to os.ErrDeadlineExceeded, as net.Conn requires.

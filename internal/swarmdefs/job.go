@@ -74,6 +74,9 @@ type Job struct {
 	// Reached is called after each piece with the total of verified bytes, including those found on disk. It must not
 	// block. May be nil.
 	Reached func(int64)
+	// PeerFailed is called with the error of a dockchain peer, of an address in Addrs, or of a web seed. The fetch
+	// continues. It is called concurrently, must not block, and may be nil.
+	PeerFailed func(peer string, err error)
 	// TakeOnly disables uploading the torrent, both during and after the fetch.
 	TakeOnly bool
 	// Near returns the offset at which a consumer is reading, so that those pieces are fetched first; ok is false if

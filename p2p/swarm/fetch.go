@@ -164,6 +164,7 @@ func newFetch(s *Swarm, job Job) *fetch {
 			came.close()
 		}
 		s.ban(peer)
+		f.reportError(peer, metainfo.ErrWrongPiece)
 		s.cfg.Observe(peer, Event{Kind: BadPiece, Infohash: job.Infohash})
 		f.peers.expel(peer)
 	}

@@ -100,6 +100,9 @@ func (w *webSeed) run(ctx context.Context) error {
 		}
 		done, err := w.download(ctx, first, n)
 		w.release(first, n)
+		if err != nil && ctx.Err() == nil {
+			w.f.reportError(w.name, withoutURL(err))
+		}
 		if done > 0 {
 			failures = 0
 		}

@@ -29,6 +29,7 @@ func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
 		if err == nil || ctx.Err() != nil {
 			return
 		}
+		f.reportError(webSeedName(base), withoutURL(err))
 		f.s.log.Debug("cannot get the info dict from a web seed", "seed", webSeedName(base), "err", withoutURL(err))
 		if errors.Is(err, errWebGone) || errors.Is(err, errAddrNotAllowed) || errors.Is(err, ErrBadInfo) {
 			return

@@ -7,6 +7,14 @@ import "time"
 
 // Read returns the peer's data, with injected messages at message boundaries.
 func (w *wireConn) Read(b []byte) (int, error) {
+	n, err := w.read(b)
+	if err != nil && !w.isClosed() {
+		w.s.reportNodeError(w.addr, err)
+	}
+	return n, err
+}
+
+func (w *wireConn) read(b []byte) (int, error) {
 	switch between := w.in.atBoundary(); {
 	case w.in.kind == framePiece && w.in.skip > 0 && int(w.in.skip) <= len(b):
 		return w.readPiece(b[:w.in.skip])

@@ -190,6 +190,7 @@ func (n *Node) warnOfWitnesses() {
 func (n *Node) restrictToMembers(c p2p.Config) p2p.Config {
 	if n.members != nil {
 		c.Network, c.Members = n.private.WireName(), n.members
+		c.RelayBytes = n.cfg.RelayBudget // only members relay here
 	}
 	return c
 }

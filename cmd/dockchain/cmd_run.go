@@ -135,6 +135,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 
 	f.StringVar(&c.Reach, "reach", "auto", "`auto|public|private`: whether others can connect to this node")
 	f.BoolVar(&o.relay, "relay", true, "relay limited traffic for nodes behind NAT")
+	f.Var((*relayBudget)(&c.RelayBudget), "relay-budget",
+		"`size`: hourly traffic through relays in a private network, or unlimited (default 64MiB)")
 	f.BoolVar(&c.PortMapping, "port-mapping", c.PortMapping, "open the ports of --peer and --bittorrent on the router, by UPnP or NAT-PMP")
 	f.BoolVar(&c.MDNS, "mdns", c.MDNS, "find nodes on the local network")
 	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT if peers are few or all local; "+

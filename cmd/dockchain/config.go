@@ -51,6 +51,7 @@ type fileConfig struct {
 	Peer             []string `toml:"peer"`
 	Reach            *string  `toml:"reach"`
 	Relay            *bool    `toml:"relay"`
+	RelayBudget      *string  `toml:"relay_budget"`
 	PortMapping      *bool    `toml:"port_mapping"`
 	EncryptLAN       *bool    `toml:"encrypt_lan"`
 	Proxy            *string  `toml:"proxy"`
@@ -171,6 +172,7 @@ func (c fileConfig) settings() []setting {
 		{"peer", c.Peer},
 		{"reach", text(c.Reach)},
 		{"relay", truth(c.Relay)},
+		{"relay_budget", text(c.RelayBudget)},
 		{"port_mapping", truth(c.PortMapping)},
 		{"encrypt_lan", truth(c.EncryptLAN)},
 		{"proxy", text(c.Proxy)},

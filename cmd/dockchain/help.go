@@ -40,7 +40,8 @@ func commandHeadings(c *cobra.Command) (headings []heading) {
 func runHeadings() []heading {
 	return []heading{
 		newHeading("Start here", "detach mirror serve bootstrap network registry api storage-quota upload-limit download-limit"),
-		newHeading("Network", "peer invitation keeper find-peers site site-secret site-zone site-copies login-valid open-in-outage accept-preheat reach relay port-mapping mdns encrypt-lan remote-search"),
+		newHeading("Network", "peer invitation keeper find-peers site site-secret site-zone site-copies login-valid "+
+			"open-in-outage accept-preheat reach relay relay-budget port-mapping mdns encrypt-lan remote-search"),
 		newHeading("Behind a proxy", "proxy no-proxy"),
 		newHeading("BitTorrent", "bittorrent mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		newHeading("Registry and API for other machines",

@@ -32,10 +32,25 @@ func (u *ui) progressWithWait(first waitMessage) (show func(api.Progress), stop 
 		if first != nil {
 			b.showWait(first)
 		}
-		return b.show, b.stop
+		return withWarnings(b.container, b.show), b.stop
 	}
 	p := &plainProgress{w: u.err, now: u.now, steps: map[string]*stepTotal{}}
-	return p.show, func() {}
+	return withWarnings(u.err, p.show), func() {}
+}
+
+// withWarnings wraps show so that it also prints each new warning to w.
+func withWarnings(w io.Writer, show func(api.Progress)) func(api.Progress) {
+	var mu sync.Mutex
+	printed := map[string]bool{}
+	return func(p api.Progress) {
+		mu.Lock()
+		defer mu.Unlock()
+		show(p)
+		if p.Warning != "" && !printed[p.Warning] {
+			printed[p.Warning] = true
+			fmt.Fprintln(w, "dockchain: warning:", sanitize(p.Warning))
+		}
+	}
 }
 
 // maxBars is the number of progress bars at which finished bars are removed from the screen.

@@ -152,3 +152,16 @@ func (s *syncedBuilder) String() string {
 	defer s.mu.Unlock()
 	return s.b.String()
 }
+
+func TestProgressWarnsOnce(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	show, stop := newUI(nil, &out).progress()
+	for _, warning := range []string{"", "used up", "", "used up"} {
+		show(api.Progress{Step: "fetch", Total: 100, Warning: warning})
+	}
+	stop()
+	if strings.Count(out.String(), "warning: used up") != 1 {
+		t.Errorf("got %q", out.String())
+	}
+}

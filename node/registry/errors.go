@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/internal/statusline"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -128,6 +129,9 @@ func (r *Registry) writeError(x *requestState, err error) {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
 		e.Message += "; to make room, run dockchain gc on the node (dockchain gc --dry-run shows what it removes)"
 	}
+	if errors.Is(err, sentinel.ErrRelayBudget) && x.repo.owner == ownAuthor && !x.isMirrorClient() {
+		e.Status = http.StatusFailedDependency // containerd would not show the message of a 404
+	}
 	e = r.challengeOrFallback(x, e, err)
 	if e.Status == http.StatusTooManyRequests {
 		x.w.Header().Set("Retry-After", x.retryAfter())
@@ -154,7 +158,8 @@ func (r *Registry) writeError(x *requestState, err error) {
 // containerd reports every 404 as "not found", and clients retry a 5xx. So another author's release without a holder
 // gets 424. The 404 stays where clients act on it: before a push, and when they can fall back to a registry.
 func (ex *requestState) statusWithReason(e *Error, err error) (status int, ok bool) {
-	if errors.Is(err, errdefs.ErrNoHolderAnswers) && ex.repo.owner == ownAuthor && !ex.isMirrorClient() {
+	lacksHolder := errors.Is(err, errdefs.ErrNoHolderAnswers) || errors.Is(err, sentinel.ErrRelayBudget)
+	if lacksHolder && ex.repo.owner == ownAuthor && !ex.isMirrorClient() {
 		return http.StatusFailedDependency, true
 	}
 	return e.Status, e.Status == http.StatusForbidden || e.Status == http.StatusBadGateway

@@ -34,6 +34,14 @@ var ErrNoHolderAnswers = fmt.Errorf("%w: no holder answers", ErrTimeout)
 const noHolderHint = "ask the image's author to start a node that has it, or keep trying with dockchain fetch --detach; " +
 	"dockchain peers lists your connections"
 
+// WithRelayAdvice adds to the error of a relay budget what avoids it. Registry clients would not see a hint.
+func WithRelayAdvice(budget *sentinel.RelayBudgetError) error {
+	return fmt.Errorf("%w; to avoid the relay, open the peer port of either node, or keep the image on a reachable "+
+		"node; in a private network, you can raise relay_budget", budget)
+}
+
+const relayBudgetHint = "run the command again at that time; dockchain fetch --timeout 65m waits and resumes by itself"
+
 // ErrOwnName means that the user tried to publish under an unknown author name instead of "me".
 var ErrOwnName = errors.New("you publish under your own name, which is me")
 
@@ -74,6 +82,9 @@ func withCauseHint(p Problem, err error) Problem {
 	}
 	if p.Err == ErrTimeout && errors.Is(err, ErrNoHolderAnswers) {
 		p.Hint = noHolderHint
+	}
+	if p.Err == ErrTimeout && errors.Is(err, sentinel.ErrRelayBudget) {
+		p.Hint = relayBudgetHint
 	}
 	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete {
 		return p

@@ -248,7 +248,7 @@ func (st *lazyFetch) progress(p transfers.Progress) {
 	}
 	st.update(func(f *Fetch) {
 		st.sum.Add(p)
-		f.Done, f.Rate, f.Peers, f.Why = max(f.Done, min(st.sum.Done, f.Total)), st.sum.Rate, st.sum.Peers, ""
+		f.Done, f.Rate, f.Peers, f.Why = max(f.Done, min(st.sum.Done, f.Total)), st.sum.Rate, st.sum.Peers, p.Warning
 	})
 }
 

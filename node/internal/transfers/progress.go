@@ -49,6 +49,8 @@ type Progress struct {
 	Total int64   `json:"total"`          // total bytes to process; 0 if unknown
 	Rate  float64 `json:"rate,omitempty"` // bytes per second
 	Peers int     `json:"peers,omitempty"`
+	// Warning says why the download is waiting, such as for a relay budget.
+	Warning string `json:"warning,omitempty"`
 	// Moved is when bytes last arrived, even unverified ones. It is not sent to API clients.
 	Moved time.Time `json:"-"`
 	// Found is the result of the "find" step, and nil until then. It is not sent to API clients.

@@ -22,6 +22,8 @@ var pingBackoff = retry.Backoff{Min: LookupInterval, Max: QueryTimeout}
 type Sources struct {
 	// Reachable has the holders that have responded, or were connected when they were reported.
 	Reachable *Holders
+	// Failures has all holders, with their last errors.
+	Failures Failures
 
 	peers      *Peers
 	responsive *Holders
@@ -70,6 +72,7 @@ func (s *Sources) Add(p peer.ID) {
 		return
 	}
 	s.reported[p] = true
+	s.Failures.Record(p.String(), nil)
 	if slices.Contains(s.peers.deps.Net.Connected(), p) {
 		s.Reachable.Add(p)
 	}
@@ -78,10 +81,14 @@ func (s *Sources) Add(p peer.ID) {
 
 func (s *Sources) ping(p peer.ID) {
 	for n := range maxPings {
-		if s.peers.Ping(s.ctx, p) == nil {
+		err := s.peers.Ping(s.ctx, p)
+		if err == nil {
 			s.Reachable.Add(p)
 			s.responsive.Add(p)
 			return
+		}
+		if s.ctx.Err() == nil {
+			s.Failures.Record(p.String(), err)
 		}
 		if !retry.Sleep(s.ctx, pingBackoff.Delay(n)) {
 			return
@@ -97,6 +104,7 @@ func (s *Sources) Prefer(p peer.ID) {
 	s.mu.Lock()
 	s.last, s.reported[p] = p, true
 	s.mu.Unlock()
+	s.Failures.Record(p.String(), nil)
 	s.Reachable.Add(p)
 	s.responsive.Add(p)
 }

@@ -113,6 +113,15 @@ func (d *delivery) addPull(o *transfers.TrackedPull) {
 	})
 }
 
+// addReason adds reason to the statistics of the registry pulls that wait for d.
+func (d *delivery) addReason(reason string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, o := range d.pulls {
+		d.fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) { o.AddReason(reason) })
+	}
+}
+
 // finishPulls records the download's byte counts and err in the statistics of the registry pulls that waited for it.
 func (d *delivery) finishPulls(err error) {
 	d.mu.Lock()
@@ -167,6 +176,9 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), onlyCached, func(p transfers.Progress) {
 		grown(p)
 		done.Update(p)
+		if p.Warning != "" {
+			d.addReason(p.Warning)
+		}
 	})
 	if err != nil {
 		return transfers.StallError(ctx, errdefs.SpaceError(err))

@@ -53,6 +53,10 @@ type download struct {
 	lookups  sync.WaitGroup
 	downloadStats
 
+	// The last result of relayWarning; guarded by mu.
+	warning       string
+	warningExpiry time.Time
+
 	onlyCached  bool // see FetchRequest.OnlyCached
 	mayOverflow bool // documents that do not fit may stay in memory
 }
@@ -259,22 +263,24 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partia
 	}
 	job := swarmdefs.Job{
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
-		Partial:   d.fetcher.deps.Blobs.Partial(b.Digest),
-		Missing:   missing,
-		Peers:     peers.PeerStrings(d.holders.Holders()),
-		MorePeers: more,
-		Patience:  nodeIdleTimeout,
-		LeastRate: minRate,
-		Near:      partial.ReadOffset,
+		Partial:    d.fetcher.deps.Blobs.Partial(b.Digest),
+		Missing:    missing,
+		Peers:      peers.PeerStrings(d.holders.Holders()),
+		MorePeers:  more,
+		Patience:   nodeIdleTimeout,
+		LeastRate:  minRate,
+		Near:       partial.ReadOffset,
+		PeerFailed: d.holders.Failures.Record,
 		Progress: func(p swarmdefs.Progress) {
 			now := transfers.Progress{
-				Step:  "fetch",
-				Item:  b.Digest.String(),
-				Done:  p.Done,
-				Total: b.Size,
-				Rate:  p.Rate,
-				Peers: p.Peers,
-				Moved: p.Moved,
+				Step:    "fetch",
+				Item:    b.Digest.String(),
+				Done:    p.Done,
+				Total:   b.Size,
+				Rate:    p.Rate,
+				Peers:   p.Peers,
+				Moved:   p.Moved,
+				Warning: d.relayWarning(),
 			}
 			partial.SetProgress(now)
 			d.report(now)

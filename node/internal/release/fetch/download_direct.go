@@ -32,7 +32,9 @@ func (d *download) fetchDirectUnless(ctx context.Context, want digest.Digest, si
 	var last error
 	for !isHere() {
 		doc, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (docfetch.Document, error) {
-			return d.requestBlob(ctx, p, want, size)
+			doc, err := d.requestBlob(ctx, p, want, size)
+			recordFailure(ctx, d.holders, p, err)
+			return doc, err
 		})
 		if err == nil {
 			err = d.storeBlob(ctx, want, doc)

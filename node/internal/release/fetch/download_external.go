@@ -179,7 +179,8 @@ func (d *download) fetchImageTorrent(
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
 		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
-		Check: func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Gates.GateOf(c.Release), info) },
+		PeerFailed: d.holders.Failures.Record,
+		Check:      func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Gates.GateOf(c.Release), info) },
 		Progress: func(p swarmdefs.Progress) {
 			report(transfers.Progress{
 				Step:  "fetch",

@@ -182,6 +182,7 @@ func (f *Fetcher) download(
 	}
 	if t.Magnet != nil {
 		dl.external.link = *t.Magnet
+		dl.lookups.Go(func() { dl.fallBackToLink(t) })
 	}
 	defer dl.close()
 	dl.lookups.Go(func() { dl.fetchExternal(dl.ctx, c, report, refuse) })
@@ -199,19 +200,15 @@ func (f *Fetcher) download(
 			errors.Is(cause, errdefs.ErrStorageQuota)) {
 		return cause
 	}
-	if err != nil && dl.lacksHolders(ctx, err) {
-		f.log.Debug("no holder answers", "infohash", ih, "err", err)
-		f.deps.LocalImages.RecordAvailability(ih, false)
-		return errdefs.ErrNoHolderAnswers
+	if err != nil {
+		return dl.explainTimeout(ctx, err)
 	}
-	if err == nil {
-		f.deps.LocalImages.RecordAvailability(ih, true)
-		dl.close()
-		if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
-			f.log.Warn("cannot remove the partial download of the image torrent", "err", err)
-		}
+	f.deps.LocalImages.RecordAvailability(ih, true)
+	dl.close()
+	if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
+		f.log.Warn("cannot remove the partial download of the image torrent", "err", err)
 	}
-	return err
+	return nil
 }
 
 // downloadContent uses dl to download the selected platforms of c, then verifies, registers and announces the image.

@@ -259,6 +259,14 @@ func (f *Fetcher) findAmongPeers(
 			cancel()
 		}
 	}
+	var failures peers.Failures
+	query := func(p peer.ID, isInLink bool) {
+		c, err := f.queryPeer(ctx, t, p)
+		if err != nil && ctx.Err() == nil && (isInLink || !peers.IsRefusal(err)) { // most peers are not holders
+			failures.Record(p.String(), err)
+		}
+		take(c, err)
+	}
 	var wg sync.WaitGroup
 	if t.Magnet != nil && t.Author != "" {
 		others.Add(1)
@@ -273,10 +281,10 @@ func (f *Fetcher) findAmongPeers(
 		others.Add(1)
 		wg.Go(func() {
 			defer others.Add(-1)
-			f.eachNodeOfLink(ctx, t, func(id peer.ID) { take(f.queryPeer(ctx, t, id)) })
+			f.eachNodeOfLink(ctx, t, &failures, func(id peer.ID) { query(id, true) })
 		})
 	}
-	f.deps.Peers.EachPeerOf(ctx, keys, func(p peer.ID) { take(f.queryPeer(ctx, t, p)) }, func() bool {
+	f.deps.Peers.EachPeerOf(ctx, keys, func(p peer.ID) { query(p, false) }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		if refused == nil {
@@ -299,9 +307,9 @@ func (f *Fetcher) findAmongPeers(
 	case errors.Is(context.Cause(whole), context.Canceled):
 		return nil, context.Canceled
 	case t.Magnet != nil:
-		return nil, errdefs.ErrNoHolderAnswers
+		return nil, failures.Explain(errdefs.ErrNoHolderAnswers)
 	default:
-		return nil, errdefs.ErrTimeout
+		return nil, failures.Explain(errdefs.ErrTimeout)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -20,6 +21,9 @@ import (
 
 // linkUpdateTimeout limits the request for a newer log, if a link names a release that the stored log lacks.
 const linkUpdateTimeout = 2 * time.Second
+
+// linkFallbackDelay is how long a download may lack holders before it dials the nodes in its link.
+const linkFallbackDelay = time.Second
 
 // findLink asks peers for the release that the magnet link t means. A peer can prove that the image has a name, but
 // not that it lacks the link's. So any other answer only leads to the author's log, which then decides.
@@ -33,8 +37,11 @@ func (f *Fetcher) findLink(
 	if !t.IsAnyAuthor() { // otherwise a stranger could hold up the fetch by withholding a log
 		dl := f.newDownload(ctx, t.Magnet.Infohash, transfers.Reporter(nil))
 		defer dl.close()
-		dl.lookups.Go(func() { f.eachNodeOfLink(dl.ctx, t, dl.holders.Add) })
+		dl.lookups.Go(func() { f.eachNodeOfLink(dl.ctx, t, &dl.holders.Failures, dl.holders.Add) })
 		if err := f.ensureLog(ctx, offered, dl.holders); err != nil {
+			if dl.hasTimedOut(ctx, err) {
+				err = dl.holders.Failures.Explain(err)
+			}
 			return nil, fmt.Errorf("fetching the author's log: %w", err)
 		}
 	}
@@ -63,10 +70,15 @@ func (f *Fetcher) awaitIndexed(ctx context.Context, author ledger.AuthorID) erro
 	return err
 }
 
-// eachNodeOfLink dials all nodes in the magnet link t at once, and calls fn for each that answers.
-func (f *Fetcher) eachNodeOfLink(ctx context.Context, t authorlog.Target, fn func(peer.ID)) {
+// eachNodeOfLink dials all nodes in the magnet link t at once, and calls fn for each that answers. It records
+// the nodes, and the errors of their dials, in failures.
+func (f *Fetcher) eachNodeOfLink(ctx context.Context, t authorlog.Target, failures *peers.Failures, fn func(peer.ID)) {
 	visit := func(id peer.ID, addrs []string) error {
+		failures.Record(id.String(), nil)
 		if err := f.deps.Net.Connect(ctx, addrs...); err != nil {
+			if ctx.Err() == nil {
+				failures.Record(id.String(), err)
+			}
 			f.log.Debug("peer in the link does not answer", "peer", id, "err", err)
 			return err
 		}
@@ -90,6 +102,15 @@ func (f *Fetcher) eachNodeOfLink(ctx context.Context, t authorlog.Target, fn fun
 	}
 }
 
+// fallBackToLink adds the nodes in the magnet link t as holders, unless another one answers soon. Nothing has dialled
+// them if the release was in a stored log.
+func (d *download) fallBackToLink(t authorlog.Target) {
+	retry.Sleep(d.ctx, linkFallbackDelay)
+	if d.ctx.Err() == nil && len(d.holders.Reachable.List()) == 0 {
+		d.fetcher.eachNodeOfLink(d.ctx, t, &d.holders.Failures, d.holders.Add)
+	}
+}
+
 func replacePeerID(addrs []string, from, to peer.ID) (replaced []string) {
 	for _, a := range addrs {
 		replaced = append(replaced, strings.ReplaceAll(a, from.String(), to.String()))
@@ -105,5 +126,5 @@ func (f *Fetcher) updateLogOfLink(ctx context.Context, t authorlog.Target) {
 	defer refresh.Wait()
 	// After errors, the stored log counts.
 	refresh.Go(func() { _, _ = f.deps.Syncer.Refresh(ctx, t.Author) })
-	f.eachNodeOfLink(ctx, t, func(id peer.ID) { _ = f.deps.Syncer.CatchUp(ctx, t.Author, id) })
+	f.eachNodeOfLink(ctx, t, new(peers.Failures), func(id peer.ID) { _ = f.deps.Syncer.CatchUp(ctx, t.Author, id) })
 }

@@ -38,6 +38,7 @@ func (f *Fetcher) ensureLog(ctx context.Context, c *Candidate, from *peers.Sourc
 			} else if err == nil {
 				err = errShortLog
 			}
+			recordFailure(ctx, from, p, err)
 			return struct{}{}, err
 		})
 		if err == nil || ctx.Err() != nil {

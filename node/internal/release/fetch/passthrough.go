@@ -40,9 +40,10 @@ type holderReader struct {
 	size     int64
 	off      int64
 
-	stream LayerStream // nil between holders
-	from   peer.ID
-	liars  []peer.ID
+	stream   LayerStream // nil between holders
+	from     peer.ID
+	liars    []peer.ID
+	failures peers.Failures
 }
 
 // StreamLayer reads layer from offset on without storing it. It fails once none of holders sends it. Cancel ctx to
@@ -74,7 +75,8 @@ func (r *holderReader) Read(b []byte) (int, error) {
 	}
 	var tried []peer.ID
 	isLeft := func(p peer.ID) bool { return !slices.Contains(tried, p) && !slices.Contains(r.liars, p) }
-	for began, err := time.Now(), error(peers.ErrNoCandidates); r.ctx.Err() == nil; {
+	for began := time.Now(); r.ctx.Err() == nil; {
+		var err error
 		if r.stream != nil {
 			var got []byte
 			if got, err = r.stream.BytesAt(r.off); err == nil || errors.Is(err, swarmdefs.ErrWrongContent) {
@@ -82,6 +84,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 				r.off += int64(n)
 				return n, err
 			}
+			r.failures.Record(r.from.String(), err)
 			_ = r.stream.Close() // read-only
 			if r.stream = nil; errors.Is(err, metainfo.ErrWrongPiece) {
 				r.liars = append(r.liars, r.from)
@@ -92,8 +95,9 @@ func (r *holderReader) Read(b []byte) (int, error) {
 		case i >= 0:
 			r.from, tried = all[i], append(tried, all[i])
 			r.stream, err = r.open(r.from)
+			r.failures.Record(r.from.String(), err)
 		case time.Since(began) >= r.patience:
-			return 0, fmt.Errorf("%w: no holder sends the layer: %v", errdefs.ErrTimeout, err)
+			return 0, r.failures.Explain(fmt.Errorf("%w: no holder sends the layer", errdefs.ErrTimeout))
 		case retry.Sleep(r.ctx, peers.LookupInterval):
 			tried = nil
 		}

@@ -2,14 +2,10 @@ package fetch
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/docfetch"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -38,19 +34,4 @@ func (f *Fetcher) ProbeHolders(ctx context.Context, ih metainfo.Infohash, root d
 	if ctx.Err() == nil {
 		f.deps.LocalImages.RecordAvailability(ih, err == nil)
 	}
-}
-
-// lacksHolders reports whether the download, which ran under ctx and failed with err, timed out because no peer has
-// sent anything, or because all holders have left.
-func (d *download) lacksHolders(ctx context.Context, err error) bool {
-	if !errors.Is(context.Cause(ctx), errdefs.ErrTimeout) || d.fetcher.deps.Pause.Active() {
-		return false
-	}
-	if p, ok := errdefs.Lookup(err); ok && p.Err != errdefs.ErrTimeout {
-		return false
-	}
-	received, _ := d.sources()
-	connected := d.fetcher.deps.Net.Connected()
-	isConnected := func(p peer.ID) bool { return slices.Contains(connected, p) }
-	return received == 0 || !slices.ContainsFunc(d.holders.Holders(), isConnected)
 }

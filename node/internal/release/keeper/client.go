@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -28,6 +29,8 @@ const (
 	firstDials, redialDelay = 4, 400 * time.Millisecond
 	// reconnectTimeout is how long a session waits for a keeper that has answered before, such as one that restarts.
 	reconnectTimeout = time.Minute
+	// holePunchTimeout is how long it waits for a direct connection once a relay budget is used up.
+	holePunchTimeout = 20 * time.Second
 	// maxAttempts limits how often one request is sent.
 	maxAttempts = 8
 )
@@ -115,6 +118,14 @@ func (s *Session) explain(ctx context.Context, err error) error {
 	return fmt.Errorf("asking %s: %w", keepers.Host(s.Address), cmp.Or(context.Cause(ctx), err))
 }
 
+// absentError returns the error for a connection that failed because of cause.
+func absentError(cause error) error {
+	if budget, ok := errors.AsType[*sentinel.RelayBudgetError](cause); ok {
+		return fmt.Errorf("%w: %w", errdefs.ErrKeeperAbsent, errdefs.WithRelayAdvice(budget))
+	}
+	return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, cause)
+}
+
 func (s *Session) dialFirst(ctx context.Context) error {
 	deadline := time.Now().Add(dialTimeout)
 	var earlier error
@@ -139,7 +150,7 @@ func (s *Session) dial(ctx context.Context, timeout time.Duration) (err error) {
 		return fmt.Errorf("%w, %s", errdefs.ErrKeeperChanged, mismatch.Actual[0])
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+		return absentError(err)
 	}
 	suffix := "/p2p/" + id.String()
 	s.Peer, s.Address = id, strings.TrimSuffix(s.Address, suffix)+suffix
@@ -159,7 +170,7 @@ func (s *Session) greet(ctx context.Context) error {
 	}
 	stream, err := s.net.OpenStream(ctx, s.Peer)
 	if err != nil {
-		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+		return absentError(err)
 	}
 	s.conn = newConn(stream)
 	_, _ = stream.Write([]byte{StreamMagic}) // the request fails too
@@ -193,7 +204,7 @@ func (s *Session) call(ctx context.Context, q request, writeBody func(net.Conn))
 		}
 	})
 	if err = receive(c.r, maxLine, &res); err != nil {
-		err = fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+		err = absentError(err)
 	}
 	if err = cmp.Or(err, res.err()); err != nil && !errors.Is(err, ErrMoved) {
 		s.Close()
@@ -219,7 +230,11 @@ func (s *Session) reconnect(ctx context.Context) (err error) {
 		if err = s.dial(ctx, dialTimeout); err == nil {
 			err = s.greet(ctx)
 		}
-		if !errors.Is(err, errdefs.ErrKeeperAbsent) || time.Since(began) > reconnectTimeout || !retry.Sleep(ctx, time.Second) {
+		timeout := reconnectTimeout
+		if errors.Is(err, sentinel.ErrRelayBudget) {
+			timeout = holePunchTimeout
+		}
+		if !errors.Is(err, errdefs.ErrKeeperAbsent) || time.Since(began) > timeout || !retry.Sleep(ctx, time.Second) {
 			break
 		}
 	}

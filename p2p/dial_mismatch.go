@@ -20,6 +20,7 @@ func (h *Host) connectGiven(ctx context.Context, info peer.AddrInfo) error {
 		return h.connect(ctx, info)
 	}
 	h.clearBackoff(info.ID)
+	h.unblockInOutage()
 	ctx = allowRelay(ctx, "connect")
 	given := h.base.Connect(ctx, info)
 	if given == nil {

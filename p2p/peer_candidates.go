@@ -11,7 +11,8 @@ import (
 
 const (
 	maxCandidates = 64 // most remembered addresses in one round of dials; as many again for visitors
-	// maxUnclassifiedBackoff replaces maxBackoff for peers that an earlier release saved, which may be visitors.
+	// maxUnclassifiedBackoff replaces maxBackoff for peers that an earlier release saved, which may be visitors. It
+	// applies only with a public address: a node behind NAT has dialled its peers, and needs them after an outage.
 	maxUnclassifiedBackoff = 24 * time.Hour
 )
 
@@ -63,7 +64,7 @@ func (h *Host) candidates(which selection) map[peer.ID]candidate {
 			continue
 		}
 		taken[isVisitor]++
-		if isClassified {
+		if isClassified || !h.policy.public.Load() {
 			add(info, maxBackoff)
 		} else {
 			add(info, maxUnclassifiedBackoff)

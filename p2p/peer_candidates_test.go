@@ -25,6 +25,12 @@ func TestCandidates(t *testing.T) {
 		c.Known = func() []string { return known }
 		c.Visitors = func() map[peer.ID]bool { return map[peer.ID]bool{server: false, visitor: true, near: false} }
 	})
+	if got := h.candidates(regularPeers)[old].maxBackoff; got != maxBackoff {
+		t.Errorf("behind NAT, an earlier release's peer backs off for %v", got)
+	}
+	h = openHost(t, func(c *Config) {
+		c.Known, c.Visitors, c.Announce = h.cfg.Known, h.cfg.Visitors, []string{"/ip4/11.0.0.9/tcp/4747"}
+	})
 	for which, want := range map[selection]map[peer.ID]time.Duration{
 		allPeers:     {server: maxBackoff, old: maxUnclassifiedBackoff, near: maxBackoff, visitor: maxBackoff},
 		regularPeers: {server: maxBackoff, old: maxUnclassifiedBackoff, near: maxBackoff},

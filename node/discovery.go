@@ -33,3 +33,8 @@ type noticeRouter struct {
 }
 
 func (r noticeRouter) ExpectsOutside() bool { return r.expectsOutside }
+
+// advertise implements [p2p.Config.Advertise]. The host calls it only if discovery is on.
+func (n *Node) advertise(ctx context.Context, at p2p.Rendezvous, port4, port6 uint16) error {
+	return n.swarm.AnnounceMainline(ctx, at, port4, port6)
+}

@@ -26,6 +26,7 @@ type bitTorrent interface {
 	Accept(from string, c net.Conn)
 	OpenLayer(ctx context.Context, peer string, ih swarm.Infohash, d digest.Digest, size int64) (*swarm.LayerReader, error)
 	AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error
+	AnnounceMainline(ctx context.Context, key [20]byte, port4, port6 uint16) error
 
 	Paused() bool
 	Meter(peer string, c net.Conn) (_ net.Conn, release func())

@@ -44,7 +44,7 @@ func (h *Host) seemsReachableAt(addrs []ma.Multiaddr) bool {
 func (h *Host) expectedRelayAddrs() []ma.Multiaddr {
 	var relays, others []ma.Multiaddr
 	for _, c := range h.serverConns() {
-		a := c.RemoteMultiaddr().Encapsulate(ma.StringCast("/p2p/" + c.RemotePeer().String() + "/p2p-circuit"))
+		a := circuitAddr(c.RemotePeer(), c.RemoteMultiaddr())
 		if h.offersRelay(c.RemotePeer()) {
 			relays = append(relays, a)
 		} else {
@@ -56,14 +56,18 @@ func (h *Host) expectedRelayAddrs() []ma.Multiaddr {
 
 // isUnreachable reports whether a is a public address of this node that peers failed to dial.
 func (h *Host) isUnreachable(a ma.Multiaddr) bool {
-	tried, ok := h.base.(interface {
+	_, unreachable := h.testedAddrs()
+	return isPublic(a) && ma.Contains(unreachable, a)
+}
+
+// testedAddrs returns AutoNAT's results for this node's addresses.
+func (h *Host) testedAddrs() (reachable, unreachable []ma.Multiaddr) {
+	if tried, ok := h.base.(interface {
 		ConfirmedAddrs() (reachable, unreachable, unknown []ma.Multiaddr)
-	})
-	if !ok || !isPublic(a) {
-		return false
+	}); ok {
+		reachable, unreachable, _ = tried.ConfirmedAddrs()
 	}
-	_, unreachable, _ := tried.ConfirmedAddrs()
-	return slices.ContainsFunc(unreachable, a.Equal)
+	return reachable, unreachable
 }
 
 // mostReachable returns only the most widely reachable kind of address in addrs. From best to worst, the kinds are:

@@ -16,7 +16,7 @@ import (
 type addrPolicy struct {
 	fixed        []ma.Multiaddr
 	allowPrivate bool
-	public       atomic.Bool // the node has a public address
+	public       atomic.Uint32 // the ipVersions in which the node has a public address
 	reach        reachability
 }
 
@@ -29,9 +29,12 @@ func newAddrPolicy(cfg Config) *addrPolicy {
 			p.fixed = append(p.fixed, a)
 		}
 	}
-	p.public.Store(slices.ContainsFunc(p.fixed, isPublicDirect))
+	p.public.Store(uint32(publicVersions(p.fixed)))
 	return p
 }
+
+// hasPublic reports whether the node has a public address in one of the versions v. A firewall may still block it.
+func (p *addrPolicy) hasPublic(v ipVersions) bool { return v.overlaps(ipVersions(p.public.Load())) }
 
 // announced selects the addresses to announce to peers. It is libp2p's AddrsFactory.
 func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
@@ -48,9 +51,9 @@ func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
 // selectOwn selects among the addresses that libp2p knows. They include relay addresses only while no public address
 // is confirmed, as with IPv6 behind a router's firewall.
 func (p *addrPolicy) selectOwn(all []ma.Multiaddr) []ma.Multiaddr {
-	public := slices.ContainsFunc(all, isPublicDirect)
-	p.public.Store(public)
-	if public && !p.allowPrivate {
+	public := publicVersions(all)
+	p.public.Store(uint32(public))
+	if public != 0 && !p.allowPrivate {
 		return filterAddrs(all, isPublic)
 	}
 	if beyond := filterAddrs(all, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }); len(beyond) > 0 {
@@ -61,7 +64,7 @@ func (p *addrPolicy) selectOwn(all []ma.Multiaddr) []ma.Multiaddr {
 
 // filterRemote drops private addresses learned from the DHT if this node is public, unless AllowPrivate is set.
 func (p *addrPolicy) filterRemote(addrs []ma.Multiaddr) []ma.Multiaddr {
-	if p.public.Load() && !p.allowPrivate {
+	if p.hasPublic(ipV4|ipV6) && !p.allowPrivate {
 		return filterAddrs(addrs, isPublic)
 	}
 	return addrs

@@ -105,7 +105,7 @@ func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
 // queryLANInstance asks a LAN node that seems to run with this node's key to prove it, by signing nonce and its
 // per-process ID. It tries the addresses one at a time, because some, such as loopback, lead to this node itself.
 func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, nonce challenge) ([]observation, error) {
-	tcp := newTCPTransport(h.cfg.Sockets, nil, func() bool { return false }, nil)
+	tcp := newTCPTransport(h.cfg.Sockets, nil, func(ipVersions) bool { return true }, nil)
 	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp))
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -84,7 +85,7 @@ func newQUIC(
 // recent or pending.
 func (h *Host) refreshObservedAddr() {
 	o := h.relays.observer
-	if h.policy.public.Load() || !slices.ContainsFunc(h.base.Network().ListenAddresses(), isQUIC) {
+	if h.policy.hasPublic(ipV4) || !slices.ContainsFunc(h.base.Network().ListenAddresses(), isQUIC) {
 		return
 	}
 	o.mu.Lock()
@@ -127,11 +128,14 @@ func (o *addrObserver) await() ma.Multiaddr {
 }
 
 // addrObservers returns the peers to ask at which public address they see this node: up to maxObservers connected
-// relays that have public QUIC addresses.
+// relays that have public QUIC addresses in an IP version in which this node has none. IPv4 comes first.
 func (h *Host) addrObservers() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	for _, info := range h.relayCandidates() {
-		info.Addrs = filterAddrs(info.Addrs, isQUIC)
+		info.Addrs = filterAddrs(info.Addrs, func(a ma.Multiaddr) bool {
+			return isQUIC(a) && !h.policy.hasPublic(versionsOf(a))
+		})
+		slices.SortFunc(info.Addrs, func(a, b ma.Multiaddr) int { return cmp.Compare(versionsOf(a), versionsOf(b)) })
 		if len(info.Addrs) > 0 {
 			out = append(out, info)
 		}
@@ -209,7 +213,7 @@ func parseObservedAddr(b []byte) (ma.Multiaddr, error) {
 
 // FilterLocal implements holepunch.AddrFilter. It adds the observed QUIC address to the addresses sent to the peer.
 func (o *addrObserver) FilterLocal(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr {
-	if slices.ContainsFunc(addrs, isQUIC) {
+	if slices.ContainsFunc(filterAddrs(addrs, isQUIC), ipV4.matches) {
 		return addrs
 	}
 	if a := o.await(); a != nil {

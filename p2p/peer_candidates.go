@@ -64,7 +64,7 @@ func (h *Host) candidates(which selection) map[peer.ID]candidate {
 			continue
 		}
 		taken[isVisitor]++
-		if isClassified || !h.policy.public.Load() {
+		if isClassified || !h.policy.hasPublic(ipV4) {
 			add(info, maxBackoff)
 		} else {
 			add(info, maxUnclassifiedBackoff)

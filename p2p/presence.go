@@ -115,6 +115,7 @@ func (h *Host) onEvent(e any) {
 	case event.EvtPeerConnectednessChanged:
 		if e.Connectedness != network.Connected {
 			h.policy.reach.forget(e.Peer)
+			h.relays.slots.release(e.Peer)
 		}
 		if e.Connectedness == network.NotConnected {
 			h.relays.forget(e.Peer)

@@ -3,6 +3,7 @@ package p2p
 import (
 	"context"
 	"errors"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
 	"github.com/libp2p/go-libp2p/p2p/protocol/holepunch"
 	ma "github.com/multiformats/go-multiaddr"
+	"golang.org/x/time/rate"
 )
 
 // Limits of the relay service, and settings for using other nodes as relays.
@@ -49,6 +51,9 @@ type relayManager struct {
 	service  atomic.Pointer[relay.Relay] // nil while this node does not relay
 	observer *addrObserver
 	ports    *portMapper
+	slots    *relaySlots
+
+	inviteLookups *rate.Limiter
 
 	mu            sync.Mutex
 	connects      map[peer.ID]int // relayed connections that each peer opened in this rate limit period
@@ -58,7 +63,14 @@ type relayManager struct {
 }
 
 func newRelayManager() *relayManager {
-	return &relayManager{observer: &addrObserver{}, ports: &portMapper{changed: newSignal()}, connects: map[peer.ID]int{}, punched: map[peer.ID]bool{}}
+	return &relayManager{
+		observer:      &addrObserver{},
+		ports:         &portMapper{changed: newSignal()},
+		slots:         newRelaySlots(),
+		inviteLookups: rate.NewLimiter(rate.Every(inviteLookupInterval), inviteLookupBurst),
+		connects:      map[peer.ID]int{},
+		punched:       map[peer.ID]bool{},
+	}
 }
 
 func (r *relayManager) options(cfg Config) []libp2p.Option {
@@ -93,8 +105,9 @@ func relayResources(cfg Config) relay.Resources {
 		// One circuit carries any image. With a nil limit, libp2p would take it for a direct connection.
 		res.Limit = &relay.RelayLimit{Duration: 365 * 24 * time.Hour, Data: 1 << 62}
 	}
-	res.MaxCircuits, res.MaxReservations, res.BufferSize = circuitsPerPeer, maxReservations, 16<<10
-	res.MaxReservationsPerIP, res.MaxReservationsPerASN = maxReservations/2, maxReservations
+	res.MaxCircuits, res.BufferSize = circuitsPerPeer, 16<<10
+	// relaySlots counts the slots, because libp2p cannot exempt invited peers.
+	res.MaxReservations, res.MaxReservationsPerIP, res.MaxReservationsPerASN = math.MaxInt, math.MaxInt, math.MaxInt
 	res.ReservationTTL = reservationTTL
 	return res
 }
@@ -149,9 +162,13 @@ func (h *Host) offersRelay(id peer.ID) bool {
 }
 
 // AllowReserve implements relay.ACLFilter. Only network members may reserve relay slots.
-func (r *relayManager) AllowReserve(p peer.ID, _ ma.Multiaddr) bool {
+func (r *relayManager) AllowReserve(p peer.ID, from ma.Multiaddr) bool {
 	h := r.host.Load()
-	return h != nil && h.mayReserve(p)
+	if h == nil || !h.mayReserve(p) {
+		return false
+	}
+	ip, _ := remoteIP(from)
+	return r.slots.reserve(p, ip)
 }
 
 // mayReserve reports whether p may reserve a relay slot. Banned peers and non-members may not. A peer with unknown
@@ -202,7 +219,7 @@ func (r *relayManager) forget(id peer.ID) {
 // requestRelays makes a node without a public address reserve relay slots immediately. libp2p would wait minutes for
 // AutoNAT, whose result still applies when it arrives.
 func (h *Host) requestRelays() error {
-	if h.cfg.Reach != ReachAuto || OnlyLoopback(h.cfg.Listen) || h.policy.public.Load() {
+	if h.cfg.Reach != ReachAuto || OnlyLoopback(h.cfg.Listen) || h.policy.hasPublic(ipV4|ipV6) {
 		return nil
 	}
 	e, err := h.base.EventBus().Emitter(new(event.EvtLocalReachabilityChanged))

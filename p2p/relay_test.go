@@ -9,8 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
 )
 
-// Relay reservations are valid for a peer whose clock is two hours ahead, and one IP address may hold half of all
-// slots.
+// Relay reservations are valid for a peer whose clock is two hours ahead, and libp2p lets one IP address hold many.
 func TestRelayKeepsPlacesForFastClocks(t *testing.T) {
 	t.Parallel()
 	host := stranger(t)

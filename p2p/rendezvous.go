@@ -53,7 +53,9 @@ type memberFinder struct {
 	find    FindFunc
 	log     *slog.Logger
 
-	port              func() uint16 // public TCP port, or 0 if unreachable
+	advertise func(ctx context.Context, at Rendezvous, port4, port6 uint16) error // may be nil
+	ports     func(uptime time.Duration) publicPorts
+
 	census            func() census
 	outages           func() int64              // see rejoinState
 	seeksStrangers    bool                      // whether to search while the node is isolated
@@ -72,7 +74,7 @@ func (h *Host) findMembers(ctx context.Context) error {
 	}
 	s := &memberFinder{
 		network: h.cfg.Network, find: h.cfg.Find, log: h.log,
-		port:   h.publicPort,
+		advertise: h.cfg.Advertise, ports: h.publicPorts,
 		census: h.census, outages: h.rejoin.outages.Load, seeksStrangers: h.seeksStrangers(),
 		knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
 		dial: func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
@@ -198,38 +200,4 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 		s.log.Debug("no member at a rendezvous address", "addr", at, "err", err)
 	}
 	s.probes.record(at, err)
-}
-
-// announce periodically publishes this node's address in the BitTorrent DHT while the node is reachable. The network's
-// DHT key changes daily, so in the hours before midnight UTC it uses tomorrow's key as well as today's.
-func (s *memberFinder) announce(ctx context.Context) error {
-	for {
-		wait := rendezvousRetryDelay
-		if port := s.port(); port >= 1024 || port == 443 {
-			if err := s.announceOnce(ctx, port); err == nil {
-				wait = rendezvousInterval
-			}
-		}
-		if !retry.Sleep(ctx, wait) {
-			return ctx.Err()
-		}
-	}
-}
-
-func (s *memberFinder) announceOnce(ctx context.Context, port uint16) error {
-	now := time.Now()
-	places := []Rendezvous{RendezvousOf(s.network, now)}
-	if next := RendezvousOf(s.network, now.Add(rendezvousLeadTime)); next != places[0] {
-		places = append(places, next)
-	}
-	for _, at := range places {
-		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-		err := s.find(ctx, at, port, func(netip.AddrPort) {})
-		cancel()
-		if err != nil {
-			s.log.Debug("cannot announce this node at the rendezvous", "err", err)
-			return err
-		}
-	}
-	return nil
 }

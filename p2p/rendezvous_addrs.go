@@ -8,7 +8,6 @@ import (
 	"time"
 
 	ma "github.com/multiformats/go-multiaddr"
-	manet "github.com/multiformats/go-multiaddr/net"
 )
 
 // A Rendezvous is the mainline DHT key under which a network's members announce their addresses. It is the SHA-1 of
@@ -63,29 +62,6 @@ func siteOfAddr(ip netip.Addr) netip.Prefix {
 	}
 	p, _ := ip.Prefix(bits)
 	return p
-}
-
-// publicPort returns the TCP port on which this node is believed to be publicly reachable, or 0.
-func (h *Host) publicPort() uint16 {
-	if h.cfg.Reach == ReachPrivate {
-		return 0
-	}
-	open := filterAddrs(h.base.Addrs(), isPublicDirect)
-	if n, ok := h.base.(interface {
-		ConfirmedAddrs() (reachable, unreachable, unknown []ma.Multiaddr)
-	}); ok {
-		_, closed, _ := n.ConfirmedAddrs()
-		open = filterAddrs(open, func(a ma.Multiaddr) bool { return !ma.Contains(closed, a) })
-	}
-	if h.cfg.Reach == ReachPublic { // even if no public address was detected
-		open = append(open, filterAddrs(h.base.Network().ListenAddresses(), func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) })...)
-	}
-	for _, a := range open {
-		if port := tcpPort(a); port != 0 {
-			return port
-		}
-	}
-	return 0
 }
 
 // tcpPort returns the port of a bare host/tcp multiaddr, or 0 for any other address.

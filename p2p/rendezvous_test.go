@@ -73,7 +73,7 @@ func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(c
 		network: "test", log: slog.New(slog.DiscardHandler),
 		census:  func() census { return census{members: int(w.members.Load()), hasOutside: w.members.Load() > 0} },
 		outages: w.outages.Load,
-		port:    func() uint16 { return port }, lost: w.left.wait,
+		ports:   func(time.Duration) publicPorts { return portsAt(port) }, lost: w.left.wait,
 		knowsPeers:        func() bool { return !w.fresh },
 		isSelfOrConnected: func(at netip.AddrPort) bool { return at == netip.MustParseAddrPort("11.9.9.9:4747") },
 		find: func(_ context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error {

@@ -25,7 +25,7 @@ func (t hostTopology) connectedIPs() (ips []netip.Addr) {
 }
 
 func (t hostTopology) isOnInternet() bool {
-	return t.h.policy.public.Load() || t.h.publicIPs.seen.Load()
+	return t.h.policy.hasPublic(ipV4|ipV6) || t.h.publicIPs.seen.Load()
 }
 
 func (t hostTopology) isPeerOnInternet(id peer.ID) bool {

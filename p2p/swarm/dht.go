@@ -38,6 +38,7 @@ type mainline struct {
 	s         *Swarm
 	server    *dht.Server
 	bootstrap *mainlineBootstrap
+	names     *routerResolver
 	*announceQueue
 }
 
@@ -63,7 +64,7 @@ func newMainline(s *Swarm) (*mainline, error) {
 	if s.cfg.DHT {
 		s.cl.AddDhtServer(torrent.AnacrolixDhtServerWrapper{Server: server})
 	}
-	return &mainline{s, server, start, newAnnounceQueue()}, nil
+	return &mainline{s, server, start, names, newAnnounceQueue()}, nil
 }
 
 func (m *mainline) close() error {

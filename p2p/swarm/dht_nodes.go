@@ -83,16 +83,21 @@ func (s *mainlineBootstrap) addrs(server *dht.Server, names *routerResolver) []d
 	if len(out) > 0 && time.Since(s.opened) < savedNodesHeadStart {
 		return out
 	}
-	hosts := s.routers
-	if len(hosts) == 0 {
-		hosts = dht.DefaultGlobalBootstrapHostPorts
-	}
+	hosts := s.hosts()
 	if len(hosts) == 1 {
 		return append(out, names.resolve(hosts[0])...)
 	}
 	return append(out, liveRouters(hosts, names.resolve, func(a dht.Addr) bool {
 		return server.FindNode(a, int160.FromByteArray(server.ID()), dht.QueryRateLimiting{}).Err == nil
 	})...)
+}
+
+// hosts returns the configured routers, or else the public ones.
+func (s *mainlineBootstrap) hosts() []string {
+	if len(s.routers) == 0 {
+		return dht.DefaultGlobalBootstrapHostPorts
+	}
+	return s.routers
 }
 
 // pingSaved pings all saved nodes concurrently, so that live nodes enter the routing table.

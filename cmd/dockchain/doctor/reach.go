@@ -9,11 +9,13 @@ import (
 
 // reachLines reports whether other nodes can connect to this one: directly, through a relay, or not at all.
 func reachLines(s api.Status, peers []api.PeerStatus) []Line {
+	public := slices.DeleteFunc(publicAddrs(s.Addresses.Peer), isRelayAddr)
 	if s.Reach == "public" && s.Relaying {
-		return ok("reach", "reachable from the internet; relays for nodes behind routers")
+		return ok("reach", "reachable from the internet; relays for nodes behind routers"+versionNote(public))
 	}
 	if s.Reach == "public" {
-		return ok("reach", "reachable from the internet; does not relay, so nodes behind routers need another relay")
+		return ok("reach", "reachable from the internet; does not relay, so nodes behind routers need another relay"+
+			versionNote(public))
 	}
 	inbound, onInternet := 0, false
 	for _, p := range peers {
@@ -25,7 +27,6 @@ func reachLines(s api.Status, peers []api.PeerStatus) []Line {
 	callers := plural(inbound, "one peer connected to this node", "%d peers connected to this node")
 	why := "it has no public address: a router or firewall is in between"
 	fix := "forward TCP and UDP port 4747 and TCP port 4748 to this machine, or turn UPnP on"
-	public := slices.DeleteFunc(publicAddrs(s.Addresses.Peer), isRelayAddr)
 	if len(public) > 0 {
 		why = "its address is " + public[0] + ", which a firewall may block"
 		fix = "open TCP and UDP port 4747 and TCP port 4748 in the firewall"
@@ -41,6 +42,17 @@ func reachLines(s api.Status, peers []api.PeerStatus) []Line {
 		return warn("reach", "no peer has connected to this node from the internet yet", why, fix)
 	}
 	return warn("reach", "this node cannot be reached from outside, and no peer relays for it", why, fix)
+}
+
+// versionNote says who needs a relay if all of a node's public addresses have the same IP version.
+func versionNote(public []string) string {
+	for _, v := range []string{"4", "6"} {
+		isOther := func(addr string) bool { return !strings.HasPrefix(addr, "/ip"+v+"/") }
+		if len(public) > 0 && !slices.ContainsFunc(public, isOther) {
+			return "; nodes without IPv" + v + " need a relay to reach it"
+		}
+	}
+	return ""
 }
 
 func isRelayAddr(addr string) bool { return strings.Contains(addr, "/p2p-circuit") }

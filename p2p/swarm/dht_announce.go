@@ -1,0 +1,107 @@
+package swarm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/anacrolix/dht/v2"
+	"github.com/anacrolix/dht/v2/int160"
+	nearest "github.com/anacrolix/dht/v2/k-nearest-nodes"
+	"github.com/anacrolix/dht/v2/krpc"
+	"github.com/anacrolix/dht/v2/traversal"
+	"github.com/anacrolix/dht/v2/types"
+)
+
+// AnnounceMainline announces this node under a key in the mainline DHT, with port4 at its IPv4 address and port6 at
+// its IPv6 address. A version whose port is 0 is left out. It fails only if no DHT node accepted an announcement.
+func (s *Swarm) AnnounceMainline(ctx context.Context, key [20]byte, port4, port6 uint16) error {
+	if s.mainline == nil {
+		return errors.New("announcing to mainline DHT: it is off")
+	}
+	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
+	defer cancel()
+	accepted := make(chan bool, 2)
+	go func() { accepted <- s.mainline.announceOver(ctx, isIPv4Node, key, int(port4)) }()
+	go func() { accepted <- s.mainline.announceOver(ctx, isIPv6Node, key, int(port6)) }()
+	err := fmt.Errorf("announcing to mainline DHT: %w", errNoResponse)
+	for range cap(accepted) {
+		select {
+		case ok := <-accepted:
+			if ok {
+				err = nil
+			}
+		case <-ctx.Done(): // resolving the routers' names ignores ctx
+			return err
+		}
+	}
+	return err
+}
+
+// A nodeFilter selects DHT nodes.
+type nodeFilter func(types.AddrMaybeId) bool
+
+func isIPv4Node(n types.AddrMaybeId) bool { return n.Addr.Addr().Unmap().Is4() }
+func isIPv6Node(n types.AddrMaybeId) bool { return !isIPv4Node(n) }
+
+// announceOver announces port to the nearest nodes of one IP version, and reports whether any accepted it. Each version
+// is a DHT of its own (BEP 32), whose nodes store the sender's address. The library's announcement mixes the two.
+func (m *mainline) announceOver(ctx context.Context, version nodeFilter, key [20]byte, port int) bool {
+	if port == 0 {
+		return false
+	}
+	var accepted atomic.Bool
+	var wg sync.WaitGroup
+	for _, n := range m.nearestNodes(ctx, version, key) {
+		wg.Go(func() {
+			token, _ := n.Data.(string)
+			query := dht.QueryInput{MsgArgs: krpc.MsgArgs{InfoHash: key, Port: &port, Token: token}}
+			res := m.server.Query(ctx, dht.NewAddr(n.Addr.UDP()), "announce_peer", query)
+			if res.ToError() == nil {
+				accepted.Store(true)
+			}
+		})
+	}
+	wg.Wait()
+	return accepted.Load()
+}
+
+// nearestNodes looks up the nodes of one IP version that are nearest to key. Their Data is the token for announcing.
+func (m *mainline) nearestNodes(ctx context.Context, version nodeFilter, key [20]byte) (nodes []nearest.Elem) {
+	start := m.startingNodes(version)
+	walk := traversal.Start(traversal.OperationInput{
+		Target: key,
+		DoQuery: func(ctx context.Context, at krpc.NodeAddr) traversal.QueryResult {
+			res := m.server.GetPeers(ctx, dht.NewAddr(at.UDP()), int160.FromByteArray(key), false, dht.QueryRateLimiting{})
+			return res.TraversalQueryResult(at)
+		},
+		NodeFilter: func(n types.AddrMaybeId) bool { return version(n) && m.server.TraversalNodeFilter(n) },
+		DataFilter: func(token any) bool { return token != nil },
+	})
+	walk.AddNodes(start)
+	select {
+	case <-walk.Stalled():
+	case <-ctx.Done():
+	}
+	walk.Stop()
+	<-walk.Stopped()
+	walk.Closest().Range(func(n nearest.Elem) { nodes = append(nodes, n) })
+	return nodes
+}
+
+// startingNodes returns the routing table, and also the routers if the table has no node of an IP version.
+func (m *mainline) startingNodes(version nodeFilter) []types.AddrMaybeId {
+	nodes, err := m.server.TraversalStartingNodes()
+	if err != nil || slices.ContainsFunc(nodes, version) {
+		return nodes
+	}
+	for _, host := range m.bootstrap.hosts() {
+		for _, a := range m.names.resolve(host) {
+			nodes = append(nodes, types.AddrMaybeId{Addr: a.KRPC().ToNodeAddrPort()})
+		}
+	}
+	return nodes
+}

@@ -9,7 +9,7 @@
 //
 // A host, called a [Place], has a public address or is behind a router that has one. Public addresses are in
 // 11.0.0.0/8, which programs treat as public but which is not routed outside the lab. Addresses behind routers are in
-// 192.168.0.0/16.
+// 192.168.0.0/16. [Place.AddIPv6] adds an address in 2a11::/16.
 //
 // [DNS] and [Web] simulate servers on this internet, and record their requests.
 //

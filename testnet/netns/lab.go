@@ -208,12 +208,9 @@ func (l *Lab) attach(outer, inner string, link Link) (*Place, error) {
 	return p, nil
 }
 
-// forward routes an IPv4 packet to the downlink of its destination.
+// forward routes a packet to the downlink of its destination.
 func (l *Lab) forward(packet []byte) {
-	if len(packet) < 20 || packet[0]>>4 != 4 {
-		return
-	}
-	to := netip.AddrFrom4([4]byte(packet[16:20]))
+	to := destination(packet)
 	if to.IsPrivate() {
 		l.stray.Add(1)
 	}

@@ -22,3 +22,6 @@ func (p *Place) DialContext(ctx context.Context, network, address string) (c net
 	})
 	return c, err
 }
+
+// Do calls f in p's network namespace. Sockets that f opens on the calling goroutine stay there.
+func (p *Place) Do(f func() error) error { return within(p.inner, f) }

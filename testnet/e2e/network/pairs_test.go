@@ -81,7 +81,11 @@ func nodePairs() (pairs []nodePair) {
 				want = anyRoute
 			}
 			for role, u := range map[string]uplink{"author": author, "reader": reader, "server": publicBoth} {
-				if u != officeOfFive { // five released neighbours never join
+				switch {
+				case u == officeOfFive: // five released neighbours never join
+				case u == coneNAT && want == direct: // a released node may start hole punching too late
+					pairs = append(pairs, nodePair{author, reader, anyRoute, role})
+				default:
 					pairs = append(pairs, nodePair{author, reader, want, role})
 				}
 			}

@@ -14,6 +14,8 @@ const (
 	// maxUnclassifiedBackoff replaces maxBackoff for peers that an earlier release saved, which may be visitors. It
 	// applies only with a public address: a node behind NAT has dialled its peers, and needs them after an outage.
 	maxUnclassifiedBackoff = 24 * time.Hour
+	// maxVisit tells CI jobs from lasting members, which may rely on this node's calls after it has moved.
+	maxVisit = 30 * time.Minute
 )
 
 // A candidate is a configured or remembered peer that is not connected.
@@ -91,8 +93,30 @@ func (h *Host) isConnected(id peer.ID) bool {
 	return h.base.Network().Connectedness(id) == network.Connected
 }
 
-// IsVisitor reports whether a peer has opened all its connections itself, and is not a site member (see Favour).
-func (h *Host) IsVisitor(id peer.ID) bool { return !h.hasDialled(id) && !h.isFavoured(id) }
+// IsVisitor reports whether a peer has opened all its connections itself, within the last half hour, and is not a site
+// member (see Favour).
+func (h *Host) IsVisitor(id peer.ID) bool {
+	return !h.hasDialled(id) && !h.isFavoured(id) && h.connectedFor(id) < maxVisit
+}
+
+func (h *Host) connectedFor(id peer.ID) (longest time.Duration) {
+	for _, c := range h.base.Network().ConnsToPeer(id) {
+		longest = max(longest, time.Since(c.Stat().Opened))
+	}
+	return longest
+}
+
+// promoteVisitors saves the remembered visitors that have stayed as regular peers.
+func (h *Host) promoteVisitors() {
+	if h.cfg.Visitors == nil {
+		return
+	}
+	for id, wasVisitor := range h.cfg.Visitors() {
+		if wasVisitor && h.connectedFor(id) >= maxVisit {
+			h.remember(id)
+		}
+	}
+}
 
 // A visitorSchedule includes visitors in the first round of dials, and in the first after this node gains an IP. At
 // other times they know where to find it.

@@ -29,6 +29,7 @@ func (h *Host) maintainPeers(ctx context.Context) error {
 
 func (h *Host) reviewPeers(ctx context.Context) {
 	h.repairTable()
+	h.promoteVisitors()
 	dial, drop := planPeers(h.peerStates(h.used.take()))
 	for _, id := range drop {
 		h.log.Debug("closing an idle connection", "peer", id)

@@ -83,13 +83,14 @@ func (b *relayBudget) limitsRate(c network.Conn) bool {
 
 // explainReset gives the reason for the reset of a relayed stream. It returns other errors unchanged.
 func explainReset(err error) error {
-	reset, ok := errors.AsType[*network.StreamError](err)
-	if !ok {
-		return err
+	if reset, ok := errors.AsType[*network.StreamError](err); ok {
+		left := (time.Duration(reset.ErrorCode) - time.Duration(codeRelayBudget)) * time.Second
+		if left >= 0 && left <= relayBudgetPeriod {
+			return &sentinel.RelayBudgetError{IsRemote: reset.Remote, Until: time.Now().Add(left)}
+		}
 	}
-	left := (time.Duration(reset.ErrorCode) - time.Duration(codeRelayBudget)) * time.Second
-	if left < 0 || left > relayBudgetPeriod { // older nodes give no reason
+	if errors.Is(err, network.ErrReset) { // neither older nodes nor a relay that ends a circuit give a reason
 		return fmt.Errorf("through a relay: %w", err)
 	}
-	return &sentinel.RelayBudgetError{IsRemote: reset.Remote, Until: time.Now().Add(left)}
+	return err
 }

@@ -116,3 +116,10 @@ func TestRelayBudgetRaised(t *testing.T) {
 		}
 	}
 }
+
+func TestEndedCircuitNamesTheRelay(t *testing.T) {
+	t.Parallel()
+	if got := explainReset(network.ErrReset).Error(); got != "through a relay: stream reset" {
+		t.Error(got)
+	}
+}

@@ -46,12 +46,13 @@ type reachEvidence struct {
 func (e reachEvidence) ports() publicPorts {
 	// A home with a firewall for IPv6 has the same addresses as a cloud server with IPv6 and 1:1 NAT.
 	mayBeHome := e.routesIPv4 && publicVersions(e.unrefuted) == ipV6
+	isServer := e.detected == ReachPublic || e.detected == ReachAuto && e.isFirstServer
 	switch {
 	case e.setting == ReachPrivate:
 		return publicPorts{}
-	case e.setting == ReachPublic, mayBeHome && e.isFirstServer && e.detected != ReachPrivate:
+	case e.setting == ReachPublic, mayBeHome && isServer:
 		return portsOf(slices.Concat(e.unrefuted, e.listen))
-	case e.detected == ReachPrivate, mayBeHome && e.detected != ReachPublic:
+	case e.detected == ReachPrivate, mayBeHome:
 		return portsOf(e.confirmed)
 	}
 	return portsOf(e.unrefuted)

@@ -26,7 +26,7 @@ func TestAnnouncedVersions(t *testing.T) {
 		"mapped port":         {known{unrefuted: mapped, routesIPv4: true}, publicPorts{5000, 4747}},
 		"lone home":           {known{routesIPv4: true, isFirstServer: true}, none},
 		"home, untested IPv6": {known{unrefuted: v6, routesIPv4: true}, none},
-		"home, open IPv6":     {known{unrefuted: v6, routesIPv4: true, detected: ReachPublic}, only6},
+		"second cloud, IPv6":  {known{unrefuted: v6, routesIPv4: true, detected: ReachPublic}, both},
 		"home, server gone":   {known{unrefuted: v6, routesIPv4: true, detected: ReachPrivate, isFirstServer: true}, none},
 		"only IPv6 confirmed": {known{unrefuted: mapped, confirmed: v6, detected: ReachPrivate}, only6},
 		"lone cloud, IPv6":    {known{unrefuted: v6, routesIPv4: true, isFirstServer: true}, both},

@@ -82,6 +82,23 @@ func officeOutage(t *sim.T, subnet string, findPeers bool) {
 	}
 }
 
+// A server calls a member that has stayed for long, but not a job that only visited.
+func TestLastingMemberIsNoVisitor(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		nodes := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+			host := t.Network.AddHost(fmt.Sprintf("11.0.%d.1", i), simnet.Link{Latency: time.Millisecond})
+			cfg.Sockets, cfg.Peer = host, []string{fmt.Sprintf("/ip4/%s/tcp/4747", host.IP())}
+		}).Start().Connect().Nodes()
+		for _, want := range []bool{true, false} {
+			time.Sleep(20 * time.Minute)
+			saved, err := nodes[0].Exchange().Store.Peers()
+			if err != nil || len(saved) != 1 || *saved[0].Visitor != want {
+				t.Fatalf("saved peers: %+v, %v; want a visitor: %t", saved, err, want)
+			}
+		}
+	})
+}
+
 // neverDials is a machine that cannot call the office, as if that were behind NAT.
 type neverDials struct{ silentUDP }
 

@@ -44,12 +44,12 @@ func reachLines(s api.Status, peers []api.PeerStatus) []Line {
 	return warn("reach", "this node cannot be reached from outside, and no peer relays for it", why, fix)
 }
 
-// versionNote says who needs a relay if all of a node's public addresses have the same IP version.
+// versionNote says who may need a relay if all of a node's public addresses have the same IP version.
 func versionNote(public []string) string {
 	for _, v := range []string{"4", "6"} {
 		isOther := func(addr string) bool { return !strings.HasPrefix(addr, "/ip"+v+"/") }
 		if len(public) > 0 && !slices.ContainsFunc(public, isOther) {
-			return "; nodes without IPv" + v + " need a relay to reach it"
+			return "; nodes without IPv" + v + " may need a relay to reach it"
 		}
 	}
 	return ""

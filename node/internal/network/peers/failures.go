@@ -69,7 +69,10 @@ func (f *Failures) Explain(timeout error) error {
 	for _, holder := range slices.Sorted(maps.Keys(f.last)) {
 		name := CleanText(holder, maxFailureText)
 		if err := f.last[holder]; err != nil {
-			text := strings.ReplaceAll(err.Error(), " "+holder+":", ":") // dial errors repeat the name
+			text := strings.ReplaceAll(err.Error(), " "+holder+":", " it:") // errors repeat the name
+			if _, causes, ok := strings.Cut(text, "all dials failed; "); ok {
+				text = causes
+			}
 			failed = append(failed, fmt.Sprintf("%s: %q", name, CleanText(text, maxFailureText)))
 		} else {
 			silent = append(silent, name+": no data in time")

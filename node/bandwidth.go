@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/bandwidth"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
@@ -129,7 +130,7 @@ func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error
 // content. Log replication continues during a pause.
 func (n *Node) checkNotPaused(op string) error {
 	switch op {
-	case peers.OpBlob, peers.OpInfo, peers.OpLayer, peers.OpChunks, peers.OpSeek:
+	case peers.OpBlob, peers.OpInfo, peers.OpLayer, peers.OpChunks, peers.OpSeek, delta.GzipOp:
 		if n.swarm.Paused() {
 			return p2p.ErrBusy
 		}

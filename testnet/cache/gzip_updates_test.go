@@ -1,9 +1,12 @@
 package cache
 
 import (
+	"archive/tar"
 	"bytes"
 	"compress/gzip"
 	"errors"
+	"io"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -141,5 +144,35 @@ func TestGzipStreamNeedsARelease(t *testing.T) {
 		want("released", true)
 		x.must(x.server.API().Block(t.Context(), api.BlockRequest{Target: img.Root.Digest.String(), Reason: "spam"}))
 		want("blocked", false)
+	})
+}
+
+// The download of a layer with another size and other first files starts before the sketches are compared.
+func TestLayerThatLooksUnrelated(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		publish := func(seed uint64, firstFile string, size int) *world.Publication {
+			spec := fixture.VersionedImage(t, seed)
+			var plain, packed bytes.Buffer
+			x.must(nil, tar.NewWriter(&plain).WriteHeader(&tar.Header{Name: firstFile, Size: int64(size)}))
+			x.must(io.CopyN(&plain, rand.NewChaCha8([32]byte{31: firstFile[0]}), int64(size)))
+			plain.Write(spec.Blobs[0].Data)
+			w, _ := gzip.NewWriterLevel(&packed, gzip.NoCompression)
+			_, err := w.Write(plain.Bytes())
+			x.must(nil, errors.Join(err, w.Close()))
+			spec.Blobs[0] = testnet.Blob{
+				MediaType: ocispec.MediaTypeImageLayerGzip, Data: packed.Bytes(), DiffID: digest.FromBytes(plain.Bytes()),
+			}
+			return x.publish(x.laptop, "app:"+firstFile, x.w.Registry.PushImage("org/source:1", spec))
+		}
+		user := x.w.Site(1, world.NoSecret)[0]
+		user.LimitLink(8e6)
+		x.fetch(user, publish(1, "a", 512))
+		if got := x.fetch(user, publish(1, "b", 512<<10)); got.BytesFromPeers > 1_500_000 {
+			t.Errorf("a related layer costs %d bytes", got.BytesFromPeers)
+		}
+		if got := x.fetch(user, publish(2, "c", 1<<20)); got.BytesFromPeers > 9_200_000 {
+			t.Errorf("an unrelated layer costs %d bytes", got.BytesFromPeers)
+		}
 	})
 }

@@ -6,4 +6,7 @@
 //
 // Gzip layers have much smaller chunks (package gzipchunks), whose list costs more. So the asker first measures the
 // link, and compares a sketch of the layer with those of its bases. Layers with another compression are fetched whole.
+//
+// A fill can resume. An outage, a pause or a holder that leaves only suspends it, and the list stays on disk until the
+// layer is complete.
 package delta

@@ -11,10 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -27,50 +25,39 @@ const fillTimeout = 45 * time.Second
 // downloaded.
 var errNoCommonChunks = errors.New("the old layer is unlike the new one")
 
-// A WantedLayer is a layer that is about to be downloaded.
-type WantedLayer struct {
-	Blob image.TorrentBlob
-	// Author and Repo identify the repository of the layer's image.
-	Author  ledger.AuthorID
-	Repo    string
-	Holders []peer.ID // peers to ask for the chunk list, best first
-
-	IsUrgent   func() bool // a container reads the layer while it arrives
-	OnProgress func()      // the fill is still going on
-}
-
 // fillUncompressed is Fill for an uncompressed layer. It keeps any data from an interrupted download.
-func (u *Updater) fillUncompressed(ctx context.Context, l WantedLayer) (n int64, missing []chunks.Run) {
-	began := time.Now()
-	if u.rates.hasFasterPeer(l.Holders) {
-		return 0, nil
+func (r *reuse) fillUncompressed(ctx context.Context) (_ Filled, isListed bool) {
+	u, l := r.updater, r.layer
+	if u.rates.hasFasterPeer(l.Sources.All()) {
+		return Filled{}, false
 	}
 	path := u.deps.Blobs.Partial(l.Blob.Digest)
 	if path == "" {
-		return 0, nil
+		return Filled{}, false
 	}
 	var chunking sync.WaitGroup
 	defer chunking.Wait()
-	ctx, cancel := context.WithTimeout(ctx, fillTimeout)
-	defer cancel()
 	old, known := u.repoLayers(ctx, l.Author, l.Repo)
 	if len(old) == 0 && (known || !u.hasLists()) {
-		return 0, nil // the repository's layers are compressed, or there are no layers to compare with
+		return Filled{}, false // the repository's layers are compressed, or there are no layers to compare with
 	}
 	chunkCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	if len(old) > 0 && u.lists.dir != "" { // chunk the old layer while the peer chunks the new one
 		chunking.Go(func() { _, _ = u.ChunkList(chunkCtx, old[0]) })
 	}
-	list := u.requestChunks(ctx, l.Blob, l.Holders)
+	list, began := r.chunkList(ctx)
 	if list == nil {
-		return 0, nil
+		return Filled{}, false
 	}
+	ctx, cancel := context.WithTimeout(ctx, fillTimeout)
+	defer cancel()
+	defer r.reportWork(ctx)()
 	f := layerFiller{updater: u, stop: stop, path: path, size: l.Blob.Size, wanted: chunks.NewWanted(list)}
 	begun, err := f.resume(ctx)
 	if err != nil { // the swarm still verifies the existing pieces
 		u.log.Debug("cannot scan a partial download for chunks", "digest", l.Blob.Digest, "err", errors.Join(err, f.close()))
-		return 0, nil
+		return Filled{}, true
 	}
 	err = f.copyFromLayers(ctx, u.orderBases(old, list.Sketch()))
 	if err := errors.Join(err, f.close()); err != nil {
@@ -80,9 +67,9 @@ func (u *Updater) fillUncompressed(ctx context.Context, l WantedLayer) (n int64,
 	u.log.Debug("copied local chunks of a layer",
 		"digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.copied, "elapsed", time.Since(began))
 	if f.copied == 0 && !begun {
-		return 0, nil
+		return Filled{}, true
 	}
-	return f.copied, f.wanted.Missing()
+	return Filled{Reused: f.copied, Missing: f.wanted.Missing()}, true
 }
 
 // hasLists reports whether any local layer has been split into chunks that a download could reuse.

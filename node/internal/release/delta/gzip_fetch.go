@@ -5,8 +5,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -17,221 +17,240 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/chunks"
-	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/gzipchunks"
 	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
 )
 
-// A Filled is the result of [Updater.Fill]. It is zero if the whole layer must be downloaded.
-type Filled struct {
-	Reused  int64
-	Missing []chunks.Run
-	// From has sent Received bytes for this. Written of them are short ranges of the layer.
-	From              peer.ID
-	Received, Written int64
+// A gzipFill is the fill of a gzip layer. Each attempt continues at the first step whose result is still missing.
+type gzipFill struct {
+	*reuse
+	rate      float64 // of the link, in bytes per second
+	bases     []digest.Digest
+	verified  int64 // see layerDownload.Stop
+	listBytes int64 // added to the list by this fill
+	isCopied  bool  // the bases were read, so filled.Missing is known
+	filled    Filled
 }
 
-// Fill copies what l shares with local layers into l's partial file. The caller must verify the result.
-func (u *Updater) Fill(ctx context.Context, l WantedLayer) (f Filled) {
-	if l.Blob.Size < minChunkedLayerSize || len(l.Holders) == 0 || u.deps.Pause.Active() {
-		return f
-	}
-	if f.Reused, f.Missing = u.fillUncompressed(ctx, l); f.Reused > 0 || f.Missing != nil {
-		return f
-	}
+// fillGzip is Fill for a gzip layer.
+func (r *reuse) fillGzip(ctx context.Context) Filled {
+	u, l := r.updater, r.layer
 	isFast := func(p peer.ID) bool { return u.rates.recent(p) >= u.MaxGzipRate() }
-	if u.deps.OpenStream == nil || l.IsUrgent() || slices.ContainsFunc(l.Holders, isFast) ||
+	if u.deps.OpenStream == nil || l.Download.IsUrgent() || slices.ContainsFunc(l.Sources.All(), isFast) ||
 		len(u.GzipBases(ctx, l.Author, l.Repo)) == 0 {
-		return f
+		return Filled{}
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer repeat(ctx, time.Second/4, func() {
-		if l.OnProgress(); l.IsUrgent() {
-			cancel()
-		}
-	})()
-	f, err := u.fillGzipLayer(ctx, l)
-	u.log.Debug("reused chunks of a gzip layer", "digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.Reused, "err", err)
-	return f
+	ctx, release := r.untilUrgent(ctx, 0)
+	defer release()
+	g := gzipFill{reuse: r, filled: Filled{Received: map[peer.ID]int64{}}}
+	err := r.run(ctx, g.attempt)
+	u.log.Debug("reused chunks of a gzip layer",
+		"digest", l.Blob.Digest, "size", l.Blob.Size, "here", g.filled.Reused, "err", err)
+	return g.filled
 }
 
-func (u *Updater) fillGzipLayer(ctx context.Context, l WantedLayer) (Filled, error) {
-	from, rate := u.chooseLister(ctx, l)
-	if rate == 0 || rate >= u.MaxGzipRate() {
-		return Filled{}, nil
+func (g *gzipFill) attempt(ctx context.Context) (advanced bool, _ error) {
+	if err := g.chooseLister(ctx); err != nil || g.rate >= g.updater.MaxGzipRate() {
+		return false, err
 	}
-	if len(l.Holders) > 1 { // one that slows down must not keep the others from sending
+	if len(g.layer.Sources.Holders()) > 1 { // one that slows down must not keep the others from sending
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Minute+2*timeFor(l.Blob.Size, rate))
+		ctx, cancel = context.WithTimeout(ctx, time.Minute+2*timeFor(g.layer.Blob.Size, g.rate))
 		defer cancel()
 	}
-	c, closeStream, err := u.openGzip(ctx, from, l.Blob.Digest)
+	c, closeStream, err := g.open(ctx, g.holder)
 	if err != nil {
-		return Filled{}, err
+		return false, err
 	}
 	defer closeStream()
-	if len(l.Holders) > 1 {
-		c.timeout = min(maxSilence, heartbeatInterval+time.Second+timeFor(8*progressStep, rate))
+	before := g.listBytes + g.filled.Written
+	err = g.continueWith(ctx, c)
+	g.filled.Received[g.holder] += c.received
+	if ctx.Err() != nil {
+		return false, interrupted(err)
 	}
-	bases, err := u.askForBases(ctx, c, gzipupdate.Layer{Author: l.Author, Repo: l.Repo, Size: l.Blob.Size, LinkRate: rate})
-	if len(bases) == 0 {
-		return Filled{}, err
-	}
-	f, err := u.fillPartial(ctx, c, l.Blob, bases)
-	f.From, f.Received = from, c.received
-	return f, err
+	return g.listBytes+g.filled.Written >= before+progressStep, err
 }
 
-func timeFor(size int64, rate float64) time.Duration {
-	return time.Duration(float64(size) / rate * float64(time.Second))
-}
-
-// chooseLister returns a holder that lists the gzip layer l, and the speed of its link, which is 0 if there is none.
-// It looks for a faster one while the layer would take long.
-func (u *Updater) chooseLister(ctx context.Context, l WantedLayer) (best peer.ID, bestRate float64) {
-	const long = 30 * time.Second
-	left := slices.Clone(l.Holders[:min(len(l.Holders), maxChunkPeers)])
-	for len(left) > 0 && (bestRate == 0 || timeFor(l.Blob.Size, bestRate) > long) {
-		p, err := u.findLister(ctx, left, l.Blob.Digest)
-		if err != nil {
-			break
+func (g *gzipFill) continueWith(ctx context.Context, c *holderConn) error {
+	if g.bases == nil {
+		if err := g.chooseBases(ctx, c); g.bases == nil {
+			return err
 		}
-		if rate, err := u.linkRate(ctx, p, l.Blob); err == nil && rate > bestRate {
-			best, bestRate = p, rate
+		if g.verified = g.layer.Download.Stop(); ctx.Err() != nil { // the download may have finished
+			return ctx.Err()
 		}
-		left = slices.DeleteFunc(slices.Clone(left), func(other peer.ID) bool { return other == p })
-	}
-	return best, bestRate
-}
-
-func (u *Updater) findLister(ctx context.Context, holders []peer.ID, d digest.Digest) (peer.ID, error) {
-	ctx, cancel := context.WithTimeout(ctx, chunksTimeout)
-	defer cancel()
-	hedge := peers.Hedge{Candidates: slices.Values(holders), Delay: time.Second / 2}
-	return peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (peer.ID, error) {
-		_, err := u.deps.Net.Request(ctx, p, GzipOp, []byte(d))
-		return p, err
-	})
-}
-
-// openGzip opens a stream about layer d, which ends with ctx or closeStream.
-func (u *Updater) openGzip(ctx context.Context, p peer.ID, d digest.Digest) (_ *idleConn, closeStream func(), _ error) {
-	stream, err := u.deps.OpenStream(ctx, p)
-	if err != nil {
-		return nil, nil, err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	context.AfterFunc(ctx, func() { _ = stream.Close() })
-	c := &idleConn{Conn: stream, timeout: maxSilence}
-	_, _ = fmt.Fprintf(c, "%c%s\n", StreamMagic, d) // the first request fails too
-	return c, cancel, nil
-}
-
-func (u *Updater) linkRate(ctx context.Context, p peer.ID, b image.TorrentBlob) (float64, error) {
-	if known := u.rates.recent(p); known > 0 {
-		return known, nil
-	}
-	unlock, err := u.gzip.probing.Lock(ctx, p.String()) // the layers of an image share one probe
-	if err != nil {
-		return 0, err
-	}
-	defer unlock()
-	if last, _ := u.gzip.probes.Get(p); time.Since(last.at) < probeTTL && b.Size <= 2*last.size {
-		return last.bytesPerSecond, nil
-	}
-	rate, err := u.probe(ctx, p, b)
-	if err != nil {
-		rate = 0
-	}
-	if ctx.Err() == nil {
-		u.gzip.probes.Set(p, probeResult{peerRate{rate, time.Now()}, b.Size})
-	}
-	return rate, err
-}
-
-const probeTTL = 10 * time.Second
-
-type probeResult struct {
-	peerRate
-	size int64 // of the layer; a larger one allows a better measurement
-}
-
-func (u *Updater) probe(ctx context.Context, p peer.ID, b image.TorrentBlob) (float64, error) {
-	c, closeStream, err := u.openGzip(ctx, p, b.Digest)
-	if err != nil {
-		return 0, err
-	}
-	defer closeStream()
-	return gzipupdate.Measure(b.Size, u.MaxGzipRate(), func(n int) error {
-		body, err := ask(c, askProbe, n, 0)
-		if err == nil {
-			_, err = io.CopyN(io.Discard, body, int64(n))
+	} else {
+		c.send(askSample, 0) // makes the holder prepare the list, and wait for a slow asker
+		if _, err := g.receiveSample(c); err != nil {
+			return interrupted(err) // another holder has sent one
 		}
-		return err
-	})
+	}
+	if !g.isCopied {
+		if err := g.copyFromBases(ctx, c); err != nil {
+			return err
+		}
+	}
+	return g.fetchShortRanges(c)
 }
 
-// askForBases gets the sample of the layer's sketch, and returns the bases that are worth its list.
-func (u *Updater) askForBases(ctx context.Context, c io.ReadWriter, g gzipupdate.Layer) ([]digest.Digest, error) {
-	candidates := u.candidates(ctx, g)
+// chooseBases gets the sample of the layer's sketch, and sets the bases that are worth its list.
+func (g *gzipFill) chooseBases(ctx context.Context, c *holderConn) error {
+	u, l := g.updater, g.layer
+	wanted := gzipupdate.Layer{Author: l.Author, Repo: l.Repo, Size: l.Blob.Size, LinkRate: g.rate}
+	candidates := u.candidates(ctx, wanted)
 	if len(candidates) == 0 {
-		return nil, nil
+		return nil
 	}
 	var sketching sync.WaitGroup
 	defer sketching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	sketching.Go(func() { u.sketchOf(ctx, candidates[0].Digest) }) // while the holder reads the new layer
-	const slowestHolder = 5 << 20                                  // bytes per second
-	patience := timeFor(g.Size, max(2*g.LinkRate, slowestHolder))
-	body, err := ask(c, askSample, 0, 2*heartbeatInterval+patience)
-	if err != nil || body.N == 0 || body.N > gzipchunks.MaxSample {
-		return nil, cmp.Or(err, errNoGzipList)
+	needsHead := isWorthHead(wanted.Size, g.rate, candidates) && !exists(g.listPath())
+	if needsHead {
+		c.askForRanges(chunks.Run{To: headSize})
 	}
-	sample, err := io.ReadAll(body)
+	c.send(askSample, 0)
+	if needsHead {
+		head, err := c.receiveBytes(headSize, 0)
+		if err != nil {
+			return err
+		}
+		if u.looksUnrelated(head, candidates) {
+			l.Download.Start()
+		}
+	}
+	sample, err := g.receiveSample(c)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return u.ChooseGzipBases(ctx, g, sample), nil
+	defer g.reportWork(ctx)()
+	g.bases = u.ChooseGzipBases(ctx, wanted, sample)
+	return ctx.Err()
 }
 
-// fillPartial writes what bases have of b to its partial file, and then the short ranges in between.
-func (u *Updater) fillPartial(
-	ctx context.Context, c io.ReadWriter, b image.TorrentBlob, bases []digest.Digest,
-) (f Filled, _ error) {
-	list, err := ask(c, askList, 0, 0)
+func (g *gzipFill) receiveSample(c *holderConn) ([]byte, error) {
+	const slowestHolder = 5 << 20 // bytes per second
+	patience := 2*heartbeatInterval + timeFor(g.layer.Blob.Size, max(2*g.rate, slowestHolder))
+	return c.receiveBytes(gzipchunks.MaxSample, patience)
+}
+
+// copyFromBases completes the list, and writes what the bases have of the layer to its partial file.
+func (g *gzipFill) copyFromBases(ctx context.Context, c *holderConn) error {
+	u, b := g.updater, g.layer.Blob
+	saved, err := os.OpenFile(g.listPath(), os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
-		return f, err
+		return err
 	}
-	path := u.deps.Blobs.Partial(b.Digest)
-	_, statErr := os.Stat(path)
-	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	defer saved.Close() // the list has a checksum
+	length, err := g.completeList(c, saved)
 	if err != nil {
-		return f, err
+		return err
+	}
+	defer g.reportWork(ctx)()
+	isResumed := exists(u.deps.Blobs.Partial(b.Digest))
+	file, err := g.openPartial()
+	if err != nil {
+		return err
 	}
 	defer file.Close() // the swarm verifies what has arrived
-	missing, err := u.FillGzip(ctx, list, b.Size, bases, file)
-	if err != nil {
-		return f, err
+	list := &io.LimitedReader{R: io.NewSectionReader(saved, lengthSize, length), N: length}
+	missing, err := u.FillGzip(ctx, list, b.Size, g.bases, file)
+	if errors.Is(err, gzipchunks.ErrInvalid) {
+		u.DropList(b.Digest)
+		if g.listBytes < length { // a crash may have damaged the saved part
+			return interrupted(err)
+		}
 	}
-	f.Reused = b.Size - lengthOf(missing)
-	if isResumed := statErr == nil; isResumed {
+	if err != nil {
+		return err
+	}
+	g.filled.Reused = b.Size - lengthOf(missing)
+	if isResumed {
 		missing = stillBlank(file, missing)
 	}
-	end, err := fetchRanges(c, slices.DeleteFunc(slices.Clone(missing), isLong), file)
-	f.Missing = slices.DeleteFunc(slices.Clone(missing), func(run chunks.Run) bool { return !isLong(run) && run.To <= end })
-	f.Written = lengthOf(missing) - lengthOf(f.Missing)
-	return f, errors.Join(err, file.Truncate(b.Size))
+	g.filled.Missing, g.isCopied = missing, ctx.Err() == nil
+	return cmp.Or(file.Truncate(b.Size), ctx.Err())
+}
+
+// completeList appends the rest of the list to saved, which has its length and then its bytes. It returns the length.
+func (g *gzipFill) completeList(c *holderConn, saved *os.File) (int64, error) {
+	var header [lengthSize]byte
+	_, _ = saved.ReadAt(header[:], 0) // a new file has none
+	end, err := saved.Seek(0, io.SeekEnd)
+	length, have := int64(binary.BigEndian.Uint32(header[:])), max(0, end-lengthSize)
+	if err != nil || have > 0 && have == length {
+		return length, err
+	}
+	if have > length {
+		have = 0
+	}
+	c.send(askList, int(have))
+	body, err := c.receive(0)
+	switch {
+	case err != nil:
+	case body.N > int64(gzipchunks.MaxList(g.layer.Blob.Size)):
+		err = errNoGzipList
+	case have == 0:
+		length = body.N
+		err = errors.Join(saved.Truncate(0), binary.Write(saved, binary.BigEndian, uint32(length)))
+	case body.N == length: // earlier releases ignore the offset
+		_, err = io.CopyN(io.Discard, body, have)
+	case body.N != length-have:
+		g.updater.DropList(g.layer.Blob.Digest)
+		err = errors.New("the holders have different lists")
+	}
+	if err != nil {
+		return 0, err
+	}
+	n, err := io.Copy(saved, body)
+	g.listBytes += n
+	return length, err
+}
+
+// fetchShortRanges writes the short ones of the missing ranges to the partial file.
+func (g *gzipFill) fetchShortRanges(c *holderConn) error {
+	file, err := g.openPartial()
+	if err != nil {
+		return err
+	}
+	defer file.Close() // the swarm verifies what has arrived
+	f, before := &g.filled, lengthOf(g.filled.Missing)
+	end, err := fetchRanges(c, slices.DeleteFunc(slices.Clone(f.Missing), isLong), file)
+	f.Missing = slices.DeleteFunc(f.Missing, func(run chunks.Run) bool { return !isLong(run) && run.To <= end })
+	f.Written += before - lengthOf(f.Missing)
+	return err
+}
+
+func (g *gzipFill) openPartial() (partialFile, error) {
+	f, err := os.OpenFile(g.updater.deps.Blobs.Partial(g.layer.Blob.Digest), os.O_RDWR|os.O_CREATE, 0o600)
+	return partialFile{f, g.verified}, err
+}
+
+// A partialFile ignores writes to its first verified bytes, so that a wrong list cannot change what clients read.
+type partialFile struct {
+	*os.File
+	verified int64
+}
+
+func (f partialFile) WriteAt(b []byte, offset int64) (int, error) {
+	skipped := min(max(0, f.verified-offset), int64(len(b)))
+	n, err := f.File.WriteAt(b[skipped:], offset+skipped)
+	return int(skipped) + n, err
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // fetchRanges writes short ranges of the layer to file. It returns the end of the last one that has arrived.
-func fetchRanges(c io.ReadWriter, runs []chunks.Run, file io.WriterAt) (end int64, _ error) {
+func fetchRanges(c *holderConn, runs []chunks.Run, file io.WriterAt) (end int64, _ error) {
 	buffer := make([]byte, maxShortRange)
 	for batch := range slices.Chunk(runs, maxRanges) {
-		packed := gzipupdate.PackRuns(batch)
-		body, err := ask(c, askRanges, len(packed), 0, packed...)
+		c.askForRanges(batch...)
+		body, err := c.receive(0)
 		if err != nil {
 			return end, err
 		}

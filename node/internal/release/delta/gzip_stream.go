@@ -3,7 +3,6 @@ package delta
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"io"
@@ -35,11 +34,12 @@ const (
 
 	askProbe  = 'p' // that many zeros
 	askSample = 's' // empty if the layer has no list
-	askList   = 'l' // after askSample
+	askList   = 'l' // from that offset, which earlier releases ignore; after askSample
 	askRanges = 'r' // that many bytes of packed ranges follow; the response has those parts of the layer
 
+	lengthSize   = 4
 	stillWorking = math.MaxUint32
-	// heartbeatInterval is the time between two stillWorking. A stream ends after maxSilence without a byte.
+	// heartbeatInterval is the time between two stillWorking. A holder ends a stream after maxSilence.
 	heartbeatInterval, maxSilence = 2 * time.Second, 15 * time.Second
 	// askerTimeout is how long an asker may read its bases between two requests.
 	askerTimeout = 5 * time.Minute
@@ -101,7 +101,7 @@ func (u *Updater) serveGzip(ctx context.Context, c *idleConn) {
 		case askSample:
 			err, c.timeout = u.sendSample(ctx, c, d), askerTimeout
 		case askList:
-			err = u.sendList(c, d)
+			err = u.sendList(c, d, int64(binary.BigEndian.Uint32(q[1:])))
 		case askRanges:
 			err = u.sendRanges(c, d, io.LimitReader(r, int64(binary.BigEndian.Uint32(q[1:]))))
 			i--
@@ -121,7 +121,7 @@ func (u *Updater) sendSample(ctx context.Context, w io.Writer, d digest.Digest) 
 }
 
 // sendList sends from the cache, so that slow askers hold no memory.
-func (u *Updater) sendList(w io.Writer, d digest.Digest) error {
+func (u *Updater) sendList(w io.Writer, d digest.Digest, offset int64) error {
 	f, err := os.Open(u.gzip.lists.path(d))
 	if err != nil {
 		return err
@@ -131,7 +131,8 @@ func (u *Updater) sendList(w io.Writer, d digest.Digest) error {
 	if err != nil {
 		return err
 	}
-	return respond(w, f, info.Size())
+	length := max(0, info.Size()-offset)
+	return respond(w, io.NewSectionReader(f, offset, length), length)
 }
 
 func (u *Updater) sendRanges(w io.Writer, d digest.Digest, request io.Reader) error {
@@ -170,23 +171,8 @@ func lengthOf(runs []chunks.Run) (n int64) {
 
 func respond(w io.Writer, body io.Reader, length int64) error {
 	header := bytes.NewReader(binary.BigEndian.AppendUint32(nil, uint32(length)))
-	_, err := io.CopyN(w, io.MultiReader(header, body), 4+length)
+	_, err := io.CopyN(w, io.MultiReader(header, body), lengthSize+length)
 	return err
-}
-
-// ask sends a request, and returns the body of its response. The holder may work on it for up to patience.
-func ask(c io.ReadWriter, what byte, n int, patience time.Duration, body ...byte) (*io.LimitedReader, error) {
-	_, err := c.Write(append(binary.BigEndian.AppendUint32([]byte{what}, uint32(n)), body...))
-	for deadline := time.Now().Add(patience); err == nil; {
-		var length uint32
-		if err = binary.Read(c, binary.BigEndian, &length); err == nil && length != stillWorking {
-			return &io.LimitedReader{R: c, N: int64(length)}, nil
-		}
-		if !time.Now().Before(deadline) {
-			err = cmp.Or(err, os.ErrDeadlineExceeded)
-		}
-	}
-	return nil, err
 }
 
 // repeat calls f after each interval, until stop has returned.
@@ -218,8 +204,6 @@ type idleConn struct {
 	received int64
 	waited   time.Duration // since the last full progressStep
 }
-
-const progressStep = 16 << 10
 
 func (c *idleConn) Read(b []byte) (int, error) {
 	began := time.Now()

@@ -101,7 +101,12 @@ func listOf(t *testing.T, b []byte) []byte {
 }
 
 func wanted(b []byte) WantedLayer {
-	return WantedLayer{Blob: image.TorrentBlob{Digest: digest.FromBytes(b), Size: int64(len(b))}, Repo: "app", Holders: []peer.ID{"one", "two"}}
+	return WantedLayer{
+		Blob:     image.TorrentBlob{Digest: digest.FromBytes(b), Size: int64(len(b))},
+		Repo:     "app",
+		Sources:  holders{"one", "two"},
+		Download: &fakeDownload{},
+	}
 }
 
 // differs is how many bytes of the partial download are not those of the layer.
@@ -203,7 +208,7 @@ func TestWrongLists(t *testing.T) {
 	next := layer(t, 40)
 	right := listOf(t, next)
 	for name, say := range map[string]func() ([]byte, error){
-		"none":             func() ([]byte, error) { return nil, errors.New("unknown operation") },
+		"none":             func() ([]byte, error) { return nil, errRefused },
 		"cut short":        func() ([]byte, error) { return right[:len(right)-1], nil },
 		"too long":         func() ([]byte, error) { return append(bytes.Clone(right), right[1:]...), nil },
 		"endless":          func() ([]byte, error) { return bytes.Repeat([]byte{1}, chunks.MaxList+1), nil },

@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -204,7 +205,7 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 	case b.Size <= peers.MaxDirectLayer:
 		err = d.fetchDirect(ctx, b.Digest, b.Size)
 	default:
-		err = d.fetchTorrent(ctx, b, partial)
+		err = d.fetchLayer(ctx, b, partial)
 	}
 	if err == nil {
 		d.mu.Lock()
@@ -239,22 +240,16 @@ func isStalled(err error) bool {
 
 // fetchTorrent downloads blob b through its own torrent. Clients read the arriving bytes through partial. The
 // BitTorrent client hashes the bytes as they arrive, and the blob enters the store only if its digest matches.
-func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob) error {
+func (d *download) fetchTorrent(
+	ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob, filled delta.Filled,
+) error {
 	ih, err := metainfo.ParseInfohash(b.Infohash)
 	if err != nil {
 		return err
 	}
 	more, cancel := d.holders.Reachable.Feed(ctx)
 	defer cancel()
-	if b.Size >= seed.MinProvidedBlobSize {
-		// Peers that have other images may have this layer too.
-		lookupCtx, stop := context.WithCancel(ctx)
-		var lookups sync.WaitGroup
-		defer lookups.Wait()
-		defer stop()
-		lookups.Go(func() { d.holders.Lookup(lookupCtx, peers.BlobKey(b.Digest)) })
-	}
-	filled, missing := d.reuseChunks(ctx, b, partial)
+	missing := extentsOf(filled.Missing)
 	began := time.Now()
 	var passing *metainfo.PassingFile
 	content := func() io.Writer {

@@ -2,36 +2,120 @@ package fetch
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/swarmdefs"
+	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/delta"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// reuseChunks copies the chunks that b shares with local layers into b's partial file. The ranges that are still
-// missing are nil if unknown.
-func (d *download) reuseChunks(
-	ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob,
-) (filled delta.Filled, missing []swarmdefs.Extent) {
-	filled = d.fetcher.deps.Updater.Fill(ctx, delta.WantedLayer{
+// fetchLayer copies the chunks that b shares with local layers into b's partial file, and downloads the rest.
+func (d *download) fetchLayer(ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob) error {
+	if b.Size >= seed.MinProvidedBlobSize {
+		// Peers that have other images may have this layer too.
+		lookupCtx, stop := context.WithCancel(ctx)
+		var lookups sync.WaitGroup
+		defer lookups.Wait()
+		defer stop()
+		lookups.Go(func() { d.holders.Lookup(lookupCtx, peers.BlobKey(b.Digest)) })
+	}
+	fillCtx, endFill := d.external.cancelOnDone(ctx)
+	defer endFill()
+	l := &layerDownload{download: d, ctx: ctx, blob: b, partial: partial, endFill: endFill}
+	err := l.finish(d.fetcher.deps.Updater.Fill(fillCtx, delta.WantedLayer{
 		Blob:     b,
 		Author:   d.repo.Author,
 		Repo:     d.repo.Name,
-		Holders:  d.holders.All(),
-		IsUrgent: func() bool { return d.fetcher.deps.Transfers.HasPrefill(b.Digest) },
-		OnProgress: func() {
-			now := transfers.Progress{Step: "fetch", Item: b.Digest.String(), Total: b.Size, Peers: 1, Moved: time.Now()}
-			partial.SetProgress(now)
-			d.report(now)
-		},
+		Sources:  d.holders,
+		Download: l,
+	}))
+	if err == nil || ctx.Err() == nil { // or else a repeated command needs it
+		d.fetcher.deps.Updater.DropList(b.Digest)
+	}
+	return err
+}
+
+// A layerDownload is the download of one layer, as its fill sees it.
+type layerDownload struct {
+	download *download
+	ctx      context.Context
+	blob     image.TorrentBlob
+	partial  *transfers.PartialBlob
+	endFill  func()
+
+	// These belong to a download that began before the fill ended. cancel is nil without one.
+	cancel  func()
+	running sync.WaitGroup
+	err     error
+}
+
+func (l *layerDownload) IsUrgent() bool {
+	return l.download.fetcher.deps.Transfers.HasPrefill(l.blob.Digest)
+}
+
+func (l *layerDownload) Idle() time.Duration {
+	return l.download.external.idle.Elapsed(l.download.fetcher.deps.Pause.Active())
+}
+
+func (l *layerDownload) Progressed() {
+	now, _ := l.partial.Progress()
+	now.Step, now.Item, now.Total = "fetch", l.blob.Digest.String(), l.blob.Size
+	now.Peers, now.Moved = max(1, now.Peers), time.Now()
+	l.partial.SetProgress(now)
+	l.download.report(now)
+}
+
+func (l *layerDownload) Start() {
+	if l.cancel != nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(l.ctx)
+	l.cancel = cancel
+	l.running.Go(func() {
+		defer cancel()
+		if l.err = l.download.fetchTorrent(ctx, l.blob, l.partial, delta.Filled{}); l.err == nil || ctx.Err() == nil {
+			l.endFill()
+		}
 	})
-	if filled.Reused > 0 && filled.Received > 0 {
-		d.countBytes(filled.From.String(), filled.Received)
+}
+
+func (l *layerDownload) Stop() (verified int64) {
+	if l.cancel != nil {
+		l.cancel()
+		l.running.Wait()
+		if l.err != nil {
+			l.cancel = nil
+		}
 	}
-	for _, r := range filled.Missing {
-		missing = append(missing, swarmdefs.Extent(r))
+	verified, _, _ = l.partial.State()
+	return verified
+}
+
+// finish downloads what the fill has left.
+func (l *layerDownload) finish(filled delta.Filled) error {
+	if l.cancel != nil {
+		l.running.Wait()
+		return l.err
 	}
-	return filled, missing
+	for p, n := range filled.Received {
+		if filled.Reused > 0 && n > 0 {
+			l.download.countPeerBytes(p, n)
+		}
+	}
+	if l.download.hasBlob(l.blob.Digest, l.blob.Size) {
+		return nil // the blob arrived through the image torrent
+	}
+	return l.download.fetchTorrent(l.ctx, l.blob, l.partial, filled)
+}
+
+func extentsOf(runs []chunks.Run) (all []swarmdefs.Extent) {
+	for _, r := range runs {
+		all = append(all, swarmdefs.Extent(r))
+	}
+	return all
 }

@@ -47,7 +47,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/release/seed", `^(ReadMap|HasPlatform|readSubset|Readopt):`, "list an image's blobs"},
 	{"node/internal/release/fetch", `^ExportLocal:`, "lists an image's blobs"},
 	{"node/internal/release/fetch", `^(fetchTorrent|partialPath):`, "write downloads"},
-	{"node/internal/release/delta", `^(fillUncompressed|fillPartial):`, "write downloads"},
+	{"node/internal/release/delta", `^(fillUncompressed|copyFromBases|openPartial|listPath):`, "write downloads"},
 	{"node/internal/cache", `^(readDocument|ListedBy|holdIfReleased|HandlePermit):`, "list an image's blobs"},
 	{"node/internal/cache/mirror", `^(claimPartial|job|probeRegistry):`, "write downloads"},
 	{"node/internal/transfers/prefill.go", `.`, "claims the partial file for a release first"},

@@ -161,7 +161,9 @@ func TestLayerThatLooksUnrelated(t *testing.T) {
 			_, err := w.Write(plain.Bytes())
 			x.must(nil, errors.Join(err, w.Close()))
 			spec.Blobs[0] = testnet.Blob{
-				MediaType: ocispec.MediaTypeImageLayerGzip, Data: packed.Bytes(), DiffID: digest.FromBytes(plain.Bytes()),
+				MediaType: ocispec.MediaTypeImageLayerGzip,
+				Data:      packed.Bytes(),
+				DiffID:    digest.FromBytes(plain.Bytes()),
 			}
 			return x.publish(x.laptop, "app:"+firstFile, x.w.Registry.PushImage("org/source:1", spec))
 		}

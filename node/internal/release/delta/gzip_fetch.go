@@ -117,7 +117,7 @@ func (g *gzipFill) chooseBases(ctx context.Context, c *holderConn) error {
 		if err != nil {
 			return err
 		}
-		if u.looksUnrelated(head, candidates) {
+		if u.looksUnrelated(ctx, head, candidates) {
 			l.Download.Start()
 		}
 	}

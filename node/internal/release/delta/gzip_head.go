@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"io"
 	"math"
 	"slices"
@@ -11,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Sketches take a while, during which the link is idle. A download in that time would waste bytes of most updates. So it
-// starts only if the layer's size and first file names suggest that no base fits. The sketches still decide.
+// Sketches take a while, during which the link is idle. A download in that time would waste bytes of most updates.
+// So it starts only if the layer's size and first file names suggest that no base fits. The sketches still decide.
 const (
 	// headSize bytes of the new layer are compared with baseHeadSize bytes of each base.
 	headSize, baseHeadSize = 16 << 10, 128 << 10
@@ -32,10 +33,10 @@ func isWorthHead(size int64, rate float64, bases []image.TorrentBlob) bool {
 }
 
 // looksUnrelated reports whether head has files, and no base begins with any of them.
-func (u *Updater) looksUnrelated(head []byte, bases []image.TorrentBlob) bool {
+func (u *Updater) looksUnrelated(ctx context.Context, head []byte, bases []image.TorrentBlob) bool {
 	names := fileNames(bytes.NewReader(head))
 	return len(names) > 0 && !slices.ContainsFunc(bases, func(b image.TorrentBlob) bool {
-		f, err := u.deps.Blobs.Open(b.Digest)
+		f, err := u.deps.Gates.OpenReusable(ctx, b.Digest)
 		if err != nil {
 			return false
 		}

@@ -162,7 +162,8 @@ func TestLooksUnrelated(t *testing.T) {
 	for name, head := range map[string][]byte{
 		"unrelated": headOf("c"), "added file": headOf("c", "b"), "no files": headOf(), "no gzip": {1},
 	} {
-		if got := u.looksUnrelated(head, []image.TorrentBlob{{Digest: base}}); got != (name == "unrelated") {
+		got := u.looksUnrelated(t.Context(), head, []image.TorrentBlob{{Digest: base}})
+		if got != (name == "unrelated") {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

@@ -249,7 +249,7 @@ func (d *download) fetchTorrent(
 	}
 	more, cancel := d.holders.Reachable.Feed(ctx)
 	defer cancel()
-	missing := extentsOf(filled.Missing)
+	missing := missingExtents(filled)
 	began := time.Now()
 	var passing *metainfo.PassingFile
 	content := func() io.Writer {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/swarmdefs"
-	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/delta"
@@ -113,8 +112,8 @@ func (l *layerDownload) finish(filled delta.Filled) error {
 	return l.download.fetchTorrent(l.ctx, l.blob, l.partial, filled)
 }
 
-func extentsOf(runs []chunks.Run) (all []swarmdefs.Extent) {
-	for _, r := range runs {
+func missingExtents(filled delta.Filled) (all []swarmdefs.Extent) {
+	for _, r := range filled.Missing {
 		all = append(all, swarmdefs.Extent(r))
 	}
 	return all

@@ -11,6 +11,9 @@ import (
 // Via returns the remote IP of the stream's connection and whether the connection is relayed.
 func (c *streamConn) Via() (netip.Addr, bool) { return remoteIP(c.stream.Conn().RemoteMultiaddr()) }
 
+// ConnReceived returns the bytes that the stream's connection has received, for all its streams.
+func (c *streamConn) ConnReceived() uint64 { return statsOf(c.stream.Conn()).received }
+
 // Via returns the remote IP of a connection to the peer, preferring a direct connection, and whether it is relayed.
 // The IP is zero if the peer is not connected.
 func (h *Host) Via(id peer.ID) (addr netip.Addr, relayed bool) {

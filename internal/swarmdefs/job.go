@@ -41,7 +41,7 @@ type Job struct {
 	Partial string
 	// Missing lists, in order, the ranges still needed after the caller prefilled Partial with local data. Only these
 	// are requested from dockchain peers; the prefilled data is still verified. If Missing is nil, every invalid piece
-	// is fetched in full.
+	// is fetched in full. A fetch that continues an earlier one can pass the same ranges again.
 	Missing []Extent
 	// Verified lists ranges of Partial that need no rehashing. Pass Result.Have of an earlier fetch of this job,
 	// provided that only valid data was written since.

@@ -278,6 +278,12 @@ func (b *blame) isBanned(peer string) bool {
 	return b.banned[banKey(peer)]
 }
 
+func (b *blame) addCredit(peer string, n int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.credit[peer] += n
+}
+
 func (b *blame) credits() map[string]int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"io"
 	"slices"
 	"sync"
 	"time"
@@ -28,12 +29,24 @@ const (
 	minGap = 512
 )
 
-// gaps tracks the byte ranges that must still be downloaded into a file that was prefilled with reusable local data.
+// gaps tracks the byte ranges that must still be downloaded into a file.
 type gaps struct {
 	mu      sync.Mutex
 	missing []Extent
 	refetch map[int]bool                   // pieces to fetch in full, ignoring local data
 	sent    map[blockSender][]blockRequest // the ranges that peers sent for reassembled blocks
+	used    map[int][]fragment             // the fragments in each unverified piece
+	// distrustsFragments is set once a piece with fragments was corrupt, because nobody is banned for them.
+	distrustsFragments bool
+}
+
+func newGaps(size int64) *gaps {
+	return &gaps{
+		missing: []Extent{{To: size}},
+		refetch: map[int]bool{},
+		sent:    map[blockSender][]blockRequest{},
+		used:    map[int][]fragment{},
+	}
 }
 
 // A blockSender identifies a block and a peer that sent part of it.
@@ -48,14 +61,39 @@ func (p *partialStorage) setMissing(missing []Extent) {
 	if len(missing) == 0 {
 		return
 	}
-	p.gaps = &gaps{missing: missing, refetch: map[int]bool{}, sent: map[blockSender][]blockRequest{}}
+	p.gaps.missing = missing
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i := range p.states {
-		if off, n := p.layout.Extent(i); len(p.gaps.within(off, n)) > 0 {
+	for i, state := range p.states {
+		lacks := p.gaps.within(p.layout.Extent(i))
+		if state == pieceUnknown && len(lacks) > 0 && !p.hasArrived(i, lacks[len(lacks)-1]) {
 			p.states[i] = pieceMissing
 		}
 	}
+}
+
+// hasArrived reports whether an earlier fetch has completed a piece. It hashes the piece only if gap holds data.
+func (p *partialStorage) hasArrived(piece int, gap Extent) bool {
+	sample := make([]byte, min(gap.To-gap.From, 4<<10))
+	if _, err := p.f.ReadAt(sample, gap.From); err != nil || slices.Max(sample) == 0 {
+		return false
+	}
+	off, n := p.layout.Extent(piece)
+	_, err := p.layout.Verify(piece, io.NewSectionReader(p.f, off, n))
+	return err == nil
+}
+
+// without returns all, less the bytes of cut.
+func without(all []Extent, cut Extent) (rest []Extent) {
+	for _, e := range all {
+		if e.From < cut.From {
+			rest = append(rest, Extent{From: e.From, To: min(e.To, cut.From)})
+		}
+		if e.To > cut.To {
+			rest = append(rest, Extent{From: max(e.From, cut.To), To: e.To})
+		}
+	}
+	return rest
 }
 
 // within returns the missing ranges, clipped to [off, off+n).
@@ -74,15 +112,22 @@ func (g *gaps) within(off, n int64) (all []Extent) {
 
 // missingRanges splits the request for the block at torrent offset off into requests for its missing ranges. It
 // returns nil if the whole block must be requested. For a fully local block it requests one byte, whose arrival
-// triggers the local read.
-func (g *gaps) missingRanges(a blockRequest, off int64) (parts []blockRequest) {
+// triggers the local read. used is those of the block's fragments on which the requests rely.
+func (g *gaps) missingRanges(a blockRequest, off int64, fragments []fragment) (parts []blockRequest, used []fragment) {
 	g.mu.Lock()
 	whole := g.refetch[int(a.piece)]
+	if !g.distrustsFragments {
+		used = fragments
+	}
 	g.mu.Unlock()
 	if whole {
-		return nil
+		return nil, nil
 	}
 	all := g.within(off, int64(a.n))
+	for _, f := range used {
+		from := off + int64(f.begin-a.begin)
+		all = without(all, Extent{From: from, To: from + int64(len(f.data))})
+	}
 	if len(all) == 0 {
 		all = []Extent{{From: off, To: off + 1}}
 	}
@@ -100,22 +145,21 @@ func (g *gaps) missingRanges(a blockRequest, off int64) (parts []blockRequest) {
 		}
 	}
 	if all[0].To-all[0].From == int64(a.n) {
-		return nil
+		return nil, nil
 	}
 	for _, e := range all {
 		parts = append(parts, blockRequest{requestKey{a.piece, a.begin + uint32(e.From-off)}, uint32(e.To - e.From)})
 	}
-	return parts
+	return parts, used
 }
 
 // markCorrupt records that a piece failed verification and must be fetched in full.
 func (g *gaps) markCorrupt(piece int) {
-	if g == nil {
-		return
-	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.refetch[piece] = true
+	g.distrustsFragments = g.distrustsFragments || len(g.used[piece]) > 0
+	delete(g.used, piece)
 }
 
 // recordSent records which ranges of a block a peer sent. No ranges means the whole block.
@@ -129,9 +173,6 @@ func (g *gaps) recordSent(from blockSender, parts []blockRequest) {
 
 // takeSent returns and forgets the ranges of a block that a peer sent. Nil means the whole block.
 func (g *gaps) takeSent(from blockSender) []blockRequest {
-	if g == nil {
-		return nil
-	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	parts := g.sent[from]
@@ -139,8 +180,7 @@ func (g *gaps) takeSent(from blockSender) []blockRequest {
 	return parts
 }
 
-// gapsOf returns the missing byte ranges and the storage of the torrent's running download. The ranges are nil unless
-// the file was prefilled with local data (Job.Missing).
+// gapsOf returns the missing byte ranges and the storage of the torrent's running download. Both are nil without one.
 func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partialStorage) {
 	f := s.fetchOf(ih)
 	if f == nil {

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"bytes"
 	"encoding/binary"
 	"io"
 	"slices"
@@ -10,8 +11,8 @@ import (
 )
 
 // A deltaReader sits between a wireConn and its stream during a delta download (see gaps). It trims the torrent
-// library's requests to the missing ranges and reassembles whole blocks from the responses. Until the first trimmed
-// request, data passes through unchanged.
+// library's requests to the missing ranges and reassembles whole blocks from the responses. While no trimmed
+// request is open, data passes through unchanged.
 type deltaReader struct {
 	r io.Reader
 	w *wireConn
@@ -36,10 +37,12 @@ type deltaReader struct {
 // A deltaBlock is a block being assembled from range responses and local data.
 type deltaBlock struct {
 	blockRequest
-	ranges   []blockRequest // all requested ranges
-	pending  []blockRequest // ranges without a response
-	data     []byte         // the ranges' data, concatenated
-	rejected bool
+	ranges    []blockRequest // all requested ranges
+	pending   []blockRequest // ranges without a response
+	data      []byte         // the ranges' data, concatenated
+	answered  []blockRequest // ranges whose data has begun to arrive, in that order
+	fragments []fragment     // data from interrupted transfers
+	rejected  bool
 }
 
 // bufferFor returns the slice of o.data that holds the given range.
@@ -75,7 +78,7 @@ func (m *deltaReader) rewriteRequests(b []byte) []byte {
 			break // the handshake
 		}
 		if end == at+4+13 {
-			if instead, ok := m.rewriteRequest(g, p, b[at+4], parseBlockRequest(b[at+5:end])); ok {
+			if instead, ok := m.rewriteRequest(g, p, b[at+4], parseBlockRequest(b[at+5:end]), b[end:]); ok {
 				out = append(append(out, b[from:at]...), instead...)
 				from = end
 			}
@@ -89,8 +92,11 @@ func (m *deltaReader) rewriteRequests(b []byte) []byte {
 }
 
 // rewriteRequest splits a request or cancel message (kind) for block a into one message for each byte range that is
-// missing locally. If ok is false, the caller must send the original message.
-func (m *deltaReader) rewriteRequest(g *gaps, p *partialStorage, kind byte, a blockRequest) (b []byte, ok bool) {
+// missing locally. If ok is false, the caller must send the original message. later holds the messages that
+// follow in the same write.
+func (m *deltaReader) rewriteRequest(
+	g *gaps, p *partialStorage, kind byte, a blockRequest, later []byte,
+) (b []byte, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	i := slices.IndexFunc(m.blocks, func(o *deltaBlock) bool { return o.blockRequest == a })
@@ -103,10 +109,20 @@ func (m *deltaReader) rewriteRequest(g *gaps, p *partialStorage, kind byte, a bl
 		if !inside {
 			return nil, false
 		}
-		if parts = g.missingRanges(a, off+int64(a.begin)); len(parts) == 0 {
+		o := &deltaBlock{blockRequest: a}
+		if bytes.Contains(later, encodeRequest(frameCancel, a)) {
+			// The request was cancelled while it was held back. The library still awaits an answer, and the peer may
+			// start to send before it reads the cancel.
+			parts, o.rejected = []blockRequest{{a.requestKey, 1}}, true
+		} else {
+			parts, o.fragments = g.missingRanges(a, off+int64(a.begin), m.w.s.fragments.within(m.w.addr.ih, a))
+		}
+		if len(parts) == 0 {
+			g.recordSent(blockSender{m.w.addr.peer, a.requestKey}, nil)
 			return nil, false
 		}
-		m.blocks = append(m.blocks, &deltaBlock{blockRequest: a, ranges: parts, pending: slices.Clone(parts)})
+		o.ranges, o.pending = parts, slices.Clone(parts)
+		m.blocks = append(m.blocks, o)
 		m.open += len(parts)
 		m.active.Store(true)
 	default:
@@ -169,9 +185,19 @@ func (m *deltaReader) Read(b []byte) (int, error) {
 		m.out = m.buf[:0]
 		m.consume(b[:n])
 		m.buf = m.out
+		m.deactivateIfIdle()
 		if n == 0 && err == nil {
 			return 0, nil
 		}
+	}
+}
+
+// deactivateIfIdle lets data pass through again once no block is being assembled.
+func (m *deltaReader) deactivateIfIdle() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.blocks) == 0 && len(m.head) == 0 {
+		m.active.Store(false)
 	}
 }
 
@@ -268,6 +294,7 @@ func (m *deltaReader) onRange(part blockRequest) bool {
 		}
 		return false
 	}
+	m.part.answered = append(m.part.answered, part)
 	m.fill = m.part.bufferFor(part)
 	return true
 }
@@ -302,6 +329,7 @@ func (m *deltaReader) finishBlock() {
 	m.blocks = slices.DeleteFunc(m.blocks, func(other *deltaBlock) bool { return other == o })
 	m.mu.Unlock()
 	if o.rejected || !m.assemble(o) {
+		m.saveRanges(o)
 		m.out = append(m.out, encodeRequest(frameReject, o.blockRequest)...)
 	}
 }
@@ -325,6 +353,10 @@ func (m *deltaReader) assemble(o *deltaBlock) bool {
 		g.markCorrupt(int(o.piece))
 		return false
 	}
+	for _, f := range o.fragments {
+		copy(b[f.begin-o.begin:], f.data)
+	}
+	g.recordFragments(int(o.piece), o.fragments)
 	for _, part := range o.ranges {
 		copy(b[part.begin-o.begin:], o.bufferFor(part))
 	}

@@ -296,6 +296,7 @@ func (f *fetch) start(ctx context.Context, l *metainfo.Layout) (*partialStorage,
 }
 
 func (f *fetch) progressed(piece int, done int64) {
+	f.s.fragments.forget(f.job.Infohash, piece)
 	if f.job.Reached != nil {
 		f.job.Reached(done)
 	}

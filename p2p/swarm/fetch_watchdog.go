@@ -60,6 +60,7 @@ func (f *fetch) watchdog(ctx context.Context) {
 			meter.update(now, f.arrived)
 			f.mu.Unlock()
 			f.recordProgress(f.peers.takeNewBytes()+f.fromWeb.Swap(0), now)
+			f.checkBusyLinks(now)
 			f.coDownloaders.withShare((*superseed.Share).Tick)
 			f.peers.sweep(now)
 			f.wantOne()

@@ -57,6 +57,12 @@ type flow struct {
 	meter      rateMeter     // download rate
 	bytes      int64
 	counted    int64 // received bytes already reported as download progress
+
+	current    requestKey // the block whose response began last
+	currentAt  time.Time  // when it was requested
+	unread     int64      // its bytes that have not arrived
+	sample     connSample
+	bytesAhead int64 // received by the connection since this stream last got data
 }
 
 // A pendingRequest is the time and size of an unanswered request.
@@ -147,6 +153,7 @@ func (f *flow) onResponseStart(r requestKey, now time.Time) (askMore bool) {
 	if !ok {
 		return false
 	}
+	f.current, f.currentAt, f.unread = r, a.at, a.n
 	f.adjust(now.Sub(a.at), a.n, now)
 	before := f.outstanding + f.throttled
 	delete(f.pending, r)
@@ -285,6 +292,10 @@ func (f *flow) onData(n int64, now time.Time) {
 	defer f.mu.Unlock()
 	f.lastActive = now
 	f.bytes += n
+	if f.unread > 0 && n >= f.unread {
+		f.account.blockTime.Store(int64(now.Sub(f.currentAt)))
+	}
+	f.unread, f.bytesAhead = max(f.unread-n, 0), 0
 	if now.Sub(f.meter.at) > watchdogInterval {
 		f.meter.update(now, f.bytes)
 	}

@@ -3,6 +3,7 @@ package swarm
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -31,6 +32,8 @@ func creditRatio(delay time.Duration) float64 {
 // A peerAccount limits a peer's unverified data in proportion to the valid data that it has sent.
 type peerAccount struct {
 	hasher *batchHasher // verifies pieces; flushed when requests wait for it; may be nil
+	// blockTime is the nanoseconds from the request of the latest block to its last byte.
+	blockTime atomic.Int64
 
 	mu         sync.Mutex
 	verified   int64       // bytes from the peer that passed the hash check

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+	"sync/atomic"
 )
 
 // A requestThrottle delays outgoing block requests while a peer is at its limit of unverified data. peerTrust and
@@ -13,6 +14,9 @@ type requestThrottle struct {
 	conn     requester
 	flow     *flow
 	requests []byte // held-back request and cancel messages
+
+	isDuplicate   func(requestKey) bool // reports whether a request should wait for another peer; may be nil
+	hasDuplicates atomic.Bool           // such a request is held back
 }
 
 // filter returns the held-back and new messages that may be sent now, and keeps the rest. b must hold whole messages.
@@ -59,6 +63,10 @@ func (r *requestThrottle) shouldHold(kind byte, body []byte, passed *int64) bool
 	switch kind {
 	case frameRequest:
 		if r.flow.isClosed() {
+			return true
+		}
+		if r.isDuplicate != nil && r.isDuplicate(parseRequestKey(body)) {
+			r.hasDuplicates.Store(true)
 			return true
 		}
 		if !r.trusted.isProven(r.conn.peerKey()) {

@@ -31,7 +31,7 @@ type partialStorage struct {
 	writer *writeBehind // writes blocks to the file in the background
 	layout *metainfo.Layout
 	blame  *blame
-	gaps   *gaps // missing ranges of a file prefilled with local data; otherwise nil
+	gaps   *gaps // the ranges that the file lacks
 	// onVerified is called for each verified piece, with the total of verified bytes.
 	onVerified func(piece int, done int64)
 	// onWritten is called after each write to a piece.
@@ -79,6 +79,7 @@ func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partia
 	}
 	p := &partialStorage{
 		f: f, layout: l,
+		gaps:     newGaps(l.Size),
 		states:   make([]pieceState, l.NumPieces()),
 		left:     l.NumPieces(),
 		hashJobs: map[int]*hashJob{},
@@ -200,6 +201,7 @@ func (p *partialStorage) markVerified(piece int) {
 		_, err := p.f.ReadAt(b, off)
 		return err
 	})
+	received += p.creditFragments(piece, max(n-received, 0))
 
 	p.mu.Lock()
 	p.notifyHashed(piece)

@@ -8,6 +8,10 @@ import "time"
 // Read returns the peer's data, with injected messages at message boundaries.
 func (w *wireConn) Read(b []byte) (int, error) {
 	n, err := w.read(b)
+	w.copyIncomplete(b[:n])
+	if err != nil {
+		w.saveFragments()
+	}
 	if err != nil && !w.isClosed() {
 		w.s.reportNodeError(w.addr, err)
 	}

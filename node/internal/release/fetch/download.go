@@ -260,7 +260,6 @@ func (d *download) fetchTorrent(
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
 		Partial:    d.fetcher.deps.Blobs.Partial(b.Digest),
 		Missing:    missing,
-		Peers:      peers.PeerStrings(d.holders.Holders()),
 		MorePeers:  more,
 		Patience:   nodeIdleTimeout,
 		LeastRate:  minRate,
@@ -286,13 +285,7 @@ func (d *download) fetchTorrent(
 	}
 	fetchCtx, stopWaiting := d.external.cancelOnDone(ctx)
 	defer stopWaiting()
-	res, err := d.fetchPreemptible(fetchCtx, b, &job, content)
-	for isStalled(err) && retry.Sleep(fetchCtx, peers.LookupInterval) {
-		// No dockchain node is sending. Add ordinary BitTorrent clients, which use smaller requests and are slower.
-		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil
-		job.Peers = peers.PeerStrings(d.holders.Holders())
-		res, err = d.fetchPreemptible(fetchCtx, b, &job, content)
-	}
+	res, err := d.fetchPreemptible(fetchCtx, b, job, content)
 	if err != nil && d.hasBlob(b.Digest, b.Size) {
 		return nil // the blob arrived through the image torrent
 	}

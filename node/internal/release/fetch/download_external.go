@@ -38,12 +38,16 @@ const externalFallbackDelay = 3 * time.Second
 // image.
 const maxFetcherLookupInterval = 15 * time.Second
 
+// errNodesAreBack suspends a download from ordinary BitTorrent clients and web seeds.
+var errNodesAreBack = errors.New("dockchain nodes are available again")
+
 // externalSource holds the state of the fallback download from ordinary BitTorrent clients and web seeds.
 type externalSource struct {
 	link metainfo.Magnet // names peers, trackers and web seeds; zero without a magnet link
 	done chan struct{}   // closed when the image's blobs and their list are stored
 
-	idle transfers.IdleTimer // time since a dockchain node last sent data
+	idle    transfers.IdleTimer // time since a dockchain node last sent data
+	arbiter arbiter
 }
 
 // trackProgress wraps report so that progress from dockchain nodes resets the idle timer.
@@ -52,6 +56,7 @@ func (o *externalSource) trackProgress(report func(transfers.Progress)) func(tra
 	grown := transfers.OnAdvance(o.idle.Reset)
 	return func(p transfers.Progress) {
 		grown(p)
+		o.arbiter.recordBlob(p)
 		report(p)
 	}
 }
@@ -108,6 +113,13 @@ func (d *download) fetchExternal(
 		case err == nil:
 			close(d.external.done)
 			return
+		case errors.Is(err, errNodesAreBack):
+			d.fetcher.log.Debug("nodes are sending again: suspending the image torrent", "infohash", d.ih)
+			d.external.arbiter.startTrial(time.Now())
+			if !d.awaitIdle(ctx) {
+				return
+			}
+			continue
 		case errors.Is(err, metainfo.ErrBadInfo):
 			err = d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not an image: %w", err))
 			refuse(err)
@@ -124,18 +136,38 @@ func (d *download) fetchExternal(
 	}
 }
 
-// awaitIdle waits until dockchain nodes have sent no data for long enough to try ordinary BitTorrent clients. It
-// returns false if ctx ends first.
+// awaitIdle waits until dockchain nodes have sent no data for long enough to try ordinary BitTorrent clients, or
+// are much slower than those were. It returns false if ctx ends first.
 func (d *download) awaitIdle(ctx context.Context) bool {
 	for retry.Sleep(ctx, peers.LookupInterval) {
 		limit := externalFallbackDelay
-		connected := d.fetcher.deps.Net.Connected()
-		for _, p := range d.holders.Reachable.List() {
-			if slices.Contains(connected, p) {
-				limit = nodeIdleTimeout
-			}
+		if d.hasConnectedHolder() {
+			limit = nodeIdleTimeout
 		}
-		if d.external.idle.Elapsed(d.fetcher.deps.Pause.Active()) > limit {
+		paused := d.fetcher.deps.Pause.Active()
+		idle := d.external.idle.Elapsed(paused)
+		if idle > limit {
+			return true
+		}
+		if paused {
+			d.external.arbiter.startTrial(time.Now())
+		}
+		if idle > externalFallbackDelay {
+			continue // an outage says nothing about the nodes' rate
+		}
+		nodesAreSlow := d.external.arbiter.judgeTrial(time.Now())
+		if nodesAreSlow {
+			return true
+		}
+	}
+	return false
+}
+
+// hasConnectedHolder reports whether a node that has the image is connected.
+func (d *download) hasConnectedHolder() bool {
+	connected := d.fetcher.deps.Net.Connected()
+	for _, p := range d.holders.Reachable.List() {
+		if slices.Contains(connected, p) {
 			return true
 		}
 	}
@@ -166,10 +198,10 @@ func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 func (d *download) fetchImageTorrent(
 	ctx context.Context, c *Candidate, report func(transfers.Progress),
 ) (swarmdefs.Result, error) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	var meeting sync.WaitGroup
 	defer meeting.Wait()
-	defer cancel()
+	defer cancel(nil)
 	fetchers := peers.NewHolders()
 	meeting.Go(func() { d.connectFetchers(ctx, fetchers) })
 	more, stop := fetchers.Feed(ctx)
@@ -182,6 +214,11 @@ func (d *download) fetchImageTorrent(
 		PeerFailed: d.holders.Failures.Record,
 		Check:      func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Gates.GateOf(c.Release), info) },
 		Progress: func(p swarmdefs.Progress) {
+			d.external.arbiter.recordTorrent(p)
+			nodesAreSending := d.external.idle.Elapsed(false) < time.Second
+			if nodesAreSending && d.external.arbiter.shouldSuspend(len(link.WebSeeds) > 0) {
+				cancel(errNodesAreBack)
+			}
 			report(transfers.Progress{
 				Step:  "fetch",
 				Item:  root.String(),

@@ -8,9 +8,11 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/blobfetch"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -34,26 +36,39 @@ func (d *download) lockBlob(
 
 // fetchPreemptible downloads blob b. It pauses whenever a container that was started before its image finished
 // downloading is waiting for other data. At the start and after each pause, it calls content for a new writer to
-// receive b's bytes. It updates job, so that another call continues the download.
+// receive b's bytes. After a stall it tries again, until ctx ends.
 func (d *download) fetchPreemptible(
-	ctx context.Context, b image.TorrentBlob, job *swarmdefs.Job, content func() io.Writer,
+	ctx context.Context, b image.TorrentBlob, job swarmdefs.Job, content func() io.Writer,
 ) (swarmdefs.Result, error) {
 	all := swarmdefs.Result{FromPeers: map[string]int64{}}
 	var received int64
-	for {
-		attempt := *job
+	for useClients := false; ; {
+		attempt := job
+		attempt.Peers = peers.PeerStrings(d.holders.Holders())
 		slotCtx, end := d.yieldToReads(ctx, b.Digest, &attempt)
 		attempt.Content = content()
-		res, err := d.fetcher.fetchPartial(slotCtx, b.Digest, attempt)
+		fetch := d.fetcher.fetchPartial
+		if useClients {
+			fetch = d.fetchWithClients
+		}
+		res, err := fetch(slotCtx, b.Digest, attempt)
 		end()
 		for p, n := range res.FromPeers {
 			all.FromPeers[p] += n
 		}
 		all.Saved += res.Saved
 		if res.Info != nil { // or else the download has not started
-			job.Info, job.Verified, job.Missing = res.Info, res.Have, nil
+			job.Info, job.Verified = res.Info, res.Have
 		}
-		if !errors.Is(err, transfers.ErrPreempted) {
+		switch {
+		case errors.Is(err, transfers.ErrPreempted):
+		case errors.Is(err, errNodesAreBack):
+			useClients = false
+		case isStalled(err) && ctx.Err() == nil:
+			retry.Sleep(ctx, peers.LookupInterval)
+			// While other blobs arrive from nodes, the link is only busy.
+			useClients = !d.hasConnectedHolder() || d.external.idle.Elapsed(false) > externalFallbackDelay
+		default:
 			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-received, 0)
 			return res, err
 		}
@@ -61,6 +76,26 @@ func (d *download) fetchPreemptible(
 			received += n
 		}
 	}
+}
+
+// fetchWithClients is fetchPartial with ordinary BitTorrent clients added. They need small requests, and rule out
+// compression, so it ends with errNodesAreBack when a holder connects after none was connected.
+func (d *download) fetchWithClients(
+	ctx context.Context, blob digest.Digest, job swarmdefs.Job,
+) (swarmdefs.Result, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	job.Addrs, job.Public = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate()
+	report, wasConnected := job.Progress, d.hasConnectedHolder()
+	job.Progress = func(p swarmdefs.Progress) {
+		report(p)
+		isConnected := d.hasConnectedHolder()
+		if isConnected && !wasConnected {
+			cancel(errNodesAreBack)
+		}
+		wasConnected = isConnected
+	}
+	return d.fetcher.fetchPartial(ctx, blob, job)
 }
 
 // yieldToReads waits until no container waits for a read, and takes what those reads have brought of blob out of job.
@@ -76,10 +111,19 @@ func (d *download) yieldToReads(ctx context.Context, blob digest.Digest, job *sw
 		job.Progress(swarmdefs.Progress{Done: verified.Len(), Moved: time.Now()})
 	})
 	missing := resume()
-	if job.Missing == nil && !job.Public && len(job.Addrs) == 0 { // ordinary clients send whole pieces
-		for _, r := range missing {
-			job.Missing = append(job.Missing, swarmdefs.Extent(r))
+	if missing == nil {
+		return ctx, end
+	}
+	if job.Missing != nil {
+		var unfilled blobfetch.Set
+		for _, e := range job.Missing {
+			unfilled = append(unfilled, blobfetch.Range(e))
 		}
+		read := missing.Missing(unfilled...)
+		missing, job.Missing = read.Missing(unfilled...), nil
+	}
+	for _, r := range missing {
+		job.Missing = append(job.Missing, swarmdefs.Extent(r))
 	}
 	return ctx, end
 }

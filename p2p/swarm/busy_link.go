@@ -80,7 +80,10 @@ func (f *flow) isSending(r requestKey, maxAge time.Duration, now time.Time) bool
 // isDuplicate reports whether another node is sending block r, and this one would be no faster.
 func (w *wireConn) isDuplicate(r requestKey) bool {
 	blockTime := time.Duration(w.flow.account.blockTime.Load())
-	return blockTime > slowBlock && slices.ContainsFunc(w.s.wiresOf(w.addr.ih), func(other *wireConn) bool {
+	if blockTime == 0 { // the peer first shows its speed with another block
+		blockTime = slowBlock
+	}
+	return blockTime >= slowBlock && slices.ContainsFunc(w.s.wiresOf(w.addr.ih), func(other *wireConn) bool {
 		return other != w && other.flow.isSending(r, maxBlockTimes*blockTime, time.Now())
 	})
 }

@@ -293,7 +293,7 @@ func (f *flow) onData(n int64, now time.Time) {
 	f.lastActive = now
 	f.bytes += n
 	if f.unread > 0 && n >= f.unread {
-		f.account.blockTime.Store(int64(now.Sub(f.currentAt)))
+		f.account.blockTime.Store(max(int64(now.Sub(f.currentAt)), 1))
 	}
 	f.unread, f.bytesAhead = max(f.unread-n, 0), 0
 	if now.Sub(f.meter.at) > watchdogInterval {

@@ -32,7 +32,7 @@ func creditRatio(delay time.Duration) float64 {
 // A peerAccount limits a peer's unverified data in proportion to the valid data that it has sent.
 type peerAccount struct {
 	hasher *batchHasher // verifies pieces; flushed when requests wait for it; may be nil
-	// blockTime is the nanoseconds from the request of the latest block to its last byte.
+	// blockTime is the nanoseconds from the request of the latest block to its last byte, or 0 before the first.
 	blockTime atomic.Int64
 
 	mu         sync.Mutex

@@ -163,17 +163,6 @@ func (d *download) awaitIdle(ctx context.Context) bool {
 	return false
 }
 
-// hasConnectedHolder reports whether a node that has the image is connected.
-func (d *download) hasConnectedHolder() bool {
-	connected := d.fetcher.deps.Net.Connected()
-	for _, p := range d.holders.Reachable.List() {
-		if slices.Contains(connected, p) {
-			return true
-		}
-	}
-	return false
-}
-
 // connectFetchers announces this download in the DHT, and adds other nodes that are downloading the same image torrent
 // to met, until ctx ends.
 func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
@@ -206,6 +195,7 @@ func (d *download) fetchImageTorrent(
 	meeting.Go(func() { d.connectFetchers(ctx, fetchers) })
 	more, stop := fetchers.Feed(ctx)
 	defer stop()
+	watch := d.newHolderWatch()
 	root, link := c.Release.Image.Digest, d.external.link
 	job := swarmdefs.Job{
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
@@ -214,6 +204,7 @@ func (d *download) fetchImageTorrent(
 		PeerFailed: d.holders.Failures.Record,
 		Check:      func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Gates.GateOf(c.Release), info) },
 		Progress: func(p swarmdefs.Progress) {
+			watch.update(p)
 			d.external.arbiter.recordTorrent(p)
 			nodesAreSending := d.external.idle.Elapsed(false) < time.Second
 			if nodesAreSending && d.external.arbiter.shouldSuspend(len(link.WebSeeds) > 0) {

@@ -47,11 +47,8 @@ func (d *download) fetchPreemptible(
 		attempt.Peers = peers.PeerStrings(d.holders.Holders())
 		slotCtx, end := d.yieldToReads(ctx, b.Digest, &attempt)
 		attempt.Content = content()
-		fetch := d.fetcher.fetchPartial
-		if useClients {
-			fetch = d.fetchWithClients
-		}
-		res, err := fetch(slotCtx, b.Digest, attempt)
+		watch := d.newHolderWatch()
+		res, err := d.fetchAttempt(slotCtx, b.Digest, attempt, useClients, watch)
 		end()
 		for p, n := range res.FromPeers {
 			all.FromPeers[p] += n
@@ -66,8 +63,9 @@ func (d *download) fetchPreemptible(
 			useClients = false
 		case isStalled(err) && ctx.Err() == nil:
 			retry.Sleep(ctx, peers.LookupInterval)
-			// While other blobs arrive from nodes, the link is only busy.
-			useClients = !d.hasConnectedHolder() || d.external.idle.Elapsed(false) > externalFallbackDelay
+			isBusy := d.external.idle.Elapsed(false) < externalFallbackDelay // with other blobs
+			watch.update(swarmdefs.Progress{})
+			useClients = !watch.isConnected || !watch.hasReturned && !isBusy
 		default:
 			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-received, 0)
 			return res, err
@@ -78,22 +76,23 @@ func (d *download) fetchPreemptible(
 	}
 }
 
-// fetchWithClients is fetchPartial with ordinary BitTorrent clients added. They need small requests, and rule out
-// compression, so it ends with errNodesAreBack when a holder connects after none was connected.
-func (d *download) fetchWithClients(
-	ctx context.Context, blob digest.Digest, job swarmdefs.Job,
+// fetchAttempt runs job once, with ordinary BitTorrent clients if useClients is set. Those need small requests, which
+// rule out compression, so such an attempt ends with errNodesAreBack when a holder returns.
+func (d *download) fetchAttempt(
+	ctx context.Context, blob digest.Digest, job swarmdefs.Job, useClients bool, watch *holderWatch,
 ) (swarmdefs.Result, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	job.Addrs, job.Public = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate()
-	report, wasConnected := job.Progress, d.hasConnectedHolder()
+	if useClients {
+		job.Addrs, job.Public = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate()
+	}
+	report := job.Progress
 	job.Progress = func(p swarmdefs.Progress) {
 		report(p)
-		isConnected := d.hasConnectedHolder()
-		if isConnected && !wasConnected {
+		watch.update(p)
+		if useClients && watch.hasReturned {
 			cancel(errNodesAreBack)
 		}
-		wasConnected = isConnected
 	}
 	return d.fetcher.fetchPartial(ctx, blob, job)
 }

@@ -385,3 +385,10 @@ func (f *fetch) result(info []byte, p *partialStorage) Result {
 		Have:      p.verifiedExtents(),
 	}
 }
+
+// fetchOf returns a torrent's fetch, or nil. A finished fetch remains while its torrent is loaded.
+func (s *Swarm) fetchOf(ih Infohash) *fetch {
+	s.fetchMu.RLock()
+	defer s.fetchMu.RUnlock()
+	return s.fetches[ih]
+}

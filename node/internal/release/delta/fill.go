@@ -37,7 +37,7 @@ func (r *reuse) fillUncompressed(ctx context.Context) (_ Filled, isListed bool) 
 	}
 	var chunking sync.WaitGroup
 	defer chunking.Wait()
-	old, known := u.repoLayers(ctx, l.Author, l.Repo)
+	old, known := u.repoLayers(ctx, l)
 	if len(old) == 0 && (known || !u.hasLists()) {
 		return Filled{}, false // the repository's layers are compressed, or there are no layers to compare with
 	}

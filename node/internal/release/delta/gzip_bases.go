@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"math"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -29,18 +28,23 @@ const (
 	sketchShare, minSketchSeconds = 0.1, 0.25
 )
 
-// GzipBases returns the gzip layers of a repository's newest unrevoked releases. No other layer may be a base, because
-// the ranges that a node asks for show what its bases contain.
-func (u *Updater) GzipBases(ctx context.Context, author ledger.AuthorID, repo string) (bases []image.TorrentBlob) {
+// GzipBases returns gzip layers of a repository's unrevoked releases. No other layer may be a base, because the ranges
+// that a node asks for show what its bases contain.
+func (u *Updater) GzipBases(ctx context.Context, author ledger.AuthorID, repo string) []image.TorrentBlob {
+	return u.gzipBasesFor(ctx, gzipupdate.Layer{Author: author, Repo: repo})
+}
+
+// gzipBasesFor is GzipBases for the releases that rank best for g.
+func (u *Updater) gzipBasesFor(ctx context.Context, g gzipupdate.Layer) (bases []image.TorrentBlob) {
 	images := 0
-	for _, img := range u.releasedIn(ctx, author, repo) {
+	for _, img := range rankImages(u.releasedIn(ctx, g.Author, g.Repo), g.Tag, g.Size) {
 		if images == maxBaseImages {
 			break
 		}
-		layers := slices.DeleteFunc(slices.Clone(img.Map.Blobs), func(b image.TorrentBlob) bool {
-			return b.Size < minChunkedLayerSize || slices.Contains(bases, b) || !u.IsGzip(b.Digest) || !u.isServed(ctx, b.Digest)
+		layers := slices.DeleteFunc(img.largeLayers(g.Size), func(b image.TorrentBlob) bool {
+			return slices.Contains(bases, b) || !u.IsGzip(b.Digest) || !u.isServed(ctx, b.Digest)
 		})
-		if len(layers) > 0 && u.isUnrevokedIn(author, repo, img.Map.Image.Digest) {
+		if len(layers) > 0 && u.isUnrevokedIn(g.Author, g.Repo, img.Map.Image.Digest) {
 			bases, images = append(bases, layers...), images+1
 		}
 	}
@@ -70,10 +74,10 @@ func (u *Updater) isUnrevokedIn(author ledger.AuthorID, repo string, root digest
 // MaxGzipRate returns the speed of a link, in bytes per second, from which a whole layer arrives before an update.
 func (u *Updater) MaxGzipRate() float64 { return u.rates.scanSpeed() / (2 + fillCost) }
 
-// candidates returns the bases for g, those of a similar size first, and then the newest.
+// candidates returns the bases for g, those of a similar size first, and then by the rank of their images.
 func (u *Updater) candidates(ctx context.Context, g gzipupdate.Layer) []image.TorrentBlob {
-	all := u.GzipBases(ctx, g.Author, g.Repo)
-	distance := func(b image.TorrentBlob) int { return int(4 * math.Abs(math.Log2(float64(b.Size)/float64(g.Size)))) }
+	all := u.gzipBasesFor(ctx, g)
+	distance := func(b image.TorrentBlob) int { return int(4 * sizeDistance(b.Size, g.Size)) }
 	slices.SortStableFunc(all, func(a, b image.TorrentBlob) int { return cmp.Compare(distance(a), distance(b)) })
 	return slices.DeleteFunc(all, func(b image.TorrentBlob) bool {
 		return float64(b.Size)/u.MaxGzipRate() > float64(g.Size)/g.LinkRate // the download is faster than reading it

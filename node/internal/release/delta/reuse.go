@@ -48,6 +48,7 @@ type WantedLayer struct {
 	// Author and Repo identify the repository of the layer's image.
 	Author   ledger.AuthorID
 	Repo     string
+	Tag      string // of the release; it selects bases of the same variant
 	Sources  sources
 	Download layerDownload
 }

@@ -9,10 +9,11 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/image"
 )
 
 const (
-	// maxBaseImages is how many of a repository's newest images are searched for reusable chunks.
+	// maxBaseImages is how many of a repository's images are searched for reusable chunks.
 	maxBaseImages = 4
 	// maxBaseLayers limits the local layers from which chunks are copied into one layer being downloaded. A layer from
 	// another repository qualifies only if the two layers' samples of 64 chunk hashes have at least minSimilarity
@@ -21,30 +22,26 @@ const (
 	minSimilarity = 4
 )
 
-// Bases returns the local layers of a repository from which its next release can most likely reuse chunks.
-func (u *Updater) Bases(ctx context.Context, author ledger.AuthorID, repo string) []digest.Digest {
-	layers, _ := u.repoLayers(ctx, author, repo)
+// Bases returns the local layers of a repository from which a layer of that size, in a release with that tag, can most
+// likely reuse chunks. The size 0 stands for any layer.
+func (u *Updater) Bases(ctx context.Context, author ledger.AuthorID, repo, tag string, size int64) []digest.Digest {
+	layers, _ := u.repoLayers(ctx, WantedLayer{Author: author, Repo: repo, Tag: tag, Blob: image.TorrentBlob{Size: size}})
 	return layers[:min(len(layers), maxBaseLayers)]
 }
 
-// repoLayers returns the large, uncompressed layers of a repository's newest local images, as sources for a delta
+// repoLayers returns the large, uncompressed layers of the local images that rank best for l, as sources for a delta
 // update. known reports whether the repository has any local image.
-func (u *Updater) repoLayers(
-	ctx context.Context, author ledger.AuthorID, repo string,
-) (layers []digest.Digest, known bool) {
-	images := 0
-	for _, hold := range u.releasedIn(ctx, author, repo) {
-		if images == maxBaseImages {
-			break
-		}
-		images++
-		for _, b := range hold.Map.Blobs {
-			if b.Size >= minChunkedLayerSize && !slices.Contains(layers, b.Digest) && u.isUncompressed(b.Digest) {
+func (u *Updater) repoLayers(ctx context.Context, l WantedLayer) (layers []digest.Digest, known bool) {
+	all := u.releasedIn(ctx, l.Author, l.Repo)
+	ranked := rankImages(all, l.Tag, l.Blob.Size)
+	for _, img := range ranked[:min(len(ranked), maxBaseImages)] {
+		for _, b := range img.largeLayers(l.Blob.Size) {
+			if !slices.Contains(layers, b.Digest) && u.isUncompressed(b.Digest) {
 				layers = append(layers, b.Digest)
 			}
 		}
 	}
-	return layers, images > 0
+	return layers, len(all) > 0
 }
 
 func (u *Updater) isUncompressed(d digest.Digest) bool {

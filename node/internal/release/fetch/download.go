@@ -44,6 +44,7 @@ type download struct {
 	fetcher  *Fetcher
 	ih       metainfo.Infohash
 	repo     seed.Repo // the image's repository; set before fetchBlobs
+	tag      string    // its tag; likewise
 	report   func(transfers.Progress)
 	holders  *peers.Sources
 	lease    *blobs.Lease // released by close

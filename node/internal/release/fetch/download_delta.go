@@ -30,6 +30,7 @@ func (d *download) fetchLayer(ctx context.Context, b image.TorrentBlob, partial 
 		Blob:     b,
 		Author:   d.repo.Author,
 		Repo:     d.repo.Name,
+		Tag:      d.tag,
 		Sources:  d.holders,
 		Download: l,
 	}))

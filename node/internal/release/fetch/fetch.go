@@ -176,7 +176,7 @@ func (f *Fetcher) download(
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
 	dl := f.newDownload(ctx, ih, report)
-	dl.repo, dl.onlyCached = c.Repo(), onlyCached
+	dl.repo, dl.tag, dl.onlyCached = c.Repo(), c.Release.Tag, onlyCached
 	for _, p := range c.holders {
 		dl.holders.Add(p)
 	}

@@ -12,6 +12,7 @@ import (
 type Layer struct {
 	Author   ledger.AuthorID
 	Repo     string
+	Tag      string
 	Size     int64
 	LinkRate float64 // in bytes per second
 }

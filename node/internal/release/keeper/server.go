@@ -54,8 +54,8 @@ type Rules interface {
 type Images interface {
 	// IsPublic reports whether anybody may know that this node has a blob.
 	IsPublic(context.Context, digest.Digest) bool
-	// Bases returns the uncompressed layers of a repository's newest images.
-	Bases(ctx context.Context, author ledger.AuthorID, repo string) []digest.Digest
+	// Bases returns the uncompressed layers of a repository that best suit a new layer. The size 0 stands for any.
+	Bases(ctx context.Context, author ledger.AuthorID, repo, tag string, size int64) []digest.Digest
 	Chunks(context.Context, digest.Digest) (chunks.List, error)
 	// Verify adds the image root of a repository to u, which must have all of its blobs.
 	Verify(ctx context.Context, u *Uploads, repo string, root image.Descriptor) error

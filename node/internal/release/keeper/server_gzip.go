@@ -57,7 +57,7 @@ func (s *serverSession) sketch(ctx context.Context, q sketch) (response, error) 
 		need += b.Size
 	}
 	if space, err := diskspace.Of(s.deps.Blobs.StagingDir()); err != nil || int64(space.Free) > need {
-		g := gzipupdate.Layer{Author: s.uploads.Author, Repo: p.Repo, Size: l.Size, LinkRate: q.LinkRate}
+		g := gzipupdate.Layer{Author: s.uploads.Author, Repo: p.Repo, Tag: p.Tag, Size: l.Size, LinkRate: q.LinkRate}
 		l.bases = s.deps.Gzip.ChooseGzipBases(ctx, g, q.Sample)
 	}
 	p.sketched = l

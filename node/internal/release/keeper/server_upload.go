@@ -25,7 +25,6 @@ type pendingUpload struct {
 	missing   []blobs.Want
 	claimant  *claimant
 	unreserve func()
-	bases     []digest.Digest
 	copies    map[digest.Digest][]baseChunk // for each missing layer, in the order of its bytes
 	sketched  *gzipLayer
 	filled    map[digest.Digest]*gzipLayer
@@ -67,9 +66,9 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 	for _, b := range p.missing {
 		res.Missing = append(res.Missing, b.Digest)
 	}
-	p.bases = s.deps.Images.Bases(ctx, s.uploads.Author, o.Repo)
+	res.HasBases = len(s.deps.Images.Bases(ctx, s.uploads.Author, o.Repo, o.Tag, 0)) > 0
 	res.HasGzip = len(p.missing) > 0 && len(s.deps.Gzip.GzipBases(ctx, s.uploads.Author, o.Repo)) > 0
-	s.offered, s.evicted, res.HasBases = p, append(s.evicted, evicted), len(p.bases) > 0
+	s.offered, s.evicted = p, append(s.evicted, evicted)
 	return res, nil
 }
 
@@ -150,7 +149,7 @@ func (s *serverSession) match(ctx context.Context, m match) (response, error) {
 	}
 	var found []baseChunk
 	wanted := chunks.NewWanted(list)
-	for _, base := range p.bases {
+	for _, base := range s.deps.Images.Bases(ctx, s.uploads.Author, p.Repo, p.Tag, p.missing[i].Size) {
 		s.uploads.Lease.Add(base)
 		old, _ := s.deps.Images.Chunks(ctx, base) // without them, the signer sends more
 		for _, c := range wanted.Find(old) {

@@ -47,8 +47,8 @@ func (r *Receiver) IsPublic(ctx context.Context, d digest.Digest) bool {
 }
 
 // Bases implements [keeper.Images].
-func (r *Receiver) Bases(ctx context.Context, author ledger.AuthorID, repo string) []digest.Digest {
-	return r.deps.Updater.Bases(ctx, author, repo)
+func (r *Receiver) Bases(ctx context.Context, author ledger.AuthorID, repo, tag string, size int64) []digest.Digest {
+	return r.deps.Updater.Bases(ctx, author, repo, tag, size)
 }
 
 // Chunks implements [keeper.Images].

@@ -42,7 +42,7 @@ func (c *cutter) add(b batch) {
 			tokens = c.begun
 		}
 		if isCut {
-			c.visit(chunk{tokens, mix(c.hash, 0) >> hashShift, b.start + int64(b.ends[start-1])})
+			c.visit(chunk{tokens, mix(c.hash, 0) >> hashShift, b.end(start - 1)})
 			c.begun, c.hash = c.begun[:0], 0
 		}
 	}

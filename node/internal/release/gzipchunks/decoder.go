@@ -23,10 +23,10 @@ func newBitReader(file io.ReaderAt, bufferSize int) *bitReader {
 	return &bitReader{file: file, buffer: make([]byte, bufferSize), offset: int64(-bufferSize)}
 }
 
-// window returns at least 8 bytes, the first of which has the current bit.
-func (r *bitReader) window() []byte {
+// window returns at least n bytes, the first of which has the current bit.
+func (r *bitReader) window(n int64) []byte {
 	at := r.position / 8
-	if at+8 > r.offset+int64(len(r.buffer)) {
+	if at+n > r.offset+int64(len(r.buffer)) {
 		n, err := r.file.ReadAt(r.buffer, at)
 		clear(r.buffer[n:])
 		if r.offset = at; err != io.EOF {
@@ -37,7 +37,7 @@ func (r *bitReader) window() []byte {
 }
 
 // peek returns at least the next 57 bits.
-func (r *bitReader) peek() uint64 { return binary.LittleEndian.Uint64(r.window()) >> (r.position % 8) }
+func (r *bitReader) peek() uint64 { return binary.LittleEndian.Uint64(r.window(8)) >> (r.position % 8) }
 
 func (r *bitReader) read(width int64) int {
 	value := r.peek() & (1<<width - 1)
@@ -74,18 +74,25 @@ func (r *bitReader) readMemberHeader() bool {
 type batch struct {
 	header, start int64 // the positions of the block's header and of the first token
 	tokens        []token
-	ends          []uint32 // for each token, the distance from start to its end
+	ends          []uint32 // for each token, the distance from the byte with start to its end
 }
 
-const batchSize = 2048
+// end returns the position after token i.
+func (b *batch) end(i int) int64 { return b.start&^7 + int64(b.ends[i]) }
+
+const (
+	batchSize = 2048
+	// maxBatchBytes is a power of two above batchSize tokens of maxTokenBits.
+	maxBatchBytes = 8 * batchSize
+	windowSize    = maxBatchBytes + 8
+)
 
 type decoder struct {
 	*bitReader
 	size               int64 // in bits
 	block              block
 	symbols, distances decodeTable
-	tokens             [batchSize]token
-	ends               [batchSize]uint32
+	short              tokenDecoder
 }
 
 // decode visits the tokens of a gzip file. It ignores whatever follows the last member.
@@ -116,6 +123,7 @@ func (d *decoder) readBlock(visit func(batch) error) error {
 	read := d.readStored
 	if d.block.storedBytes < 0 {
 		read = d.readCoded
+		d.short.set(&d.block)
 		d.symbols.set(d.block.symbols[:])
 		d.distances.set(d.block.distances[:])
 	}
@@ -124,7 +132,7 @@ func (d *decoder) readBlock(visit func(batch) error) error {
 		if n, isDone = read(); n < 0 || d.err != nil || d.position > d.size {
 			return ErrInvalid
 		}
-		if b.tokens, b.ends = d.tokens[:n], d.ends[:n]; n == 0 {
+		if b.tokens, b.ends = d.short.tokens[:n], d.short.ends[:n]; n == 0 {
 			continue
 		}
 		if err := visit(b); err != nil {
@@ -135,43 +143,48 @@ func (d *decoder) readBlock(visit func(batch) error) error {
 }
 
 func (d *decoder) readStored() (n int, isDone bool) {
-	window := d.window()
+	window := d.window(1)
 	n = min(len(window), batchSize, d.block.storedBytes)
 	for i, literal := range window[:n] {
-		d.tokens[i], d.ends[i] = token(literal), uint32(8*i+8)
+		d.short.tokens[i], d.short.ends[i] = token(literal), uint32(8*i+8)
 	}
 	d.position += int64(8 * n)
 	d.block.storedBytes -= n
 	return n, d.block.storedBytes == 0
 }
 
-// readCoded decodes up to a batch. n is -1 for invalid bits. The masks on shifts spare checks in this hot loop.
-func (d *decoder) readCoded() (n int, isDone bool) {
-	window, first := d.window(), uint(d.position%8)
-	at := first
-	for ; n < batchSize && at/8+8 <= uint(len(window)); n++ {
-		next := binary.LittleEndian.Uint64(window[at/8:at/8+8]) >> (at % 8)
-		t, width := d.symbols.decode(next)
-		at += width
-		if t > endOfBlock {
-			next >>= width
-			extra := uint(lengthExtra[(t-257)&31]) & 7
-			t |= uint(next) & (1<<extra - 1) << 9
-			next >>= extra
-			var distance uint
-			distance, width = d.distances.decode(next)
-			further := uint(distanceExtra[distance&31]) & 15
-			t |= distance<<14 | uint(next>>width)&(1<<further-1)<<19
-			at += extra + width + further
-		} else if t == endOfBlock {
-			isDone = true
-			break
-		}
+// readCoded decodes up to a batch. The count is -1 for invalid bits.
+func (d *decoder) readCoded() (count int, isDone bool) {
+	window := (*[windowSize]byte)(d.window(windowSize))
+	n, at := d.short.decode(window, 0, uint(d.position%8))
+	for n < batchSize {
+		t, width := d.decodeToken(bitsAt(window, at))
 		if width == 0 {
 			return -1, true
 		}
-		d.tokens[n], d.ends[n] = token(t), uint32(at-first)
+		if at += width; t == endOfBlock {
+			break
+		}
+		d.short.tokens[n], d.short.ends[n] = t, uint32(at)
+		n, at = d.short.decode(window, n+1, at)
 	}
-	d.position += int64(at - first)
-	return n, isDone
+	d.position = d.position&^7 + int64(at)
+	return int(n), n < batchSize
+}
+
+// decodeToken decodes any token, or the end of the block. The width is 0 for invalid bits.
+func (d *decoder) decodeToken(next uint64) (_ token, width uint) {
+	t, width := d.symbols.decode(next)
+	if t <= endOfBlock {
+		return token(t), width
+	}
+	extra := uint(lengthExtra[t-257])
+	t |= uint(next>>width) & (1<<extra - 1) << 9
+	width += extra
+	distance, used := d.distances.decode(next >> width)
+	if used == 0 {
+		return 0, 0
+	}
+	width, extra = width+used, uint(distanceExtra[distance])
+	return token(t | distance<<14 | uint(next>>width)&(1<<extra-1)<<19), width + extra
 }

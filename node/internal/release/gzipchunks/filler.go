@@ -2,7 +2,6 @@ package gzipchunks
 
 import (
 	"bytes"
-	"encoding/binary"
 	"io"
 	"slices"
 	"sort"
@@ -30,7 +29,7 @@ type Filler struct {
 }
 
 type numberedBlock struct {
-	block
+	tokenEncoder
 	seam int
 }
 
@@ -54,8 +53,7 @@ func (f *Filler) Fill(base *io.SectionReader) error {
 
 // place writes c wherever the list has its hash.
 func (f *Filler) place(c chunk) {
-	first, _ := slices.BinarySearch(f.byHash, c.hash<<hashShift)
-	for _, listed := range f.byHash[first:] {
+	for _, listed := range f.entriesFrom(c.hash) {
 		i := listed % (1 << hashShift)
 		if listed>>hashShift != c.hash || f.states[i] != untried {
 			return
@@ -90,41 +88,29 @@ func (f *Filler) write(tokens []token, at, end int64) uint8 {
 }
 
 // encode puts the first n tokens into f.encoded, if they fill exactly the bits from start to stop. Otherwise n is 0.
-func (f *Filler) encode(b *block, tokens []token, start, stop int64) (n int) {
-	const maxTokenBytes = 6
-	size := len(tokens)*maxTokenBytes + 16
-	f.encoded = slices.Grow(f.encoded[:0], size)[:size]
-	out, at, end := f.encoded, start%8, start%8+stop-start
-	var pending uint64 // the bits of the unfinished byte
-	for ; n < len(tokens) && at < end; n++ {
-		encoded, width := b.encode(tokens[n])
-		if width == 0 {
-			return 0
-		}
-		pending |= encoded << (at & 7)
-		binary.LittleEndian.PutUint64(out[at>>3:], pending)
-		pending >>= (at&7 + int64(width)) & 56
-		at += int64(width)
-	}
-	if at != end {
+func (f *Filler) encode(e *tokenEncoder, tokens []token, start, stop int64) (n int) {
+	if stop <= start {
 		return 0
 	}
-	return n
+	size := len(tokens)*maxTokenBits/8 + 16
+	f.encoded = slices.Grow(f.encoded[:0], size)[:size]
+	return e.encode(f.encoded, tokens, uint64(start%8), uint64(start%8+stop-start))
 }
 
-// blockAfter returns the block whose header is in seam i. An invalid one has no codes.
-func (f *Filler) blockAfter(i int) *block {
+// blockAfter returns the codes of the block whose header is in seam i. An invalid one has none.
+func (f *Filler) blockAfter(i int) *tokenEncoder {
 	slot := &f.blocks[i%cachedBlocks]
 	if *slot == nil || (*slot).seam != i {
-		s, b := f.seams[i], &numberedBlock{seam: i}
+		s, b := f.seams[i], block{}
 		r := newBitReader(bytes.NewReader(s.raw), 256)
 		r.position = s.header - s.start&^7
 		if isValid := b.readHeader(r); !isValid {
-			b.block = block{}
+			b = block{}
 		}
-		*slot = b
+		*slot = &numberedBlock{seam: i}
+		(*slot).set(&b)
 	}
-	return &(*slot).block
+	return &(*slot).tokenEncoder
 }
 
 // Finish writes what is still cached, and returns the ranges of bytes that the file lacks.

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	maxCodeBits = 15
-	maxSymbols  = 288
-	endOfBlock  = 256
+	maxCodeBits  = 15
+	maxTokenBits = 48
+	maxSymbols   = 288
+	endOfBlock   = 256
 	// tableBits is the length of the codes that one lookup decodes.
 	tableBits = 11
 )
@@ -56,24 +57,25 @@ func assignCodes(codes []code, widths []uint8) bool {
 
 // A decodeTable maps the next bits of a stream to a symbol times 16 plus its width, or to 0 if no code fits.
 type decodeTable struct {
-	short [1 << tableBits]uint16                   // with the width 0, the symbol is an index of long
-	long  [][1 << (maxCodeBits - tableBits)]uint16 // the first is empty
+	short [1 << tableBits]uint16 // with the width 0, the symbol is an index of long
+	long  []longCodes            // the first is empty
 }
+
+type longCodes [1 << (maxCodeBits - tableBits)]uint16
 
 func (t *decodeTable) set(codes []code) {
 	clear(t.short[:])
-	t.long = append(t.long[:0], [16]uint16{})
+	t.long = append(t.long[:0], longCodes{})
 	for symbol, c := range codes {
-		slots, first, step := t.short[:], int(c.bits), 1<<c.width
-		if c.width > tableBits {
-			prefix := &t.short[first%len(t.short)]
+		switch entry := uint16(symbol)<<4 | uint16(c.width); {
+		case c.width > tableBits:
+			prefix := &t.short[c.bits%(1<<tableBits)]
 			if *prefix == 0 {
-				*prefix, t.long = uint16(len(t.long))<<4, append(t.long, [16]uint16{})
+				*prefix, t.long = uint16(len(t.long))<<4, append(t.long, longCodes{})
 			}
-			slots, first, step = t.long[*prefix>>4][:], first>>tableBits, step>>tableBits
-		}
-		for i := first; c.width > 0 && i < len(slots); i += step {
-			slots[i] = uint16(symbol)<<4 | uint16(c.width)
+			setEntries(t.long[*prefix>>4][:], code{c.bits >> tableBits, c.width - tableBits}, entry)
+		case c.width > 0:
+			setEntries(t.short[:], c, entry)
 		}
 	}
 }
@@ -81,7 +83,7 @@ func (t *decodeTable) set(codes []code) {
 func (t *decodeTable) decode(next uint64) (symbol, width uint) {
 	found := t.short[next%(1<<tableBits)]
 	if found&15 == 0 {
-		found = t.long[found>>4][next>>tableBits&15]
+		found = t.long[found>>4][next%(1<<maxCodeBits)>>tableBits]
 	}
 	return uint(found >> 4), uint(found & 15)
 }
@@ -156,19 +158,4 @@ func readWidths(r *bitReader, n int) []uint8 {
 		return nil
 	}
 	return widths
-}
-
-// encode returns the bits of t, which are at most 48. Their width is 0 if b has no code for t.
-func (b *block) encode(t token) (encoded uint64, width uint8) {
-	c := b.symbols[t.symbol()]
-	if t < endOfBlock || c.width == 0 {
-		return uint64(c.bits), c.width
-	}
-	d := b.distances[t>>14&31]
-	if d.width == 0 {
-		return 0, 0
-	}
-	width = c.width + lengthExtra[(t-257)&31]
-	encoded = uint64(c.bits) | uint64(t>>9&31)<<(c.width&15) | (uint64(d.bits)|uint64(t>>19)<<(d.width&15))<<(width&63)
-	return encoded, width + d.width + distanceExtra[t>>14&31]
 }

@@ -53,7 +53,7 @@ func makeList(file *io.SectionReader, level, limit int) (list []byte, s Sketch, 
 			seamCount, seamEnd = seamCount+1, b.start
 		}
 		c.add(b)
-		tokenEnd = b.start + int64(b.ends[len(b.ends)-1])
+		tokenEnd = b.end(len(b.ends) - 1)
 		if len(seams)+len(entries)+maxFrame > limit || seamCount > maxSeams {
 			return ErrTooLong
 		}
@@ -88,10 +88,33 @@ type seam struct {
 
 // A layout is a decoded list.
 type layout struct {
-	level  int
-	seams  []seam
-	bounds []int64  // entry i has the bits from bounds[i] to bounds[i+1]
-	byHash []uint64 // sorted; each has the hash of an entry above its index
+	level   int
+	seams   []seam
+	bounds  []int64  // entry i has the bits from bounds[i] to bounds[i+1]
+	byHash  []uint64 // sorted; each has the hash of an entry above its index
+	buckets []uint32 // for the first bucketBits of a hash, where those begin in byHash
+}
+
+const bucketBits = 14
+
+// indexHashes sorts byHash, and sets buckets.
+func (l *layout) indexHashes() {
+	slices.Sort(l.byHash)
+	l.buckets = make([]uint32, 1<<bucketBits+1)
+	for _, entry := range l.byHash {
+		l.buckets[entry>>(64-bucketBits)+1]++
+	}
+	for i := range 1 << bucketBits {
+		l.buckets[i+1] += l.buckets[i]
+	}
+}
+
+// entriesFrom returns a part of byHash that begins with all entries of that hash.
+func (l *layout) entriesFrom(hash uint64) []uint64 {
+	i := hash << hashShift >> (64 - bucketBits)
+	bucket := l.byHash[l.buckets[i]:l.buckets[i+1]]
+	first, _ := slices.BinarySearch(bucket, hash<<hashShift)
+	return bucket[first:]
 }
 
 func decodeList(list []byte, size int64) (l layout, _ error) {
@@ -116,7 +139,7 @@ func decodeList(list []byte, size int64) (l layout, _ error) {
 	if len(l.byHash) > 0 && (len(l.seams) == 0 || l.seams[0].start != 0) {
 		return l, ErrInvalid
 	}
-	slices.Sort(l.byHash)
+	l.indexHashes()
 	return l, p.err
 }
 

@@ -16,11 +16,11 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
-var robustnessSeeds = flag.String("seeds", "0,1,7", "seeds of TestRobustness, such as 7 or 1-200,305")
+var seedsFlag = flag.String("seeds", "", "seeds of TestRobustness and TestUnsteadyLink, such as 7 or 1-200,305")
 
-func TestRobustness(t *testing.T) {
-	t.Parallel()
-	for part := range strings.SplitSeq(*robustnessSeeds, ",") {
+// seeds returns those of the flag, or else of sample.
+func seeds(t *testing.T, sample string) (all []uint64) {
+	for part := range strings.SplitSeq(cmp.Or(*seedsFlag, sample), ",") {
 		from, to, _ := strings.Cut(part, "-")
 		first, err1 := strconv.ParseUint(from, 10, 32)
 		last, err2 := strconv.ParseUint(cmp.Or(to, from), 10, 32)
@@ -28,16 +28,24 @@ func TestRobustness(t *testing.T) {
 			t.Fatalf("-seeds: %q is not a number or a range such as 1-200", part)
 		}
 		for seed := first; seed <= last; seed++ {
-			t.Run(fmt.Sprint("direct-", seed), func(t *testing.T) {
-				sim.Run(t, func(t *sim.T) { robustness.CompareWithDirect(t, seed) })
-			})
-			t.Run(fmt.Sprint("authors-", seed), func(t *testing.T) {
-				sim.Run(t, func(t *sim.T) { robustness.RunAuthors(t, seed) })
-			})
-			t.Run(fmt.Sprint("site-", seed), func(t *testing.T) {
-				sim.Run(t, func(t *sim.T) { robustness.Run(t, seed) })
-			})
+			all = append(all, seed)
 		}
+	}
+	return all
+}
+
+func TestRobustness(t *testing.T) {
+	t.Parallel()
+	for _, seed := range seeds(t, "0,1,7") {
+		t.Run(fmt.Sprint("direct-", seed), func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) { robustness.CompareWithDirect(t, seed) })
+		})
+		t.Run(fmt.Sprint("authors-", seed), func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) { robustness.RunAuthors(t, seed) })
+		})
+		t.Run(fmt.Sprint("site-", seed), func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) { robustness.Run(t, seed) })
+		})
 	}
 }
 

@@ -21,7 +21,7 @@ type Host struct {
 	listeners        map[endpoint]*listener
 	ackTimeouts      map[uint16]time.Duration // by listening port
 	portsUsed        int
-	sent             int64
+	sent, received   int64
 	bufferDivisor    int
 }
 
@@ -62,6 +62,13 @@ func (h *Host) BytesSent() int64 {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
 	return h.sent
+}
+
+// BytesReceived returns how much other hosts have sent to the host.
+func (h *Host) BytesReceived() int64 {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	return h.received
 }
 
 // OpenConns returns the number of connections that the host's programs have not closed.

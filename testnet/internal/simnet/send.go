@@ -82,6 +82,7 @@ func (c *conn) sendSegment() {
 	delay := max(c.pace.reserve(size, route.ConnBandwidth), from.uplink.reserve(size, up), to.downlink.reserve(size, down))
 	if from != to {
 		from.sent += int64(size)
+		to.received += int64(size)
 	}
 	c.peer.unread = append(c.peer.unread, segment{data, time.Now().Add(delay + route.Latency)})
 	if c.peer.unreadSize += size; len(c.peer.unread) == 1 {

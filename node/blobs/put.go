@@ -23,6 +23,10 @@ const blobMode = 0o400
 // stops reading once size is exceeded. A size of -1 means unknown; the caller must then limit r. If the blob is
 // already stored and intact, r is not read. Put uses the space that is reserved for d.
 func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
+	return s.put(ctx, d, size, r, nil)
+}
+
+func (s *Store) put(ctx context.Context, d digest.Digest, size int64, r io.Reader, link *partialLink) error {
 	if err := checkDigest(d); err != nil {
 		return err
 	}
@@ -35,7 +39,7 @@ func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reade
 		}
 		r = io.LimitReader(r, size+1) // the extra byte detects oversized content
 	}
-	_, _, err := s.stage(ctx, d.Algorithm(), d, r, func(got digest.Digest, n int64) error {
+	_, _, err := s.stage(ctx, d.Algorithm(), d, r, link, func(got digest.Digest, n int64) error {
 		if err := compareSize(d, n, size); err != nil {
 			return err
 		}
@@ -67,7 +71,7 @@ func (l *Lease) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 	if err := checkAlgorithm(alg); err != nil {
 		return "", 0, err
 	}
-	d, n, err := s.stage(ctx, alg, "", r, func(d digest.Digest, _ int64) error {
+	d, n, err := s.stage(ctx, alg, "", r, nil, func(d digest.Digest, _ int64) error {
 		l.Add(d)
 		_ = s.CheckCached(ctx, d, nil) // so that the Monitor learns of a damaged file that this one replaces
 		return nil
@@ -81,13 +85,14 @@ func (l *Lease) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 // stage copies r to a temporary file, and stores that file as a blob if check accepts its digest and size. It returns
 // both. The temporary file is removed on error, or by Open after a crash. expected may be "".
 func (s *Store) stage(
-	ctx context.Context, alg digest.Algorithm, expected digest.Digest, r io.Reader, check func(digest.Digest, int64) error,
+	ctx context.Context, alg digest.Algorithm, expected digest.Digest, r io.Reader, link *partialLink,
+	check func(digest.Digest, int64) error,
 ) (digest.Digest, int64, error) {
 	f, err := s.files.Create(s.putDir())
 	if err != nil {
 		return "", 0, fmt.Errorf("making staging file: %w", noSpace(err))
 	}
-	w := &putWriter{ctx: ctx, s: s, blob: expected, w: f}
+	w := &putWriter{ctx: ctx, s: s, blob: expected, w: &linkingWriter{file: f, link: link}}
 	defer w.release()
 	h := s.hashes.New(alg)
 	d, n, err := fill(ctx, f, alg, h, io.TeeReader(r, w), check)

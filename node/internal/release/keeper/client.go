@@ -31,7 +31,7 @@ const (
 	reconnectTimeout = time.Minute
 	// holePunchTimeout is how long it waits for a direct connection once a relay budget is used up.
 	holePunchTimeout = 20 * time.Second
-	// maxAttempts limits how often one request is sent.
+	// maxAttempts limits how often one request is sent without progress.
 	maxAttempts = 8
 )
 
@@ -79,6 +79,7 @@ type Session struct {
 
 	linkRate    float64 // in bytes per second
 	measuredFor int64   // the size of the layer for which that was measured
+	advances    int     // how often a repeated upload had less left to send than ever before
 
 	net      Network
 	signer   Signer
@@ -168,6 +169,10 @@ func (s *Session) greet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	secret, err := signHello(s.signer.Key, secretText(s.Peer))
+	if err != nil {
+		return err
+	}
 	stream, err := s.net.OpenStream(ctx, s.Peer)
 	if err != nil {
 		return absentError(err)
@@ -178,6 +183,7 @@ func (s *Session) greet(ctx context.Context) error {
 		Author:     s.signer.Author,
 		Key:        key[:],
 		Signature:  signature,
+		Secret:     secret,
 		Head:       Head{head.Size, head.Root},
 		NobodyElse: s.signer.NobodyElse,
 		IsSole:     s.signer.IsSole,
@@ -214,7 +220,7 @@ func (s *Session) call(ctx context.Context, q request, writeBody func(net.Conn))
 
 // Retry calls do again while it returns [errdefs.ErrKeeperAbsent]. It connects again if the session is closed.
 func (s *Session) Retry(ctx context.Context, do func(context.Context) error) (err error) {
-	for range maxAttempts {
+	for attempt, before := 0, s.advances; attempt < maxAttempts+s.advances-before; attempt++ {
 		if err = s.reconnect(ctx); err != nil {
 			break
 		}

@@ -20,7 +20,9 @@ type GzipSource interface {
 }
 
 // matchGzip returns the ranges of the gzip layer b that the keeper's earlier releases lack.
-func (s *Session) matchGzip(ctx context.Context, b image.Descriptor, from GzipSource) (_ []chunks.Run, err error) {
+func (s *Session) matchGzip(
+	ctx context.Context, b image.Descriptor, from GzipSource, arrived offsets,
+) (_ []chunks.Run, err error) {
 	whole := []chunks.Run{{To: b.Size}}
 	if b.Size > 2*s.measuredFor { // a larger layer allows a better measurement
 		s.linkRate, err = gzipupdate.Measure(b.Size, from.MaxGzipRate(), func(n int) error {
@@ -43,7 +45,7 @@ func (s *Session) matchGzip(ctx context.Context, b image.Descriptor, from GzipSo
 	if err != nil || !res.HasBases {
 		return whole, err
 	}
-	if res, err = s.callWith(ctx, request{Fill: int64(len(list))}, list); err != nil {
+	if res, err = s.callWith(ctx, request{Fill: int64(len(list))}, arrived.restOf(list)); err != nil {
 		return nil, err
 	}
 	return gzipupdate.UnpackRuns(res.PackedRuns, b.Size)

@@ -58,11 +58,16 @@ func (o Offer) size() (n int64) {
 
 // Upload sends what the keeper lacks of o.
 func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
-	usesBases, missing := true, int64(0)
+	usesBases, missing, left := true, int64(0), int64(0)
 	upload := func(ctx context.Context) error {
 		parts, err := s.negotiate(ctx, o, from, usesBases)
 		if err != nil {
 			return err
+		}
+		if n := sizeOf(parts); missing == 0 {
+			left = n
+		} else if n < left {
+			left, s.advances = n, s.advances+1
 		}
 		missing = max(missing, sizeOf(parts))
 		var readErr error
@@ -80,7 +85,7 @@ func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
 		return err
 	}
 	err := s.Retry(ctx, upload)
-	if errors.Is(err, errdefs.ErrDamaged) { // perhaps an earlier layer on the keeper's disk
+	if errors.Is(err, errdefs.ErrDamaged) { // perhaps an earlier layer or upload on the keeper's disk
 		usesBases = false
 		err = s.Retry(ctx, upload)
 	}
@@ -109,19 +114,20 @@ func (s *Session) negotiate(ctx context.Context, o Offer, from Source, usesBases
 			return nil, err
 		}
 		res := response{Runs: []chunks.Run{{To: o.Blobs[i].Size}}}
+		arrived := offered.Arrived[d]
 		var list chunks.List
 		if usesBases && offered.HasBases {
 			list, _ = from.Chunks(ctx, d) // without it, the whole blob is sent
 		}
 		if list != nil {
-			res, err = s.call(ctx, request{Match: &match{d, list.Encode()}}, nil)
+			res, err = s.call(ctx, request{Match: &match{d, arrived.restOf(list.Encode())}}, nil)
 		} else if usesBases && offered.HasGzip && from.Gzip.IsGzip(d) {
-			res.Runs, err = s.matchGzip(ctx, o.Blobs[i], from.Gzip)
+			res.Runs, err = s.matchGzip(ctx, o.Blobs[i], from.Gzip, arrived)
 		}
 		if err != nil {
 			return nil, err
 		}
-		parts, s.Lacked[d] = append(parts, part{d, res.Runs}), true
+		parts, s.Lacked[d] = append(parts, part{d, runsFrom(res.Runs, arrived.Content)}), true
 	}
 	return parts, nil
 }

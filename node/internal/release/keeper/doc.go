@@ -28,5 +28,7 @@
 // Uploads get no origin, so nobody can read them until a release lists them. When their session ends, they are
 // unused files, which garbage collection deletes.
 //
-// After a broken stream, [Session] connects again and repeats its request. That is safe for all of them.
+// After a broken stream, [Session] connects again and repeats its request. That is safe for all of them. The keeper
+// keeps the start of each unfinished blob and chunk list on its disk. The response to an offer has their lengths, and
+// match, fill and upload leave out those bytes. This needs the hello's secret, which earlier releases do not know.
 package keeper

@@ -71,7 +71,10 @@ func (s *serverSession) fill(ctx context.Context, length int64) (response, error
 		return response{}, fmt.Errorf("%w: it has not asked for this list", errdefs.ErrKeeperRefused)
 	}
 	defer s.meter()()
-	list := &io.LimitedReader{R: io.TeeReader(s.conn.r, p.claimant), N: length}
+	saved := s.createResumeFile(listFile, l.Want)
+	defer saved.close()
+	whole := io.MultiReader(p.arrived[l.Digest].list.reader(), io.TeeReader(s.conn.r, p.claimant))
+	list := &io.LimitedReader{R: io.TeeReader(whole, saved), N: length}
 	var err error
 	if l.scratch, err = os.CreateTemp(s.deps.Blobs.StagingDir(), "fill-*"); err == nil {
 		_ = os.Remove(l.scratch.Name()) // it stays open

@@ -28,6 +28,7 @@ type serverSession struct {
 	from     peer.ID
 	conn     *conn
 	key      ledger.PublicKey
+	secret   []byte  // of the hello; signers that cannot resume have none
 	isProved bool    // key belongs to the author of the hello
 	uploads  Uploads // its Author is set once the hello is accepted
 	offered  *pendingUpload
@@ -170,7 +171,7 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	if err := s.server.recordHello(h, head.Size); err != nil {
 		return response{}, err
 	}
-	s.uploads.Author = h.Author
+	s.uploads.Author, s.secret = h.Author, h.Secret
 	_, bitTorrent := s.deps.Hints()
 	return response{Head: Head{head.Size, head.Root}, BitTorrent: bitTorrent, IsPaused: s.deps.Limiter.Paused()}, nil
 }
@@ -250,6 +251,9 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 	}
 	if err := errors.Join(s.deps.Images.Adopt(ctx, &s.uploads), s.deps.Rules.KeepNow(ctx, author)); err != nil {
 		return res, errors.New(err.Error()) // the log has changed, so this is none of the refusals
+	}
+	for d := range s.uploads.Blobs {
+		s.removeResumeFile(doneFile, d)
 	}
 	for _, evicted := range s.evicted {
 		res.Displaced = append(res.Displaced, evicted()...)

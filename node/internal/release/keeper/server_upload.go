@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -28,6 +29,7 @@ type pendingUpload struct {
 	copies    map[digest.Digest][]baseChunk // for each missing layer, in the order of its bytes
 	sketched  *gzipLayer
 	filled    map[digest.Digest]*gzipLayer
+	arrived   map[digest.Digest]prefixes
 }
 
 // A baseChunk is a part of an uploaded layer that an earlier layer has.
@@ -49,6 +51,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 		claimant: &claimant{claims: &s.server.claims, author: s.uploads.Author},
 		copies:   map[digest.Digest][]baseChunk{},
 		filled:   map[digest.Digest]*gzipLayer{},
+		arrived:  map[digest.Digest]prefixes{},
 	}
 	for isClaimed := false; !isClaimed; isClaimed = p.claimant.take(ctx, p.missing) {
 		if p.missing, err = s.missingOf(ctx, o); err != nil {
@@ -59,7 +62,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 		}
 	}
 	evicted := s.deps.Rules.WatchReplaced(s.uploads.Author)
-	if p.unreserve, err = s.deps.Blobs.Reserve(ctx, p.missing); err != nil {
+	if p.unreserve, err = s.deps.Blobs.Reserve(ctx, append(s.resumeWants(p.missing), p.missing...)); err != nil {
 		p.claimant.release(p.missing...)
 		return res, explainFull(err)
 	}
@@ -69,6 +72,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 	res.HasBases = len(s.deps.Images.Bases(ctx, s.uploads.Author, o.Repo, o.Tag, 0)) > 0
 	res.HasGzip = len(p.missing) > 0 && len(s.deps.Gzip.GzipBases(ctx, s.uploads.Author, o.Repo)) > 0
 	s.offered, s.evicted = p, append(s.evicted, evicted)
+	res.Arrived = s.openPrefixes()
 	return res, nil
 }
 
@@ -121,6 +125,9 @@ func (s *serverSession) endUpload() {
 		for _, l := range p.filled {
 			_ = l.scratch.Close() // that deletes it
 		}
+		for _, a := range p.arrived {
+			_, _ = a.content.file.Close(), a.list.file.Close() // they were only read, or are nil
+		}
 		s.offered = nil
 	}
 }
@@ -132,8 +139,7 @@ func (s *serverSession) mayReuse(ctx context.Context, b image.Descriptor) bool {
 	if err == nil {
 		err = s.deps.Blobs.Sync(b.Digest)
 	}
-	uploader, _ := s.server.uploader.Get(b.Digest)
-	return err == nil && size == b.Size && (uploader == s.uploads.Author || s.deps.Images.IsPublic(ctx, b.Digest)) &&
+	return err == nil && size == b.Size && (s.hasUploaded(b.Digest) || s.deps.Images.IsPublic(ctx, b.Digest)) &&
 		s.deps.Blobs.CheckCached(ctx, b.Digest, func(int) {}) == nil
 }
 
@@ -143,9 +149,14 @@ func (s *serverSession) match(ctx context.Context, m match) (response, error) {
 	if i < 0 {
 		return response{}, fmt.Errorf("%w: that layer is not missing", errdefs.ErrKeeperRefused)
 	}
-	list, err := chunks.Decode(m.Chunks, p.missing[i].Size)
-	if err != nil {
-		return response{}, err
+	saved := s.createResumeFile(listFile, p.missing[i])
+	defer saved.close()
+	whole := io.MultiReader(p.arrived[m.Digest].list.reader(), bytes.NewReader(m.Chunks))
+	encoded, readErr := io.ReadAll(io.TeeReader(whole, saved))
+	list, err := chunks.Decode(encoded, p.missing[i].Size)
+	if err := cmp.Or(readErr, err); err != nil {
+		s.removeResumeFile(listFile, m.Digest)
+		return response{}, fmt.Errorf("%w: %w", errdefs.ErrDamaged, err)
 	}
 	var found []baseChunk
 	wanted := chunks.NewWanted(list)
@@ -187,6 +198,9 @@ func (s *serverSession) upload(ctx context.Context) error {
 		if err := s.store(ctx, b, body); err != nil {
 			return err
 		}
+		s.createResumeFile(doneFile, b).close()
+		s.removeResumeFile(contentFile, b.Digest)
+		s.removeResumeFile(listFile, b.Digest)
 		s.uploads.Blobs[b.Digest] = true
 		s.server.uploader.Set(b.Digest, s.uploads.Author)
 		s.offered.claimant.release(b)
@@ -202,14 +216,20 @@ func (s *serverSession) upload(ctx context.Context) error {
 	return nil
 }
 
-// store assembles blob b from body and from earlier layers.
+// store assembles blob b from what has arrived before, from body, and from earlier layers.
 func (s *serverSession) store(ctx context.Context, b blobs.Want, body io.Reader) error {
+	arrived := s.offered.arrived[b.Digest].content
 	if l := s.offered.filled[b.Digest]; l != nil {
-		body = &filledReader{gzipLayer: l, upload: body}
+		l.missing = runsFrom(l.missing, arrived.size)
+		body = &filledReader{gzipLayer: l, upload: body, at: arrived.size}
 	}
-	var parts []io.Reader
-	files, at := map[digest.Digest]*os.File{}, int64(0)
+	parts := []io.Reader{arrived.reader()}
+	files, at := map[digest.Digest]*os.File{}, arrived.size
 	for _, c := range s.offered.copies[b.Digest] {
+		skip := max(at-c.To, 0)
+		if skip >= int64(c.Len) {
+			continue
+		}
 		if files[c.base] == nil {
 			f, err := s.deps.Blobs.Open(c.base)
 			if err != nil {
@@ -218,17 +238,46 @@ func (s *serverSession) store(ctx context.Context, b blobs.Want, body io.Reader)
 			defer f.Close()
 			files[c.base] = f
 		}
-		parts = append(parts, io.LimitReader(body, c.To-at), io.NewSectionReader(files[c.base], c.From, int64(c.Len)))
+		reused := io.NewSectionReader(files[c.base], c.From+skip, int64(c.Len)-skip)
+		parts = append(parts, io.LimitReader(body, c.To+skip-at), reused)
 		at = c.To + int64(c.Len)
 	}
 	parts = append(parts, io.LimitReader(body, b.Size-at))
 	content := &io.LimitedReader{R: io.TeeReader(io.MultiReader(parts...), s.offered.claimant), N: b.Size}
-	got, err := b.Digest, s.deps.Blobs.Put(ctx, b.Digest, b.Size, content)
-	if err == nil && content.N == b.Size { // Put skips a stored blob, but the signer must show that it has it
-		got, err = b.Digest.Algorithm().FromReader(content)
+	err := s.put(ctx, b, content)
+	if errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, blobs.ErrNoSpace) {
+		for _, other := range s.offered.missing { // the next attempt starts afresh
+			s.removeResumeFile(contentFile, other.Digest)
+			s.removeResumeFile(listFile, other.Digest)
+		}
 	}
-	if err == nil && got != b.Digest || errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, blobs.ErrSizeMismatch) {
+	if errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, blobs.ErrSizeMismatch) {
 		return fmt.Errorf("%w: the bytes of %s do not match", errdefs.ErrDamaged, b.Digest)
 	}
 	return err
+}
+
+// put stores content as b, and reads all of it.
+func (s *serverSession) put(ctx context.Context, b blobs.Want, content *io.LimitedReader) (err error) {
+	if s.canResume(b) {
+		err = s.deps.Blobs.PutResumable(ctx, s.resumeKey(contentFile, b.Digest), b.Digest, b.Size, content)
+	} else {
+		err = s.deps.Blobs.Put(ctx, b.Digest, b.Size, content)
+	}
+	if err != nil || content.N < b.Size {
+		return err
+	}
+	// Put skips a stored blob, but the signer must show that it has it. That resumes too, or it would reveal the blob.
+	saved := s.createResumeFile(contentFile, b)
+	defer saved.close()
+	got, err := b.Digest.Algorithm().FromReader(io.TeeReader(content, saved))
+	switch {
+	case err != nil:
+		return err
+	case content.N > 0:
+		return blobs.ErrSizeMismatch
+	case got != b.Digest:
+		return blobs.ErrDigestMismatch
+	}
+	return nil
 }

@@ -46,7 +46,7 @@ type request struct {
 	Match  *match    `json:"match,omitempty"`
 	Probe  int64     `json:"probe,omitempty"` // this many bytes follow
 	Sketch *sketch   `json:"sketch,omitempty"`
-	Fill   int64     `json:"fill,omitempty"` // a list of this length follows
+	Fill   int64     `json:"fill,omitempty"` // the length of a list; the part that has not arrived follows
 	Upload *struct{} `json:"upload,omitempty"`
 	Lease  *struct{} `json:"lease,omitempty"`
 	Append *Batch    `json:"append,omitempty"`
@@ -57,6 +57,8 @@ type hello struct {
 	Key       []byte          `json:"key"`
 	Signature []byte          `json:"signature"` // of helloText
 	Head      Head            `json:"head"`
+	// Secret is the same in all sessions of one key. With it, the signer promises to skip what has arrived.
+	Secret []byte `json:"secret,omitempty"`
 
 	// See [Signer].
 	NobodyElse bool `json:"nobody_else,omitempty"`
@@ -81,7 +83,7 @@ type Offer struct {
 
 type match struct {
 	Digest digest.Digest `json:"digest"`
-	Chunks []byte        `json:"chunks"`
+	Chunks []byte        `json:"chunks"` // without the part that has arrived
 }
 
 type sketch struct {
@@ -110,6 +112,27 @@ type response struct {
 	PackedRuns []byte          `json:"packed_runs,omitempty"`
 	Runs       []chunks.Run    `json:"runs,omitempty"`
 	Displaced  []string        `json:"displaced,omitempty"`
+
+	Arrived map[digest.Digest]offsets `json:"arrived,omitempty"` // of the missing blobs
+}
+
+// offsets say how many bytes a keeper has from interrupted uploads of a blob.
+type offsets struct {
+	Content int64 `json:"content"`
+	List    int64 `json:"list"`
+}
+
+// restOf returns the part of a chunk list that has not arrived.
+func (o offsets) restOf(list []byte) []byte { return list[min(max(o.List, 0), int64(len(list))):] }
+
+// runsFrom returns the parts of runs from offset on.
+func runsFrom(runs []chunks.Run, offset int64) (rest []chunks.Run) {
+	for _, run := range runs {
+		if run.To > offset {
+			rest = append(rest, chunks.Run{From: max(run.From, offset), To: run.To})
+		}
+	}
+	return rest
 }
 
 var (
@@ -179,6 +202,11 @@ func printable(text string) string {
 // helloText is what a signer signs. Streams are authenticated, so no other peer can replay the signature.
 func helloText(author ledger.AuthorID, signer, keeper peer.ID) []byte {
 	return fmt.Appendf(nil, "dockchain keeper hello\x00%s\x00%s\x00%s", author, signer, keeper)
+}
+
+// secretText is signed to make the secret of a hello. Ed25519 always gives the same signature.
+func secretText(keeper peer.ID) []byte {
+	return fmt.Appendf(nil, "dockchain keeper secret\x00%s", keeper)
 }
 
 func signHello(key ledger.Key, text []byte) ([]byte, error) {

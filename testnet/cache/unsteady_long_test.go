@@ -30,7 +30,7 @@ import (
 // bytes that were in flight.
 func TestUnsteadyLink(t *testing.T) {
 	t.Parallel()
-	for _, seed := range seeds(t, "0,3,6") {
+	for _, seed := range seeds(t, "3,8,13") {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				s := newLinkScenario(t, planTransfer(seed))
@@ -98,13 +98,23 @@ func (p transferPlan) allowance(delay time.Duration) int64 {
 	const ( // for each holder
 		sendBuffer = 256 << 10 / bufferDivisor
 		window     = 4 << 20 / bufferDivisor
-		message    = 64 << 10 // a frame or block that has arrived in part
+		message    = 64 << 10 // a frame that has arrived in part
 		reconnect  = 32 << 10 // handshakes, the exchange of logs, and a probe of the link
-		idleRate   = 50       // bytes per second
+		block      = 256 << 10
+		idleRate   = 50 // bytes per second
 	)
 	onLink := min(int(p.rate*p.roundTrip.Seconds()), p.holders*window)
 	each := onLink + p.holders*(sendBuffer+message+reconnect)
-	return int64(len(p.interruptions)*each + p.holders*idleRate*int(max(delay, 0).Seconds()))
+	total := len(p.interruptions)*each + p.holders*idleRate*int(max(delay, 0).Seconds())
+	for _, i := range p.interruptions {
+		switch i.kind {
+		case "pause", "restart": // a reset stream's queue is still sent, and a killed node loses its unfinished block
+			total += p.holders * block
+		case "holder pauses":
+			total += block
+		}
+	}
+	return int64(total)
 }
 
 // A linkScenario has what both transfers of a seed share.

@@ -63,6 +63,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/cache/mirror", `^storedDocument:`, "returns only a descriptor, once confirmDocument allows it"},
 	{"node/internal/cache/mirror", `^openIngest:`, "a relay sends only chunks that equal those of its own download"},
 	{"node/internal/cache/site", `^OpenForSample:`, "a member gets the file only if its sample matches"},
+	{"node/internal/release/keeper/server_resume.go", `^resumePath:`, "names only the signer's own uploads"},
 	{"node/internal/release/keeper/server_upload.go", `^store:`, "copies only from releases of the uploading author"},
 	{"node/internal/release/delta", `^ChunkList:`, "fills a cache; HandleChunks asks the gate"},
 	{"node/internal/release/delta", `^(scan|sendRanges):`, "serveGzip and GzipBases ask the gate"},

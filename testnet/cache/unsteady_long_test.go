@@ -30,7 +30,7 @@ import (
 // bytes that were in flight.
 func TestUnsteadyLink(t *testing.T) {
 	t.Parallel()
-	for _, seed := range seeds(t, "3,8,13") {
+	for _, seed := range seeds(t, "3,8,36") {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				s := newLinkScenario(t, planTransfer(seed))

@@ -200,7 +200,7 @@ func (d *download) fetchImageTorrent(
 	job := swarmdefs.Job{
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
 		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
-		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
+		Addrs: d.clientAddrs(ctx, d.isPaused), Trackers: link.Trackers, WebSeeds: link.WebSeeds,
 		PeerFailed: d.holders.Failures.Record,
 		Check:      func(info []byte) error { return d.prefill(ctx, d.fetcher.deps.Gates.GateOf(c.Release), info) },
 		Progress: func(p swarmdefs.Progress) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -84,7 +85,8 @@ func (d *download) fetchAttempt(
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if useClients {
-		job.Addrs, job.Public = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate()
+		hasReused := func(context.Context, peer.ID) bool { return job.Missing != nil }
+		job.Addrs, job.Public = d.clientAddrs(ctx, hasReused), !d.fetcher.deps.Catalog.IsPrivate()
 	}
 	report := job.Progress
 	job.Progress = func(p swarmdefs.Progress) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"sync"
+	"time"
 )
 
 // maxFragments and maxFragmentBytes limit a fragmentCache.
@@ -74,11 +75,18 @@ type incomingBlock struct {
 // copyIncomplete copies the end of b, which was just read, if it belongs to a block that is still incomplete.
 func (w *wireConn) copyIncomplete(b []byte) {
 	in := &w.incoming
-	if w.in.skip == 0 || !in.isRequested {
+	if w.in.skip == 0 || !in.isRequested || w.flow.account.isFast() {
 		*in = incomingBlock{}
 		return
 	}
 	in.data = append(in.data, b[len(b)-(in.received-len(in.data)):]...)
+}
+
+// isFast reports whether the peer sends so much, and so quickly, that copying blocks costs more than losing one.
+func (a *peerAccount) isFast() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.verified >= 64*nodeChunk && time.Duration(a.blockTime.Load()) < slowBlock
 }
 
 // saveFragments keeps what a broken connection has received of incomplete blocks.

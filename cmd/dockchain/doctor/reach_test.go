@@ -21,7 +21,7 @@ func TestReachLines(t *testing.T) {
 	}{
 		"; relays for":           {api.Status{Reach: "public", Relaying: true}, nil},
 		"does not relay":         {api.Status{Reach: "public"}, nil},
-		"without IPv4 may need":      {api.Status{Reach: "public", Addresses: api.Addresses{Peer: public}}, nil},
+		"without IPv4 may need":  {api.Status{Reach: "public", Addresses: api.Addresses{Peer: public}}, nil},
 		"from a private network": {api.Status{Reach: "unknown"}, []api.PeerStatus{neighbour}},
 		"no peer relays for it":  {api.Status{Reach: "private"}, []api.PeerStatus{neighbour, server}},
 		"help of a relay":        {api.Status{Addresses: relayed}, []api.PeerStatus{punched}},

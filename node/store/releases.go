@@ -80,7 +80,7 @@ func (s *Store) ReleasesOfDigest(d digest.Digest) ([]ReleaseAt, error) {
 	return s.releasesOf(d.String(), "")
 }
 
-// ReleasesOfDigestBy is like ReleasesOfDigest, for a single author.
+// ReleasesOfDigestBy is like ReleasesOfDigest, for a single author. Only the size of her log limits the results.
 func (s *Store) ReleasesOfDigestBy(d digest.Digest, author ledger.AuthorID) ([]ReleaseAt, error) {
 	return s.releasesOf(d.String(), string(author)+"/")
 }
@@ -108,7 +108,10 @@ func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 	var all, current []ReleaseAt // current holds one author's releases, oldest first
 	flush := func() {
 		slices.Reverse(current)
-		n := min(len(current), max(maxReleases-len(all), minReleasesPerAuthor))
+		n := len(current)
+		if by == "" {
+			n = min(n, max(maxReleases-len(all), minReleasesPerAuthor))
+		}
 		all, current = append(all, current[:n]...), current[:0]
 	}
 	isReplaced := map[ledger.AuthorID]bool{}

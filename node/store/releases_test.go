@@ -59,6 +59,9 @@ func TestReleasesOf(t *testing.T) {
 	if err != nil || len(got) != maxReleases+1 || got[0].Index != 2*maxReleases || got[maxReleases].Author != b {
 		t.Fatalf("after a flood: %d releases, %v", len(got), err)
 	}
+	if got, err := s.ReleasesOfDigestBy(d, a); err != nil || len(got) != 2*maxReleases {
+		t.Fatalf("of one author: %d releases, %v", len(got), err)
+	}
 }
 
 // A change of keys replaces a history. Its releases must not lead to the entries that now have their indexes.

@@ -248,8 +248,8 @@ func (j *Validator) IsReleaseBlocked(author ledger.AuthorID, image digest.Digest
 	if j.Blocks.IsEmpty() {
 		return false
 	}
-	places, err := j.deps.Store.ReleasesOfDigest(image)
-	return err != nil || slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == author && j.isBlocked(store.EntryAt(at)) })
+	places, err := j.deps.Store.ReleasesOfDigestBy(image, author)
+	return err != nil || slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return j.isBlocked(store.EntryAt(at)) })
 }
 
 func (j *Validator) isBlocked(at store.EntryAt) bool {

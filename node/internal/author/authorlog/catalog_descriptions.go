@@ -54,7 +54,7 @@ func (c *Catalog) ReleasesBy(author ledger.AuthorID, image digest.Digest) (all [
 	if err != nil {
 		c.log.Warn("cannot read the releases of an image", "digest", image, "err", err)
 	}
-	for _, at := range places {
+	for _, at := range places[:min(len(places), maxImageReleases)] { // any stranger's revocation causes this work
 		if rec, err := c.RecordAt(context.Background(), at); err == nil {
 			all = append(all, rec)
 		}

@@ -99,7 +99,7 @@ func (c *Catalog) expandDigest(t Target, prefix string) (digest.Digest, error) {
 	}
 	var fit []string
 	for _, d := range all {
-		places, err := c.deps.Store.ReleasesOfDigest(d)
+		places, err := c.ReleasesOfDigest(d, t.AcceptsAuthor)
 		if err != nil {
 			return "", err
 		}

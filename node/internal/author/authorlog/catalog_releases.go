@@ -148,7 +148,10 @@ func (c *Catalog) releasesOfImage(ctx context.Context, t Target) (all []Release,
 	if t.Author != "" {                                      // strangers' copies must not use up the store's limit
 		places, err = c.deps.Store.ReleasesOfDigestBy(key, t.Author)
 	} else {
-		places, err = c.deps.Store.ReleasesOfDigest(key)
+		places, err = c.ReleasesOfDigest(key, func(author ledger.AuthorID) bool {
+			isKnown, _ := c.Trusts(author) // releasesOfOwner reports errors
+			return isKnown
+		})
 	}
 	if err != nil {
 		return nil, err
@@ -161,6 +164,32 @@ func (c *Catalog) releasesOfImage(ctx context.Context, t Target) (all []Release,
 		if (t.Ref.Repo == "" || r.Repo == t.Ref.Repo) && (t.Ref.Tag == "" || r.Tag == t.Ref.Tag) {
 			r.IsCurrent = r.IsCurrent && c.MovedAfterFork(ctx, r.Record) == ""
 			all = append(all, r)
+		}
+	}
+	return all, nil
+}
+
+// maxImageReleases is the length from which the store may have cut its list of all authors' releases of an image.
+const maxImageReleases = 1000
+
+// ReleasesOfDigest returns the releases of an image, sorted by author and then newest first. It has all releases of the
+// authors that needsAll selects, and a limited number of the others'.
+func (c *Catalog) ReleasesOfDigest(d digest.Digest, needsAll func(ledger.AuthorID) bool) ([]store.ReleaseAt, error) {
+	limited, err := c.deps.Store.ReleasesOfDigest(d)
+	if err != nil || len(limited) < maxImageReleases {
+		return limited, err
+	}
+	var all []store.ReleaseAt
+	for i, at := range limited {
+		switch {
+		case !needsAll(at.Author):
+			all = append(all, at)
+		case i == 0 || limited[i-1].Author != at.Author:
+			complete, err := c.deps.Store.ReleasesOfDigestBy(d, at.Author)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, complete...)
 		}
 	}
 	return all, nil

@@ -4,28 +4,25 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/docfetch"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/reputation"
 )
 
-const (
-	// maxParentReleases bounds how many of a repository's newest multi-platform releases are searched for a platform
-	// manifest that was requested by digest.
-	maxParentReleases = 256
-	// torrentMapTimeout limits the download of the document that lists a release's blobs and their torrents.
-	torrentMapTimeout = 5 * time.Second
-)
+// torrentMapTimeout limits the download of the document that lists a release's blobs and their torrents.
+const torrentMapTimeout = 5 * time.Second
 
 // platformOf finds the released multi-platform image that contains the manifest which t names by digest. It returns
 // that image and the manifest's platform. Such a manifest has no release of its own, so the caller's lookup of t has
@@ -111,7 +108,7 @@ func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (auth
 		if err != nil {
 			return t, nil, err
 		}
-		r := f.firstWithBlob(ctx, all, t.Ref.Digest)
+		r := f.firstWithBlob(ctx, author, all, t.Ref.Digest)
 		if r == nil {
 			continue
 		}
@@ -130,40 +127,57 @@ func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, rep
 	var all []*ledger.Release
 	err := f.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil && r.Repo == repo && image.IsIndex(r.Image.MediaType) {
-			all = slices.DeleteFunc(all, func(old *ledger.Release) bool { return old.Infohash == r.Infohash })
 			all = append(all, r)
-			all = all[max(0, len(all)-maxParentReleases):]
 		}
 		return nil
 	})
-	slices.Reverse(all)
-	return all, err
+	var distinct []*ledger.Release
+	seen := map[string]bool{}
+	for _, r := range slices.Backward(all) {
+		if !seen[r.Infohash] {
+			seen[r.Infohash] = true
+			distinct = append(distinct, r)
+		}
+	}
+	return distinct, err
 }
 
 // firstWithBlob returns a release from all whose image contains blob d, or nil if it finds none.
-func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
+func (f *Fetcher) firstWithBlob(
+	ctx context.Context, author ledger.AuthorID, all []*ledger.Release, d digest.Digest,
+) *ledger.Release {
 	ctx, cancel := context.WithTimeout(ctx, f.deps.Transfers.PullConfig.Patience)
 	defer cancel()
-	var mu sync.Mutex
-	var g errgroup.Group
-	g.SetLimit(peers.MaxParallelQueries)
-	for _, r := range all {
-		if ctx.Err() != nil {
-			break
-		}
-		g.Go(func() error {
-			m, err := f.torrentMap(ctx, r)
-			if err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d }) {
-				mu.Lock()
-				defer mu.Unlock()
-				found = r
-				cancel()
-			}
-			return nil //nolint:nilerr // its holders may be offline, and another image may have the blob
-		})
+	return parentSearch{
+		isParent: func(ctx context.Context, r *ledger.Release) bool {
+			m, err := f.torrentMap(ctx, r) // its holders may be offline, and another image may have the blob
+			return err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
+		},
+		exists: func(ctx context.Context) bool { return f.manifestExists(ctx, author, d) },
+	}.run(ctx, all)
+}
+
+// manifestExists reports whether this node, a connected peer or a holder of author's log has manifest d.
+func (f *Fetcher) manifestExists(ctx context.Context, author ledger.AuthorID, d digest.Digest) bool {
+	if isLocal := len(f.deps.Inventory.WithBlob(d)) > 0; isLocal || f.deps.Net == nil {
+		return isLocal
 	}
-	_ = g.Wait()
-	return found
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	req := docfetch.Request{
+		Op:      peers.OpBlob,
+		Body:    peers.Encode(peers.BlobRequest{Digest: d}),
+		Digest:  d,
+		Penalty: reputation.BrokenPromise,
+	}
+	var exists atomic.Bool
+	f.deps.Peers.EachPeerOnce(ctx, peers.LogKeys(author), func(p peer.ID) {
+		if _, err := docfetch.New(f.deps.Net, f.deps.Peers).From(ctx, p, req); err == nil {
+			exists.Store(true)
+			cancel()
+		}
+	})
+	return exists.Load()
 }
 
 // torrentMap returns the torrent map (the blob list) of r. It fetches a missing map from peers and caches it in the

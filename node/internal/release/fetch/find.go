@@ -147,6 +147,9 @@ func (f *Fetcher) findLocal(
 	return nil, refused, nil
 }
 
+// maxProvedReleases limits how many of an author's matching releases a lookup proves. The best ones come first.
+const maxProvedReleases = 1000
+
 // localReleases returns the locally stored log entries, with their inclusion proofs, that release t or share it from
 // another registry.
 func (f *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*ledger.Proved, error) {
@@ -158,6 +161,9 @@ func (f *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*led
 		records, err := f.deps.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return nil, err
+		}
+		if t.Author != "" {
+			records = records[:min(len(records), maxProvedReleases)]
 		}
 		var releases []store.EntryAt
 		for _, rec := range records {

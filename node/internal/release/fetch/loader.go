@@ -116,12 +116,13 @@ func (l *loader) isRelease(ctx context.Context, repo seed.Repo, name string, dig
 		if l.isShared(repo, string(d)) {
 			return true
 		}
-		at, err := l.deps.Store.ReleasesOfDigest(d)
+		at, err := l.deps.Store.ReleasesOfDigestBy(d, repo.Author)
 		if err == nil && l.anyOfRepo(ctx, repo, at) {
 			return true
 		}
 		for _, ih := range l.deps.Inventory.WithBlob(d) {
-			if at, err := l.deps.Store.ReleasesOf(ih.String()); err == nil && l.anyOfRepo(ctx, repo, at) ||
+			at, err := l.deps.Store.ReleasesOfDigestBy(digest.Digest(ih.String()), repo.Author) // indexed alike
+			if err == nil && l.anyOfRepo(ctx, repo, at) ||
 				l.isShared(repo, ih.String()) {
 				return true
 			}
@@ -140,9 +141,6 @@ func (l *loader) isShared(repo seed.Repo, image string) bool {
 
 func (l *loader) anyOfRepo(ctx context.Context, repo seed.Repo, places []store.ReleaseAt) bool {
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool {
-		if at.Author != repo.Author {
-			return false
-		}
 		rec, err := l.deps.Catalog.RecordAt(ctx, at)
 		return err == nil && rec.Repo == repo.Name
 	})

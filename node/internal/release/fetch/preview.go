@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -305,7 +306,8 @@ func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Di
 	}
 	for _, ih := range f.deps.Inventory.WithBlob(manifest) {
 		hold, ok := f.deps.Inventory.Get(ih)
-		places, err := f.deps.Store.ReleasesOf(ih.String())
+		author, _, _ := strings.Cut(name, "/")
+		places, err := f.deps.Store.ReleasesOfDigestBy(digest.Digest(ih.String()), ledger.AuthorID(author)) // indexed alike
 		if !ok || err != nil {
 			continue
 		}

@@ -138,7 +138,9 @@ func Refusal(ref string, reason ledger.Reason) error {
 // u.Repositories.
 func (ap *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 	for _, d := range u.digests() {
-		places, err := ap.deps.Store.ReleasesOfDigest(d)
+		places, err := ap.deps.Catalog.ReleasesOfDigest(d, func(author ledger.AuthorID) bool {
+			return slices.ContainsFunc(u.Repositories, func(r string) bool { return strings.HasPrefix(r, string(author)+"/") })
+		})
 		if err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func (r rule) allowed() []string {
 // base is what every service may import.
 const base = `
 	index ledger node/blobs node/image node/kv node/people node/store node/upstream p2p/swarm/metainfo
-	reputation reputation/runs typed ~access ~clock ~errdefs ~identity ~peers ~transfers `
+	reputation reputation/runs typed ~access ~bykind ~clock ~errdefs ~identity ~peers ~transfers `
 
 // rules are the rows of all groups.
 var rules = func() (all []rule) {
@@ -105,6 +105,7 @@ var groups = []struct {
 		{"node/internal/errdefs", 3, "the errors that people can meet, with codes and hints", `
 			ledger node/bandwidth node/blobs node/image node/people node/transport node/upstream p2p/swarm/metainfo
 			typed`},
+		{"node/internal/bykind", 0, "shortens lists so that one kind of item does not displace the others; pure", ""},
 		{"node/markdown", 0, "parses Markdown by strangers into trees for the page, without HTML; pure", ""},
 	}},
 	{"Getting images", []rule{

@@ -120,7 +120,7 @@ func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote [
 		o.Dated = c.deps.Dates.Earliest(rec.Author, rec.Index)
 	}
 	endorsed := map[string]Endorsement{} // by author or key, the newest of each
-	err := c.eachStatementAbout(string(rec.Digest), trusted, remote, func(e *ledger.Entry, by statementAuthor) {
+	err := c.eachStatementAbout(string(rec.Digest), rec.Author, trusted, remote, func(e *ledger.Entry, by statementAuthor) {
 		said := Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
 		said.Unconfirmed = slices.Contains(remote, e)
 		switch s := e.Statement.(type) {
@@ -160,11 +160,11 @@ func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote [
 	slices.SortFunc(o.Endorsements, func(a, b Endorsement) int {
 		return cmp.Or(TrueFirst(a.Person != "", b.Person != ""), TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author), cmp.Compare(a.Key, b.Key))
 	})
+	o.Attestations = trimAttestations(o.Attestations, rec.Author)
 	slices.SortStableFunc(o.Attestations, func(a, b Attestation) int {
 		return cmp.Or(TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author), cmp.Compare(a.Entry, b.Entry))
 	})
 	o.Endorsements = o.Endorsements[:min(len(o.Endorsements), MaxOpinions)]
-	o.Attestations = o.Attestations[:min(len(o.Attestations), MaxOpinions)]
 	return o, nil
 }
 
@@ -219,33 +219,32 @@ type statementAuthor struct {
 }
 
 // eachStatementAbout calls f for the valid log entries about subject, such as an image digest, in log order for each
-// author. Entries of aliased and trusted authors are always included, however many other authors have written.
+// author. The publisher, if any, and aliased and trusted authors are included, however many others have written.
 // The endorsements of subject in remote come last.
 func (c *Catalog) eachStatementAbout(
-	subject string, trusted *people.Trust, remote []*ledger.Entry, f func(e *ledger.Entry, by statementAuthor),
+	subject string, publisher ledger.AuthorID, trusted *people.Trust, remote []*ledger.Entry,
+	f func(e *ledger.Entry, by statementAuthor),
 ) error {
 	names, err := c.NamedAuthors()
 	if err != nil {
 		return err
 	}
-	places, err := c.entriesAbout(subject, names, trusted)
-	if err != nil {
-		return err
+	known := slices.Collect(maps.Keys(names))
+	if publisher != "" {
+		known = append(known, publisher)
 	}
+	for _, p := range trusted.People {
+		known = append(known, p.Authors()...)
+	}
+	slices.Sort(known)
 	visit := func(e *ledger.Entry) {
 		var by statementAuthor
 		by.name, by.named = c.NameIn(names, e.Author)
 		by.person, _, _ = trusted.Owner(string(e.Author))
 		f(e, by)
 	}
-	for _, at := range places {
-		e, why, err := c.EntryAt(at)
-		if err != nil {
-			return err
-		}
-		if why == "" {
-			visit(e)
-		}
+	if err := c.eachValidAbout(subject, slices.Compact(known), trusted, visit); err != nil {
+		return err
 	}
 	for _, e := range remote {
 		if d, _ := EndorsedDigest(e); d.String() == subject {
@@ -253,47 +252,6 @@ func (c *Catalog) eachStatementAbout(
 		}
 	}
 	return nil
-}
-
-func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string, trusted *people.Trust) ([]store.EntryAt, error) {
-	places, err := c.deps.Store.About(subject, "")
-	if err != nil {
-		return nil, err
-	}
-	heard := slices.Collect(maps.Keys(names))
-	for _, p := range trusted.People {
-		heard = append(heard, p.Authors()...)
-	}
-	slices.Sort(heard)
-	for _, author := range slices.Compact(heard) {
-		own, err := c.deps.Store.About(subject, author)
-		if err != nil {
-			return nil, err
-		}
-		places = slices.DeleteFunc(places, func(at store.EntryAt) bool { return at.Author == author })
-		places = append(places, own...)
-	}
-	for _, p := range trusted.People {
-		for _, k := range p.Keys {
-			if k.OpenPGP == nil {
-				continue
-			}
-			for _, f := range k.OpenPGP.Fingerprints() {
-				n := 0
-				err := c.deps.Store.EachAbout(store.SignedBy(f, digest.Digest(subject)), "", func(at store.EntryAt) bool {
-					if !slices.Contains(places, at) {
-						places = append(places, at)
-					}
-					n++
-					return n < MaxOpinions
-				})
-				if err != nil {
-					return nil, err
-				}
-			}
-		}
-	}
-	return places, nil
 }
 
 // NamedAuthors returns the names of this node's author, of aliased authors and of network members. If an author has
@@ -330,7 +288,7 @@ func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorI
 // quota. Those by authors with an alias come first.
 func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
 	latest := map[ledger.AuthorID]Voucher{}
-	err := c.eachStatementAbout(string(author), &people.Trust{}, nil, func(e *ledger.Entry, by statementAuthor) {
+	err := c.eachStatementAbout(string(author), "", &people.Trust{}, nil, func(e *ledger.Entry, by statementAuthor) {
 		if v, ok := e.Statement.(*ledger.Vouch); ok {
 			latest[e.Author] = Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
 		}

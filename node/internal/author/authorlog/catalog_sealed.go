@@ -42,11 +42,7 @@ const maxDisclosers, maxAttests = 128, 1024
 // EachAttest calls f for the recent attestations that the given author made about subject, newest first, until f
 // returns false. f gets each attestation's log index, and stands reports whether it is still valid.
 func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a *ledger.Attest, index uint64, stands bool) bool) error {
-	var places []store.EntryAt
-	err := c.deps.Store.EachAbout(string(subject), by, func(at store.EntryAt) bool {
-		places = append(places[max(len(places)+1-maxAttests, 0):], at)
-		return true
-	})
+	places, err := c.newestAbout(string(subject), by, maxAttests)
 	if err != nil {
 		return err
 	}

@@ -82,12 +82,12 @@ func recipeFromLabels(places ...map[string]string) recipe {
 
 // provenanceIn returns the first provenance found in the layers of the given manifests.
 func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descriptor) recipe {
-	for _, d := range manifests[:min(len(manifests), maxStatements)] {
+	for _, d := range provenanceCandidates(manifests) {
 		doc, err := img.document(ctx, d)
 		if err != nil {
 			continue // another manifest may have provenance
 		}
-		for _, l := range doc.Layers[:min(len(doc.Layers), maxStatements)] {
+		for _, l := range provenanceCandidates(doc.Layers) {
 			if kind := l.Annotations["in-toto.io/predicate-type"]; l.Size > image.MaxManifest || kind != "" && !strings.HasPrefix(kind, provenanceType) {
 				continue
 			}
@@ -223,4 +223,15 @@ func (c *Comparer) previousTag(ctx context.Context, r index.Record) string {
 		}
 	}
 	return ""
+}
+
+// provenanceCandidates returns at most maxStatements of all, beginning with those that are annotated as provenance.
+func provenanceCandidates(all []image.Descriptor) []image.Descriptor {
+	isProvenance := func(d image.Descriptor) bool {
+		return strings.HasPrefix(d.Annotations["in-toto.io/predicate-type"], provenanceType) ||
+			strings.HasPrefix(d.Annotations["dev.sigstore.bundle.predicateType"], provenanceType)
+	}
+	return slices.SortedStableFunc(slices.Values(all), func(a, b image.Descriptor) int {
+		return authorlog.TrueFirst(isProvenance(a), isProvenance(b))
+	})[:min(len(all), maxStatements)]
 }

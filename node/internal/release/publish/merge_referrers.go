@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/internal/bykind"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -144,7 +145,7 @@ func (p *Publisher) mergeIndex(
 		}
 		all = append(all, d)
 	}
-	if newest := newestOf(all); len(newest) < len(all) {
+	if newest := trimReferrers(droppedFirst(all, had, more)); len(newest) < len(all) {
 		p.log.Warn("only the newest referrers of an image were published with it",
 			"tag", ref.Tag, "of", len(all), "published", len(newest))
 		all = newest
@@ -178,16 +179,44 @@ func (p *Publisher) storedDocument(d image.Descriptor) image.Document {
 	return *doc
 }
 
-// newestOf returns as many descriptors from the end of all as fit into one OCI index of an image's referrers, such as
-// signatures.
-func newestOf(all []image.Descriptor) []image.Descriptor {
-	budget := int64(maxReferrerBytes)
-	for i, d := range slices.Backward(all) {
-		if budget -= d.Size + referrerBytes; budget < 0 || len(all)-i > maxReferrers {
-			return all[i+1:]
+// bundlePredicateType is the annotation that tells Sigstore's signatures from its attestations.
+const bundlePredicateType = "dev.sigstore.bundle.predicateType"
+
+func referrerType(d image.Descriptor) string {
+	return d.ArtifactType + " " + cmp.Or(d.Annotations[bundlePredicateType], d.Annotations["in-toto.io/predicate-type"])
+}
+
+// trimReferrers returns the referrers that fit into one OCI index. It drops the oldest of the commonest type, and then
+// of the type with the most bytes.
+func trimReferrers(all []image.Descriptor) []image.Descriptor {
+	all = bykind.Trim(all, maxReferrers, func(d image.Descriptor) (string, int64) { return referrerType(d), 1 })
+	return bykind.Trim(all, maxReferrerBytes, func(d image.Descriptor) (string, int64) {
+		return referrerType(d), d.Size + referrerBytes
+	})
+}
+
+// droppedFirst returns all, beginning with the referrers that were pushed before the first listed one of their type.
+// An earlier index has dropped them, so they must not count as new.
+func droppedFirst(all, listed, pushed []image.Descriptor) []image.Descriptor {
+	isListed := map[digest.Digest]bool{}
+	for _, d := range listed {
+		isListed[d.Digest] = true
+	}
+	firstListed := map[string]int{}
+	for i, d := range slices.Backward(pushed) {
+		if isListed[d.Digest] {
+			firstListed[referrerType(d)] = i
 		}
 	}
-	return all
+	rank := map[digest.Digest]int{}
+	for i, d := range pushed {
+		if i < firstListed[referrerType(d)] {
+			rank[d.Digest] = -1
+		}
+	}
+	return slices.SortedStableFunc(slices.Values(all), func(a, b image.Descriptor) int {
+		return cmp.Compare(rank[a.Digest], rank[b.Digest])
+	})
 }
 
 func sameList(a, b []image.Descriptor) bool {

@@ -26,7 +26,7 @@ import (
 // Referrers are released before their subject. A node that has the log up to an image therefore knows all referrers
 // that the image had at that time.
 
-// Limits of the OCI index that lists an image's referrers, such as signatures. Only the newest that fit are listed.
+// Limits of the OCI index that lists an image's referrers, such as signatures. See trimReferrers.
 const (
 	maxReferrers     = 1000
 	maxReferrerBytes = image.MaxManifest - 64<<10 // total size of listed manifests, whose annotations are copied

@@ -229,6 +229,9 @@ func authorView(a api.AuthorStatus) view {
 	if a.QuotaWarning != "" {
 		add("warning", a.QuotaWarning)
 	}
+	if a.KeyWarning != "" {
+		add("warning", a.KeyWarning)
+	}
 	if a.Room > 0 {
 		add("room here", fmt.Sprintf("%s of %s used", units.Bytes(a.Used), units.Bytes(a.Room)))
 	} else {

@@ -37,6 +37,8 @@ type AuthorStatus struct {
 
 	// QuotaWarning says that your own log is close to the quota that other nodes give it.
 	QuotaWarning string `json:"quota_warning,omitempty"`
+	// KeyWarning says that your own log allows few more changes of keys.
+	KeyWarning string `json:"key_warning,omitempty"`
 
 	RevokedKeys []RevokedKey        `json:"revoked_keys,omitempty"`
 	Vouchers    []authorlog.Voucher `json:"vouchers,omitempty"`    // authors who vouch for this one
@@ -71,6 +73,13 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	s.Size, s.Names = head.Size, signer.deps.Catalog.Claims().NamesOf(author)
 	if err := signer.describeQuota(ctx, author, &s); err != nil {
 		return AuthorStatus{}, err
+	}
+	if author == signer.deps.Me.ID && !s.Retired {
+		left, err := signer.keyChangesLeft(len(s.Keys))
+		if err != nil {
+			return AuthorStatus{}, err
+		}
+		s.KeyWarning = keyWarning(left)
 	}
 	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
 		return AuthorStatus{}, err

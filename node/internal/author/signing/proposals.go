@@ -47,6 +47,11 @@ func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended,
 	if err := signer.ensureReady(ctx, opts); err != nil {
 		return Appended{}, err
 	}
+	if req.VoidFrom == 0 {
+		if err := signer.checkRotation(len(set.Keys)); err != nil {
+			return Appended{}, err
+		}
+	}
 	return signer.propose(ctx, st, next)
 }
 

@@ -34,7 +34,9 @@ type rekeyPlan struct {
 // founded this private network, it also replaces their membership key.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	signer.findCopies(ctx) // a copy may have changed the keys already
-	return signer.rekey(ctx, checkOptions{besideCopy: true}, func() (rekeyPlan, error) { return rekeyPlan{}, nil })
+	return signer.rekey(ctx, checkOptions{besideCopy: true}, func() (rekeyPlan, error) {
+		return rekeyPlan{}, signer.checkRotation(1)
+	})
 }
 
 // RetireAuthor ends this author's log, for good.

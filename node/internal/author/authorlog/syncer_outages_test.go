@@ -38,8 +38,10 @@ func TestIsolationCountsWhenItEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var o outages
 		first := o.check(true, true)
-		if o.check(true, false) != first || o.check(true, false) != first {
-			t.Error("an air gap counts as outages")
+		for range 2 {
+			if o.check(true, false) != first {
+				t.Error("an air gap counts as outages")
+			}
 		}
 		if o.check(true, true) == first {
 			t.Error("the period continues after a time with only neighbours")

@@ -178,7 +178,7 @@ func (s *linkScenario) build(version byte) *world.Image {
 	return s.w.Load(spec.Lay(s.t))
 }
 
-// A linkTransfer is the command of one user, who is behind the link.
+// A linkTransfer is a command that runs over the link under test.
 type linkTransfer struct {
 	*linkScenario
 	user   *world.Member

@@ -41,7 +41,7 @@ func (signer *Signer) checkRotation(keys int) error {
 	return fmt.Errorf("%w: %s", errdefs.ErrBadRequest, keyWarning(left))
 }
 
-// keyWarning returns the advice for an author who has left more changes of keys, or "" if those are plenty.
+// keyWarning returns the warning for the given number of remaining key changes, or "" if enough remain.
 func keyWarning(left int) string {
 	const move = "create a new author, and move your repositories with dockchain transfer"
 	switch rotations := left - reservedRecoveries; {

@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // Neither her own later tags nor strangers' copies hide a selected author's releases, and strangers stay limited.
@@ -31,5 +32,30 @@ func TestReleasesOfDigestBeyondLimit(t *testing.T) {
 	}
 	if want := (map[ledger.AuthorID]int{"a": maxImageReleases, "b": n, "c": 4}); err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
+// A link without an author means the release that it names, however many tags a stranger has given the image since.
+func TestLinkWithoutAuthorBeyondLimit(t *testing.T) {
+	t.Parallel()
+	stores, stranger := nodetest.OpenStores(t), nodetest.NewAuthor(t)
+	c := open(t, stores, fixtureConfig{}).Catalog
+	stranger.Release(t, "first", nodetest.FakeInfohash)
+	for range maxImageReleases {
+		stranger.Release(t, "latest", nodetest.FakeInfohash)
+	}
+	nodetest.ImportLog(t, stores.Ledger, stranger)
+	err := stores.Ledger.EntriesOf(t.Context(), stranger.ID, 0, func(e *ledger.Entry) error {
+		return c.deps.Store.NoteReleases(e)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	target, err := c.ParseTarget("magnet:?xt=urn:btih:" + nodetest.FakeInfohash + "&dn=app:first")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all, err := c.Releases(t.Context(), target); err != nil || len(all) != 1 || all[0].Tag != "first" {
+		t.Errorf("got %d releases, %v; want only app:first", len(all), err)
 	}
 }

@@ -148,10 +148,7 @@ func (c *Catalog) releasesOfImage(ctx context.Context, t Target) (all []Release,
 	if t.Author != "" {                                      // strangers' copies must not use up the store's limit
 		places, err = c.deps.Store.ReleasesOfDigestBy(key, t.Author)
 	} else {
-		places, err = c.ReleasesOfDigest(key, func(author ledger.AuthorID) bool {
-			isKnown, _ := c.Trusts(author) // releasesOfOwner reports errors
-			return isKnown
-		})
+		places, err = c.ReleasesOfDigest(key, c.likelyAuthors(t))
 	}
 	if err != nil {
 		return nil, err
@@ -167,6 +164,25 @@ func (c *Catalog) releasesOfImage(ctx context.Context, t Target) (all []Release,
 		}
 	}
 	return all, nil
+}
+
+// maxNamesakes limits the strangers of whom all releases of an image are read, because they have its link's name.
+const maxNamesakes = 4
+
+// likelyAuthors returns a filter for the authors that t, which names none, may mean: known authors, and the first few
+// strangers who have released the name in its link.
+func (c *Catalog) likelyAuthors(t Target) func(ledger.AuthorID) bool {
+	namesakes := map[ledger.AuthorID]bool{}
+	return func(author ledger.AuthorID) bool {
+		isKnown, _ := c.Trusts(author) // releasesOfOwner reports errors
+		if !isKnown && t.Magnet != nil && len(namesakes) < maxNamesakes {
+			repo, tag, _ := strings.Cut(t.Magnet.Name, ":")
+			if _, err := c.deps.Ledger.Tagged(author, repo, tag); err == nil {
+				namesakes[author] = true
+			}
+		}
+		return isKnown || namesakes[author]
+	}
 }
 
 // maxImageReleases is the length from which the store may have cut its list of all authors' releases of an image.

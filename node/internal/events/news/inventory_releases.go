@@ -37,11 +37,17 @@ func (b *inventoryBuilder) findRelease(
 			if r > rank || r == rank && stillValid {
 				best, rank = rec, r
 			}
+			if rank == exactName && best.Revoked == "" {
+				break
+			}
 		}
 	}
 	repo := seed.Repo{Author: best.Author, Name: best.Repo}
 	return repo, localImage{tag: best.Tag, roots: []digest.Digest{best.Digest}}, rank > 0
 }
+
+// exactName is the highest rank: the release has the image's author, repository and tag.
+const exactName = 8
 
 // rank scores how likely it is that a local image named t came from release rec. Higher is more likely, and zero rules
 // rec out. isUpstream says that the image is known to come from another registry.
@@ -52,7 +58,7 @@ func (b *inventoryBuilder) rank(rec index.Record, t authorlog.Target, isUpstream
 	trusted = trusted && err == nil
 	switch {
 	case sameRepo && t.Ref.Tag == rec.Tag:
-		return 8
+		return exactName
 	case sameRepo:
 		return 7
 	case name == ref && (trusted || b.wasLoaded(rec, name)): // the name that fetch --load uses
@@ -83,11 +89,11 @@ func (b *inventoryBuilder) hasAlias(author ledger.AuthorID) bool {
 }
 
 // releasesOf returns the releases of the image whose index, manifest or blob has digest d. If author published that
-// image, it returns only that author's releases, so that other people's cannot push them past the result limit.
+// image, it returns all of her releases and no others.
 func (b *inventoryBuilder) releasesOf(d digest.Digest, author ledger.AuthorID) []store.ReleaseAt {
 	if author != "" {
 		if places, err := b.deps.Releases.ReleasesOfDigestBy(d, author); err == nil && len(places) > 0 {
-			return places[:min(len(places), maxReleases)]
+			return places
 		}
 	}
 	places, err := b.deps.Releases.ReleasesOfDigest(d)

@@ -2,6 +2,7 @@ package trustpolicy
 
 import (
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/bykind"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -21,7 +22,7 @@ func ratingOf(e *ledger.Entry, isValid bool) *rating {
 	return r
 }
 
-// ratingsBy returns the newest maxStatements ratings in author's log, oldest first.
+// ratingsBy returns at most maxStatements ratings from author's log, oldest first.
 func (rt *Rater) ratingsBy(author ledger.AuthorID) ([]*rating, error) {
 	var indexes []uint64
 	err := rt.deps.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
@@ -31,7 +32,18 @@ func (rt *Rater) ratingsBy(author ledger.AuthorID) ([]*rating, error) {
 	if err != nil {
 		return nil, err
 	}
-	return rt.ratings.Values(author, indexes[max(len(indexes)-maxStatements, 0):])
+	all, err := rt.ratings.Values(author, indexes[max(len(indexes)-maxRatingReads, 0):])
+	return trimRatings(all), err
+}
+
+// trimRatings drops the oldest ratings of the commonest kind, so that daily signatures displace no vouch.
+func trimRatings(all []*rating) []*rating {
+	return bykind.Trim(all, maxStatements, func(r *rating) (string, int64) {
+		if a, ok := r.statement.(*ledger.Attest); ok {
+			return a.PredicateType, 1
+		}
+		return "", 1
+	})
 }
 
 // mayChangeRatings reports whether e can change how its author rates images or people.

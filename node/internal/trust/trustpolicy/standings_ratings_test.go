@@ -2,6 +2,7 @@ package trustpolicy
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -33,5 +34,14 @@ func TestRatingsAreReadOnce(t *testing.T) {
 	w.says(bob, ledger.Talk{Repo: string(bob.ID) + "/app", Act: ledger.TalkOff}.Attest())
 	if !w.followed.isFresh() {
 		t.Error("a discussion entry made the scores stale")
+	}
+}
+
+func TestEndorsementsDisplaceNoVouch(t *testing.T) {
+	t.Parallel()
+	first := &rating{statement: vouch(nodetest.NewAuthor(t), 30)}
+	later := slices.Repeat([]*rating{{statement: &ledger.Endorse{}}}, maxStatements)
+	if kept := trimRatings(append([]*rating{first}, later...)); len(kept) != maxStatements || kept[0] != first {
+		t.Errorf("kept %d ratings, beginning with %+v", len(kept), kept[0].statement)
 	}
 }

@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	// maxStatements limits the ratings of images and people that are read from each author's log. The newest are used.
+	// maxStatements limits the ratings of images and people that are used from each author's log.
 	maxStatements = 4096
+	// maxRatingReads limits the ratings from which those are chosen: over three years of fifty a day.
+	maxRatingReads = 16 * maxStatements
 	// maxVouched limits how many people's ratings can count because one author vouches for them. The author's newest
 	// vouches are used.
 	maxVouched = 100

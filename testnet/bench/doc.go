@@ -29,6 +29,9 @@
 //
 // The rows keeper/… need root, mmdebstrap, skopeo and docker-registry. A job behind NAT publishes over 100 Mbit/s.
 //
+// The rows years/… need root, skopeo and docker-registry. Their first run writes the histories into dockchain-bench in
+// the user's cache directory. The rows years/…/before are skipped unless -before names a program, such as 1d45a4f.
+//
 // The rows scale/index/… and scale/newcomer/… also need root. Their first run signs and indexes a million releases,
 // which takes about ten minutes. The result, 3 GB, stays in dockchain-bench in the user's cache directory. The flag
 // -scale divides the number of releases, the newcomer's budget and its ten minutes.
@@ -125,6 +128,11 @@
 //
 // updates: mmdebstrap creates the images. Bytes are counted as they leave the node that has the image. The rows
 // updates/gzip/… count both directions, and need python3. Some of them are skipped unless -before names release 35ef913.
+//
+// years: a real job publishes the first image. The benchmark writes the others into the stopped keeper's directory, and
+// fails if its entries for the first one differ from the job's. The keeper starts once before it is measured, to index
+// or migrate. A node's CPU time leaves out its start, and the command that talks to it. The replay uses the ledger that
+// the benchmark was built with. docker-registry has only the repository that the rounds use.
 //
 // join: network namespaces hold twelve nodes of BitTorrent's DHT, and six nodes that know each other only through it.
 // The new node has its default flags. The baseline is six nodes of kubo (https://github.com/ipfs/kubo), and a seventh

@@ -98,6 +98,9 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("keeper: %w", err))
 		}
 	}
+	if err := r.years(ctx, plan, s); err != nil {
+		return nil, cause(ctx, err)
+	}
 	if needs(plan, "dates") {
 		if err := r.dates(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("dates: %w", err))

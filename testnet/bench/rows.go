@@ -120,7 +120,7 @@ func allRows() []plannedRow {
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), snapshotterRows(), joinRows(),
 		transportRows(), updatesRows(), gzipRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
 		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(),
-		verifiedPullRows(), dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows())...)
+		verifiedPullRows(), dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows(), yearsRows())...)
 }
 
 func transferRows(layers int) []plannedRow {

@@ -136,7 +136,7 @@ func (h history) copyTo(ctx context.Context, home string) error {
 			return fmt.Errorf("copying the history: %w: %s", err, out)
 		}
 	}
-	return postponeScrub(to)
+	return nil
 }
 
 // postponeScrub records that the weekly check of all blobs has just ended. It would otherwise begin during a round.

@@ -119,6 +119,7 @@ func (l *yearsLab) publish(ctx context.Context, at *netns.Place, c commit) comma
 
 // warmUp lets the keeper in home index or migrate its data, and stops it again.
 func (l *yearsLab) warmUp(ctx context.Context, home string) error {
+	l.check(postponeScrub(filepath.Join(home, "data")))
 	keeper, err := l.rig.runIsolated(ctx, l.server, home)
 	if err != nil {
 		return err

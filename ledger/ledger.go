@@ -58,6 +58,8 @@ func (l *Ledger) Guard(author AuthorID, ask func(context.Context) error) {
 const (
 	maxIdleStates = 4096
 	maxIdleItems  = 1 << 17
+	// maxCountedItems is the most that one log counts. A log that exceeded the cache alone would be loaded for each use.
+	maxCountedItems = maxIdleItems * 3 / 4
 	// idleTTL is how long an idle log stays cached. Eviction may take up to twice as long.
 	idleTTL = 5 * time.Minute
 )
@@ -124,12 +126,7 @@ func (l *Ledger) release(s *logState) {
 	if s.refs > 0 {
 		return
 	}
-	if s.authorState != nil {
-		s.items = s.authorState.tree.Len()
-	}
-	if s.staged != nil && s.staged.authorState != nil {
-		s.items += len(s.staged.authorState.changed)
-	}
+	s.items = min(s.cachedItems(), maxCountedItems)
 	l.items += s.items
 	s.lastUsed = time.Now()
 	if !l.sweepScheduled {
@@ -145,6 +142,17 @@ func (l *Ledger) release(s *logState) {
 			delete(l.states, author)
 		}
 	}
+}
+
+// cachedItems returns the number of key-value pairs that s holds in memory.
+func (s *logState) cachedItems() (n int) {
+	if s.authorState != nil {
+		n = s.authorState.tree.Len()
+	}
+	if s.staged != nil && s.staged.authorState != nil {
+		n += len(s.staged.authorState.changed)
+	}
+	return n
 }
 
 // evictIdle frees the cached log states that have been unused for idleTTL, and reschedules itself while any remain.

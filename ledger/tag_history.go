@@ -3,6 +3,7 @@ package ledger
 import (
 	"slices"
 	"sort"
+	"strings"
 	"sync"
 
 	"github.com/opencontainers/go-digest"
@@ -47,7 +48,8 @@ func taggedRepo(e *Entry) string {
 func (h *tagHistory) add(e *Entry) {
 	switch s := e.Statement.(type) {
 	case *Release:
-		h.addRelease(s.Tag, tagRelease{e.Index, s.Image.Digest})
+		// These strings are slices of the whole statement, which must not stay in memory.
+		h.addRelease(strings.Clone(s.Tag), tagRelease{e.Index, digest.Digest(strings.Clone(string(s.Image.Digest)))})
 	case *Revoke:
 		h.revocations[s.Tag] = append(h.revocations[s.Tag], tagRevocation{e.Index, s})
 	}

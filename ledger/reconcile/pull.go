@@ -108,7 +108,7 @@ func EncodeParts(parts []Part) ([]byte, error) {
 	if len(parts) == 0 || len(parts) > MaxWants {
 		return nil, fmt.Errorf("%w: %d parts", ErrBadParts, len(parts))
 	}
-	b := []byte{version}
+	b := append(make([]byte, 0, maxEncodedSize(parts)), version)
 	for _, p := range parts {
 		if p.Size > maxSize || len(p.Growth) > maxGrowth || len(p.Checkpoint) > ledger.MaxNote {
 			return nil, fmt.Errorf("%w: a part of a log of %d entries", ErrBadParts, p.Size)
@@ -137,6 +137,18 @@ func EncodeParts(parts []Part) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBadParts, len(b))
 	}
 	return b, nil
+}
+
+// maxEncodedSize returns an upper bound on the size of a valid response with parts.
+func maxEncodedSize(parts []Part) int {
+	n := 1
+	for _, p := range parts {
+		n += 4*binary.MaxVarintLen64 + len(p.Growth)*tlog.HashSize + len(p.Checkpoint)
+		for _, leaf := range p.Leaves {
+			n += 2 + len(leaf)
+		}
+	}
+	return min(n, MaxPullAnswer)
 }
 
 // DecodeParts parses the exact output of EncodeParts and requires 1 to wanted parts. It does not verify their

@@ -121,7 +121,7 @@ func (l Ledgers) leaves(author ledger.AuthorID, from, to uint64, extent extent) 
 			return fmt.Errorf("%w: entries %d to %d of %s", ledger.ErrNotFound, from, to, author)
 		}
 		next := from
-		for key, item := range each(txn, leafPrefix+string(author)+"/", indexKey(from), true) {
+		for key, item := range each(txn, leafPrefix+string(author)+"/", indexKey(from), false) {
 			if next == to {
 				break
 			}

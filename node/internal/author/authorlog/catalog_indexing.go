@@ -4,15 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
 )
 
 // IndexLog indexes the entries [from, to) of author's log, and returns how many it indexed.
 func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to uint64) (int, error) {
+	return c.indexPages(ctx, author, from, to, func(uint64) {})
+}
+
+// indexPages is IndexLog. It calls between with the index of the next entry after each page but the last.
+func (c *Catalog) indexPages(
+	ctx context.Context, author ledger.AuthorID, from, to uint64, between func(next uint64),
+) (int, error) {
 	n := 0
 	for from < to {
-		entries, err := c.readPage(ctx, author, from, min(to, from+256))
+		entries, err := c.readPage(ctx, author, from, min(to, from+maxIndexBatch))
 		if err != nil {
 			return n, err
 		}
@@ -21,6 +29,9 @@ func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to
 		}
 		from += uint64(len(entries))
 		n += len(entries)
+		if from < to {
+			between(from)
+		}
 	}
 	return n, nil
 }
@@ -54,7 +65,7 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	if err := c.applyWithdrawals(entries); err != nil {
 		return err
 	}
-	if err := c.indexDescribed(entries); err != nil {
+	if err := c.indexDescribed(c.blankReplaced(entries)); err != nil {
 		return err
 	}
 	var errs []error
@@ -67,6 +78,30 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// blankReplaced returns entries with only the positions of those releases whose tags have moved on. The search index
+// keeps the latest release of a tag, so it need not judge the others.
+func (c *Catalog) blankReplaced(entries []*ledger.Entry) []*ledger.Entry {
+	type name struct {
+		author    ledger.AuthorID
+		repo, tag string
+	}
+	latest := map[name]uint64{}
+	entries = slices.Clone(entries)
+	for i, e := range entries {
+		if e.Release == nil {
+			continue
+		}
+		n := name{e.Author, e.Release.Repo, e.Release.Tag}
+		if _, ok := latest[n]; !ok {
+			latest[n], _ = c.deps.Ledger.Tagged(n.author, n.repo, n.tag) // the search index reports errors
+		}
+		if latest[n] > e.Index {
+			entries[i] = &ledger.Entry{Author: e.Author, Index: e.Index}
+		}
+	}
+	return entries
 }
 
 // ResetRewrittenLogs removes from the search index all logs that were frozen for their author's misbehavior, or whose

@@ -22,7 +22,7 @@ import (
 // disconnect, after a restart or from another peer.
 
 const (
-	// catchUpTimeout limits the download of one log's missing entries from one peer.
+	// catchUpTimeout limits the download of one log's missing entries from one peer. Other peers then get their turn.
 	catchUpTimeout = 10 * time.Minute
 	// FirstPartSize is the number of bytes in the first request for a log of unknown length. If the log is longer,
 	// further requests start at firstBatchSize bytes and grow to 1/batchDivisor of the bytes received so far. A
@@ -41,8 +41,8 @@ type LogFetch struct {
 	Author   ledger.AuthorID
 	From     peer.ID
 	Head     ledger.Head // local head before the download; Size is 0 for a new author
-	received int         // bytes received so far
-	relayed  bool        // From only forwarded the entry as gossip, and could not check it against the log
+	received rateMeter
+	relayed  bool // From only forwarded the entry as gossip, and could not check it against the log
 }
 
 // CatchUp fetches the missing entries of author's log from a peer, then verifies and indexes them. It returns nil if
@@ -72,6 +72,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 		}
 	}
 	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head, relayed: first != nil && first.relayed}
+	p.received.since = time.Now()
 	err = p.runWithReserve(ctx, first)
 	syncer.deps.Quotas.State.recordRefusal(author, err, refusalTTL)
 	if errors.Is(err, errdefs.ErrOverQuota) {
@@ -101,6 +102,11 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 // the download. If the log's history was replaced, or it is or was frozen for misbehavior, the whole log is reindexed;
 // otherwise only the new entries are.
 func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, was ledger.Head, wasFrozen bool) error {
+	unlock, err := syncer.indexLock.Lock(ctx, string(author))
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	head, err := syncer.deps.Ledger.Head(author)
 	if was.Size == 0 && !syncer.deps.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
 		return syncer.indexGrown(ctx, author, was.Size)
@@ -123,7 +129,9 @@ func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, fr
 		return err
 	}
 	syncer.deps.Validator.SaveCosignedHead(author)
-	n, err := syncer.deps.Catalog.IndexLog(ctx, author, from, head.Size)
+	n, err := syncer.deps.Catalog.indexPages(ctx, author, from, head.Size, func(next uint64) {
+		syncer.reportProgress(author, head.Size+next)
+	})
 	syncer.log.Debug("log extended", "author", author, "entries", n)
 	if author == syncer.deps.Me.ID && !syncer.deps.CopyFinder.deps.HasKeeper {
 		syncer.log.Warn("entries of this author's own log were missing here: "+
@@ -171,7 +179,8 @@ func (p *LogFetch) RequestPart(ctx context.Context, from, size uint64, maxBytes 
 
 // RequestParts asks a peer for entries of logs.
 func (syncer *Syncer) RequestParts(ctx context.Context, from peer.ID, q reconcile.Pull) ([]reconcile.Part, error) {
-	req, err := q.Encode()
+	sent := offerCompression(q)
+	req, err := sent.Encode()
 	if err != nil {
 		return nil, err
 	}
@@ -179,12 +188,12 @@ func (syncer *Syncer) RequestParts(ctx context.Context, from peer.ID, q reconcil
 	if err != nil {
 		return nil, err
 	}
-	parts, err := reconcile.DecodeParts(b, len(q.Wants))
+	parts, err := decodeParts(b, len(sent.Wants))
 	if err != nil {
 		syncer.deps.Peers.Penalize(from, reputation.BrokenPromise)
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	return parts, nil
+	return parts[:min(len(parts), len(q.Wants))], nil
 }
 
 // extend appends part, which holds all missing entries, to the local log. If the peer has a different history, extend
@@ -331,7 +340,7 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 			return fmt.Errorf("%w: %d entries, %d are here", errCheckpointUnavailable, size, reached)
 		}
 		if part == nil {
-			if part, err = p.RequestPart(ctx, reached, size, p.batchSize()); err != nil {
+			if part, err = p.RequestPart(ctx, reached, size, p.received.batchSize()); err != nil {
 				return err
 			}
 		}
@@ -355,16 +364,23 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 			p.assignBlame(ctx, err)
 			return err
 		}
+		isUseful := p.received.add(SizeOf(part.Leaves))
+		if isUseful {
+			p.Syncer.reportProgress(p.Author, reached+uint64(len(part.Leaves)))
+		}
 		if done {
 			return nil
 		}
-		p.received += SizeOf(part.Leaves)
 		part = nil
 	}
 }
 
-// dropRefused drops the uncommitted entries of a refused download.
+// dropRefused drops the uncommitted entries of a refused download. It keeps those of a new log if the user has just
+// stopped waiting for it, because the next attempt raises the quota again.
 func (p *LogFetch) dropRefused(ctx context.Context) error {
+	if q := p.Syncer.deps.Quotas.State; p.Head.Size == 0 && q.isRequested(p.Author) && !q.isAwaited(p.Author) {
+		return nil
+	}
 	l := p.Syncer.deps.Ledger
 	if _, err := l.Staged(p.Author); errors.Is(err, ledger.ErrNotFound) {
 		return nil
@@ -377,11 +393,6 @@ func (p *LogFetch) dropRefused(ctx context.Context) error {
 func (p *LogFetch) blamePeer(size uint64) error {
 	p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
 	return fmt.Errorf("%w: the peer advertised %d entries but did not send them", errdefs.ErrMalformed, size)
-}
-
-// batchSize returns how many bytes of log entries to request next. The amount grows with the bytes received so far.
-func (p *LogFetch) batchSize() int {
-	return min(max(firstBatchSize, p.received/batchDivisor), reconcile.MaxPull)
 }
 
 // ensureSpace checks that leaves, the next downloaded entries from index reached on, may be stored. In a private

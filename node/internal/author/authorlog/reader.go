@@ -20,8 +20,9 @@ type ReaderDeps struct {
 
 // Reader serves the stored logs and their proofs to the API and to peers.
 type Reader struct {
-	deps ReaderDeps
-	log  *slog.Logger
+	deps       ReaderDeps
+	log        *slog.Logger
+	compressor partsCompressor
 }
 
 // NewReader returns a Reader.

@@ -97,9 +97,10 @@ func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
+	wants, mayCompress := cutCompressionOffer(q.Wants)
 	var parts []reconcile.Part
 	left, spare := q.MaxBytes, reconcile.MaxPullAnswer-reconcile.MaxPull-2*ledger.MaxLeaf
-	for _, w := range q.Wants {
+	for _, w := range wants {
 		if len(parts) > 0 && (left <= 0 || spare <= note.MaxSize) {
 			break
 		}
@@ -115,7 +116,11 @@ func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 		spare -= 2*len(part.Leaves) + len(part.Checkpoint) + 32*len(part.Growth) + 64
 		parts = append(parts, part)
 	}
-	return reconcile.EncodeParts(parts)
+	plain, err := reconcile.EncodeParts(parts)
+	if err != nil || !mayCompress {
+		return plain, err
+	}
+	return r.compressor.compress(plain)
 }
 
 // maxEntriesPerPart limits how many entries of one log a peer gets per response, since entries can be very small.

@@ -52,6 +52,8 @@ type Syncer struct {
 	delayed   atomic.Int64 // number of log fetches that wait for a retry
 	compared  comparedHeads
 	refreshes *cache.LRU[ledger.AuthorID, refreshState]
+	watchers  progressWatchers
+	indexLock transfers.KeyedMutex // one lock per author, held while downloaded entries are indexed
 
 	required         *cache.LRU[ledger.AuthorID, time.Time] // when Require last updated each log
 	listings         *cache.LRU[peer.ID, *rate.Limiter]     // see headsFor

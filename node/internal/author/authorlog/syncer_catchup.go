@@ -228,14 +228,14 @@ func (syncer *Syncer) compareLoop(ctx context.Context) {
 // connection creates them again.
 const maxDelayedJobs = 1024
 
-// fetchLogTimeout limits how long FetchLog and FetchRest search for a log.
+// fetchLogTimeout limits how long FetchLog and FetchRest search for a log that makes no progress.
 const fetchLogTimeout = 10 * time.Second
 
 // FetchRest asks connected peers and DHT providers for newer entries of a local log, and reports whether any of them
 // answered.
 func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) bool {
 	syncer.catchUpFrom(ctx, author, syncer.indexNodes) // the others may all have left the log out
-	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
+	ctx, cancel := syncer.withFetchTimeout(ctx, Target{Author: author})
 	defer cancel()
 	var answered atomic.Bool
 	syncer.deps.Peers.EachPeerOf(ctx, peers.LogKeys(author), func(p peer.ID) {

@@ -29,7 +29,7 @@ func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool
 // fetchLog searches for author's log until it is stored. giveUp, if not nil, can end the search after each round.
 func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, giveUp func() bool) bool {
 	syncer.deps.Quotas.State.MarkRequested(author)
-	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
+	ctx, cancel := syncer.withFetchTimeout(ctx, Target{Author: author})
 	defer cancel()
 	ask := func(p peer.ID) {
 		syncer.catchUpOrResume(ctx, ctx, author, p)

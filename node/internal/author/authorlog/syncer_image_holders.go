@@ -101,7 +101,7 @@ func (syncer *Syncer) fetchLogsOfLink(ctx context.Context, t Target) {
 	if isPrivate := syncer.deps.NamesPrivate; isPrivate != nil && isPrivate(ctx, []string{t.Text}) {
 		return
 	}
-	search, cancel := context.WithTimeout(ctx, fetchLogTimeout)
+	search, cancel := syncer.withFetchTimeout(ctx, t)
 	defer cancel()
 	var updates sync.WaitGroup
 	defer updates.Wait()

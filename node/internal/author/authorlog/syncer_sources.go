@@ -36,7 +36,7 @@ func (syncer *Syncer) catchUpFrom(ctx context.Context, author ledger.AuthorID, s
 func (syncer *Syncer) searchLog(
 	ctx context.Context, author ledger.AuthorID, holders peerSource, current ...peerSource,
 ) {
-	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
+	ctx, cancel := syncer.withFetchTimeout(ctx, Target{Author: author})
 	defer cancel()
 	search, endSearch := context.WithTimeout(ctx, refreshTimeout)
 	defer endSearch()

@@ -37,6 +37,7 @@ func (f *Fetcher) findAndObtain(
 	ctx context.Context, t authorlog.Target, req approvalRequest, lease *blobs.Lease, stall *transfers.Stall,
 	report func(transfers.Progress),
 ) (*Candidate, *fetchResult, error) {
+	defer f.deps.Syncer.OnLogProgress(t, stall.Progressed)()
 	var refused *errdefs.RejectedError // the latest rejection of a release
 	var rejectedAuthors, unavailableAuthors []ledger.AuthorID
 	superseded := 0

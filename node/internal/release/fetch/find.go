@@ -52,14 +52,19 @@ func (f *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
 	return max(size, f.deps.Remote.MinLogSize(e.Author))
 }
 
-// lookupTimeout limits the search among peers for a name whose author's log is missing or incomplete locally.
+// lookupTimeout limits the search among peers for a name whose author's log is missing or incomplete locally. It
+// starts again whenever that log makes progress.
 const lookupTimeout = 10 * time.Second
 
 // Find returns a valid release of t, searching the local logs first and then peers. If it finds only invalid releases,
 // it returns a RejectedError. It searches for a magnet link until ctx ends, but fails at once for a name that is not
 // in its author's complete log.
 func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
-	if f.knowsAuthor(t.Author) || t.Magnet == nil || t.Author == "" {
+	isNewAuthor := t.Author != "" && !f.knowsAuthor(t.Author)
+	if isNewAuthor {
+		defer f.deps.Quotas.State.MarkAwaited(t.Author)()
+	}
+	if !isNewAuthor || t.Magnet == nil {
 		f.deps.Syncer.RequireTarget(ctx, t) // otherwise the link's holders have the log
 	}
 	if f.deps.Net != nil && f.deps.Catalog.LacksLinkName(ctx, t) {
@@ -87,8 +92,19 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	if f.deps.Net == nil {
 		return nil, f.deps.Catalog.NotFoundError(t)
 	}
-	hadLog := f.knowsAuthor(t.Author)
+	return f.findInNewerLog(ctx, t)
+}
+
+// findInNewerLog is Find for a name that has no valid release in the local logs.
+func (f *Fetcher) findInNewerLog(ctx context.Context, t authorlog.Target) (*Candidate, error) {
+	if f.deps.Validator.HasRejectedHead(t.Author) { // the log has stopped at a stranger's quota
+		defer f.deps.Quotas.State.MarkAwaited(t.Author)()
+	}
+	before := f.logSize(t.Author)
 	whole, err := f.deps.Syncer.Refresh(ctx, t.Author)
+	if err == nil && !t.IsByTag() {
+		err = f.deps.Syncer.AwaitIndexed(ctx, t.Author)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +113,8 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
 	}
-	if c, refused, err = f.findLocal(ctx, t); c != nil || err != nil {
+	c, refused, err := f.findLocal(ctx, t)
+	if c != nil || err != nil {
 		return c, err
 	}
 	switch {
@@ -106,9 +123,9 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	case whole:
 		return nil, f.deps.Catalog.NotFoundError(t)
 	}
-	lookup, cancel := context.WithTimeoutCause(ctx, lookupTimeout, errdefs.ErrTimeout)
+	lookup, cancel := f.deps.Syncer.WithIdleTimeout(ctx, t, lookupTimeout, errdefs.ErrTimeout)
 	defer cancel()
-	logArrived := func() bool { return !hadLog && f.knowsAuthor(t.Author) }
+	logArrived := func() bool { return f.logSize(t.Author) > before }
 	c, err = f.findAmongPeers(lookup, t, refused, logArrived)
 	if errors.Is(err, errdefs.ErrTimeout) && ctx.Err() == nil && logArrived() {
 		return f.Find(ctx, t) // the log shows whether t exists
@@ -116,9 +133,12 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	return c, err
 }
 
-func (f *Fetcher) knowsAuthor(author ledger.AuthorID) bool {
-	_, err := f.deps.Ledger.Head(author)
-	return err == nil
+func (f *Fetcher) knowsAuthor(author ledger.AuthorID) bool { return f.logSize(author) > 0 }
+
+// logSize returns the number of entries in author's stored log, or 0 if it cannot be read.
+func (f *Fetcher) logSize(author ledger.AuthorID) uint64 {
+	head, _ := f.deps.Ledger.Head(author)
+	return head.Size
 }
 
 // findLocal returns a valid release of t from the local logs. If all releases of t are invalid, refused says why. If

@@ -221,6 +221,7 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 	defer c.addTo(f.deps.Blobs.NewLease()).Release()
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
+	defer f.deps.Syncer.OnLogProgress(t, stall.Progressed)()
 	stall.PauseWhile(f.deps.Pause.Active)
 	ih, err := infohashOf(c.Release)
 	if err != nil {

@@ -124,6 +124,7 @@ func (f *Fetcher) pullCurrent(
 func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
+	defer f.deps.Syncer.OnLogProgress(t, stall.Progressed)()
 	defer f.deps.Transfers.Priority.Foreground()()
 	t, err := f.followRemoteMoves(ctx, t)
 	for err == nil {

@@ -26,6 +26,12 @@ func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool
 	return true
 }
 
+// FetchAwaitedLog is FetchLog with the quota of an author whose images the user has.
+func (syncer *Syncer) FetchAwaitedLog(ctx context.Context, author ledger.AuthorID) bool {
+	defer syncer.deps.Quotas.State.MarkAwaited(author)()
+	return syncer.FetchLog(ctx, author)
+}
+
 // fetchLog searches for author's log until it is stored. giveUp, if not nil, can end the search after each round.
 func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, giveUp func() bool) bool {
 	syncer.deps.Quotas.State.MarkRequested(author)

@@ -23,7 +23,7 @@ import (
 //	releases  {"infohash":"2f72…"}                      → {"releases":[PROVED,…]}
 //	release   {"author":"bafk…","repo":"app","tag":"1"} → {"releases":[PROVED]}
 //	reconcile request frame                             → response frame: the log heads that differ
-//	log       request for log entries                   → ranges of the logs
+//	log       request for log entries                   → ranges of the logs; package authorlog may compress them
 //	head      {"author":"bafk…"}                        → PROVED: the newest entry of a log
 //	growth    {"author":"bafk…","from":3,"to":7}        → proof of the log's growth between two sizes
 //	frozen    {"after":"bafk…"}                         → {"authors":["bafk…",…]}: authors with frozen logs

@@ -222,7 +222,7 @@ func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, errdefs.ErrTimeout)
+	ctx, cancel := r.deps.Syncer.WithIdleTimeout(ctx, t, discoverTimeout, errdefs.ErrTimeout)
 	defer cancel()
 	c, err := r.deps.Fetcher.Find(ctx, t)
 	if err != nil {

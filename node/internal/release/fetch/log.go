@@ -8,7 +8,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
@@ -49,13 +48,6 @@ func (f *Fetcher) ensureLog(ctx context.Context, c *Candidate, from *peers.Sourc
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}
-}
-
-// fetchAwaitedLog fetches an unknown author's log with the quota for users of her images, and reports whether it
-// succeeded.
-func (f *Fetcher) fetchAwaitedLog(ctx context.Context, author ledger.AuthorID) bool {
-	defer f.deps.Quotas.State.MarkAwaited(author)()
-	return f.deps.Syncer.FetchLog(ctx, author)
 }
 
 // hasLog reports whether enough of the author's log is stored to accept c.

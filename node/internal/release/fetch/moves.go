@@ -24,7 +24,7 @@ func (f *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (au
 		if _, err := f.deps.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || f.deps.Net == nil {
 			return t, nil
 		}
-		if !f.fetchAwaitedLog(ctx, ledger.AuthorID(last.To)) {
+		if !f.deps.Syncer.FetchAwaitedLog(ctx, ledger.AuthorID(last.To)) {
 			return t, nil
 		}
 	}

@@ -15,7 +15,7 @@ func (f *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]st
 	}
 	if author != f.deps.Me.ID && f.deps.Net != nil && after == "" { // sync only for the first page, so pages are consistent
 		if _, err := f.deps.Ledger.Head(author); err != nil {
-			f.fetchAwaitedLog(ctx, author)
+			f.deps.Syncer.FetchAwaitedLog(ctx, author)
 		} else if _, err := f.deps.Syncer.Refresh(ctx, author); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,50 @@
+package cache
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// The log exceeds a stranger's quota, and takes longer than all timeouts of a pull.
+func TestFirstPullWaitsForLongLog(t *testing.T) {
+	for by, name := range map[string]func(*world.Image) string{
+		"tag":    func(img *world.Image) string { return img.Name },
+		"digest": (*world.Image).ByDigest,
+	} {
+		t.Run(by, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				site := w.Site(1, world.NoSecret)
+				x := site[0].Node.Exchange()
+				drafts := make([]ledger.Draft, 700)
+				for i := range drafts {
+					r := ledgertest.Release("old", fmt.Sprint(i%10), i)
+					drafts[i] = ledger.Draft{Statement: &r, Keys: []ledger.Key{x.Me.Key}}
+				}
+				if _, err := x.Ledger.AppendUnguarded(t.Context(), x.Me.ID, drafts); err != nil {
+					t.Fatal(err)
+				}
+				img := site[0].Publish("app:1", 1000)
+				stranger := site.Add(world.NoSecret, func(cfg *node.Config) {
+					cfg.Quota.Base = quota.Room{Entries: 10, Bytes: 1 << 20}
+				})
+				time.Sleep(10 * time.Second) // it compares logs, and refuses this one
+				site[0].LimitLink(6000)
+
+				began := time.Now()
+				stranger.Pull(name(img)).WantImage(img)
+				if took := time.Since(began); took < 40*time.Second {
+					t.Errorf("the pull took only %v, so it tests no timeout", took)
+				}
+			})
+		})
+	}
+}

@@ -112,12 +112,9 @@ func (s *Store) Pending(author ledger.AuthorID) (isPending bool, conflict *ledge
 	return len(missing) > 0 || len(set.periods())-1 > log.Keys, conflict
 }
 
-// provenEntries is for [ledger.Ledger.ApplyRestrictions].
-func (s *Store) provenEntries(author ledger.AuthorID) (all []*ledger.Entry) {
+// collectProven returns author's restrictions that count, with the entries that set their keys.
+func (s *Store) collectProven(author ledger.AuthorID) (all []*ledger.Entry) {
 	set := s.get(author)
-	if !set.isUrgent() {
-		return nil
-	}
 	log, seen := s.localLog(author), map[periodID]bool{}
 	addEvents := func(periods []keyPeriod) {
 		for _, p := range periods {

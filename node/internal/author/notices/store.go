@@ -43,13 +43,15 @@ type Store struct {
 	deps     StoreDeps
 	log      *slog.Logger
 	lookedUp *cache.LRU[ledger.AuthorID, lookupResult]
+	proven   *cache.LRU[ledger.AuthorID, cachedProven]
 
 	writeMu sync.Mutex               // serializes changes; readers do not wait for the disk
 	custody map[ledger.AuthorID]bool // the authors with a saved custodyKey
 
-	mu    sync.RWMutex
-	sets  map[ledger.AuthorID]set
-	bytes int
+	mu      sync.RWMutex
+	sets    map[ledger.AuthorID]set
+	bytes   int
+	changes uint64 // how often sets has changed
 }
 
 // OpenStore returns a Store with the saved notices, and has the ledger apply them.
@@ -58,6 +60,7 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 		deps:     deps,
 		log:      log,
 		lookedUp: cache.New[ledger.AuthorID, lookupResult](maxLookupTimes),
+		proven:   cache.New[ledger.AuthorID, cachedProven](maxCachedProven),
 		custody:  map[ledger.AuthorID]bool{},
 		sets:     map[ledger.AuthorID]set{},
 	}
@@ -173,6 +176,7 @@ func (s *Store) remove(author ledger.AuthorID) {
 // replace sets the notices of author. If the disk fails, they last until the node stops. The caller holds writeMu.
 func (s *Store) replace(author ledger.AuthorID, next set) {
 	s.mu.Lock()
+	s.changes++
 	old := s.sets[author]
 	if s.sets[author], s.bytes = next, s.bytes+next.size()-old.size(); len(next) == 0 {
 		delete(s.sets, author)

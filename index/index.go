@@ -135,8 +135,17 @@ func newIndex(dir string, log *slog.Logger) *Index {
 // bleveConfig returns Bleve's options: wait one second for another process's lock, and persist batches asynchronously.
 // Lost batches are reapplied after a crash, whereas syncing would add milliseconds to every entry.
 func bleveConfig() map[string]any {
-	return map[string]any{"bolt_timeout": "1s", "unsafe_batch": true, "asyncErrorCallbackName": pauseCallback()}
+	return map[string]any{
+		"bolt_timeout":           "1s",
+		"unsafe_batch":           true,
+		"asyncErrorCallbackName": pauseCallback(),
+		"scorchMergePlanOptions": map[string]any{"FloorSegmentSize": floorSegmentSize},
+	}
 }
+
+// floorSegmentSize is the number of documents up to which segments count as equally small. With Bleve's 2,000, each
+// batch of a long log makes it rewrite the earlier ones.
+const floorSegmentSize = 200
 
 // pauseCallback registers a pause after each failed background write, and returns its name. Without it, Bleve retries
 // in a busy loop on a full disk. Updates stay searchable in memory meanwhile.

@@ -22,7 +22,7 @@ func TestCatchUpIsCut(t *testing.T) {
 	if !testenv.Nightly() {
 		entries = 5_000
 	}
-	fixture.NewLongLog(t, entries, 400<<10).Sync(t)
+	fixture.NewLongLog(t, entries, 200<<10).Sync(t)
 }
 
 // A node that is killed while syncing a log resumes where it stopped.
@@ -52,8 +52,9 @@ func TestKillDuringCatchUp(t *testing.T) {
 		return err
 	})
 	p.Stop()
-	if again := l.Cutter.Bytes() - first; again > l.Bytes-staged.Bytes+l.Bytes/4 {
-		t.Errorf("%d of %d bytes of entries were kept before the kill, and %d passed after it", staged.Bytes, l.Bytes, again)
+	kept := l.Bytes * int64(staged.Size) / int64(l.Size)
+	if again := l.Cutter.Bytes() - first; again > l.Bytes-kept+l.Bytes/4 {
+		t.Errorf("%d of %d bytes of entries were kept before the kill, and %d passed after it", kept, l.Bytes, again)
 	}
 	t.Logf("%d of %d entries were there after the kill, at %d of %d bytes", staged.Size, l.Size, first, l.Bytes)
 }

@@ -84,6 +84,17 @@ func (v *VerdictCache) invalidateAuthor(author ledger.AuthorID) {
 	v.notify()
 }
 
+// OnRelease drops the verdict on an image that has a new release, unless it may be served already.
+func (v *VerdictCache) OnRelease(ih metainfo.Infohash) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.epoch++
+	if !v.known[ih].ok {
+		delete(v.known, ih)
+		v.notify()
+	}
+}
+
 func (v *VerdictCache) notify() {
 	select {
 	case v.Changed <- struct{}{}:

@@ -31,8 +31,8 @@ func rankImages(newestFirst []taggedImage, tag string, size int64) (best []tagge
 		if r.size == math.MaxInt {
 			continue // such as a signature
 		}
-		for _, other := range img.tags {
-			r.variant = min(r.variant, variantDistance(wanted, variantOf(other)))
+		for _, other := range img.variants {
+			r.variant = min(r.variant, variantDistance(wanted, other))
 		}
 		ranks = append(ranks, r)
 	}

@@ -15,7 +15,7 @@ func storedImages(words string) (images []taggedImage) {
 		tag, size := "", int64(10)
 		_, _ = fmt.Sscan(strings.Replace(word, "=", " ", 1), &tag, &size)
 		m := image.TorrentMap{Blobs: []image.TorrentBlob{{Size: size << 20}}}
-		images = append(images, taggedImage{&seed.LocalImage{Map: m}, []string{tag}})
+		images = append(images, newTaggedImage(&seed.LocalImage{Map: m}, []string{tag}))
 	}
 	return images
 }

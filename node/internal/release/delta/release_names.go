@@ -9,85 +9,141 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // taggedImage is a local image with the tags that it was released under in one repository.
 type taggedImage struct {
 	*seed.LocalImage
-	tags []string
+	tags     []string
+	variants []string // of the tags
 }
 
-// releaseNames caches the repositories and tags under which an author released the local images. It holds only the
-// most recently queried author. Without it, each new release would need one log read per local image.
+func newTaggedImage(hold *seed.LocalImage, tags []string) taggedImage {
+	img := taggedImage{LocalImage: hold, tags: tags}
+	for _, tag := range tags {
+		if v := variantOf(tag); !slices.Contains(img.variants, v) {
+			img.variants = append(img.variants, v)
+		}
+	}
+	return img
+}
+
+func compareAge(a, b taggedImage) int {
+	return cmp.Or(b.Record.Added.Compare(a.Record.Added), cmp.Compare(a.Record.Infohash, b.Record.Infohash))
+}
+
+// releaseNames caches the repositories and tags under which authors released the local images. Without it, each new
+// release would need one log read per local image.
 type releaseNames struct {
-	mu         sync.Mutex
+	mu      sync.Mutex
+	authors []*authorNames // the most recently queried is last
+}
+
+type authorNames struct {
 	author     ledger.AuthorID
 	size       uint64 // number of log entries that the cache reflects
+	version    uint64 // of the inventory
 	byInfohash map[string][]releaseName
+	byRepo     map[string][]taggedImage // sorted by compareAge; nil if it must be built again
 }
 
 type releaseName struct{ repo, tag string }
 
-// maxNewEntries limits the new log entries that are read to update the cache of local images' repositories and tags.
-// With more, the cache is reset.
-const maxNewEntries = 1000
+const (
+	// maxNewEntries limits the new log entries that are read to update the cache of local images' repositories and tags.
+	// With more, the cache is reset.
+	maxNewEntries    = 1000
+	maxCachedAuthors = 8
+)
+
+// of returns the cache for author's log, which has size entries. The caller holds mu.
+func (n *releaseNames) of(author ledger.AuthorID, size uint64) *authorNames {
+	k := &authorNames{author: author, size: size, byInfohash: map[string][]releaseName{}}
+	if i := slices.IndexFunc(n.authors, func(k *authorNames) bool { return k.author == author }); i >= 0 {
+		if old := n.authors[i]; old.size <= size && size-old.size <= maxNewEntries {
+			k = old
+		}
+		n.authors = slices.Delete(n.authors, i, i+1)
+	} else if len(n.authors) == maxCachedAuthors {
+		n.authors = slices.Delete(n.authors, 0, 1)
+	}
+	n.authors = append(n.authors, k)
+	return k
+}
 
 // releasedIn returns the local images that author released in repo, most recently stored first.
-func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo string) (found []taggedImage) {
-	known := &u.names
-	known.mu.Lock()
-	defer known.mu.Unlock()
-	if u.updateNames(ctx, author) != nil {
+func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo string) []taggedImage {
+	u.names.mu.Lock()
+	defer u.names.mu.Unlock()
+	head, err := u.deps.Ledger.Head(author)
+	if err != nil {
 		return nil
 	}
-	for _, hold := range u.deps.Inventory.All() {
-		names, ok := known.byInfohash[hold.Record.Infohash]
-		if !ok {
-			var err error
-			if names, err = u.namesOf(ctx, hold.Record.Infohash, author); err != nil {
-				continue
-			}
-			known.byInfohash[hold.Record.Infohash] = names
-		}
-		r := taggedImage{LocalImage: hold}
-		for _, n := range names {
-			if n.repo == repo {
-				r.tags = append(r.tags, n.tag)
-			}
-		}
-		if r.tags != nil {
-			found = append(found, r)
-		}
+	k := u.names.of(author, head.Size)
+	err = errors.Join(u.addNewImages(ctx, k), u.addNewReleases(ctx, k))
+	found := slices.Clone(k.byRepo[repo])
+	if err != nil {
+		k.byRepo = nil
 	}
-	slices.SortFunc(found, func(a, b taggedImage) int {
-		return cmp.Or(b.Record.Added.Compare(a.Record.Added), cmp.Compare(a.Record.Infohash, b.Record.Infohash))
-	})
 	return found
 }
 
-// updateNames brings the cache of local images' repositories and tags up to date with author's log. The caller holds
-// u.names.mu.
-func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error {
-	k := &u.names
-	head, err := u.deps.Ledger.Head(author)
-	if err != nil {
-		return err
+// addNewImages brings k up to date with the inventory. It skips images whose names it cannot read.
+func (u *Updater) addNewImages(ctx context.Context, k *authorNames) (failed error) {
+	added, version, ok := u.deps.Inventory.AddedSince(k.version)
+	if !ok || k.byRepo == nil {
+		added, k.byRepo = u.deps.Inventory.All(), map[string][]taggedImage{}
 	}
-	if k.author != author || head.Size < k.size || head.Size-k.size > maxNewEntries {
-		k.author, k.size, k.byInfohash = author, head.Size, map[string][]releaseName{}
-		return nil
+	k.version = version
+	slices.SortFunc(added, func(a, b *seed.LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
+	for _, hold := range added {
+		if _, ok := k.byInfohash[hold.Record.Infohash]; !ok {
+			names, err := u.namesOf(ctx, hold.Record.Infohash, k.author)
+			if err != nil {
+				failed = err
+				continue
+			}
+			k.byInfohash[hold.Record.Infohash] = names
+		}
+		k.put(hold)
 	}
-	return u.deps.Ledger.EntriesOf(ctx, author, k.size, func(e *ledger.Entry) error {
+	return failed
+}
+
+// addNewReleases brings k up to date with its author's log.
+func (u *Updater) addNewReleases(ctx context.Context, k *authorNames) error {
+	return u.deps.Ledger.EntriesOf(ctx, k.author, k.size, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil {
-			names, err := u.namesOf(ctx, r.Infohash, author)
+			names, err := u.namesOf(ctx, r.Infohash, k.author)
 			if err != nil {
 				return err
 			}
 			k.byInfohash[r.Infohash] = append(names, releaseName{r.Repo, r.Tag}) // may not be indexed yet
+			ih, _ := metainfo.ParseInfohash(r.Infohash)                          // the ledger has checked it
+			if hold, ok := u.deps.Inventory.Get(ih); ok {
+				k.put(hold)
+			}
 		}
 		k.size = e.Index + 1
 		return nil
 	})
+}
+
+// put adds an image to its repositories, or updates its tags there.
+func (k *authorNames) put(hold *seed.LocalImage) {
+	tags := map[string][]string{}
+	for _, n := range k.byInfohash[hold.Record.Infohash] {
+		tags[n.repo] = append(tags[n.repo], n.tag)
+	}
+	for repo := range tags {
+		img := newTaggedImage(hold, tags[repo])
+		if i, ok := slices.BinarySearchFunc(k.byRepo[repo], img, compareAge); ok {
+			k.byRepo[repo][i] = img
+		} else {
+			k.byRepo[repo] = slices.Insert(k.byRepo[repo], i, img)
+		}
+	}
 }
 
 // namesOf returns the repositories and tags under which author released an image.

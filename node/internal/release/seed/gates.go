@@ -72,7 +72,7 @@ func (g *Gates) IsPublic(ctx context.Context, d digest.Digest) bool {
 // isReusable reports whether chunks of layer d may be copied into a download. Peers see which chunks that saves, and
 // may request them, so d must not be private.
 func (g *Gates) isReusable(ctx context.Context, d digest.Digest) bool {
-	return len(g.deps.Inventory.WithBlob(d)) > 0 || g.IsPublic(ctx, d)
+	return len(g.deps.Inventory.withBlob(d)) > 0 || g.IsPublic(ctx, d)
 }
 
 // OpenBlob opens a blob for serving. It returns ErrNotFound unless the blob belongs to a valid release.
@@ -135,7 +135,7 @@ func contentOf(f *os.File) (transfers.Content, error) {
 
 // MayServeBlob reports whether blob d belongs to a local image that has a valid release.
 func (g *Gates) MayServeBlob(ctx context.Context, d digest.Digest) bool {
-	for _, ih := range g.deps.Inventory.WithBlob(d) {
+	for _, ih := range g.deps.Inventory.withBlob(d) {
 		if g.deps.Validator.MayServe(ctx, ih) {
 			return true
 		}

@@ -53,6 +53,9 @@ type Inventory struct {
 	lost          map[metainfo.Infohash]bool
 	parentIndexes map[metainfo.Infohash][]digest.Digest // upstream multi-platform indexes that list each image
 	Used          lastUseTimes
+
+	version uint64        // counts additions and removals
+	added   []*LocalImage // the additions since the last removal
 }
 
 // NewInventory returns an empty Inventory.
@@ -87,6 +90,7 @@ func (h *Inventory) Add(ih metainfo.Infohash, hold *LocalImage) {
 		h.Images[ih] = hold
 		delete(h.lost, ih)
 	}
+	h.version, h.added = h.version+1, append(h.added, hold)
 	h.ByBlob[hold.Record.Map] = append(h.ByBlob[hold.Record.Map], ih)
 	for _, b := range hold.Map.Blobs {
 		h.ByBlob[b.Digest] = append(h.ByBlob[b.Digest], ih)
@@ -141,6 +145,7 @@ func (h *Inventory) removeLocked(ih metainfo.Infohash) {
 
 // unindexBlobs removes an image's entries from ByBlob and Layer. The caller holds mu.
 func (h *Inventory) unindexBlobs(ih metainfo.Infohash, hold *LocalImage) {
+	h.version, h.added = h.version+1, nil
 	h.unindexBlob(hold.Record.Map, ih)
 	for _, b := range hold.Map.Blobs {
 		h.unindexBlob(b.Digest, ih)
@@ -226,10 +231,13 @@ func (h *Inventory) getLocked(ih metainfo.Infohash) (*LocalImage, bool) {
 }
 
 // WithBlob returns the infohashes of the local images that contain blob d.
-func (h *Inventory) WithBlob(d digest.Digest) []metainfo.Infohash {
+func (h *Inventory) WithBlob(d digest.Digest) []metainfo.Infohash { return slices.Clone(h.withBlob(d)) }
+
+// withBlob is WithBlob without the copy, because all images may share a layer. The caller must not change the result.
+func (h *Inventory) withBlob(d digest.Digest) []metainfo.Infohash {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return slices.Clone(h.ByBlob[d])
+	return h.ByBlob[d]
 }
 
 // setWithdrawn records whether seeding of an image is suspended, and reports whether the state changed.
@@ -258,6 +266,17 @@ func (h *Inventory) All() []*LocalImage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return slices.AppendSeq(slices.Collect(maps.Values(h.Images)), maps.Values(h.partial))
+}
+
+// AddedSince returns the images that were added since an earlier call returned version. ok is false if any was removed.
+func (h *Inventory) AddedSince(version uint64) (added []*LocalImage, now uint64, ok bool) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	n := h.version - version
+	if n > uint64(len(h.added)) {
+		return nil, h.version, false
+	}
+	return slices.Clone(h.added[len(h.added)-int(n):]), h.version, true
 }
 
 // IsPartialRoot reports whether root is the root manifest of a partially stored image, and belongs to no complete

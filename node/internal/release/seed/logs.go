@@ -3,7 +3,7 @@ package seed
 import (
 	"context"
 	"log/slog"
-	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,11 +24,13 @@ type logAnnouncer struct {
 	log   *slog.Logger
 	wake  chan struct{}
 
-	mu     sync.Mutex
-	images map[string]bool // the announced infohashes; true if their authors must be read again
+	mu      sync.Mutex
+	images  map[metainfo.Infohash]bool // the announced ones
+	changed map[metainfo.Infohash]bool // the images whose authors must be counted again
 
 	// Only update uses these.
-	releases  map[string][]store.ReleaseAt // by infohash
+	authors   map[metainfo.Infohash][]ledger.AuthorID
+	counts    map[ledger.AuthorID]int // how often each is in authors
 	announced map[ledger.AuthorID]bool
 }
 
@@ -38,18 +40,20 @@ type authorUsage interface {
 	FirstUses() <-chan struct{}
 }
 
-// logAnnouncePause is the shortest time between two updates, each of which walks all images in memory.
+// logAnnouncePause is the shortest time between two updates.
 const logAnnouncePause = time.Second
 
 func newLogAnnouncer(db *store.Store, usage authorUsage, net peers.Network, log *slog.Logger) *logAnnouncer {
 	return &logAnnouncer{
-		store:    db,
-		usage:    usage,
-		net:      net,
-		log:      log,
-		wake:     make(chan struct{}, 1),
-		images:   map[string]bool{},
-		releases: map[string][]store.ReleaseAt{},
+		store:   db,
+		usage:   usage,
+		net:     net,
+		log:     log,
+		wake:    make(chan struct{}, 1),
+		images:  map[metainfo.Infohash]bool{},
+		changed: map[metainfo.Infohash]bool{},
+		authors: map[metainfo.Infohash][]ledger.AuthorID{},
+		counts:  map[ledger.AuthorID]int{},
 	}
 }
 
@@ -57,14 +61,15 @@ func newLogAnnouncer(db *store.Store, usage authorUsage, net peers.Network, log 
 func (a *logAnnouncer) addImage(ih metainfo.Infohash) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.images[ih.String()] = true
+	a.images[ih], a.changed[ih] = true, true
 	a.schedule()
 }
 
 func (a *logAnnouncer) removeImage(ih metainfo.Infohash) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	delete(a.images, ih.String())
+	delete(a.images, ih)
+	a.changed[ih] = true
 	a.schedule()
 }
 
@@ -76,8 +81,8 @@ func (a *logAnnouncer) onEntries(entries []*ledger.Entry) {
 		if e.Release == nil {
 			continue
 		}
-		if _, ok := a.images[e.Release.Infohash]; ok {
-			a.images[e.Release.Infohash] = true
+		if ih, err := metainfo.ParseInfohash(e.Release.Infohash); err == nil && a.images[ih] {
+			a.changed[ih] = true
 			a.schedule()
 		}
 	}
@@ -126,48 +131,71 @@ func (a *logAnnouncer) update(ctx context.Context) {
 // publishers returns the authors from whom the user has fetched the announced images.
 func (a *logAnnouncer) publishers(ctx context.Context) map[ledger.AuthorID]bool {
 	a.mu.Lock()
-	images := maps.Clone(a.images)
-	for ih := range images {
-		a.images[ih] = false
-	}
+	changed := a.changed
+	a.changed = map[metainfo.Infohash]bool{}
 	a.mu.Unlock()
-	maps.DeleteFunc(a.releases, func(ih string, _ []store.ReleaseAt) bool {
-		hasNews, isAnnounced := images[ih]
-		return hasNews || !isAnnounced
-	})
-	all := map[ledger.AuthorID]bool{}
-	for ih := range images {
-		if a.releases[ih] == nil && ctx.Err() == nil {
-			a.releases[ih] = a.releasesOf(ih)
+	for ih := range changed {
+		if ctx.Err() == nil {
+			a.recount(ih)
 		}
-		a.addAuthorsInUse(all, a.releases[ih])
+	}
+	all := map[ledger.AuthorID]bool{}
+	for author, n := range a.counts {
+		if n == 0 {
+			delete(a.counts, author)
+		} else if a.usage.IsInUse(author) {
+			all[author] = true
+		}
 	}
 	return all
 }
 
-// releasesOf includes revoked releases, because peers need to learn of the revocation. It returns nil only on error.
-func (a *logAnnouncer) releasesOf(infohash string) []store.ReleaseAt {
+// recount updates the authors of an image. After an error, the next update tries again.
+func (a *logAnnouncer) recount(ih metainfo.Infohash) {
+	for _, author := range a.authors[ih] {
+		a.counts[author]--
+	}
+	delete(a.authors, ih)
+	authors, ok := a.authorsOf(ih.String())
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.images[ih] {
+		return
+	}
+	if !ok {
+		a.changed[ih] = true
+	}
+	a.authors[ih] = authors
+	for _, author := range authors {
+		a.counts[author]++
+	}
+}
+
+// authorsOf includes the authors of revoked releases, because peers need to learn of the revocation. It logs errors.
+func (a *logAnnouncer) authorsOf(infohash string) (authors []ledger.AuthorID, ok bool) {
 	releases, err := a.store.ReleasesOf(infohash)
 	if err != nil {
 		a.log.Warn("cannot read who released an image", "infohash", infohash, "err", err)
-		return nil
+		return nil, false
 	}
-	return append([]store.ReleaseAt{}, releases...)
-}
-
-func (a *logAnnouncer) addAuthorsInUse(to map[ledger.AuthorID]bool, releases []store.ReleaseAt) {
 	for _, at := range releases {
-		if a.usage.IsInUse(at.Author) {
-			to[at.Author] = true
+		if !slices.Contains(authors, at.Author) {
+			authors = append(authors, at.Author)
 		}
 	}
+	return authors, true
 }
 
 // Publishers returns the authors from whom the user has fetched the stored images, including revoked ones.
 func (s *Seeder) Publishers() map[ledger.AuthorID]bool {
 	all := map[ledger.AuthorID]bool{}
 	for _, hold := range s.deps.Inventory.All() {
-		s.logs.addAuthorsInUse(all, s.logs.releasesOf(hold.Record.Infohash))
+		authors, _ := s.logs.authorsOf(hold.Record.Infohash)
+		for _, author := range authors {
+			if s.logs.usage.IsInUse(author) {
+				all[author] = true
+			}
+		}
 	}
 	return all
 }

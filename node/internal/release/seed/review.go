@@ -23,12 +23,14 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 		released := authorlog.ReleaseIn(e)
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
-			if released == nil || !s.deps.Inventory.HasComplete(released.Infohash) {
-				continue
+			if released != nil && s.deps.Inventory.HasComplete(released.Infohash) {
+				ih, _ := metainfo.ParseInfohash(released.Infohash) // HasComplete has parsed it
+				s.deps.Validator.Verdicts.OnRelease(ih)
 			}
+		default:
+			s.deps.Validator.Invalidate()
+			return
 		}
-		s.deps.Validator.Invalidate()
-		return
 	}
 }
 

@@ -1,0 +1,50 @@
+package delta
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+func TestCachedNamesEqualFreshOnes(t *testing.T) {
+	t.Parallel()
+	alice, r := nodetest.NewAuthor(t), rand.New(rand.NewPCG(1, 0))
+	deps := UpdaterDeps{Store: nodetest.OpenStores(t).Store, Ledger: alice.Ledger, Inventory: seed.NewInventory()}
+	cached, repo := &Updater{deps: deps}, ""
+	list := func(u *Updater) (all []string) {
+		for _, img := range u.releasedIn(t.Context(), alice.ID, repo) {
+			all = append(all, fmt.Sprint(img.Record.Infohash, slices.Compact(slices.Sorted(slices.Values(img.tags)))))
+		}
+		return all
+	}
+	for step := range 100 {
+		switch ih := (metainfo.Infohash{1, byte(r.IntN(8))}); r.IntN(4) {
+		case 0:
+			e, _, err := alice.Release(t, fmt.Sprint(step), ih.String()).Verify()
+			if err == nil {
+				repo, err = e.Release.Repo, deps.Store.NoteReleases(e)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		case 1:
+			deps.Inventory.Remove(ih)
+		default:
+			rec := store.Held{Infohash: ih.String(), Added: time.Unix(r.Int64N(5), 0)}
+			deps.Inventory.Add(ih, &seed.LocalImage{Record: rec})
+		}
+		if r.IntN(2) == 0 {
+			continue
+		}
+		if got, want := list(cached), list(&Updater{deps: deps}); !slices.Equal(got, want) {
+			t.Fatalf("step %d: got %v, want %v", step, got, want)
+		}
+	}
+}

@@ -47,7 +47,8 @@ type Rules interface {
 	WouldKeep(ctx context.Context, author ledger.AuthorID, names ...string) (isKept bool, displaced []string, err error)
 	// WatchReplaced returns a function that names the old images of moved tags that were evicted since the call.
 	WatchReplaced(ledger.AuthorID) (evicted func() []string)
-	KeepNow(context.Context, ledger.AuthorID) error
+	// Expect precedes an append. keep must follow it, and protects the uploaded images roots if they are wanted.
+	Expect(author ledger.AuthorID, roots []digest.Digest) (keep func(context.Context) error)
 }
 
 // Images turns uploaded blobs into a keeper's images.
@@ -72,6 +73,13 @@ type Uploads struct {
 	Lease  *blobs.Lease
 	Blobs  map[digest.Digest]bool
 	Images map[digest.Digest]image.TorrentMap // by the map's digest
+}
+
+func (u *Uploads) roots() (all []digest.Digest) {
+	for _, m := range u.Images {
+		all = append(all, m.Image.Digest)
+	}
+	return all
 }
 
 // ServerDeps are the dependencies of [Server].

@@ -244,12 +244,14 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 		}
 	}
 	ctx = context.WithoutCancel(ctx) // a signer that dies now must not leave a tag without its image
+	keep := s.deps.Rules.Expect(author, s.uploads.roots())
 	if len(b.Leaves) > 0 {
 		if err := s.deps.Logs.AppendAt(ctx, author, b); err != nil {
+			_ = keep(ctx) // the first error matters
 			return res, explainFull(err)
 		}
 	}
-	if err := errors.Join(s.deps.Images.Adopt(ctx, &s.uploads), s.deps.Rules.KeepNow(ctx, author)); err != nil {
+	if err := errors.Join(s.deps.Images.Adopt(ctx, &s.uploads), keep(ctx)); err != nil {
 		return res, errors.New(err.Error()) // the log has changed, so this is none of the refusals
 	}
 	for d := range s.uploads.Blobs {

@@ -14,6 +14,8 @@ const (
 	// unpinnedCountsPerRound limits the unpinned images for which one replication pass counts the copies on other
 	// nodes. They are counted only when the disk quota is nearly full, least recently used first.
 	unpinnedCountsPerRound = 16
+	// maxRelistedChecks is the number of checks beyond which only an update of the wanted set lists them again.
+	maxRelistedChecks = 256
 )
 
 // runReplication keeps the wanted images available until ctx is done. The checks run apart from the loop that fills
@@ -25,8 +27,14 @@ func (gc *Collector) runReplication(ctx context.Context) {
 	wg.Go(func() { pn.keepWanted(ctx, gc.deps.Fetches) })
 	retry.Sleep(ctx, min(time.Second, every)) // for the first peers to connect
 	var counted time.Time
-	for schedule := (checkSchedule{}); ctx.Err() == nil; {
-		wait := schedule.runDue(ctx, pn.checks(ctx), every)
+	schedule := checkSchedule{byKey: map[string]*checkState{}}
+	for hasChanged := true; ctx.Err() == nil; {
+		// Listing also finds the user's releases that were stored after the last update. It would drop uploads.
+		if hasChanged || len(schedule.queue) <= maxRelistedChecks && !gc.deps.PinState.wanted.Load().isStale.Load() {
+			schedule.set(pn.checks(ctx))
+		}
+		hasChanged = false
+		wait := schedule.runDue(ctx, every)
 		if time.Since(counted) >= every {
 			counted = time.Now()
 			gc.countUnpinned(ctx)
@@ -34,6 +42,9 @@ func (gc *Collector) runReplication(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-pn.wantedChanged:
+			hasChanged = true
+		case wanted := <-pn.wantedAdded:
+			schedule.add(pn.imageChecks(ctx, wanted))
 		case <-time.After(wait):
 		}
 	}

@@ -33,6 +33,9 @@
 // loop, keepWanted, hands the missing images to [Fetches], where they have three slots of their own. Periodic checks
 // find lost files and READMEs, and count the holders of pins and of the user's releases.
 //
+// A publish through a keeper applies the same function to an excerpt of the log, so its cost does not grow with the
+// log. The result only protects more images. An image leaves the set only when the whole set is computed.
+//
 // A replaced release is a valid one whose tag has moved on, and that a pattern without a limit matches. It is not wanted,
 // so nothing fetches it. But it is evicted last, and never for content that is only cached.
 //

@@ -41,7 +41,8 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 		return err
 	}
 	pins := c.gc.deps.PinState
-	cached, replaced := pins.splitReplaced(evictionQueue(s.images, pins.Cfg.KeepSeeders, c.gc.deps.Clock.Now()))
+	set := pins.wanted.Load()
+	cached, replaced := set.splitReplaced(evictionQueue(s.images, pins.Cfg.KeepSeeders, c.gc.deps.Clock.Now()))
 	inUse := func(u *storedImage) bool { return c.isInUse(s, u, before) }
 	victims := p.choose(cached, target, inUse)
 	if limit, _ := c.target(0); p.used > limit && len(replaced) > 0 && !c.forCache {
@@ -69,6 +70,7 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 		}
 		if !c.req.DryRun && slices.Contains(replaced, v) {
 			c.gc.log.Warn("evicted a replaced release for lack of space", "ref", v.name, "digest", v.root)
+			pins.recordEviction(set, v.root)
 		}
 		c.res.Images++
 		c.add(CollectedItem{

@@ -37,7 +37,9 @@ func (f *Fetches) setWanted(group wantedGroup, all []wantedFetch) {
 	}
 	var next []*fetchEntry
 	for _, job := range all {
-		jobs[job.key] = job
+		if queued[job.key] {
+			jobs[job.key] = job
+		}
 		if !job.isDone && !queued[job.key] {
 			queued[job.key], next = true, append(next, &fetchEntry{key: job.key, group: group, run: job.run})
 		}

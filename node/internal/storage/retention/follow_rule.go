@@ -49,6 +49,17 @@ func (r followRule) keepsEveryTag(repo string) bool {
 	return ok && r.isPattern() && r.keep == 0 && (tag == "" || tag == wildcard)
 }
 
+// limitIn returns how many of repo's newest tags r keeps, or 0 if their order does not matter to r.
+func (r followRule) limitIn(repo string) int {
+	switch tag, ok := r.tagIn(repo); {
+	case !ok:
+		return 0
+	case tag == "" && !r.isPattern():
+		return 1
+	}
+	return r.keep
+}
+
 // matches reports whether r covers repo:tag. The tag of a signature matches only if r spells it out.
 func (r followRule) matches(repo, tag string) bool {
 	ruleTag, ok := r.tagIn(repo)

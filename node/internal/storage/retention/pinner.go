@@ -100,10 +100,12 @@ type Pinner struct {
 	copies   copyState
 	atKeeper keeperAnswers
 	releases releaseCache
+	uploads  uploadList
 	damaged  sync.Map // the infohashes of wanted images that have lost files
 
-	wantedMu      sync.Mutex    // held during updateWanted, so that an older result never replaces a newer one
-	wantedChanged chan struct{} // wakes the loop that runs the checks
+	wantedMu      sync.Mutex         // held during updateWanted, so that an older result never replaces a newer one
+	wantedChanged chan struct{}      // wakes the loop that runs the checks
+	wantedAdded   chan []wantedImage // gives that loop the images of an upload
 }
 
 // NewPinner returns a Pinner, and loads the images that this node holds for peers.
@@ -117,6 +119,7 @@ func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
 			logs:   map[ledger.AuthorID]cachedLog{},
 		},
 		wantedChanged: make(chan struct{}, 1),
+		wantedAdded:   make(chan []wantedImage, maxUncheckedUploads),
 	}
 	return pn, errors.Join(pn.loadReplicas(), pn.loadCopies())
 }

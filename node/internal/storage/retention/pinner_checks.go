@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sort"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,6 +19,8 @@ const (
 	maxChecksPerRound, checkPause = 16, time.Second
 	// firstCountDelay is the time that other nodes get to fetch a new release before its author counts them.
 	firstCountDelay = 5 * time.Second
+	// maxUncheckedUploads limits the uploads that wait for their checks to be scheduled.
+	maxUncheckedUploads = 64
 )
 
 // A check is periodic work for one kept image or log. Missing releases are left to the queue.
@@ -29,58 +32,89 @@ type check struct {
 }
 
 type checkState struct {
+	check
+	key   string
 	due   time.Time
 	tries int
-	end   func()
 }
 
-// A checkSchedule holds the state of each check, by key.
-type checkSchedule map[string]*checkState
+// A checkSchedule holds the state of each check.
+type checkSchedule struct {
+	byKey map[string]*checkState
+	queue []*checkState // the next one is last
+}
 
-// runDue runs the checks that are due, new ones first. It returns the time until the next one, and at most limit.
-func (s checkSchedule) runDue(ctx context.Context, checks map[string]check, limit time.Duration) time.Duration {
-	for key, state := range s {
-		if _, ok := checks[key]; ok {
+// set replaces the checks. Those that stay keep their state.
+func (s *checkSchedule) set(checks map[string]check) {
+	for key, state := range s.byKey {
+		if c, ok := checks[key]; ok {
+			state.check = c
 			continue
 		}
-		delete(s, key)
+		delete(s.byKey, key)
 		if state.tries > 0 {
 			state.end()
 		}
 	}
-	var due []string
+	s.queue = slices.DeleteFunc(s.queue, func(state *checkState) bool { return s.byKey[state.key] == nil })
+	s.add(checks)
+}
+
+// add schedules those of the checks that are new.
+func (s *checkSchedule) add(checks map[string]check) {
+	now := time.Now()
 	for key, c := range checks {
-		if s[key] == nil {
-			s[key] = &checkState{end: c.end}
-			if c.delay > 0 {
-				s[key].due = time.Now().Add(c.delay)
-			}
+		if s.byKey[key] != nil {
+			continue
 		}
-		if !s[key].due.After(time.Now()) {
-			due = append(due, key)
+		state := &checkState{check: c, key: key}
+		if c.delay > 0 {
+			state.due = now.Add(c.delay)
 		}
+		s.byKey[key] = state
+		s.enqueue(state)
 	}
-	slices.SortFunc(due, func(a, b string) int { return s[a].due.Compare(s[b].due) })
+}
+
+func (s *checkSchedule) enqueue(state *checkState) {
+	i := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].due.Before(state.due) })
+	s.queue = slices.Insert(s.queue, i, state)
+}
+
+// runDue runs the checks that are due, new ones first. It returns the time until the next one, and at most limit.
+func (s *checkSchedule) runDue(ctx context.Context, limit time.Duration) time.Duration {
+	var due []*checkState
+	for _, state := range slices.Backward(s.queue) {
+		if len(due) == maxChecksPerRound || state.due.After(time.Now()) {
+			break
+		}
+		due = append(due, state)
+	}
+	s.queue = s.queue[:len(s.queue)-len(due)]
 	var g errgroup.Group
 	g.SetLimit(maxParallelChecks)
-	for _, key := range due[:min(len(due), maxChecksPerRound)] {
+	for _, state := range due {
 		g.Go(func() error {
-			wait := checks[key].run(ctx, &s[key].tries)
-			s[key].due = time.Now().Add(wait)
+			wait := state.run(ctx, &state.tries)
+			state.due = time.Now().Add(wait)
 			return nil
 		})
 	}
 	_ = g.Wait() // checks log their errors
-	for _, state := range s {
-		limit = min(limit, max(time.Until(state.due), checkPause))
+	for _, state := range due {
+		s.enqueue(state)
 	}
-	return limit
+	if len(s.queue) == 0 {
+		return limit
+	}
+	return min(limit, max(time.Until(s.queue[len(s.queue)-1].due), checkPause))
 }
 
-// checks returns a check for each wanted image, own release, pin of another registry's image and missing log.
-func (pn *Pinner) checks(ctx context.Context) map[string]check {
-	cfg, all := pn.deps.PinState.Cfg, map[string]check{}
-	for _, w := range pn.deps.PinState.wanted.Load().images {
+// imageChecks returns the checks of wanted images.
+func (pn *Pinner) imageChecks(ctx context.Context, wanted []wantedImage) map[string]check {
+	cfg, all := &pn.deps.PinState.Cfg, map[string]check{}
+	for i := range wanted {
+		w := &wanted[i]
 		isPin := w.pin != nil && !w.isReferrer
 		if isPin || pn.hasPlatforms(ctx, w.infohash, w.platforms) {
 			all["files/"+w.infohash.String()] = check{run: func(ctx context.Context, _ *int) time.Duration {
@@ -88,11 +122,17 @@ func (pn *Pinner) checks(ctx context.Context) map[string]check {
 				return cfg.CheckEvery
 			}}
 		}
-		isHere := pn.deps.Inventory.HasComplete(w.infohash.String())
+		_, isHere := pn.deps.Inventory.Complete(w.infohash)
 		if isPin || isHere && cfg.KeepSeeders > 0 && w.rule.isPattern() && !w.isReferrer {
 			all["holders/"+w.infohash.String()] = pn.holdersCheck(w.release)
 		}
 	}
+	return all
+}
+
+// checks returns a check for each wanted image, own release, pin of another registry's image and missing log.
+func (pn *Pinner) checks(ctx context.Context) map[string]check {
+	cfg, all := pn.deps.PinState.Cfg, pn.imageChecks(ctx, pn.deps.PinState.wanted.Load().images)
 	own, err := pn.ownReleases(ctx)
 	if err != nil && ctx.Err() == nil {
 		pn.log.Warn("cannot list your releases", "err", err)

@@ -36,7 +36,9 @@ func (pn *Pinner) keepWanted(ctx context.Context, queue *Fetches) {
 }
 
 func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []wantedFetch) {
-	for _, w := range wanted {
+	all = make([]wantedFetch, 0, len(wanted))
+	for i := range wanted {
+		w := &wanted[i]
 		_, isDamaged := pn.damaged.Load(w.infohash)
 		job := wantedFetch{
 			key:    w.infohash.String() + "/" + string(w.author) + "/" + w.platforms.String(),
@@ -52,7 +54,7 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 		}
 		job.run = func(ctx context.Context, report func(transfers.Progress)) error {
 			defer pn.deps.PinState.Pins.wake()
-			return run(ctx, w, report)
+			return run(ctx, *w, report)
 		}
 		all = append(all, job)
 	}

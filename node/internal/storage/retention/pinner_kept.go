@@ -31,7 +31,7 @@ type KeptImages struct {
 func (pn *Pinner) Kept(ctx context.Context) (_ map[ledger.AuthorID]KeptImages, err error) {
 	set := pn.deps.PinState.wanted.Load()
 	wanted := set.images
-	if set.authors == nil { // the node is offline, or has just started
+	if set.authors == nil || set.isStale.Load() { // the first if the node is offline, or has just started
 		wanted, err = pn.updateWanted(ctx)
 	}
 	all := map[ledger.AuthorID]KeptImages{}
@@ -54,7 +54,7 @@ func (pn *Pinner) Kept(ctx context.Context) (_ map[ledger.AuthorID]KeptImages, e
 }
 
 // KeptBytes returns the size of the files that follow rules keep, including the earlier images of moved tags. A file
-// counts once for each author who uses it, and once in total.
+// counts once for each author who uses it, and once in total. Call [Pinner.Kept] first, which updates the images.
 func (pn *Pinner) KeptBytes() (byAuthor map[ledger.AuthorID]int64, total int64) {
 	set := pn.deps.PinState.wanted.Load()
 	byAuthor = map[ledger.AuthorID]int64{}

@@ -245,7 +245,7 @@ func (pn *Pinner) pinDigest(
 }
 
 // Unpin unpins the image target, or stops following the repository or tag target. The image stays until it is evicted.
-func (pn *Pinner) Unpin(_ context.Context, target string) error {
+func (pn *Pinner) Unpin(ctx context.Context, target string) error {
 	defer pn.deps.PinState.Pins.wake()
 	match, err := pn.pinMatcher(target)
 	if err != nil {
@@ -272,7 +272,11 @@ func (pn *Pinner) Unpin(_ context.Context, target string) error {
 	if n > 0 || isFollow {
 		return nil
 	}
-	for _, w := range pn.deps.PinState.wanted.Load().images {
+	wanted, err := pn.updateWanted(ctx)
+	if err != nil {
+		return err
+	}
+	for _, w := range wanted {
 		rec := pinRecord{Digest: w.digest, Infohash: w.infohash.String(), Author: w.author, Name: w.name()}
 		if w.rule.isPattern() && match(rec) {
 			return fmt.Errorf("%w: %s has no pin of its own; it is kept because you follow %s",

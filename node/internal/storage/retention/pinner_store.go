@@ -132,6 +132,8 @@ type PinState struct {
 	Pins   pinList
 	counts *cache.LRU[metainfo.Infohash, holderCount]
 	wanted atomic.Pointer[wantedSet]
+
+	lastEvicted atomic.Pointer[evictedRelease]
 }
 
 // IsPinned reports whether the image with this root digest is pinned.
@@ -144,6 +146,7 @@ func (s *PinState) IsPinned(root digest.Digest) bool {
 func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 	state := &PinState{Cfg: cfg.withDefaults(), counts: cache.New[metainfo.Infohash, holderCount](maxCounts)}
 	state.wanted.Store(&wantedSet{})
+	state.lastEvicted.Store(&evictedRelease{})
 	p := &state.Pins
 	p.Changed, p.named = make(chan struct{}, 1), map[string]int{}
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}

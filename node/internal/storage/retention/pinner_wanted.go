@@ -2,9 +2,10 @@ package retention
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/opencontainers/go-digest"
 
@@ -12,20 +13,25 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A wantedSet is the last result of wantedImages for all authors. It is never changed.
+// A wantedSet is the last result of wantedImages for all authors. Only uploaded and isStale change.
 type wantedSet struct {
 	images   []wantedImage
 	replaced []wantedImage // oldest first
 	authors  map[ledger.AuthorID]bool
 	// kept has the images that are safe from eviction without a pin of their own, with the keys of their rules.
 	kept map[metainfo.Infohash][]string
+
+	uploaded sync.Map    // the infohashes that keepUpload has protected since
+	isStale  atomic.Bool // a signer has appended to a log since
 }
 
 // keptBy reports whether a follow rule keeps an image, or a pin keeps it as a referrer. It also returns those rules.
 func (s *PinState) keptBy(infohash string) (rules []string, ok bool) {
 	ih, err := metainfo.ParseInfohash(infohash)
-	rules, ok = s.wanted.Load().kept[ih]
-	return rules, ok && err == nil
+	set := s.wanted.Load()
+	rules, ok = set.kept[ih]
+	_, isUploaded := set.uploaded.Load(ih)
+	return rules, (ok || isUploaded) && err == nil
 }
 
 func (s *PinState) isKept(infohash string) bool {
@@ -57,7 +63,7 @@ func (pn *Pinner) updateWanted(ctx context.Context) ([]wantedImage, error) {
 		switch rules := set.kept[w.infohash]; {
 		case w.rule.key != "":
 			set.kept[w.infohash] = append(rules, w.rule.key)
-		case w.pin != nil && w.isReferrer:
+		case w.needsNoPin():
 			set.kept[w.infohash] = rules
 		}
 	}
@@ -92,6 +98,11 @@ func (pn *Pinner) reasonsByAuthor() (map[ledger.AuthorID]wantedFacts, error) {
 
 // completeFacts adds the author's log and the state of the disk to f.
 func (pn *Pinner) completeFacts(ctx context.Context, author ledger.AuthorID, f wantedFacts) (_ wantedFacts, err error) {
+	f.releases, err = pn.releases.of(ctx, author)
+	return pn.withDiskState(ctx, f), err
+}
+
+func (pn *Pinner) withDiskState(ctx context.Context, f wantedFacts) wantedFacts {
 	f.isHere = func(r release, p platforms) bool { return pn.hasPlatforms(ctx, r.infohash, p) }
 	f.isRemoved = func(r release) bool { return pn.deps.LocalImages.IsRemoved(r.infohash.String()) }
 	f.blobsOf = func(r release) (all []digest.Digest) {
@@ -102,46 +113,28 @@ func (pn *Pinner) completeFacts(ctx context.Context, author ledger.AuthorID, f w
 		}
 		return all
 	}
-	f.releases, err = pn.releases.of(ctx, author)
-	f.lost = map[metainfo.Infohash]bool{}
-	for _, r := range f.releases {
-		if pn.deps.Inventory.IsLost(r.infohash) {
-			f.lost[r.infohash] = true
+	f.isLost = func(r release) bool { return pn.deps.Inventory.IsLost(r.infohash) }
+	f.imagesWith = func(blob digest.Digest) (roots []digest.Digest) {
+		for _, ih := range pn.deps.Inventory.WithBlob(blob) {
+			if hold, ok := pn.deps.Inventory.Get(ih); ok {
+				roots = append(roots, hold.Record.Root.Digest)
+			}
 		}
+		return roots
 	}
-	return f, err
+	return f
 }
 
-// WouldKeep reports whether a follow rule would keep all platforms of the last of names, if author released one image
-// under all of them now. A name is REPO:TAG. The tag of a signature is kept if its subject is kept already. displaced
-// has the other names whose images would no longer be kept.
-func (pn *Pinner) WouldKeep(
-	ctx context.Context, author ledger.AuthorID, names ...string,
-) (isKept bool, displaced []string, err error) {
-	reasons, err := pn.reasonsByAuthor()
-	if err != nil {
-		return false, nil, err
-	}
-	f, err := pn.completeFacts(ctx, author, reasons[author])
-	if err != nil {
-		return false, nil, err
-	}
-	isKept, displaced = forecast(f, names...)
-	return isKept, displaced, nil
-}
-
-// KeepNow protects the author's wanted images from eviction, also by a collection that is running. It need not save
-// anything, because each collection starts by computing them from the rules and the log.
-func (pn *Pinner) KeepNow(ctx context.Context, author ledger.AuthorID) error {
-	if _, err := pn.updateWanted(ctx); err != nil {
-		return fmt.Errorf("keeping the images of %s: %w", author, err)
-	}
-	pn.deps.PinState.Pins.wake()
-	return nil
-}
-
-// OnEntries schedules an update of the wanted images if the new log entries may change them.
+// OnEntries schedules an update of the wanted images if the new log entries may change them. It leaves the releases of
+// uploaded images to [Pinner.Expect].
 func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
+	needsUpdate := func(e *ledger.Entry) bool {
+		_, isAttest := e.Statement.(*ledger.Attest)
+		return e.Author == pn.deps.Me || !isAttest && !pn.uploads.has(e)
+	}
+	if !slices.ContainsFunc(entries, needsUpdate) {
+		return
+	}
 	// During an update, the set may lack the author of a new rule.
 	if !pn.wantedMu.TryLock() {
 		pn.deps.PinState.Pins.wake()

@@ -23,6 +23,7 @@ type releaseCache struct {
 
 type cachedLog struct {
 	releases []release
+	index    *releaseIndex // nil until withIndex needs it
 	size     uint64
 	lastLeaf string // shows whether the history was replaced
 	expires  time.Time
@@ -37,26 +38,59 @@ func (c *releaseCache) of(ctx context.Context, author ledger.AuthorID) ([]releas
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	log, err := c.update(ctx, author, !time.Now().Before(c.logs[author].expires))
+	return log.releases, err
+}
+
+// withIndex calls read with the index of the author's releases. It leaves their expiry to the periodic calls of
+// [releaseCache.of], so that a publish does not read the whole log.
+func (c *releaseCache) withIndex(ctx context.Context, author ledger.AuthorID, read func(*releaseIndex)) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	log, err := c.update(ctx, author, false)
+	if err != nil {
+		return err
+	}
+	if log.index == nil {
+		log.index = newReleaseIndex()
+		log.index.update(log.releases)
+		c.logs[author] = log
+	}
+	read(log.index)
+	return nil
+}
+
+// update caches and returns the author's releases. The caller holds mu.
+func (c *releaseCache) update(ctx context.Context, author ledger.AuthorID, isExpired bool) (cachedLog, error) {
 	head, err := c.ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
-		return nil, nil
+		return cachedLog{}, nil
 	}
 	if err != nil {
-		return nil, err
+		return cachedLog{}, err
 	}
 	log, err := c.logs[author], errLogChanged
-	if time.Now().Before(log.expires) && log.size <= head.Size {
+	if !isExpired && log.size > 0 && log.size <= head.Size {
 		log, err = c.extend(ctx, author, log)
 	}
 	if errors.Is(err, errLogChanged) {
-		maps.DeleteFunc(c.logs, func(_ ledger.AuthorID, l cachedLog) bool { return time.Now().After(l.expires) })
-		log, err = c.extend(ctx, author, cachedLog{expires: time.Now().Add(c.ttl)})
+		fresh := cachedLog{releases: make([]release, 0, cap(log.releases)), expires: time.Now().Add(c.ttl)}
+		if log.index != nil {
+			fresh.index = newReleaseIndex()
+		}
+		maps.DeleteFunc(c.logs, func(a ledger.AuthorID, l cachedLog) bool {
+			return a == author || time.Since(l.expires) > c.ttl
+		})
+		log, err = c.extend(ctx, author, fresh)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading the releases of %s: %w", author, err)
+		return cachedLog{}, fmt.Errorf("reading the releases of %s: %w", author, err)
+	}
+	if log.index != nil {
+		log.index.update(log.releases)
 	}
 	c.logs[author] = log
-	return log.releases, nil
+	return log, nil
 }
 
 // extend adds the entries that log lacks. It returns errLogChanged if those that it has may have lost their validity.

@@ -2,7 +2,10 @@ package retention
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -20,7 +23,7 @@ func replacedImages(f wantedFacts, wanted []wantedImage) (replaced []wantedImage
 	for _, r := range slices.Backward(f.releases) { // an image is as old as its last release
 		i := slices.IndexFunc(f.rules, func(rule followRule) bool {
 			return !r.revoked && !seen[r.infohash] && rule.isPattern() && rule.keep == 0 && rule.matches(r.repo, r.tag) &&
-				(f.isHere(r, rule.platforms) || f.lost[r.infohash])
+				(f.isHere(r, rule.platforms) || f.isLost(r))
 		})
 		if i < 0 {
 			continue
@@ -46,27 +49,37 @@ func replacedImages(f wantedFacts, wanted []wantedImage) (replaced []wantedImage
 // WatchReplaced returns a function that names the author's replaced releases which have been evicted since this call,
 // as REPO:TAG@DIGEST.
 func (pn *Pinner) WatchReplaced(author ledger.AuthorID) (evicted func() []string) {
-	isGone := func(w wantedImage) bool {
-		_, ok := pn.deps.Inventory.Get(w.infohash)
-		return !ok
-	}
-	watched := slices.DeleteFunc(slices.Clone(pn.deps.PinState.wanted.Load().replaced), func(w wantedImage) bool {
-		return w.author != author || w.isReferrer || isGone(w)
-	})
+	last := pn.deps.PinState.lastEvicted.Load()
 	return func() (names []string) {
-		for _, w := range watched {
-			if isGone(w) {
-				names = append(names, w.name()+"@"+w.digest.String())
+		for e := last.next.Load(); e != nil; e = e.next.Load() {
+			if _, isBack := pn.deps.Inventory.Get(e.infohash); e.author == author && !isBack {
+				names = append(names, e.name()+"@"+e.digest.String())
 			}
 		}
 		return names
 	}
 }
 
+// An evictedRelease is an element of the list of evicted replaced releases. Only watchers hold on to its earlier part.
+type evictedRelease struct {
+	release
+	next atomic.Pointer[evictedRelease]
+}
+
+// recordEviction tells the watchers that an image of set.replaced was evicted.
+func (s *PinState) recordEviction(set *wantedSet, root digest.Digest) {
+	for _, w := range set.replaced {
+		if w.digest == root && !w.isReferrer {
+			e := &evictedRelease{release: w.release}
+			s.lastEvicted.Swap(e).next.Store(e)
+		}
+	}
+}
+
 // splitReplaced separates the replaced releases in queue from the other images, and sorts them oldest first.
-func (s *PinState) splitReplaced(queue []*storedImage) (others, replaced []*storedImage) {
+func (s *wantedSet) splitReplaced(queue []*storedImage) (others, replaced []*storedImage) {
 	position := map[string]int{}
-	for i, w := range s.wanted.Load().replaced {
+	for i, w := range s.replaced {
 		position[w.infohash.String()] = i
 	}
 	for _, u := range queue {

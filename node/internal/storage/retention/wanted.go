@@ -25,18 +25,22 @@ type release struct {
 
 func (r release) name() string { return r.repo + ":" + r.tag }
 
+type repoTag struct{ repo, tag string }
+
+func (r release) repoTag() repoTag { return repoTag{r.repo, r.tag} }
+
 // wantedFacts are the input of wantedImages, for one author.
 type wantedFacts struct {
-	lost map[metainfo.Infohash]bool // images that were complete, and have lost a file
-
-	releases []release // the author's log, oldest first
+	releases []release // the author's log or an excerpt, oldest first
 	rules    []followRule
 	named    []wantedImage // pins and replicas, which name their image themselves
 	lendable int64         // bytes left of the space lent to peers
 
-	isHere    func(release, platforms) bool
-	isRemoved func(release) bool            // by the user
-	blobsOf   func(release) []digest.Digest // nil until the image is here
+	isHere     func(release, platforms) bool
+	isRemoved  func(release) bool                       // by the user
+	blobsOf    func(release) []digest.Digest            // nil until the image is here
+	isLost     func(release) bool                       // it was complete, and has lost a file
+	imagesWith func(blob digest.Digest) []digest.Digest // the inverse of blobsOf
 }
 
 // A wantedImage is an image that the node should have, for one reason. An image may be wanted several times.
@@ -51,6 +55,9 @@ type wantedImage struct {
 
 	isReferrer bool // the reason applies to its subject
 }
+
+// needsNoPin reports whether w is safe from eviction without a pin of its own.
+func (w wantedImage) needsNoPin() bool { return w.rule.key != "" || w.pin != nil && w.isReferrer }
 
 // wantedImages returns the images that the pins, follow rules and replicas of one author name, and their referrers.
 func wantedImages(f wantedFacts) []wantedImage {
@@ -70,12 +77,12 @@ type tagHistory []release
 
 // tagHistories returns the tags whose current release is not revoked. The one that was released last comes first.
 func tagHistories(releases []release) (tags []tagHistory) {
-	position := map[string]int{}
-	for _, r := range slices.Backward(releases) {
-		if i, ok := position[r.name()]; ok {
+	position := map[repoTag]int{}
+	for n, r := range slices.Backward(releases) {
+		if i, ok := position[r.repoTag()]; ok {
 			tags[i] = append(tags[i], r)
 		} else {
-			position[r.name()], tags = len(tags), append(tags, tagHistory{r})
+			position[r.repoTag()], tags = len(tags), append(tags, slices.Clip(releases[n:n+1]))
 		}
 	}
 	return slices.DeleteFunc(tags, func(h tagHistory) bool { return h[0].revoked })

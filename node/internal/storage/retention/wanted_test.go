@@ -13,11 +13,13 @@ import (
 // factsOf parses a log and rules. A release is REPO:TAG=IMAGE with a one-letter image, and the tag @a is the signature
 // of image a. Image A is a platform of a. Suffixes: ? missing, ! revoked, - removed, p pinned, l lent.
 func factsOf(log, rules string, keep int) wantedFacts {
-	marks := map[metainfo.Infohash]string{}
+	marks, parents := map[metainfo.Infohash]string{}, map[digest.Digest][]digest.Digest{}
 	f := wantedFacts{
-		lendable:  1,
-		isHere:    func(r release, _ platforms) bool { return !strings.ContainsAny(marks[r.infohash], "?-") },
-		isRemoved: func(r release) bool { return marks[r.infohash] == "-" },
+		lendable:   1,
+		isHere:     func(r release, _ platforms) bool { return !strings.ContainsAny(marks[r.infohash], "?-") },
+		isRemoved:  func(r release) bool { return marks[r.infohash] == "-" },
+		isLost:     func(release) bool { return false },
+		imagesWith: func(d digest.Digest) []digest.Digest { return parents[d] },
 		blobsOf: func(r release) []digest.Digest {
 			return []digest.Digest{digest.FromString(strings.ToUpper(string(r.infohash[:1])))}
 		},
@@ -28,6 +30,7 @@ func factsOf(log, rules string, keep int) wantedFacts {
 		r.repo, r.tag = splitName(name)
 		marks[r.infohash], r.revoked = img[1:], img[1:] == "!"
 		f.releases = append(f.releases, r)
+		parents[f.blobsOf(r)[0]] = []digest.Digest{r.digest}
 		switch img[1:] {
 		case "p":
 			f.named = append(f.named, wantedImage{release: r, pin: &pinRecord{}})

@@ -1,0 +1,171 @@
+package retention
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// A releaseIndex finds releases in one author's log. Its maps hold positions in releases, oldest first.
+type releaseIndex struct {
+	releases  []release
+	byTag     map[repoTag][]int
+	byDigest  map[digest.Digest][]int
+	bySubject map[string][]int // referrers, by the [image.ReferrersTag] of their subject
+	byRepo    map[string][]int // all other releases
+}
+
+func newReleaseIndex() *releaseIndex {
+	return &releaseIndex{
+		byTag:     map[repoTag][]int{},
+		byDigest:  map[digest.Digest][]int{},
+		bySubject: map[string][]int{},
+		byRepo:    map[string][]int{},
+	}
+}
+
+// update adds the new releases of a log that has only grown.
+func (x *releaseIndex) update(releases []release) {
+	for i := len(x.releases); i < len(releases); i++ {
+		r := releases[i]
+		x.byTag[r.repoTag()] = append(x.byTag[r.repoTag()], i)
+		x.byDigest[r.digest] = append(x.byDigest[r.digest], i)
+		if subject, _, _ := strings.Cut(r.tag, "."); image.IsBesideTag(r.tag) {
+			x.bySubject[subject] = append(x.bySubject[subject], i)
+		} else {
+			x.byRepo[r.repo] = append(x.byRepo[r.repo], i)
+		}
+	}
+	x.releases = releases
+}
+
+// An excerpt is the part of a log that decides whether a few images are kept. For those images, wantedImages and
+// replacedImages give the same result as with the whole log. For others they may not.
+type excerpt struct {
+	log       *releaseIndex
+	facts     wantedFacts
+	images    map[digest.Digest]bool // the images that it decides
+	positions map[int]bool
+	ranked    map[string][]int // the results of addRepo
+	isWhole   bool
+}
+
+func newExcerpt(log *releaseIndex, f wantedFacts) *excerpt {
+	return &excerpt{
+		log:       log,
+		facts:     f,
+		images:    map[digest.Digest]bool{},
+		positions: map[int]bool{},
+		ranked:    map[string][]int{},
+	}
+}
+
+// releases returns the excerpt, oldest first.
+func (e *excerpt) releases() (all []release) {
+	if e.isWhole {
+		return e.log.releases
+	}
+	for _, i := range slices.Sorted(maps.Keys(e.positions)) {
+		all = append(all, e.log.releases[i])
+	}
+	return all
+}
+
+// addForecast adds what forecast needs for a release of names: their subjects, and the images that they may displace.
+func (e *excerpt) addForecast(names []string) {
+	for _, name := range names {
+		repo, tag, _ := strings.Cut(name, ":")
+		e.addSubject(tag)
+		for _, i := range e.addRepo(repo) {
+			e.addImage(e.log.releases[i].digest)
+		}
+	}
+}
+
+// addWithReferrers adds the images roots, their referrers, and those of the referrers in turn.
+func (e *excerpt) addWithReferrers(roots []digest.Digest) {
+	seen := map[digest.Digest]bool{}
+	for queue := slices.Clone(roots); len(queue) > 0; queue = queue[1:] {
+		d := queue[0]
+		if seen[d] {
+			continue
+		}
+		seen[d] = true
+		e.addImage(d)
+		for _, i := range e.log.byDigest[d] {
+			queue = append(queue, e.facts.blobsOf(e.log.releases[i])...)
+		}
+		for _, i := range e.log.bySubject[image.ReferrersTag(d)] {
+			queue = append(queue, e.log.releases[i].digest)
+		}
+	}
+}
+
+// addImage adds all releases of the image d, and whatever decides whether they are kept.
+func (e *excerpt) addImage(d digest.Digest) {
+	if e.images[d] {
+		return
+	}
+	e.images[d] = true
+	for _, i := range e.log.byDigest[d] {
+		r := e.log.releases[i]
+		e.positions[i] = true
+		e.addTag(r.repoTag())
+		e.addRepo(r.repo)
+		e.addSubject(r.tag)
+	}
+}
+
+// addSubject adds the image that a referrer's tag names, and those that have it as a platform.
+func (e *excerpt) addSubject(tag string) {
+	if !image.IsBesideTag(tag) {
+		return
+	}
+	name, _, _ := strings.Cut(tag, ".")
+	subject := digest.Digest(strings.Replace(name, "-", ":", 1))
+	e.isWhole = e.isWhole || subject.Algorithm() != digest.SHA256 // the tag has only a part of a longer digest
+	for _, d := range append(e.facts.imagesWith(subject), subject) {
+		e.addImage(d)
+	}
+}
+
+// addTag adds and returns the releases of a tag, back to the newest that is valid and complete.
+func (e *excerpt) addTag(name repoTag) (added []int) {
+	for _, i := range slices.Backward(e.log.byTag[name]) {
+		e.positions[i], added = true, append(added, i)
+		if e.isUsable(e.log.releases[i]) {
+			break
+		}
+	}
+	return added
+}
+
+func (e *excerpt) isUsable(r release) bool { return !r.revoked && e.facts.isHere(r, nil) }
+
+// addRepo adds and returns the releases that count towards the limits of rules in repo.
+func (e *excerpt) addRepo(repo string) []int {
+	ranked, isAdded := e.ranked[repo]
+	all := e.log.byRepo[repo]
+	if isAdded || len(all) == 0 {
+		return ranked
+	}
+	e.addTag(e.log.releases[all[len(all)-1]].repoTag()) // shows that repo has images
+	for _, rule := range e.facts.rules {
+		for n, left := len(all)-1, rule.limitIn(repo); n >= 0 && left > 0; n-- {
+			r := e.log.releases[all[n]]
+			if history := e.log.byTag[r.repoTag()]; history[len(history)-1] != all[n] || !rule.matches(repo, r.tag) {
+				continue
+			}
+			ranked = append(ranked, e.addTag(r.repoTag())...)
+			if e.isUsable(r) && r.tag != image.DefaultTag {
+				left--
+			}
+		}
+	}
+	e.ranked[repo] = ranked
+	return ranked
+}

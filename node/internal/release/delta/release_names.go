@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -49,6 +50,11 @@ type authorNames struct {
 }
 
 type releaseName struct{ repo, tag string }
+
+// nameOf copies the strings of r, which would keep the whole entry in memory.
+func nameOf(r *ledger.Release) releaseName {
+	return releaseName{strings.Clone(r.Repo), strings.Clone(r.Tag)}
+}
 
 const (
 	// maxNewEntries limits the new log entries that are read to update the cache of local images' repositories and tags.
@@ -119,8 +125,8 @@ func (u *Updater) addNewReleases(ctx context.Context, k *authorNames) error {
 			if err != nil {
 				return err
 			}
-			k.byInfohash[r.Infohash] = append(names, releaseName{r.Repo, r.Tag}) // may not be indexed yet
-			ih, _ := metainfo.ParseInfohash(r.Infohash)                          // the ledger has checked it
+			k.byInfohash[strings.Clone(r.Infohash)] = append(names, nameOf(r)) // may not be indexed yet
+			ih, _ := metainfo.ParseInfohash(r.Infohash)                        // the ledger has checked it
 			if hold, ok := u.deps.Inventory.Get(ih); ok {
 				k.put(hold)
 			}
@@ -161,7 +167,7 @@ func (u *Updater) namesOf(
 		}
 		err := u.deps.Ledger.EntriesOf(ctx, author, at.Index, func(e *ledger.Entry) error {
 			if e.Release != nil {
-				names = append(names, releaseName{e.Release.Repo, e.Release.Tag})
+				names = append(names, nameOf(e.Release))
 			}
 			return enough
 		})

@@ -53,8 +53,11 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 			_, job.isDone = pn.deps.PinState.Pins.followedPin(w.rule.key, w.digest)
 		}
 		job.run = func(ctx context.Context, report func(transfers.Progress)) error {
-			defer pn.deps.PinState.Pins.wake()
-			return run(ctx, *w, report)
+			err := run(ctx, *w, report)
+			if err == nil || !w.rule.isPattern() { // each job that connects makes a keeper retry its missing images
+				pn.deps.PinState.Pins.wake()
+			}
+			return err
 		}
 		all = append(all, job)
 	}

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -129,11 +132,11 @@ func (c *releaseCache) releaseIn(e *ledger.Entry) (release, error) {
 			standing.Revoked = "" // the log is frozen, and a recovery may restore this release
 		}
 	}
-	return release{
+	return release{ // copies, because the strings of e would keep the whole entry in memory
 		author:   e.Author,
-		repo:     e.Release.Repo,
-		tag:      e.Release.Tag,
-		digest:   e.Release.Image.Digest,
+		repo:     strings.Clone(e.Release.Repo),
+		tag:      strings.Clone(e.Release.Tag),
+		digest:   digest.Digest(strings.Clone(e.Release.Image.Digest.String())),
 		infohash: ih,
 		size:     e.Release.Size,
 		created:  e.Release.Created,

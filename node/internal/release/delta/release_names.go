@@ -104,8 +104,11 @@ func (u *Updater) addNewImages(ctx context.Context, k *authorNames) (failed erro
 	k.version = version
 	slices.SortFunc(added, func(a, b *seed.LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
 	for _, hold := range added {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		if _, ok := k.byInfohash[hold.Record.Infohash]; !ok {
-			names, err := u.namesOf(ctx, hold.Record.Infohash, k.author)
+			names, err := u.namesOf(hold.Record.Infohash, k.author)
 			if err != nil {
 				failed = err
 				continue
@@ -121,7 +124,7 @@ func (u *Updater) addNewImages(ctx context.Context, k *authorNames) (failed erro
 func (u *Updater) addNewReleases(ctx context.Context, k *authorNames) error {
 	return u.deps.Ledger.EntriesOf(ctx, k.author, k.size, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil {
-			names, err := u.namesOf(ctx, r.Infohash, k.author)
+			names, err := u.namesOf(r.Infohash, k.author)
 			if err != nil {
 				return err
 			}
@@ -153,26 +156,28 @@ func (k *authorNames) put(hold *seed.LocalImage) {
 }
 
 // namesOf returns the repositories and tags under which author released an image.
-func (u *Updater) namesOf(
-	ctx context.Context, infohash string, author ledger.AuthorID,
-) (names []releaseName, err error) {
+func (u *Updater) namesOf(infohash string, author ledger.AuthorID) (names []releaseName, _ error) {
 	places, err := u.deps.Store.ReleasesOf(infohash)
 	if err != nil {
 		return nil, err
 	}
-	enough := errors.New("enough")
 	for _, at := range places {
 		if at.Author != author {
 			continue
 		}
-		err := u.deps.Ledger.EntriesOf(ctx, author, at.Index, func(e *ledger.Entry) error {
-			if e.Release != nil {
-				names = append(names, nameOf(e.Release))
-			}
-			return enough
-		})
-		if err != nil && !errors.Is(err, enough) {
+		leaves, err := u.deps.Ledger.Leaves(author, at.Index, at.Index+1)
+		if errors.Is(err, ledger.ErrNotFound) {
+			continue // the entry belongs to an abandoned history
+		}
+		if err != nil {
 			return nil, err
+		}
+		e, err := ledger.DecodeEntry(author, at.Index, leaves[0])
+		if err != nil {
+			return nil, err
+		}
+		if e.Release != nil {
+			names = append(names, nameOf(e.Release))
 		}
 	}
 	return names, nil

@@ -88,11 +88,13 @@ func TestExcerptDecidesLikeWholeLog(t *testing.T) {
 			names = append(names, repo+":"+tag)
 		}
 		part, _ := excerptOf(whole, func(e *excerpt) { e.addForecast(names) })
-		expect(t, fmt.Sprint("forecast ", seed), fmt.Sprint(forecast(part, names...)), fmt.Sprint(forecast(whole, names...)))
+		expect(t, fmt.Sprint("forecast ", seed),
+			fmt.Sprint(forecast(part, names...)), fmt.Sprint(forecast(whole, names...)))
 
 		last, before := whole.releases[len(whole.releases)-1], whole
 		part, decided := excerptOf(whole, func(e *excerpt) { e.addWithReferrers([]digest.Digest{last.digest}) })
-		expect(t, fmt.Sprint("kept ", seed), describeKept(keptAmong(part, decided)), describeKept(keptAmong(whole, decided)))
+		expect(t, fmt.Sprint("kept ", seed),
+			describeKept(keptAmong(part, decided)), describeKept(keptAmong(whole, decided)))
 		if last.revoked || !whole.isHere(last, nil) {
 			continue // it is no upload
 		}

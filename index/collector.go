@@ -1,11 +1,8 @@
 package index
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
-
-	"github.com/dockchains/dockchain/internal/tags"
 )
 
 // candidate is a matching document with its sort keys.
@@ -39,9 +36,27 @@ type topCollector struct {
 	top  []candidate
 	full bool // top[:size] is sorted, so a candidate must beat the last of these
 	err  error
+
+	compared [repoSlots]repoOrder // caches compareRepos
+	added    [repoSlots]repoRank  // recent candidates of a grouped search
+}
+
+// repoRank is a candidate without its document.
+type repoRank struct {
+	repo     repoHash
+	sortBits uint16
+	score    float64
+	tie      uint64
 }
 
 func (t *topCollector) add(c *candidate) {
+	if t.grouped { // most tags of a repository rank the same
+		last, rank := &t.added[c.repo.slot()], repoRank{c.repo, c.sortBits, c.score, c.tie}
+		if *last == rank {
+			return
+		}
+		*last = rank
+	}
 	if t.full && t.compare(c, &t.top[t.size-1]) > 0 || t.exclude[c.key(t.grouped)] {
 		return
 	}
@@ -78,25 +93,30 @@ func (t *topCollector) compare(a, b *candidate) int {
 		return cmp.Compare(b.score, a.score)
 	case a.tie != b.tie:
 		return cmp.Compare(a.tie, b.tie)
-	case t.grouped && a.repo == b.repo:
+	case a.repo != b.repo:
+		return t.compareRepos(a, b)
+	case t.grouped:
 		return 0
 	}
-	idA, errA := a.doc.id()
-	idB, errB := b.doc.id()
-	t.err = cmp.Or(t.err, errA, errB)
-	if a.repo != b.repo {
-		return bytes.Compare(idA, idB)
+	order, err := compareTags(a.doc, b.doc)
+	if err != nil {
+		t.err = err
 	}
-	if order := tags.Compare(tagOf(idB), tagOf(idA)); order != 0 {
-		return order
-	}
-	if _, isShared := sharedNameOf(idA); isShared {
-		return bytes.Compare(idA, idB)
-	}
-	indexA, errA := a.doc.logIndex()
-	indexB, errB := b.doc.logIndex()
-	t.err = cmp.Or(t.err, errA, errB)
-	return cmp.Or(cmp.Compare(indexB, indexA), bytes.Compare(idA, idB))
+	return order
 }
 
-func tagOf(id []byte) string { return string(id[bytes.LastIndexByte(id, ':')+1:]) }
+// repoOrder is the result of comparing the names of two repositories.
+type repoOrder struct {
+	a, b  repoHash
+	order int
+}
+
+// compareRepos orders candidates of different repositories by name.
+func (t *topCollector) compareRepos(a, b *candidate) int {
+	last := &t.compared[(a.repo + b.repo>>1).slot()]
+	if last.a != a.repo || last.b != b.repo {
+		order, err := compareIDs(a.doc, b.doc)
+		*last, t.err = repoOrder{a.repo, b.repo, order}, cmp.Or(t.err, err)
+	}
+	return last.order
+}

@@ -1,10 +1,6 @@
 package index
 
-import (
-	"context"
-
-	"github.com/dockchains/dockchain/internal/tags"
-)
+import "context"
 
 // repoSlots is the size of the small tables that save most documents a map lookup, which would be the main cost of
 // grouping.
@@ -46,24 +42,20 @@ func (r *reader) countTags(ctx context.Context, set docSet) (map[repoHash]int, e
 // pickTags points each result at its repository's best tag in set. The tags of shared images have no common
 // log that would order them, so it only lists them for Index.pickSharedTags.
 func (r *reader) pickTags(ctx context.Context, set docSet, results []*result) error {
-	byRepo := make(map[repoHash]*result, len(results))
-	var wanted [repoSlots]bool
+	var bySlot [repoSlots][]*result
 	for _, res := range results {
-		wanted[res.repo.slot()] = true
-		byRepo[res.repo] = res
+		bySlot[res.repo.slot()] = append(bySlot[res.repo.slot()], res)
 	}
 	return r.scan(ctx, set, func(s *segmentReader, ranks *segmentRanks, docs []uint32) error {
 		for _, doc := range docs {
-			if !wanted[ranks.repos[doc].slot()] {
-				continue
-			}
-			res := byRepo[ranks.repos[doc]]
-			// A stranger's tag must not take the rank that a preferred author's tag has earned.
-			if res == nil || ranks.sortBits[doc]&byPreferred != res.sortBits&byPreferred {
-				continue
-			}
-			if err := res.consider(docAddress{s, doc}); err != nil {
-				return err
+			for _, res := range bySlot[ranks.repos[doc].slot()] {
+				// A stranger's tag must not take the rank that a preferred author's tag has earned.
+				if res.repo != ranks.repos[doc] || ranks.sortBits[doc]&byPreferred != res.sortBits&byPreferred {
+					continue
+				}
+				if err := res.consider(docAddress{s, doc}); err != nil {
+					return err
+				}
 			}
 		}
 		return nil
@@ -72,24 +64,19 @@ func (r *reader) pickTags(ctx context.Context, set docSet, results []*result) er
 
 // consider offers doc, a tag of the result's repository, as the one to show.
 func (res *result) consider(doc docAddress) error {
-	id, err := doc.id()
+	key, err := doc.tagKey()
 	if err != nil {
 		return err
 	}
-	if name, shared := sharedNameOf(id); shared {
+	if key.isShared {
+		id, err := doc.id()
+		name, _ := sharedNameOf(id)
 		res.sharedNames = append(res.sharedNames, name)
-		return nil
+		return err
 	}
-	tag, order := tagOf(id), 1
-	if res.hit.Tag != "" {
-		order = tags.Compare(tag, res.hit.Tag)
-	}
+	order, err := compareTags(doc, res.doc)
 	if order < 0 {
-		return nil
-	}
-	n, err := doc.logIndex()
-	if order > 0 || n >= res.hit.Index {
-		res.doc, res.hit.Tag, res.hit.Index = doc, tag, n
+		res.doc = doc
 	}
 	return err
 }

@@ -55,3 +55,33 @@ func BenchmarkSearchLarge(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkSearchManyTags searches one author's ten repositories.
+func BenchmarkSearchManyTags(b *testing.B) {
+	for _, releases := range []int{1000, 100_000} {
+		x := openAt(b, filepath.Join(b.TempDir(), "index"))
+		var log []*ledger.Entry
+		for n := range releases / 4 {
+			for _, tag := range []string{fmt.Sprint("sha-", n), fmt.Sprint("v1.", n), "main", "latest"} {
+				log = append(log, entry("alice", uint64(len(log)), fmt.Sprint("app", n%10), tag, titled("Shop", "")))
+			}
+		}
+		apply(b, x, log...)
+		b.Run(fmt.Sprintf("%d/first", releases), func(b *testing.B) {
+			for b.Loop() {
+				x.ranks.Load().reset()
+				find(b, x, Query{Text: "app3"})
+			}
+		})
+		for _, group := range []bool{false, true} {
+			for _, text := range []string{"app", "app3", "shop"} {
+				b.Run(fmt.Sprintf("%d/group=%t/%s", releases, group, text), func(b *testing.B) {
+					find(b, x, Query{Text: text, Group: group}) // loads the sort keys
+					for b.Loop() {
+						find(b, x, Query{Text: text, Group: group})
+					}
+				})
+			}
+		}
+	}
+}

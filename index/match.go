@@ -159,6 +159,7 @@ func (r *reader) scan(ctx context.Context, set docSet, visit func(*segmentReader
 		if err != nil {
 			return err
 		}
+		s.ranks = ranks
 		docs := set[i].ManyIterator()
 		for n := docs.NextMany(batch); n > 0; n = docs.NextMany(batch) {
 			if err := ctx.Err(); err != nil {

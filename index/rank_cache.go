@@ -5,6 +5,7 @@ import (
 	"crypto/cipher"
 	"hash/maphash"
 	"sync"
+	"sync/atomic"
 
 	"github.com/blevesearch/bleve/v2/index/scorch"
 )
@@ -22,6 +23,7 @@ type rankCache struct {
 type segmentRanks struct {
 	sortBits       []uint16 // packed ranking key; higher ranks first
 	preferredNames []spelling
+	tags           []atomic.Pointer[tagKey] // nil until compared
 
 	mu         sync.Mutex // held by load, which writes each element once; loaded elements can be read without it
 	tiebreaker tiebreaker
@@ -65,6 +67,7 @@ func (r *rankCache) reset() {
 func (r *rankCache) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
 	made := &segmentRanks{
 		sortBits:   make([]uint16, s.FullSize()),
+		tags:       make([]atomic.Pointer[tagKey], s.FullSize()),
 		tiebreaker: tiebreaker{cipher: r.cipher},
 		ties:       make([]uint64, s.FullSize()),
 		repos:      make([]repoHash, s.FullSize()),

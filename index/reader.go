@@ -38,7 +38,11 @@ func (index *Index) view(f func(*reader) error) error {
 		defer snapshot.Close()
 		r := &reader{snapshot: snapshot, ranks: index.ranks.Load(), typos: map[fieldTerm][]string{}}
 		for _, s := range snapshot.Segments() {
-			r.segments = append(r.segments, &segmentReader{s, map[string]segmentapi.TermDictionary{}, map[fieldTerm]*roaring.Bitmap{}})
+			r.segments = append(r.segments, &segmentReader{
+				SegmentSnapshot: s,
+				dictionaries:    map[string]segmentapi.TermDictionary{},
+				terms:           map[fieldTerm]*roaring.Bitmap{},
+			})
 		}
 		return f(r)
 	})
@@ -61,6 +65,7 @@ type segmentReader struct {
 	*scorch.SegmentSnapshot
 	dictionaries map[string]segmentapi.TermDictionary // by field; opened on first use
 	terms        map[fieldTerm]*roaring.Bitmap        // caches withTerm
+	ranks        *segmentRanks                        // set by reader.scan
 }
 
 // postings returns the documents that have a term and are not deleted.

@@ -5,6 +5,7 @@
 package tags
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
@@ -73,25 +74,24 @@ func isPrerelease(suffix string) bool {
 // best tag is latest, then the highest stable version, plain before its variants, then the highest prerelease.
 // Variants of one version are equal, and so are tags that are not versions.
 func Compare(a, b string) int {
-	v, w := parse(a), parse(b)
-	return cmp.Or(
-		cmp.Compare(v.kind, w.kind),
-		compareNumbers(v.numbers, w.numbers),
-		cmp.Compare(min(len(w.suffix), 1), min(len(v.suffix), 1)),
-	)
+	var v, w [32]byte
+	return bytes.Compare(AppendKey(v[:0], a), AppendKey(w[:0], b))
 }
 
-func compareNumbers(a, b string) int {
-	for a != "" && b != "" {
-		var m, n string
-		m, a, _ = strings.Cut(a, ".")
-		n, b, _ = strings.Cut(b, ".")
-		m, n = strings.TrimLeft(m, "0"), strings.TrimLeft(n, "0")
-		if m != n {
-			return cmp.Or(cmp.Compare(len(m), len(n)), strings.Compare(m, n))
-		}
+// AppendKey appends a sort key for tag to key. The byte order of such keys is that of [Compare].
+func AppendKey(key []byte, tag string) []byte {
+	v := parse(tag)
+	key = append(key, byte(v.kind))
+	for rest := v.numbers; rest != ""; {
+		var number string
+		number, rest, _ = strings.Cut(rest, ".")
+		number = strings.TrimLeft(number, "0")
+		key = append(append(key, byte(len(number)+1)), number...) // a tag has at most 128 bytes
 	}
-	return cmp.Compare(len(a), len(b))
+	if v.suffix == "" {
+		return append(key, 0, 1)
+	}
+	return append(key, 0, 0)
 }
 
 // Line returns the line that tag names, spelled as by [Lines].

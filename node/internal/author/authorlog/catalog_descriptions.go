@@ -2,6 +2,7 @@ package authorlog
 
 import (
 	"context"
+	"errors"
 
 	"github.com/opencontainers/go-digest"
 
@@ -21,8 +22,8 @@ type describedLedger struct {
 // indexDescribed adds entries to the search index, after the releases from which they take an inherited text away.
 func (c *Catalog) indexDescribed(entries []*ledger.Entry) error {
 	var outdated []*ledger.Entry
-	for repo := range c.revokedIn(entries) {
-		more, err := c.outdatedReleases(repo)
+	for repo, at := range c.revokedIn(entries) {
+		more, err := c.outdatedReleases(repo, at)
 		if err != nil {
 			return err
 		}
@@ -31,17 +32,17 @@ func (c *Catalog) indexDescribed(entries []*ledger.Entry) error {
 	return c.deps.Index.Apply(describedLedger{c.deps.Ledger, c.Descriptions}, append(outdated, entries...)...)
 }
 
-// revokedIn returns the repositories in which entries revoke a tag or an image. After other revocations, the index
-// checks all releases by itself.
-func (c *Catalog) revokedIn(entries []*ledger.Entry) map[index.Repo]bool {
-	repos := map[index.Repo]bool{}
+// revokedIn returns the repositories in which entries revoke a tag or an image, each with the last such entry's index.
+// After other revocations, the search index checks all releases by itself.
+func (c *Catalog) revokedIn(entries []*ledger.Entry) map[index.Repo]uint64 {
+	repos := map[index.Repo]uint64{}
 	for _, e := range entries {
 		switch r, ok := e.Statement.(*ledger.Revoke); {
 		case ok && r.Tag != "":
-			repos[index.Repo{Author: e.Author, Name: r.Repo}] = true
+			repos[index.Repo{Author: e.Author, Name: r.Repo}] = e.Index
 		case ok && r.Digest != "":
 			for _, rec := range c.ReleasesBy(e.Author, r.Digest) {
-				repos[index.Repo{Author: e.Author, Name: rec.Repo}] = true
+				repos[index.Repo{Author: e.Author, Name: rec.Repo}] = e.Index
 			}
 		}
 	}
@@ -62,19 +63,24 @@ func (c *Catalog) ReleasesBy(author ledger.AuthorID, image digest.Digest) (all [
 	return all
 }
 
-// outdatedReleases returns the releases of repo that are indexed with another title or description than they have now.
-func (c *Catalog) outdatedReleases(repo index.Repo) (outdated []*ledger.Entry, _ error) {
-	indexed, err := c.deps.Index.Tags(repo.Author, repo.Name)
-	if err != nil {
+// outdatedReleases returns the releases of repo before the entry end that are indexed with another title or description
+// than they have now.
+func (c *Catalog) outdatedReleases(repo index.Repo, end uint64) (outdated []*ledger.Entry, _ error) {
+	orphans, err := c.Descriptions.Orphans(repo, end)
+	if err != nil && !errdefs.IsNotFound(err) {
 		return nil, err
 	}
-	for _, old := range indexed {
-		if old.Title == "" && old.Description == "" {
-			continue
-		}
-		e, _, err := c.EntryAt(store.EntryAt{Author: old.Author, Index: old.Index})
+	for _, at := range orphans {
+		e, _, err := c.EntryAt(store.EntryAt{Author: repo.Author, Index: at})
 		if errdefs.IsNotFound(err) || err == nil && e.Release == nil {
 			continue // the history was replaced, and is indexed again
+		}
+		if err != nil {
+			return nil, err
+		}
+		old, err := c.deps.Index.Resolve(repo.Author, repo.Name, e.Release.Tag)
+		if errors.Is(err, index.ErrNotFound) || err == nil && old.Index != at {
+			continue
 		}
 		if err != nil {
 			return nil, err

@@ -81,12 +81,7 @@ func (f *Finder) Source(r index.Record, part Part) (*ledger.Entry, error) {
 const maxRevoked = 64
 
 func (f *Finder) newest(author ledger.AuthorID, k key, upTo uint64) (*ledger.Entry, error) {
-	s, ok := f.logs.Get(author)
-	if !ok {
-		s = &summary{}
-		f.logs.Set(author, s)
-	}
-	indexes, err := s.lookUp(f.ledger, author, k)
+	indexes, _, err := f.summaryOf(author).lookUp(f.ledger, author, k)
 	if err != nil {
 		return nil, err
 	}
@@ -109,6 +104,43 @@ func (f *Finder) newest(author ledger.AuthorID, k key, upTo uint64) (*ledger.Ent
 		}
 	}
 	return nil, nil
+}
+
+// Orphans returns the log indexes, below end, of the releases of repo whose inherited title or description was revoked.
+func (f *Finder) Orphans(repo index.Repo, end uint64) (orphans []uint64, _ error) {
+	for _, k := range []key{{repo.Name, Title}, {repo.Name, Description}} {
+		sources, heirs, err := f.summaryOf(repo.Author).lookUp(f.ledger, repo.Author, k)
+		if err != nil {
+			return nil, err
+		}
+		for len(heirs) > 0 && heirs[0] < end {
+			next, _ := slices.BinarySearch(sources, heirs[0])
+			until := end
+			if next < len(sources) {
+				until = min(end, sources[next])
+			}
+			n, _ := slices.BinarySearch(heirs, until) // these have the same source
+			valid, err := f.newest(repo.Author, k, heirs[0])
+			if err != nil {
+				return nil, err
+			}
+			if valid == nil || valid.Index != sources[next-1] {
+				orphans = append(orphans, heirs[:n]...)
+			}
+			heirs = heirs[n:]
+		}
+	}
+	slices.Sort(orphans)
+	return slices.Compact(orphans), nil
+}
+
+func (f *Finder) summaryOf(author ledger.AuthorID) *summary {
+	s, ok := f.logs.Get(author)
+	if !ok {
+		s = &summary{}
+		f.logs.Set(author, s)
+	}
+	return s
 }
 
 type key struct {
@@ -142,32 +174,46 @@ type summary struct {
 	mu      sync.Mutex
 	head    ledger.Head      // how far the log has been read
 	indexes map[key][]uint64 // ascending and append-only
+	heirs   map[key][]uint64 // likewise, the releases that lack a text which an earlier one gave
 }
 
-// lookUp reads the new entries of author's log, and returns the indexes of all that give k.
-func (s *summary) lookUp(l *ledger.Ledger, author ledger.AuthorID, k key) ([]uint64, error) {
+// lookUp reads the new entries of author's log, and returns the indexes of all that give k, and that inherit it.
+func (s *summary) lookUp(l *ledger.Ledger, author ledger.AuthorID, k key) (sources, heirs []uint64, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	head, err := l.Head(author)
 	if err != nil || head.Root == s.head.Root {
-		return s.indexes[k], err
+		return s.indexes[k], s.heirs[k], err
 	}
 	from := s.head.Size
 	root, err := l.RootAt(author, from)
 	if from == 0 || err != nil || root != s.head.Root { // the first read, or another history
-		from, s.indexes = 0, map[key][]uint64{}
+		from, s.indexes, s.heirs = 0, map[key][]uint64{}, map[key][]uint64{}
 	}
 	s.head = ledger.Head{} // start over after an error
 	err = l.EntriesOf(context.Background(), author, from, func(e *ledger.Entry) error {
 		if e.Index < head.Size {
-			for _, k := range keysOf(e) {
-				s.indexes[k] = append(s.indexes[k], e.Index)
-			}
+			s.add(e)
 		}
 		return nil
 	})
 	if err == nil {
 		s.head = head
 	}
-	return s.indexes[k], err
+	return s.indexes[k], s.heirs[k], err
+}
+
+func (s *summary) add(e *ledger.Entry) {
+	given := keysOf(e)
+	for _, k := range given {
+		s.indexes[k] = append(s.indexes[k], e.Index)
+	}
+	if e.Release == nil {
+		return
+	}
+	for _, k := range []key{{e.Release.Repo, Title}, {e.Release.Repo, Description}} {
+		if len(s.indexes[k]) > 0 && !slices.Contains(given, k) && !image.IsBesideTag(e.Release.Tag) {
+			s.heirs[k] = append(s.heirs[k], e.Index)
+		}
+	}
 }

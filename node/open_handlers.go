@@ -17,6 +17,7 @@ func (n *Node) openRegistry() error {
 	cfg.Bucket = n.store.Registry()
 	cfg.Exchange = registryAdapter{n.exchange, n.services.Publisher}
 	cfg.Pulls = n.services.Pulls
+	cfg.TagsWarning = n.services.Catalog.TagsWarning
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
@@ -79,6 +80,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Page:         &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
 		Looker:       n.exchange,
 		Searcher:     b,
+		BriefStatus:  n.briefStatus,
 		CacheDetails: s.Images.CacheDetails,
 		Journal:      journalAPI{n},
 		Sealer:       s.Sealer,

@@ -31,6 +31,19 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 	return s, err
 }
 
+// briefStatus answers [api.Client.BriefStatus].
+func (n *Node) briefStatus() (views.Status, error) {
+	s, err := n.services.StatusReader.Brief()
+	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
+	if n.members != nil {
+		s.Private = new(n.networkStatus())
+	}
+	if err == nil && s.Releases == 0 { // an empty node gets other advice
+		s.StoredImages, err = n.services.Collector.CountImages()
+	}
+	return s, err
+}
+
 // statusForMetrics returns the part of the status that metrics need.
 func (n *Node) statusForMetrics(ctx context.Context) (views.Status, error) {
 	return n.statusWithProblems(ctx, n.services.StatusReader)

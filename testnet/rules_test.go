@@ -203,7 +203,7 @@ var groups = []struct {
 		{"node/internal/search/imagesearch", 3, "searches released, shared and cached images, and shows their details", base + `
 			~authorlog ~documents ~fetch ~listing ~mirror ~remotesearch ~seed ~signatures ~trustpolicy`},
 		{"node/internal/search/remotesearch", 3, "asks index nodes about the logs that this node left out, and answers as one", `
-			index ledger node/image node/upstream reputation ~authorlog ~descriptions ~errdefs ~peers`},
+			index ledger node/image node/kv node/upstream reputation ~authorlog ~descriptions ~errdefs ~notices ~peers`},
 		{"node/internal/author/identity", 3, "this node's author, and other nodes that run with its keys", `
 			ledger`},
 		{"node/internal/author/authorkeys", 4, "the author's key files, also for several key holders", `

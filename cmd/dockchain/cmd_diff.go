@@ -74,7 +74,7 @@ func runDiff(ctx context.Context, g *global, req api.DiffRequest) error {
 }
 
 func (g *global) diff(ctx context.Context, c *api.Client, req api.DiffRequest) (d api.Diff, err error) {
-	err = withImages(ctx, c, []*string{&req.From, &req.To}, func(c *api.Client) error {
+	err = withImages(ctx, g.ui, c, []*string{&req.From, &req.To}, func(c *api.Client) error {
 		show, stop := g.ui.progress()
 		defer stop()
 		d, err = c.Diff(ctx, req, show)
@@ -85,11 +85,12 @@ func (g *global) diff(ctx context.Context, c *api.Client, req api.DiffRequest) (
 
 // withImages normalizes the image names in targets in place, and calls do with a client that gives the node access to
 // the local files and Docker Engine they refer to.
-func withImages(ctx context.Context, c *api.Client, targets []*string, do func(*api.Client) error) error {
+func withImages(ctx context.Context, u *ui, c *api.Client, targets []*string, do func(*api.Client) error) error {
 	var places lent.Places
 	inEngine := false
 	for _, target := range targets {
 		if s, err := c.Show(ctx, *target); err == nil && !isOnlyCached(s.Found) {
+			u.warnBehind(s.Behind)
 			continue // a release takes precedence over a local file
 		}
 		source, err := pushedSource(ctx, c, *target)

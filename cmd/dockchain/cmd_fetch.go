@@ -136,6 +136,7 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 		if err != nil {
 			return fmt.Errorf("fetching %s: %w", shorten(target, 80), err)
 		}
+		g.ui.warnBehind(res.Behind)
 		v := fetchedView(g.ui, res)
 		v.tty = fetchedTTYLines(res)
 		return g.ui.print(v)

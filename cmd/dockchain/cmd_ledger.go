@@ -68,6 +68,7 @@ func runLedgerLog(ctx context.Context, g *global, req api.LogRequest) error {
 		if n := uint64(len(res.Entries)); n > 0 && n < res.Size {
 			g.ui.note("entries %d to %d of %d; others: --from N --limit N", res.Entries[0].Index, res.Entries[n-1].Index, res.Size)
 		}
+		g.ui.warnBehind(res.Behind)
 		return g.ui.print(logView(res))
 	})
 }

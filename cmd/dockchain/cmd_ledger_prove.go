@@ -113,6 +113,7 @@ func runLedgerProve(ctx context.Context, g *global, target string, o proveOption
 		if err != nil {
 			return fmt.Errorf("proving %s: %w", shorten(target, 80), err)
 		}
+		g.ui.warnBehind(res.Behind)
 		if o.format == "dockchain" && res.Manifests == "" {
 			g.ui.note("the proof lacks the image's manifests, so it fits only copies with the signed digest; " +
 				"to add them, prove it on a running node that can get the image")

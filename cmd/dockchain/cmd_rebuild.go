@@ -51,7 +51,7 @@ If the images are the same, tell others with dockchain endorse IMAGE --rebuilt Y
 func runRebuild(ctx context.Context, g *global, req api.RebuildRequest) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		var r api.Rebuild
-		err := withImages(ctx, c, []*string{&req.Target}, func(c *api.Client) (err error) {
+		err := withImages(ctx, g.ui, c, []*string{&req.Target}, func(c *api.Client) (err error) {
 			show, stop := g.ui.progress()
 			defer stop()
 			r, err = c.Rebuild(ctx, req, show)

@@ -168,7 +168,7 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 		g.ui.note("%s found, but --offset %d skips all of them", countPhrase(total, "image"), req.Offset)
 		return nil
 	}
-	s, err := c.Status(ctx)
+	s, err := c.BriefStatus(ctx)
 	if err != nil {
 		return fmt.Errorf("searching: %w", err)
 	}

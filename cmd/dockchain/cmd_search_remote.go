@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,7 +13,7 @@ import (
 type searchClient interface {
 	api.Searcher
 	cacheDetailer
-	Status(context.Context) (api.Status, error)
+	BriefStatus(context.Context) (api.Status, error)
 }
 
 // printSearch runs a search, prints its results and returns the final page. On a terminal it says who will see the
@@ -21,11 +22,19 @@ func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchReque
 	first := req
 	first.Remote = req.Remote && !u.isTableOnTerminal()
 	page, err := c.SearchPage(ctx, first)
+	if req.Remote && !first.Remote && errors.Is(err, api.ErrOverQuota) { // index nodes may know this author
+		page.Remote, err = &api.RemoteSearch{State: api.RemoteAvailable}, nil
+	}
 	if err != nil {
 		return page, err
 	}
 	show := func(found []api.Found) error {
 		addCacheDetails(ctx, u, c, found, func(f api.Found) (string, *api.Cached) { return f.Digest, f.Cached })
+		var behind []string
+		for _, f := range found {
+			behind = append(behind, f.Behind)
+		}
+		defer u.warnBehind(behind...)
 		return u.print(searchView(u, found))
 	}
 	if !req.Remote || page.Remote == nil || page.Remote.State != api.RemoteAvailable {
@@ -48,7 +57,7 @@ func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchReque
 		return page, err
 	}
 	added := slices.DeleteFunc(slices.Clone(page.Results), func(f api.Found) bool {
-		return slices.ContainsFunc(printed, func(p api.Found) bool { return p.Ref == f.Ref })
+		return slices.ContainsFunc(printed, func(p api.Found) bool { return p.Ref == f.Ref && p.Digest == f.Digest })
 	})
 	if len(added) == 0 {
 		return page, nil
@@ -58,7 +67,7 @@ func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchReque
 
 // noteSearchAudience prints a notice of who will receive the query.
 func noteSearchAudience(ctx context.Context, u *ui, c searchClient) error {
-	s, err := c.Status(ctx)
+	s, err := c.BriefStatus(ctx)
 	if err != nil {
 		return err
 	}

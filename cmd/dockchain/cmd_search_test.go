@@ -34,7 +34,7 @@ type fakeSearchClient struct {
 	status api.Status
 }
 
-func (c fakeSearchClient) Status(context.Context) (api.Status, error) { return c.status, nil }
+func (c fakeSearchClient) BriefStatus(context.Context) (api.Status, error) { return c.status, nil }
 
 func (c fakeSearchClient) CacheDetails(_ context.Context, names []string) ([]api.CacheDetails, error) {
 	return make([]api.CacheDetails, len(names)), nil

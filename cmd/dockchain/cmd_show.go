@@ -60,6 +60,7 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 		if err != nil {
 			return fmt.Errorf("showing %s: %w", shorten(target, 80), g.explainNotShown(ctx, c, target, err))
 		}
+		g.ui.warnBehind(res.Behind)
 		if res.OpinionsIncomplete {
 			g.ui.note("Endorsements and standing may be incomplete: the network has not answered yet. Try again.")
 		}

@@ -107,6 +107,7 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 		if err != nil {
 			return err
 		}
+		g.ui.warnBehind(res.Behind)
 		if err := g.ui.print(verifiedView(g.ui, res)); err != nil {
 			return err
 		}

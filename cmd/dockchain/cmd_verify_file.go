@@ -36,6 +36,7 @@ func runVerifyImages(ctx context.Context, g *global, o verifyOptions, images []n
 			row := verifiedImage{Image: img.name, Position: img.position, State: "accepted"}
 			if err == nil {
 				row.Result = &res
+				g.ui.warnBehind(res.Behind)
 				if len(untrustedAuthorLines(g.ui, res.Ref, res.Verdict)) > 0 {
 					row.Why = "but nobody you trust vouches for it"
 				}

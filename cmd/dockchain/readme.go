@@ -72,6 +72,7 @@ func runReadme(ctx context.Context, g *global, target string) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.Readme(ctx, target)
 		if err == nil {
+			g.ui.warnBehind(res.Behind)
 			v := view{value: res, names: []string{res.Digest}, text: res.Text}
 			if g.ui.isTableOnTerminal() {
 				v.text, v.lines = "", quoteDocument("", strings.TrimSuffix(res.Text, "\n"))

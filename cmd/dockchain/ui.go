@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -201,6 +202,15 @@ func (u *ui) isTable() bool { return u.format == formatTable || u.format == form
 // note prints an informational message on stderr.
 func (u *ui) note(format string, args ...any) {
 	u.printMarked("", tonePlain, fmt.Sprintf(format, args...))
+}
+
+// warnBehind prints each distinct warning that an answer comes from an outdated log. It skips empty ones.
+func (u *ui) warnBehind(warnings ...string) {
+	for i, text := range warnings {
+		if text != "" && !slices.Contains(warnings[:i], text) {
+			u.note("warning: %s; newer releases and revocations may be missing", text)
+		}
+	}
 }
 
 // noteCommand prints a command on stderr. It is never wrapped, so that it can be copied.

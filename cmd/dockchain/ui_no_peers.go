@@ -32,7 +32,7 @@ func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 	if !g.ui.isTable() {
 		return nil
 	}
-	s, err := c.Status(ctx)
+	s, err := c.BriefStatus(ctx)
 	if err != nil {
 		return fmt.Errorf("reading the status: %w", err)
 	}
@@ -48,7 +48,7 @@ func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) 
 	if isLink(target) { // a magnet link can carry peer addresses
 		return false
 	}
-	s, err := c.Status(ctx)
+	s, err := c.BriefStatus(ctx)
 	notes := noPeersHint(g.ui, s)
 	if err != nil || notes == nil || isOwnName(target) {
 		return false
@@ -82,7 +82,7 @@ func (g *global) wrapNoPeers(ctx context.Context, c *api.Client, target string, 
 	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isOwnName(target) {
 		return err
 	}
-	s, serr := c.Status(ctx)
+	s, serr := c.BriefStatus(ctx)
 	if serr != nil {
 		return err
 	}

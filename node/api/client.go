@@ -151,6 +151,14 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return res, err
 }
 
+// BriefStatus returns the part of the status that explains search results: the network, addresses, peers, start time
+// and index. It checks no images, so it is fast on a large node.
+func (c *Client) BriefStatus(ctx context.Context) (Status, error) {
+	var res Status
+	err := c.call(ctx, http.MethodGet, "status?brief=true", nil, &res)
+	return res, err
+}
+
 // Version returns the node's version, which may differ from the client's.
 func (c *Client) Version(ctx context.Context) (string, error) {
 	var res versionResponse

@@ -52,6 +52,8 @@ type Options struct {
 	Looker Looker // asks peers about unknown images; if nil, only local logs are used
 	// Searcher serves /api/v1/search. If it is nil, Backend.Search does.
 	Searcher Searcher
+	// BriefStatus serves /api/v1/status?brief=true. If it is nil, Backend.Status does.
+	BriefStatus func() (Status, error)
 	// Overview serves /api/v1/overview. If it is nil, that route returns 404.
 	Overview func(ctx context.Context, wholeSite bool) (Overview, error)
 	// Forecast serves /api/v1/outage. If it is nil, that route returns 404.
@@ -271,6 +273,9 @@ func (s *server) readyz(w http.ResponseWriter, r *http.Request) {
 
 func (s *server) status(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (Status, error) {
+		if r.URL.Query().Get("brief") == "true" && s.BriefStatus != nil {
+			return s.BriefStatus()
+		}
 		site, err := s.isSiteRequest(r.URL.Query())
 		if err != nil {
 			return Status{}, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -80,6 +81,11 @@ func (r *Registry) listTags(x *requestState) error {
 	}
 	if err != nil {
 		return err
+	}
+	if r.TagsWarning != nil {
+		if text := r.TagsWarning(x.repo.name); text != "" {
+			x.w.Header().Set("Warning", fmt.Sprintf("299 - %q", text))
+		}
 	}
 	tags, more := p.cut(tags)
 	link(x, p, tags, more)

@@ -68,6 +68,8 @@ type Config struct {
 	// Requesters takes over from Challenger, Starter and the upstream lists, which cannot know who asks. Other programs
 	// leave it nil.
 	Requesters requesterService
+	// TagsWarning returns the text of a Warning header for the tag list of AUTHOR/REPO, or "". It may be nil.
+	TagsWarning func(name string) string
 	// Referrers supplies released and upstream referrers. If it is nil, only pushed referrers are listed.
 	Referrers Referrers
 	Observer  Observer // may be nil

@@ -13,6 +13,7 @@ var disposablePrefixes = []string{
 	// Others' logs, and what is derived from them. isDisposable excepts the node's own entries.
 	"ledger/", releasePrefix, sharePrefix, subjectPrefix, usagePrefix, cosignedPrefix,
 	"storage/notice/", "storage/custody/", "storage/seen/", "storage/rejected-head/", "storage/log-budget/",
+	"storage/excerpt/",
 	"storage/claims/", "storage/sealed-wanted/", "storage/salvaged/",
 	// Cached and fetched images.
 	upstreamPrefix, localImagePrefix, torrentPrefix, infoPrefix, torrentOfPrefix,

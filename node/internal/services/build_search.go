@@ -4,15 +4,6 @@ import "github.com/dockchains/dockchain/node/internal/search/remotesearch"
 
 // buildRemoteSearch builds the services that ask index nodes, and that answer as one.
 func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {
-	s.IndexServer = remotesearch.NewServer(remotesearch.ServerConfig{FullIndex: cfg.FullIndex}, remotesearch.ServerDeps{
-		Net:          deps.Net,
-		Ledger:       deps.Ledger,
-		Index:        deps.Index,
-		Shares:       s.Catalog.Shares,
-		Blocks:       s.Validator.Blocks,
-		Lag:          s.Catalog.Lag,
-		Descriptions: s.Catalog.Descriptions,
-	}, s.Log)
 	client := remotesearch.ClientDeps{
 		Net:       deps.Net,
 		Peers:     s.Peers,
@@ -24,6 +15,23 @@ func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {
 		client.Members = deps.Members
 	}
 	s.IndexClient = remotesearch.NewClient(client, s.Log)
+	server := remotesearch.ServerConfig{FullIndex: cfg.FullIndex}
+	s.Excerpts = remotesearch.NewExcerpts(server, remotesearch.ExcerptsDeps{
+		Client:  s.IndexClient,
+		Records: deps.Store.Storage(),
+		Quotas:  s.Quotas,
+		Sources: s.Syncer.LogSources,
+	}, s.Log)
+	s.IndexServer = remotesearch.NewServer(server, remotesearch.ServerDeps{
+		Net:          deps.Net,
+		Ledger:       deps.Ledger,
+		Index:        deps.Index,
+		Excerpts:     s.Excerpts,
+		Shares:       s.Catalog.Shares,
+		Blocks:       s.Validator.Blocks,
+		Lag:          s.Catalog.Lag,
+		Descriptions: s.Catalog.Descriptions,
+	}, s.Log)
 	s.RecentResults = remotesearch.NewRecent(remotesearch.RecentDeps{
 		Ledger: deps.Ledger,
 		Names:  s.Catalog.Shares,

@@ -8,7 +8,7 @@ import (
 
 // buildViews builds the queries that combine several services.
 func (s *Services) buildViews(cfg Config, deps Deps) error {
-	search := imagesearch.Config{NoRemoteSearch: cfg.NoRemoteSearch, Offline: deps.Net == nil}
+	search := imagesearch.Config{NoRemoteSearch: cfg.NoRemoteSearch, Offline: deps.Net == nil, FullIndex: cfg.FullIndex}
 	s.Images = imagesearch.New(search, imagesearch.Deps{
 		Ledger:      deps.Ledger,
 		Index:       deps.Index,
@@ -24,6 +24,7 @@ func (s *Services) buildViews(cfg Config, deps Deps) error {
 		Approver:    s.Approver,
 		Rater:       s.Rater,
 		Remote:      s.IndexClient,
+		Excerpts:    s.Excerpts,
 		Recent:      s.RecentResults,
 		Cache:       s.Cache,
 		Signatures:  s.SignatureFinder,

@@ -27,6 +27,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpReconcile, MaxAnswer: reconcile.MaxAnswer, Answer: s.Syncer.HandleReconcile},
 		{Name: peers.OpLog, MaxAnswer: reconcile.MaxPullAnswer, Answer: s.handleLog},
 		{Name: peers.OpHead, MaxAnswer: ledger.MaxProved, Answer: s.Reader.HandleHead},
+		{Name: authorlog.OpNewerHead, MaxAnswer: peers.MaxResponse, Answer: s.Syncer.HandleNewerHead},
 		{Name: peers.OpGrowth, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleGrowth},
 		{Name: peers.OpFrozen, MaxAnswer: peers.MaxResponse, Answer: s.Forks.HandleFrozen},
 		{Name: peers.OpEvidence, MaxAnswer: ledger.MaxEvidence, Answer: s.Forks.HandleEvidence},

@@ -49,7 +49,7 @@ func (s *Services) loops() []func(context.Context) {
 	}
 	loops = append(loops,
 		s.Syncer.Run, s.Forks.Run, s.Witnesses.Run, s.CopyFinder.Run, s.Signer.Restoration.Run,
-		s.enforceLogBudget, s.IndexServer.Announce, s.IndexClient.Run,
+		s.enforceLogBudget, s.IndexServer.Announce, s.IndexClient.Run, s.Excerpts.Run,
 		s.Seeder.Run, s.Updater.Run, s.Updater.ServeGzip, s.Keeper.Run,
 		s.SiteCopier.Run,
 		func(ctx context.Context) { s.Collector.WatchSpace(ctx, s.SpaceLog) },

@@ -82,6 +82,7 @@ type Services struct {
 
 	IndexServer   *remotesearch.Server
 	IndexClient   *remotesearch.Client
+	Excerpts      *remotesearch.Excerpts
 	RecentResults *remotesearch.Recent
 
 	Inventory      *seed.Inventory

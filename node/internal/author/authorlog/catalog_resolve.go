@@ -124,6 +124,8 @@ type Found struct {
 	OtherTags int `json:"other_tags,omitempty"`
 	// Via lists the peer ids of the index nodes that sent this result. It is empty for results from this node's logs.
 	Via []string `json:"via,omitempty"`
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 }
 
 // Shown is a complete description of one image.

@@ -33,6 +33,15 @@ func (c *Catalog) Tags(t Target, after string, limit int) ([]string, error) {
 	return nil, fmt.Errorf("%w: this node knows no release of %s/%s", errdefs.ErrNotFound, c.NameOf(t.Author), t.Ref.Repo)
 }
 
+// TagsWarning is [Catalog.Behind] for the present owner of AUTHOR/REPO.
+func (c *Catalog) TagsWarning(name string) string {
+	t, err := c.MovedTarget(name)
+	if err != nil {
+		return ""
+	}
+	return c.Behind(t.Author)
+}
+
 // TagsOf returns the tags of AUTHOR/REPO that point to digest d.
 func (c *Catalog) TagsOf(name string, d digest.Digest) (tags []string, err error) {
 	t, err := c.MovedTarget(name)
@@ -94,6 +103,9 @@ func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag
 
 // NotFoundError returns an ErrNotFound for t that suggests similar tags or repositories.
 func (c *Catalog) NotFoundError(t Target) error {
+	if behind := c.Behind(t.Author); behind != "" {
+		return fmt.Errorf("%w: no release of %s is known, but %s", errdefs.ErrNotFound, t.Text, behind)
+	}
 	if t.Magnet != nil {
 		return fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, t.Text)
 	}

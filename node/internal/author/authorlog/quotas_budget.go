@@ -26,7 +26,7 @@ func (q *Quotas) Screen(ctx context.Context, p *ledger.Proved) error {
 	}
 	cost := quota.Cost{Entries: int64(head.Size)}
 	if cost.Entries > q.State.Allowance(a).Entries {
-		err = QuotaRefusal(q.State.Keep(a, cost))
+		err = q.State.refusal(a, q.State.Keep(a, cost))
 	} else {
 		cost.Bytes = cost.Entries * int64(min(len(p.Entry), typicalEntrySize))
 		_, err = q.findSpace(a, cost)

@@ -37,6 +37,7 @@ type QuotaState struct {
 	evicted   atomic.Uint64 // number of evicted logs
 	unsaved   sync.Map      // by author, the size at which a full disk stopped a stored log
 	refused   *cache.LRU[ledger.AuthorID, refusedLog]
+	oversized *cache.LRU[ledger.AuthorID, time.Time] // see Quotas.Oversized
 
 	requests         *cache.LRU[ledger.AuthorID, time.Time] // the user's last request for each log
 	peerInterests    *cache.LRU[ledger.AuthorID, struct{}]
@@ -60,6 +61,7 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 		refused: cache.New[ledger.AuthorID, refusedLog](maxCachedRefusals),
 		dirty:   map[ledger.AuthorID]bool{},
 
+		oversized:        cache.New[ledger.AuthorID, time.Time](maxOversized),
 		requests:         cache.New[ledger.AuthorID, time.Time](maxInterests),
 		peerInterests:    cache.New[ledger.AuthorID, struct{}](maxInterests),
 		peerInterestRate: rate.NewLimiter(rate.Every(peerInterestInterval), peerInterestBurst),
@@ -95,7 +97,7 @@ func (q *Quotas) ChargeAuthor(ctx context.Context, p *ledger.Proved) error {
 	if err != nil {
 		return err
 	}
-	return QuotaRefusal(q.State.Publish(a, quota.Cost{Entries: 1, Bytes: int64(len(p.Entry))}))
+	return q.State.refusal(a, q.State.Publish(a, quota.Cost{Entries: 1, Bytes: int64(len(p.Entry))}))
 }
 
 // Fits returns an error if the additional entries and bytes would exceed author's quota or this node's space. It is for
@@ -121,7 +123,7 @@ func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, incept
 		return err
 	}
 	cost := quota.Cost{Entries: int64(entries), Bytes: int64(bytes)}
-	if err := QuotaRefusal(q.State.Keep(a, cost)); err != nil {
+	if err := q.State.refusal(a, q.State.Keep(a, cost)); err != nil {
 		return err
 	}
 	victims, err := q.findSpace(a, cost)

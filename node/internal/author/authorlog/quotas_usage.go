@@ -124,7 +124,9 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 			return err
 		}
 		q.State.ClearRefusal(last)
+		q.State.oversized.Delete(last)
 		q.deps.Validator.pruneRejectedHead(last)
+		q.deps.Validator.pruneNewerHead(last)
 		q.scheduleTrim()
 	}
 	return nil

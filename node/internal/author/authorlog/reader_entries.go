@@ -37,6 +37,8 @@ type Log struct {
 	Root    string     `json:"root"` // root hash of the log's Merkle tree
 	Frozen  string     `json:"frozen,omitempty"`
 	Entries []LogEntry `json:"entries"` // the log entries that were requested
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 }
 
 // LogEntry is one entry of a log.
@@ -67,6 +69,8 @@ type LedgerProof struct {
 	Dates  string `json:"dates,omitempty"` // timestamp lines; in a file they follow the proof
 	// Manifests is one line for each manifest of the image. In a file these follow the dates.
 	Manifests string `json:"manifests,omitempty"`
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 }
 
 // CheckedProof holds the facts that a verified proof establishes.
@@ -122,6 +126,7 @@ func (r *Reader) wasReplaced(author ledger.AuthorID, head ledger.Head) (bool, er
 
 func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head ledger.Head, req LogRequest) (_ Log, err error) {
 	out := Log{Author: string(author), Size: head.Size, Root: head.Root.String(), Entries: []LogEntry{}}
+	out.Behind = r.deps.Catalog.Behind(author)
 	if out.Frozen, err = r.FrozenReason(author); err != nil {
 		return Log{}, err
 	}
@@ -222,7 +227,7 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, er
 func (r *Reader) proofOf(e *ledger.Entry, kind string, proof []byte) LedgerProof {
 	return LedgerProof{
 		Ref: r.deps.Catalog.RefOf(e.Author, e.Release.Repo, e.Release.Tag), Author: string(e.Author), Entry: e.Index,
-		Kind: kind, Proof: string(proof),
+		Kind: kind, Proof: string(proof), Behind: r.deps.Catalog.Behind(e.Author),
 	}
 }
 

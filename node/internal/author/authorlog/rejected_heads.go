@@ -55,6 +55,15 @@ func (r *rejectedHeads) gapTo(head *ledger.Proved) *ledger.Behind {
 // gap returns how far the local copy of author's log is behind the newest entry that a quota rejected, or nil if it is
 // not behind.
 func (r *rejectedHeads) gap(author ledger.AuthorID) (*ledger.Behind, error) {
+	head, err := r.head(author)
+	if head == nil {
+		return nil, err
+	}
+	return r.gapTo(head), nil
+}
+
+// head returns the newest entry of author's log that a quota rejected, or nil.
+func (r *rejectedHeads) head(author ledger.AuthorID) (*ledger.Proved, error) {
 	value, ok := r.unsaved.Load(author)
 	if !ok {
 		return nil, nil
@@ -72,11 +81,7 @@ func (r *rejectedHeads) gap(author ledger.AuthorID) (*ledger.Behind, error) {
 			return nil, err
 		}
 	}
-	head, err := ledger.DecodeProved(data)
-	if err != nil {
-		return nil, err
-	}
-	return r.gapTo(head), nil
+	return ledger.DecodeProved(data)
 }
 
 // add records head, a log entry that a quota rejected, if it is valid and newer than any recorded for that log. first

@@ -63,6 +63,7 @@ type Syncer struct {
 
 	holdersAsked *cache.LRU[string, time.Time] // when FetchFromHolders last asked, by author and keys
 	outages      outages
+	partReaders  partReaders
 
 	Notices       *notices.Service
 	ownLogReaders chan peer.ID // peers that may have copied this node's log
@@ -88,6 +89,7 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		strangerCompares:   rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
 		relayedRevocations: cache.New[ledger.AuthorID, peer.ID](maxInterests),
 
+		partReaders:  newPartReaders(),
 		holdersAsked: cache.New[string, time.Time](maxRefreshStates),
 
 		ownLogReaders: make(chan peer.ID, maxOwnLogReaders),
@@ -114,5 +116,6 @@ func (syncer *Syncer) Run(ctx context.Context) {
 	wg.Go(func() { syncer.confirmCopiesLoop(ctx) })
 	wg.Go(func() { syncer.offerOwnLoop(ctx) })
 	wg.Go(func() { syncer.completeLogsLoop(ctx) })
+	wg.Go(func() { syncer.sendNewerHeadsLoop(ctx) })
 	wg.Wait()
 }

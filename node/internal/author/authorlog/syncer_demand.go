@@ -186,6 +186,7 @@ func (syncer *Syncer) OnLogRequest(from peer.ID, req []byte) {
 		return
 	}
 	for _, w := range pull.Wants {
+		syncer.onLogRead(from, w.Author)
 		if w.Author == syncer.deps.Me.ID {
 			syncer.expectCopyAt(from)
 		}

@@ -97,6 +97,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 			return
 		}
 		c.gossip = p
+		syncer.expectEntry(p, catchUpGrace)
 	} else if syncer.leavesOut(ctx, p) {
 		e, err := ledger.DecodeEntry(author, p.Index, p.Entry)
 		if err == nil && (e.Type == ledger.TypeRevoke || e.Type == ledger.TypeRecover) {

@@ -104,6 +104,7 @@ func (syncer *Syncer) applyNotices(ctx context.Context, author ledger.AuthorID) 
 		_, _ = syncer.deps.Forks.Check(ctx, conflict) // freezes the log
 	}
 	if st.Head.After(st.Log) {
+		syncer.deps.Validator.ExpectHead(author, st.Head, catchUpGrace)
 		head, _ := ledger.DecodeProved(st.Proof) // the store has decoded it
 		syncer.enqueueAnywhere(syncJob{author: author, size: st.Head.Rank, keys: st.Head.Keys, gossip: head})
 	}

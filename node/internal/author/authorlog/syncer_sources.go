@@ -85,6 +85,11 @@ func (syncer *Syncer) catchUpOrResume(ctx, search context.Context, author ledger
 	return err == nil
 }
 
+// LogSources yields the first limit nodes that announce author's log and answer a ping.
+func (syncer *Syncer) LogSources(ctx context.Context, author ledger.AuthorID, limit int) iter.Seq[peer.ID] {
+	return syncer.liveProviders(ctx, limit, peers.LogKeys(author)...)
+}
+
 // authorNodes returns a source of author's own nodes.
 func (syncer *Syncer) authorNodes(author ledger.AuthorID) peerSource {
 	return func(ctx context.Context) iter.Seq[peer.ID] {

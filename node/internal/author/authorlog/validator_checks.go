@@ -29,6 +29,12 @@ func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict 
 	return j.Blocks.addToVerdict(j.ledgerVerdict(ctx, c), c)
 }
 
+// VerdictOnCurrent is Verdict for a search result with a [ledger.Current] that is newer than any stored log. The entries
+// that this log lacks are then no reason to suspect a revocation.
+func (j *Validator) VerdictOnCurrent(ctx context.Context, c ledger.Claim) ledger.Verdict {
+	return j.Blocks.addToVerdict(j.deps.Ledger.Verdict(ctx, c), c)
+}
+
 // ledgerVerdict returns the ledger's verdict on the release in c. It also rejects the release if a quota or damage has
 // kept out entries of the author's log, which may be revocations.
 func (j *Validator) ledgerVerdict(ctx context.Context, c ledger.Claim) ledger.Verdict {

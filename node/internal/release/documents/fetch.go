@@ -28,6 +28,8 @@ type Readme struct {
 	Entry  uint64 `json:"entry"` // entry of the author's log that signs the digest
 	Size   int64  `json:"size"`  // length of the text, in bytes
 	Text   string `json:"text"`  // the README's content, in Markdown
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 }
 
 // Readme returns the README of a release, from disk or from peers.
@@ -45,6 +47,7 @@ func (r *Service) Readme(ctx context.Context, rec index.Record) (Readme, error) 
 		return Readme{}, fmt.Errorf("getting the README of %s: %w", name, err)
 	}
 	return Readme{
+		Behind: r.deps.Catalog.Behind(rec.Author),
 		Digest: s.Document.Digest.String(),
 		Author: string(s.Author),
 		Entry:  s.Entry,

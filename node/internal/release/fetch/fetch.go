@@ -77,6 +77,7 @@ func (f *Fetcher) FetchTarget(
 		Ref:            c.Ref(f.deps.Catalog),
 		Digest:         c.Release.Image.Digest.String(),
 		Author:         string(c.Publisher()),
+		Behind:         f.deps.Catalog.Behind(c.Publisher()),
 		SharedBy:       c.Sharer(),
 		Magnet:         f.deps.Seeder.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
 		Size:           got.local.Map.Size,

@@ -101,6 +101,8 @@ type Fetched struct {
 	SharedBy string           `json:"shared_by,omitempty"`
 	Sources  map[string]int64 `json:"sources,omitempty"` // bytes from each peer, by peer id or host:port
 	Moved    []authorlog.Move `json:"moved,omitempty"`   // repository transfers that led to the current author
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 	// Foreign is the number of non-distributable layers, which were left out.
 	Foreign int `json:"foreign,omitempty"`
 	// Loaded is the name in the Docker Engine, or the id of an image without a name.

@@ -27,6 +27,7 @@ import (
 type Config struct {
 	NoRemoteSearch bool // never send a query to index nodes
 	Offline        bool
+	FullIndex      bool
 }
 
 // Deps are the dependencies of [Service].
@@ -45,6 +46,7 @@ type Deps struct {
 	Approver    *trustpolicy.Approver
 	Rater       *trustpolicy.Rater
 	Remote      *remotesearch.Client
+	Excerpts    *remotesearch.Excerpts
 	Recent      *remotesearch.Recent
 	Cache       *listing.Cache
 	Signatures  *signatures.Finder
@@ -97,6 +99,9 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 		return x.searchEverywhere(ctx, q, cached)
 	}
 	page, err := x.searchHere(ctx, q, cached)
+	if err == nil && page.Total == 0 {
+		err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
+	}
 	if state != "" {
 		page.Remote = &RemoteSearch{State: state}
 	}
@@ -105,17 +110,14 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 
 // searchHere returns a page of the cached hits and those of the local index.
 func (x Service) searchHere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
-	if len(cached) > 0 {
-		hits, total, err := x.searchIndex(ctx, upToPage(q))
+	if len(cached) > 0 || x.cfg.FullIndex {
+		local, err := x.searchLocal(ctx, q)
 		if err != nil {
 			return SearchPage{}, err
 		}
-		return x.mergedPage(ctx, q, cached, hits, total, nil)
+		return x.pageOf(ctx, q, cached, local)
 	}
 	hits, total, err := x.searchIndex(ctx, q)
-	if err == nil && total == 0 {
-		err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
-	}
 	if err != nil {
 		return SearchPage{}, err
 	}
@@ -175,13 +177,18 @@ func (x Service) page(
 		return SearchPage{}, err
 	}
 	page := SearchPage{Total: total, Results: make([]authorlog.Found, 0, len(hits))}
+	behind := map[ledger.AuthorID]string{}
 	for _, h := range hits {
 		var f authorlog.Found
 		switch ref := h.Ref(); {
 		case remote[ref] != nil:
 			f, err = x.remoteResult(ctx, h, remote[ref])
 		case h.Author != "" && x.deps.Catalog.MovedAfterFork(ctx, h.Record) == "":
+			if _, ok := behind[h.Author]; !ok {
+				behind[h.Author] = x.deps.Catalog.Behind(h.Author)
+			}
 			f = x.releaseResult(ctx, h.Record)
+			f.Behind = behind[h.Author]
 			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Author, h.Index)
 		case shared[ref] != nil && shared[ref].HasPlatform(q.Platform):
 			f = x.sharedResult(ctx, ref, shared[ref])

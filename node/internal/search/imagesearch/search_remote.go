@@ -46,7 +46,7 @@ const (
 // the query as the user typed it.
 func (x Service) remoteState(ctx context.Context, q index.Query, text string) string {
 	switch {
-	case !x.deps.Quotas.Partial(), q.Authors != nil, q.Among != nil, x.keepsLog(ledger.AuthorID(q.Author)):
+	case !x.lacksEntries(), q.Authors != nil, q.Among != nil, x.keepsLog(ledger.AuthorID(q.Author)):
 		return ""
 	case x.cfg.NoRemoteSearch:
 		return RemoteOff
@@ -58,14 +58,19 @@ func (x Service) remoteState(ctx context.Context, q index.Query, text string) st
 	return RemoteAvailable
 }
 
-// keepsLog reports whether this node stores author's log, or fetches it anyway because the user trusts the author.
+// lacksEntries reports whether index nodes may know more than this node. An index node has its own excerpts.
+func (x Service) lacksEntries() bool {
+	return x.deps.Quotas.Partial() || !x.cfg.FullIndex && x.deps.Quotas.LacksEntries()
+}
+
+// keepsLog reports whether this node has author's whole log, or fetches it anyway because the user trusts the author.
 func (x Service) keepsLog(author ledger.AuthorID) bool {
 	if author == "" {
 		return false
 	}
 	trusted, _ := x.deps.Catalog.Trusts(author)
 	_, err := x.deps.Ledger.Head(author)
-	return trusted || err == nil
+	return trusted || err == nil && x.deps.Catalog.Behind(author) == ""
 }
 
 // isConfidential reports whether a query has a name that begins with an alias, or names a private cached image or
@@ -87,23 +92,13 @@ func (x Service) isConfidential(ctx context.Context, q index.Query, text string)
 
 // searchEverywhere returns a page of the local hits merged with those of index nodes.
 func (x Service) searchEverywhere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
-	local, total, err := x.searchIndex(ctx, upToPage(q)) // first, so that an invalid query is not sent
+	local, err := x.searchLocal(ctx, q) // first, so that an invalid query is not sent
 	if err != nil {
 		return SearchPage{}, err
 	}
 	outcome := x.deps.Remote.Search(ctx, q)
-	found, remote, err := x.newHits(ctx, q, local, outcome.Results)
-	if err != nil {
-		return SearchPage{}, err
-	}
-	hits := local
-	if len(found) > 0 {
-		if hits, err = x.rank(ctx, q, slices.Concat(local, found)); err != nil {
-			return SearchPage{}, err
-		}
-	}
-	total += len(hits) - len(local)
-	page, err := x.mergedPage(ctx, q, cached, hits, total, remote)
+	local.proven = append(local.proven, outcome.Results...)
+	page, err := x.pageOf(ctx, q, cached, local)
 	page.Remote = &RemoteSearch{
 		State:    RemoteAnswered,
 		Asked:    outcome.Asked,
@@ -116,20 +111,57 @@ func (x Service) searchEverywhere(ctx context.Context, q index.Query, cached []c
 	return page, err
 }
 
+// matches are the candidates for a page and all before it.
+type matches struct {
+	hits   []index.Hit           // from the stored logs
+	proven []remotesearch.Result // from excerpts and index nodes
+	more   int                   // the number of further matches
+}
+
+// searchLocal searches the stored logs and excerpts.
+func (x Service) searchLocal(ctx context.Context, q index.Query) (matches, error) {
+	hits, total, err := x.searchIndex(ctx, upToPage(q))
+	if err != nil {
+		return matches{}, err
+	}
+	proven, more, err := x.deps.Excerpts.Search(ctx, upToPage(q))
+	return matches{hits, proven, total - len(hits) + more}, err
+}
+
+// pageOf merges cached and m, and returns q's page of them.
+func (x Service) pageOf(ctx context.Context, q index.Query, cached []cachedHit, m matches) (SearchPage, error) {
+	if len(m.proven) == 0 {
+		return x.mergedPage(ctx, q, cached, m.hits, len(m.hits)+m.more, nil)
+	}
+	found, remote, err := x.newHits(ctx, q, m.hits, m.proven)
+	if err == nil && len(found) > 0 {
+		m.hits, err = remotesearch.Rank(ctx, x.deps.Index, q, slices.Concat(found, m.hits))
+	}
+	if err != nil {
+		return SearchPage{}, err
+	}
+	return x.mergedPage(ctx, q, cached, m.hits, len(m.hits)+m.more, remote)
+}
+
 // remoteResults are index nodes' results, by the Ref of their hit.
 type remoteResults map[string][]remotesearch.Result
 
-// newHits returns one hit for each name among results. It omits the shared images, and in a grouped search the
+// newHits returns one hit for each name among results. It omits the shared images, and in a grouped search their
 // repositories, that the local index lists, so that strangers cannot replace what trusted sharers say.
 func (x Service) newHits(
 	ctx context.Context, q index.Query, local []index.Hit, results []remotesearch.Result,
 ) (hits []index.Hit, byRef remoteResults, err error) {
 	byRef = remoteResults{}
+	slices.SortStableFunc(results, remotesearch.NewestFirst)
 	for _, r := range results {
 		h := r.DescribedHit(results)
+		if newer := byRef[h.Ref()]; h.Author != "" && newer != nil && newer[0].Entry.Index != h.Index {
+			continue
+		}
+		isSharedHere := func(l index.Hit) bool { return h.Author == "" && l.Author == "" && l.Repo == h.Repo }
 		if !q.Group {
 			h.OtherTags = 0
-		} else if slices.ContainsFunc(local, func(l index.Hit) bool { return l.Author == h.Author && l.Repo == h.Repo }) {
+		} else if slices.ContainsFunc(local, isSharedHere) {
 			continue
 		}
 		if byRef[h.Ref()] == nil {
@@ -144,28 +176,15 @@ func (x Service) newHits(
 	return slices.DeleteFunc(hits, func(h index.Hit) bool { return known[h.Ref()] != nil }), byRef, err
 }
 
-// rank drops the hits that do not match q, and orders the others by this node's trust.
-func (x Service) rank(ctx context.Context, q index.Query, hits []index.Hit) ([]index.Hit, error) {
-	if q.Digest == "" && q.Infohash == "" {
-		return x.deps.Index.Rank(ctx, q, hits)
-	}
-	// The hit of a shared image is only a name. Its source has checked the digest and the infohash.
-	isShared := func(h index.Hit) bool { return h.Author == "" }
-	releases, err := x.deps.Index.Rank(ctx, q, slices.DeleteFunc(slices.Clone(hits), isShared))
-	if err != nil {
-		return nil, err
-	}
-	q.Digest, q.Infohash = "", ""
-	shared, err := x.deps.Index.Rank(ctx, q, slices.DeleteFunc(hits, func(h index.Hit) bool { return !isShared(h) }))
-	return append(releases, shared...), err
-}
-
 // remoteResult converts a hit that index nodes sent to a search result. sent holds their proven entries.
 func (x Service) remoteResult(ctx context.Context, h index.Hit, sent []remotesearch.Result) (f authorlog.Found, _ error) {
 	var entries []*ledger.Entry
 	var via []string
 	for _, r := range sent {
-		entries, via = append(entries, r.Entry), append(via, r.From.String())
+		entries = append(entries, r.Entry)
+		if r.From != "" {
+			via = append(via, r.From.String())
+		}
 	}
 	if h.Author != "" {
 		f = x.releaseResult(ctx, h.Record)
@@ -177,6 +196,10 @@ func (x Service) remoteResult(ctx context.Context, h index.Hit, sent []remotesea
 		}
 		f = x.sharedResult(ctx, h.Ref(), k)
 	}
+	if sent[0].IsBehind {
+		f.Behind = "the index nodes' copy of the log of " + x.deps.Catalog.NameOf(sent[0].Entry.Author) + " is behind"
+	}
+	slices.Sort(via)
 	f.Via = slices.Compact(via)
 	x.deps.Recent.Add(sent...)
 	return f, nil

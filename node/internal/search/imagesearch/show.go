@@ -59,7 +59,7 @@ func (x Service) Show(ctx context.Context, text string) (authorlog.Shown, error)
 	if err != nil {
 		return authorlog.Shown{}, err
 	}
-	s.LogSize = head.Size
+	s.LogSize, s.Behind = head.Size, x.deps.Catalog.Behind(rec.Author)
 	s.LooksLike = x.looksLike(ctx, rec)
 	if s.Tags, err = x.siblingTags(rec); err != nil {
 		return authorlog.Shown{}, err

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/notices"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -48,13 +49,15 @@ type scorer interface {
 }
 
 type validator interface {
-	Verdict(context.Context, ledger.Claim) ledger.Verdict
+	VerdictOnCurrent(context.Context, ledger.Claim) ledger.Verdict
+	ExpectHead(author ledger.AuthorID, v notices.Version, grace time.Duration)
 	IsFrozen(ledger.AuthorID) bool
 }
 
 type quotas interface {
-	Partial() bool
-	IsEligible(context.Context, *ledger.Proved) bool
+	LacksEntries() bool
+	MaxEntries(context.Context, *ledger.Proved) uint64
+	IsInUse(ledger.AuthorID) bool
 }
 
 type memberList interface {
@@ -95,7 +98,7 @@ type answer struct {
 	more    bool
 }
 
-// Search sends q to up to three index nodes, and returns their valid results from logs that this node does not store.
+// Search sends q to up to three index nodes, and returns their valid results that are newer than the stored logs.
 // The caller must check that they match q, with [index.Index.Rank]. q.Author must be an id. The node must be online.
 func (c *Client) Search(ctx context.Context, q index.Query) Outcome {
 	answers, asked := c.collect(ctx, q)
@@ -113,7 +116,10 @@ func (c *Client) Search(ctx context.Context, q index.Query) Outcome {
 	slices.Sort(out.Answered)
 	for _, p := range out.Answered {
 		for _, r := range answers[p].results {
-			if !r.version.before(c.newest.of(r.Entry.Author)) {
+			newest := c.newest.of(r.Entry.Author)
+			r.IsBehind = r.version.before(newest)
+			// Index nodes can prove the old releases of an oversized log only as of the part that they have.
+			if !r.IsBehind || newest.Size > r.maxEntries && newest.KeyChanges == r.version.KeyChanges {
 				out.Results = append(out.Results, r)
 			}
 		}
@@ -205,14 +211,14 @@ func (c *Client) askNewerHeads(ctx context.Context, p peer.ID, authors map[ledge
 		return err
 	}
 	for _, raw := range res.Heads {
-		head, err := decodeHead(raw)
+		_, head, err := decodeHead(raw)
 		if err != nil {
 			return err
 		}
 		if !authors[head.Author] {
 			return ledger.ErrWrongAuthor
 		}
-		c.newest.observe(head.Author, head.version)
+		c.observe(head.Author, head.version)
 		if ctx.Err() != nil {
 			break
 		}

@@ -27,7 +27,7 @@ const (
 // Run looks up index nodes in the background, because the DHT may take longer than a search can wait. It does so once
 // when this node has left logs out, and after each search that no index node answered.
 func (c *Client) Run(ctx context.Context) {
-	for !c.deps.Quotas.Partial() && ctx.Err() == nil {
+	for !c.deps.Quotas.LacksEntries() && ctx.Err() == nil {
 		retry.Sleep(ctx, discoverPause)
 	}
 	for ctx.Err() == nil {

@@ -12,6 +12,18 @@
 // CURRENT is a [ledger.Current], and PROVED a [ledger.Proved]. A newer-heads request without logs is a probe: it shows
 // that a peer is a running index node before it is sent any words. Other nodes answer both with an error.
 //
+// # Excerpts
+//
+// A log is oversized if it has outgrown its author's quota. An index node keeps the part that it has, and adds an
+// excerpt: up to 1 MiB of proofs, all as of one head, of each repository's best tag and of the newest releases. Any node
+// with the log answers:
+//
+//	excerpt      {"author":"bafk…","key_changes":0,"size":9000,"coverage":20}
+//	             → {"head":PROVED,"proofs":[CURRENT,…]}, or {} if it has none that is newer or covers more
+//
+// A client accepts proofs that are newer than its own copy of a log. Results from the old part of an oversized log are
+// the exception to the rule below: it keeps them, marked as [Result.IsBehind], unless the keys have changed since.
+//
 // # Trust
 //
 // Index nodes are strangers. Everything in a result derives from a signed entry, except "other_tags" and "more". One

@@ -1,6 +1,7 @@
 package remotesearch
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/notices"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -62,10 +64,15 @@ func (l *testLog) Search(context.Context, index.Query) ([]index.Hit, int, error)
 	return l.hits, len(l.hits), nil
 }
 
+func (l *testLog) Rank(_ context.Context, _ index.Query, hits []index.Hit) ([]index.Hit, error) {
+	return hits, nil
+}
+
 func (l *testLog) OfEntry(*ledger.Entry) *authorlog.Block { return nil }
 
 func (l *testLog) server() *Server {
 	deps := ServerDeps{Ledger: l.Ledger, Index: l, Blocks: l, Lag: func() authorlog.Lag { return l.lag }}
+	deps.Excerpts = NewExcerpts(ServerConfig{}, ExcerptsDeps{}, discard)
 	return NewServer(ServerConfig{FullIndex: true}, deps, discard)
 }
 
@@ -109,6 +116,7 @@ type laptop struct {
 	*Client
 	nodes           map[peer.ID]fakePeer
 	dhtDelay        time.Duration
+	quota           uint64
 	blocked, frozen bool
 }
 
@@ -124,13 +132,16 @@ func newLaptop(nodes map[peer.ID]fakePeer) *laptop {
 	return l
 }
 
-func (l *laptop) Partial() bool                 { return true }
+func (l *laptop) LacksEntries() bool            { return true }
 func (l *laptop) IsFrozen(ledger.AuthorID) bool { return l.frozen }
 func (l *laptop) IsMember(ledger.AuthorID) bool { return false }
 
-func (l *laptop) IsEligible(context.Context, *ledger.Proved) bool { return true }
+func (l *laptop) MaxEntries(context.Context, *ledger.Proved) uint64 { return cmp.Or(l.quota, 8000) }
+func (l *laptop) IsInUse(ledger.AuthorID) bool                      { return false }
 
-func (l *laptop) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
+func (l *laptop) ExpectHead(ledger.AuthorID, notices.Version, time.Duration) {}
+
+func (l *laptop) VerdictOnCurrent(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	if l.blocked {
 		return ledger.Verdict{Reasons: []ledger.Reason{{Rule: "allowed"}}}
 	}

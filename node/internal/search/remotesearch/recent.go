@@ -124,10 +124,13 @@ func (r *Recent) matcher(target string) func(index.Record) bool {
 }
 
 func (r *Recent) fetchLog(ctx context.Context, author ledger.AuthorID, sender peer.ID) {
+	defer r.deps.Syncer.Require(ctx, author) // the sender may have held back a revocation
+	if sender == "" {
+		return
+	}
 	attempt, cancel := context.WithTimeout(ctx, senderTimeout)
 	defer cancel()
 	if err := r.deps.Syncer.CatchUpOnDemand(attempt, author, sender); err != nil {
 		r.log.Debug("cannot fetch a log from an index node", "author", author, "peer", sender, "err", err)
 	}
-	r.deps.Syncer.Require(ctx, author) // the sender may have held back a revocation
 }

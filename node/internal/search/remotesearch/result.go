@@ -3,6 +3,7 @@ package remotesearch
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -11,17 +12,23 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
 // A Result is a verified release or share that one index node sent.
 type Result struct {
 	Entry      *ledger.Entry
-	Checkpoint []byte // the signed checkpoint at which Entry is current
-	From       peer.ID
-	OtherTags  int // the sender's unverified count
+	Checkpoint []byte  // the signed checkpoint at which Entry is current
+	From       peer.ID // "" for a result from this node's excerpts
+	OtherTags  int     // the sender's unverified count
+	IsBehind   bool    // the log has grown since Checkpoint
+
 	version    version
+	maxEntries uint64 // the author's quota on this node
+	proof      []byte
 }
+
+// NewestFirst orders the results from one log by their checkpoints.
+func NewestFirst(a, b Result) int { return b.version.compare(a.version) }
 
 // maxOtherTags caps the claimed number of tags, so that it fits an int everywhere.
 const maxOtherTags = 1 << 20
@@ -38,22 +45,34 @@ func (r Result) Hit() index.Hit {
 // signed these texts for this repository, but an index node can withhold newer ones.
 func (r Result) DescribedHit(proven []Result) index.Hit {
 	h := r.Hit()
-	if r.Entry.Release == nil || image.IsBesideTag(h.Tag) {
-		return h
-	}
-	var sources []*ledger.Entry
-	for _, p := range proven {
-		e := p.Entry
-		if e.Author == h.Author && e.Index < h.Index && e.Release != nil && e.Release.Repo == h.Repo &&
-			!image.IsBesideTag(e.Release.Tag) {
-			sources = append(sources, e)
-		}
-	}
-	slices.SortFunc(sources, func(a, b *ledger.Entry) int { return cmp.Compare(b.Index, a.Index) })
-	for _, e := range sources {
+	for _, e := range r.textSources(proven) {
 		h.Title, h.Description = cmp.Or(h.Title, e.Release.Title), cmp.Or(h.Description, e.Release.Description)
 	}
 	return h
+}
+
+// textSources returns the releases among proven from which r inherits a text, newest first.
+func (r Result) textSources(proven []Result) (sources []*ledger.Entry) {
+	h := r.Hit()
+	if r.Entry.Release == nil || image.IsBesideTag(h.Tag) {
+		return nil
+	}
+	var earlier []*ledger.Entry
+	for _, p := range proven {
+		e := p.Entry
+		if e.Author == h.Author && e.Index < h.Index && e.Release != nil && e.Release.Repo == h.Repo &&
+			!image.IsBesideTag(e.Release.Tag) && (r.IsBehind || !p.IsBehind) {
+			earlier = append(earlier, e)
+		}
+	}
+	slices.SortFunc(earlier, func(a, b *ledger.Entry) int { return cmp.Compare(b.Index, a.Index) })
+	for _, e := range earlier {
+		title, description := cmp.Or(h.Title, e.Release.Title), cmp.Or(h.Description, e.Release.Description)
+		if title != h.Title || description != h.Description {
+			h.Title, h.Description, sources = title, description, append(sources, e)
+		}
+	}
+	return sources
 }
 
 // verify checks one result. An error means that the sender lied. ok is false if the result is unusable for a reason
@@ -70,9 +89,6 @@ func (c *Client) verify(ctx context.Context, w wireResult, from peer.ID) (_ Resu
 	if checkpoint.Origin != ledger.Origin(c.deps.Ledger.Network(), e.Author) {
 		return Result{}, false, ledger.ErrWrongNetwork
 	}
-	if !c.wants(e.Author) || !c.deps.Quotas.IsEligible(ctx, proved) {
-		return Result{}, false, nil
-	}
 	others := min(uint64(w.OtherTags), maxOtherTags)
 	if e.Release != nil {
 		others = min(others, checkpoint.Size-2) // each tag takes an entry
@@ -83,19 +99,33 @@ func (c *Client) verify(ctx context.Context, w wireResult, from peer.ID) (_ Resu
 		From:       from,
 		OtherTags:  int(others),
 		version:    provenVersion(e, proved, checkpoint),
+		maxEntries: c.deps.Quotas.MaxEntries(ctx, proved),
+		proof:      w.Proof,
 	}
-	c.newest.observe(e.Author, r.version)
-	// Like local results, those that lack only witnesses are shown with a warning.
-	v := c.deps.Validator.Verdict(ctx, ledger.Claim{Proved: proved, Tagged: true})
-	return r, v.Accepted || authorlog.LacksWitnesses(v), nil
+	if r.maxEntries == 0 || !c.wants(proved, r.version) {
+		return r, false, nil
+	}
+	c.observe(e.Author, r.version)
+	// Like local results, those that lack only witnesses are shown with a warning. wants has compared the logs.
+	v := c.deps.Validator.VerdictOnCurrent(ctx, ledger.Claim{Proved: proved, Tagged: true})
+	return r, !slices.ContainsFunc(v.Reasons, func(why ledger.Reason) bool {
+		return !why.OK && why.Rule != ledger.RuleWitnessed && why.Rule != ledger.RuleGrown
+	}), nil
 }
 
-// wants reports whether index nodes' results from author's log count. For a stored log, only the local index does.
-func (c *Client) wants(author ledger.AuthorID) bool {
-	if _, stored := storedVersion(c.deps.Ledger, author); stored || c.deps.Validator.IsFrozen(author) {
+// wants reports whether the proof p, of version v, counts. It must be newer than the stored log, and not contradict it.
+func (c *Client) wants(p *ledger.Proved, v version) bool {
+	author := p.Author()
+	stored, isStored := storedVersion(c.deps.Ledger, author)
+	switch {
+	case !stored.before(v), c.deps.Validator.IsFrozen(author), c.deps.Members != nil && !c.deps.Members.IsMember(author):
 		return false
+	case !isStored:
+		return true
 	}
-	return c.deps.Members == nil || c.deps.Members.IsMember(author)
+	_, err := c.deps.Ledger.Check(p)
+	_, isBehind := errors.AsType[*ledger.Behind](err)
+	return isBehind
 }
 
 // shareMatches reports whether s passes the filters of q that its name does not decide. No share matches an author

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
@@ -32,7 +34,7 @@ const (
 
 // ServerConfig configures a [Server].
 type ServerConfig struct {
-	// FullIndex makes this node an index node. Without it, the Server refuses all requests.
+	// FullIndex makes this node an index node. Without it, the Server serves only excerpts.
 	FullIndex bool
 }
 
@@ -41,6 +43,7 @@ type ServerDeps struct {
 	Net          announcer
 	Ledger       *ledger.Ledger
 	Index        searcher
+	Excerpts     *Excerpts
 	Shares       sharerLister
 	Blocks       blocklist
 	Descriptions *descriptions.Finder
@@ -52,6 +55,7 @@ type announcer interface {
 }
 
 type searcher interface {
+	ranker
 	Search(context.Context, index.Query) ([]index.Hit, int, error)
 }
 
@@ -69,13 +73,22 @@ type Server struct {
 	deps    ServerDeps
 	log     *slog.Logger
 	limiter *limiter
+	builds  *rate.Limiter
+	built   *cache.LRU[ledger.AuthorID, builtExcerpt]
 
 	admitted, refused atomic.Uint64
 }
 
 // NewServer returns a Server.
 func NewServer(cfg ServerConfig, deps ServerDeps, log *slog.Logger) *Server {
-	return &Server{cfg: cfg, deps: deps, log: log, limiter: newLimiter()}
+	return &Server{
+		cfg:     cfg,
+		deps:    deps,
+		log:     log,
+		limiter: newLimiter(),
+		builds:  rate.NewLimiter(rate.Every(buildInterval), buildBurst),
+		built:   cache.New[ledger.AuthorID, builtExcerpt](cachedExcerpts),
+	}
 }
 
 // Announce announces an index node in the DHT. The host retries and repeats the announcement.
@@ -94,6 +107,7 @@ func (s *Server) Operations() []peers.Operation {
 	return []peers.Operation{
 		{Name: opSearch, MaxAnswer: maxResponse, Answer: s.handleSearch},
 		{Name: opNewerHeads, MaxAnswer: maxResponse, Answer: s.handleNewerHeads},
+		{Name: opExcerpt, MaxAnswer: maxResponse, Answer: s.handleExcerpt},
 	}
 }
 
@@ -169,13 +183,19 @@ func (s *Server) search(ctx context.Context, q index.Query, due time.Time) (sear
 		return searchResponse{}, err
 	}
 	res, space := searchResponse{More: total > len(hits)}, maxProofBytes
+	hits, excerpted, more, err := s.withExcerpts(ctx, q, hits)
+	if err != nil {
+		return searchResponse{}, err
+	}
+	res.More = res.More || more
+	p := prover{s, q, excerpted, map[ledger.AuthorID]bool{}}
 	needed, optional := s.withSources(q, hits)
 	for i, h := range slices.Concat(needed, optional) {
 		if ctx.Err() != nil || len(res.Results) == q.Limit || len(res.Results) > 0 && time.Now().After(due) {
 			res.More = res.More || i < len(needed)
 			break
 		}
-		for _, proof := range s.proofsOf(ctx, q, h) {
+		for _, proof := range p.proofsOf(ctx, h) {
 			if len(res.Results) == q.Limit || len(proof) > space {
 				res.More = res.More || i < len(needed)
 				continue
@@ -190,7 +210,7 @@ func (s *Server) search(ctx context.Context, q index.Query, due time.Time) (sear
 // proofsOf returns the proof of a release, or those of the first sharers of another registry's image.
 func (s *Server) proofsOf(ctx context.Context, q index.Query, h index.Hit) (proofs [][]byte) {
 	add := func(author ledger.AuthorID, entry uint64) {
-		if proof, err := s.prove(ctx, author, entry); err == nil {
+		if proof, _, err := s.prove(ctx, author, entry); err == nil {
 			proofs = append(proofs, proof)
 		} else {
 			s.log.Debug("search result omitted", "author", author, "entry", entry, "err", err)
@@ -244,34 +264,42 @@ func (s *Server) describedBy(q index.Query, h index.Hit) (entries []uint64) {
 	return slices.Compact(entries)
 }
 
-func (s *Server) prove(ctx context.Context, author ledger.AuthorID, entry uint64) ([]byte, error) {
+func (s *Server) prove(ctx context.Context, author ledger.AuthorID, entry uint64) ([]byte, *ledger.Entry, error) {
 	p, e, err := s.deps.Ledger.ProveCurrent(ctx, author, entry)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if b := s.deps.Blocks.OfEntry(e); b != nil {
-		return nil, b.Refusal(string(author))
+		return nil, nil, b.Refusal(string(author))
 	}
-	return p.Encode(), nil
+	return p.Encode(), e, nil
 }
 
 func (s *Server) newerHeads(ctx context.Context, logs []logVersion) (res headsResponse) {
 	space := maxProofBytes
 	for _, theirs := range logs {
-		// A log with only its first entry has no releases, and may be hidden from peers.
-		ours, _ := storedVersion(s.deps.Ledger, theirs.Author)
-		if ours.Size < 2 || !theirs.before(ours) || ctx.Err() != nil {
-			continue
-		}
-		p, err := s.deps.Ledger.Prove(ctx, theirs.Author, ours.Size-1)
-		if err != nil {
-			s.log.Debug("cannot prove a head", "author", theirs.Author, "err", err)
-			continue
-		}
-		if head := p.Encode(); len(head) <= space {
+		if head := s.newerHead(ctx, theirs); head != nil && len(head) <= space {
 			space -= len(head)
 			res.Heads = append(res.Heads, head)
 		}
 	}
 	return res
+}
+
+// newerHead returns the last entry of a log or of its excerpt, or nil if neither is newer than theirs.
+func (s *Server) newerHead(ctx context.Context, theirs logVersion) []byte {
+	ours, _ := storedVersion(s.deps.Ledger, theirs.Author)
+	if x := s.deps.Excerpts.get(theirs.Author); ours.before(x.version) && theirs.before(x.version) {
+		return s.deps.Excerpts.read(headKey + string(theirs.Author))
+	}
+	// A log with only its first entry has no releases, and may be hidden from peers.
+	if ours.Size < 2 || !theirs.before(ours) || ctx.Err() != nil {
+		return nil
+	}
+	p, err := s.deps.Ledger.Prove(ctx, theirs.Author, ours.Size-1)
+	if err != nil {
+		s.log.Debug("cannot prove a head", "author", theirs.Author, "err", err)
+		return nil
+	}
+	return p.Encode()
 }

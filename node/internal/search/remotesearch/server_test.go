@@ -66,12 +66,13 @@ func TestThreatQueryFloodFromManyPeers(t *testing.T) {
 	})
 }
 
-func TestOrdinaryNodeAnswersNothing(t *testing.T) {
+func TestOrdinaryNodeAnswersNoSearch(t *testing.T) {
 	t.Parallel()
 	s := NewServer(ServerConfig{}, ServerDeps{}, discard)
 	s.Announce(t.Context())
 	for _, op := range s.Operations() {
-		if _, err := op.Answer(t.Context(), "a", []byte("{}")); !errors.Is(err, errdefs.ErrNotFound) {
+		_, err := op.Answer(t.Context(), "a", []byte("{}"))
+		if op.Name != opExcerpt && !errors.Is(err, errdefs.ErrNotFound) {
 			t.Errorf("%s: %v", op.Name, err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/author/notices"
 )
 
 // A version orders the heads of one log. Key changes count first, because a thief can sign any size with replaced keys.
@@ -63,6 +64,14 @@ func (n *newestVersions) observe(author ledger.AuthorID, v version) {
 func (n *newestVersions) of(author ledger.AuthorID) version {
 	v, _ := n.byAuthor.Get(author)
 	return v
+}
+
+// observe records that a peer has proven the version v of author's log.
+func (c *Client) observe(author ledger.AuthorID, v version) {
+	c.deps.Validator.ExpectHead(author, notices.Version{Keys: v.KeyChanges, Rank: v.Size}, 0)
+	if !c.deps.Quotas.IsInUse(author) { // pulls that work must not start to wait for MinLogSize
+		c.newest.observe(author, v)
+	}
 }
 
 // MinLogSize returns how many entries the local copy of author's log needs before its releases may be used, because an

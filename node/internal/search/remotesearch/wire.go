@@ -137,15 +137,15 @@ type headsResponse struct {
 	Heads []json.RawMessage `json:"heads,omitempty"`
 }
 
-// decodeHead verifies an encoded ledger.Proved, and returns the version of its log.
-func decodeHead(b []byte) (logVersion, error) {
+// decodeHead verifies an encoded ledger.Proved, and returns it with the version of its log.
+func decodeHead(b []byte) (*ledger.Proved, logVersion, error) {
 	p, err := ledger.DecodeProved(b)
 	if err != nil {
-		return logVersion{}, err
+		return nil, logVersion{}, err
 	}
 	e, c, err := p.Verify()
 	if err != nil {
-		return logVersion{}, err
+		return nil, logVersion{}, err
 	}
-	return logVersion{e.Author, provenVersion(e, p, c)}, nil
+	return p, logVersion{e.Author, provenVersion(e, p, c)}, nil
 }

@@ -60,21 +60,13 @@ func NewStatusReader(deps StatusReaderDeps) *StatusReader {
 
 // Status returns the state of the stores, logs and peers. The caller adds version, home and addresses.
 func (r *StatusReader) Status(ctx context.Context) (Status, error) {
-	s := Status{
-		Author:    string(r.deps.Me.ID),
-		Images:    len(r.deps.Inventory.All()),
-		Transfers: r.deps.Transfers.Fetches.List(),
-		Started:   r.deps.Peers.Started,
+	s, err := r.Brief()
+	if err != nil {
+		return s, err
 	}
-	var err error
+	s.Images, s.Transfers = len(r.deps.Inventory.All()), r.deps.Transfers.Fetches.List()
 	if s.Authors, s.Entries, err = r.countLogs(); err != nil {
 		return s, err
-	}
-	if s.Releases, err = r.deps.Index.Len(); err != nil {
-		return s, err
-	}
-	if lag := r.deps.Catalog.Lag(); lag.Total > 0 {
-		s.Indexing = &lag
 	}
 	u := r.deps.Blobs.Usage()
 	s.Blobs, s.Bytes = int(u.Blobs), u.Bytes
@@ -92,14 +84,25 @@ func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 	s.Restored = r.deps.Me.Restored.Lacks()
 	s.Replaced = r.deps.Signer.Restoration.Replaced()
 	if r.deps.Net != nil {
-		s.Peer = r.deps.Net.ID().String()
-		s.Peers = len(r.deps.Net.Connected())
 		l := r.deps.Quotas.Limits()
 		s.Limits = &l
 		site := r.deps.Site.Status()
 		s.Site = &site
 		s.RegistriesAway = r.deps.Tags.Unreachable()
 	}
+	return s, err
+}
+
+// Brief returns the part of the status that does not depend on the stored images.
+func (r *StatusReader) Brief() (s Status, err error) {
+	s.Author, s.Started = string(r.deps.Me.ID), r.deps.Peers.Started
+	if r.deps.Net != nil {
+		s.Peer, s.Peers = r.deps.Net.ID().String(), len(r.deps.Net.Connected())
+	}
+	if lag := r.deps.Catalog.Lag(); lag.Total > 0 {
+		s.Indexing = &lag
+	}
+	s.Releases, err = r.deps.Index.Len()
 	return s, err
 }
 

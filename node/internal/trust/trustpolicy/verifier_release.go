@@ -36,6 +36,8 @@ type Verified struct {
 	// Shared describes an image of another registry, and who shares it. It does not affect the
 	// verdict.
 	Shared *authorlog.Shared `json:"shared,omitempty"`
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 	authorlog.Opinions
 }
 
@@ -119,6 +121,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 // describe returns a Verified with rec's metadata and no verdict yet.
 func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
 	v := Verified{Ref: vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
+	v.Behind = vf.deps.Catalog.Behind(rec.Author)
 	v.Names = vf.deps.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
 		_, v.Local = vf.deps.Inventory.Complete(ih)

@@ -1,0 +1,30 @@
+package authorlog
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+)
+
+func TestOnlyALastingLagCausesAWarning(t *testing.T) {
+	t.Parallel()
+	x, author := open(t, nodetest.OpenStores(t), fixtureConfig{}), nodetest.NewAuthor(t)
+	nodetest.ImportLog(t, x.Ledger, author)
+	head := author.Release(t, "1", nodetest.FakeInfohash)
+	want := func(when string, isBehind bool) {
+		if text := x.Catalog.Behind(author.ID); (text != "") != isBehind {
+			t.Errorf("%s: the warning is %q", when, text)
+		}
+	}
+	synctest.Test(t, func(*testing.T) {
+		x.Syncer.expectEntry(head, catchUpGrace)
+		want("while catching up", false)
+		time.Sleep(catchUpGrace)
+		want("later", true)
+	})
+	_, err := x.Ledger.Extend(t.Context(), author.ID, 1, [][]byte{head.Entry}, head.Checkpoint)
+	must(t, err)
+	want("with the whole log", false)
+}

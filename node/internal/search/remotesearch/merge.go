@@ -1,0 +1,97 @@
+package remotesearch
+
+import (
+	"context"
+	"slices"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+)
+
+type ranker interface {
+	Rank(context.Context, index.Query, []index.Hit) ([]index.Hit, error)
+}
+
+// Rank drops the hits that do not match q, and orders the others by this node's trust.
+func Rank(ctx context.Context, local ranker, q index.Query, hits []index.Hit) ([]index.Hit, error) {
+	if q.Digest == "" && q.Infohash == "" {
+		return local.Rank(ctx, q, hits)
+	}
+	// The hit of a shared image is only a name. Its source has checked the digest and the infohash.
+	isShared := func(h index.Hit) bool { return h.Author == "" }
+	releases, err := local.Rank(ctx, q, slices.DeleteFunc(slices.Clone(hits), isShared))
+	if err != nil {
+		return nil, err
+	}
+	q.Digest, q.Infohash = "", ""
+	shared, err := local.Rank(ctx, q, slices.DeleteFunc(hits, func(h index.Hit) bool { return !isShared(h) }))
+	return append(releases, shared...), err
+}
+
+// withExcerpts merges the matches in excerpts into hits. It returns their results too, and whether there are more.
+func (s *Server) withExcerpts(
+	ctx context.Context, q index.Query, hits []index.Hit,
+) (_ []index.Hit, excerpted []Result, more bool, _ error) {
+	excerpted, omitted, err := s.deps.Excerpts.Search(ctx, q)
+	if err != nil {
+		return nil, nil, false, err
+	}
+	if len(excerpted) > 0 {
+		for _, r := range excerpted {
+			hits = append(hits, r.DescribedHit(excerpted))
+		}
+		hits, err = Rank(ctx, s.deps.Index, q, hits)
+	}
+	return hits, excerpted, omitted > 0, err
+}
+
+// excerptProofs returns the proofs of h and of the sources of its texts, if h is among excerpted.
+func excerptProofs(q index.Query, h index.Hit, excerpted []Result) (proofs [][]byte) {
+	find := func(entry uint64) int {
+		return slices.IndexFunc(excerpted, func(r Result) bool {
+			return r.Entry.Author == h.Author && r.Entry.Index == entry
+		})
+	}
+	i := find(h.Index)
+	if i < 0 {
+		return nil
+	}
+	proofs = append(proofs, excerpted[i].proof)
+	if q.Group {
+		for _, source := range excerpted[i].textSources(excerpted) {
+			proofs = append(proofs, excerpted[find(source.Index)].proof)
+		}
+	}
+	return proofs
+}
+
+// A prover proves the hits of one search.
+type prover struct {
+	server    *Server
+	query     index.Query
+	excerpted []Result
+	hasSent   map[ledger.AuthorID]bool // the authors of whom the response has a proof from an excerpt
+}
+
+// proofsOf returns the proofs for h. A proof from the old part of a log always follows one from its excerpt, which shows
+// the client that the log has grown.
+func (p *prover) proofsOf(ctx context.Context, h index.Hit) [][]byte {
+	if proofs := excerptProofs(p.query, h, p.excerpted); proofs != nil {
+		p.hasSent[h.Author] = true
+		return proofs
+	}
+	excerpts := p.server.deps.Excerpts
+	old, x := p.server.proofsOf(ctx, p.query, h), excerpts.get(h.Author)
+	if x.Size == 0 || p.hasSent[h.Author] {
+		return old
+	}
+	if log, _ := storedVersion(p.server.deps.Ledger, h.Author); !log.before(x.version) {
+		return old
+	}
+	newer, ok := excerpts.result(ctx, h.Author, x.sample)
+	if !ok {
+		return nil
+	}
+	p.hasSent[h.Author] = true
+	return append([][]byte{newer.proof}, old...)
+}

@@ -1,0 +1,57 @@
+package main_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+)
+
+func TestSearchFindsReleasesBeyondTheQuota(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
+			cfg.FullIndex, cfg.Quota.Max = i == 1, quota.Room{Entries: 3, Bytes: 1 << 20}
+		}).Start().Connect().AwaitPeers(2)
+		alice, index, laptop := net.Node(0), net.Node(1), net.Node(2)
+		await := func(n *testnet.Node, req api.SearchRequest, want api.Published, isBehind bool) {
+			t.Helper()
+			testnet.AwaitNil(t, "the search result", func() error {
+				found, total, err := clientOf(n).Search(t.Context(), req)
+				if total != 1 || found[0].Digest != want.Digest || (found[0].Behind != "") != isBehind {
+					return fmt.Errorf("%+v: %+v, %v", req, found, err)
+				}
+				return nil
+			})
+		}
+		local, remote := api.SearchRequest{Query: "app", Group: true}, api.SearchRequest{Query: "app:latest", Remote: true}
+		laptop.Stop()
+		alice.PublishLayout("app:1", smallImage(t, 6601))
+		old := alice.PublishLayout("app:latest", smallImage(t, 6602))
+		await(index, local, old, false)
+		var newest api.Published
+		for i := range 2 {
+			newest = alice.PublishLayout("app:latest", smallImage(t, 6603+uint64(i)))
+			await(index, local, newest, false)
+		}
+
+		alice.Stop()
+		index.Restart()
+		laptop.Start().Connect(index)
+		await(laptop, local, old, true)
+		await(laptop, remote, newest, false)
+		local.Remote, local.Author = true, newest.Author
+		await(laptop, local, newest, false)
+		c, repo := clientOf(laptop), newest.Author+"/app"
+		if s, err := c.Show(t.Context(), repo); s.Behind == "" {
+			t.Errorf("show gives no warning: %v", err)
+		}
+		if _, err := c.Show(t.Context(), repo+":2"); !strings.Contains(fmt.Sprint(err), "behind") {
+			t.Errorf("an unknown tag: %v", err)
+		}
+	})
+}

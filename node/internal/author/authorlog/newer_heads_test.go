@@ -2,7 +2,6 @@ package authorlog
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -18,12 +17,12 @@ func TestOnlyALastingLagCausesAWarning(t *testing.T) {
 			t.Errorf("%s: the warning is %q", when, text)
 		}
 	}
-	synctest.Test(t, func(*testing.T) {
-		x.Syncer.expectEntry(head, catchUpGrace)
-		want("while catching up", false)
-		time.Sleep(catchUpGrace)
-		want("later", true)
-	})
+	x.Syncer.expectEntry(head, time.Hour)
+	want("while catching up", false)
+	x.Syncer.expectEntry(head, 0)
+	want("without a grace period", true)
+	x.Syncer.expectEntry(head, time.Hour)
+	want("after more gossip", true)
 	_, err := x.Ledger.Extend(t.Context(), author.ID, 1, [][]byte{head.Entry}, head.Checkpoint)
 	must(t, err)
 	want("with the whole log", false)

@@ -126,6 +126,7 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	validator := open(t, nodetest.OpenStores(t), fixtureConfig{}).Validator
 	for name, before := range map[string]ledger.Head{
 		"by a shorter one":        {Author: a.ID, Size: now.Size + 1, Root: now.Root},
 		"by a much shorter one":   {Author: a.ID, Size: now.Size + 5, Root: now.Root},
@@ -138,7 +139,8 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 			mem := ledger.NewMem()
 			nodetest.ImportLog(t, ledger.New(mem, "public"), a)
 			me, l := &identity.Author{}, ledger.New(&outdated{Store: mem, before: before}, "public")
-			x := &Reader{deps: ReaderDeps{Me: me, Ledger: l, Catalog: &Catalog{deps: CatalogDeps{Me: me, Ledger: l}}}}
+			catalog := &Catalog{deps: CatalogDeps{Me: me, Ledger: l, Validator: validator}}
+			x := &Reader{deps: ReaderDeps{Me: me, Ledger: l, Catalog: catalog}}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			got, err := x.Log(ctx, LogRequest{Author: string(a.ID)})

@@ -29,8 +29,8 @@ func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict 
 	return j.Blocks.addToVerdict(j.ledgerVerdict(ctx, c), c)
 }
 
-// VerdictOnCurrent is Verdict for a search result with a [ledger.Current] that is newer than any stored log. The entries
-// that this log lacks are then no reason to suspect a revocation.
+// VerdictOnCurrent is Verdict for a search result with a [ledger.Current] that is newer than any stored log.
+// The entries that this log lacks are then no reason to suspect a revocation.
 func (j *Validator) VerdictOnCurrent(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	return j.Blocks.addToVerdict(j.deps.Ledger.Verdict(ctx, c), c)
 }

@@ -15,8 +15,8 @@
 // # Excerpts
 //
 // A log is oversized if it has outgrown its author's quota. An index node keeps the part that it has, and adds an
-// excerpt: up to 1 MiB of proofs, all as of one head, of each repository's best tag and of the newest releases. Any node
-// with the log answers:
+// excerpt: up to 1 MiB of proofs, all as of one head, of each repository's best tag and of the newest releases.
+// Any node with the log answers:
 //
 //	excerpt      {"author":"bafk…","key_changes":0,"size":9000,"coverage":20}
 //	             → {"head":PROVED,"proofs":[CURRENT,…]}, or {} if it has none that is newer or covers more

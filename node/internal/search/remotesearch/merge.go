@@ -73,8 +73,8 @@ type prover struct {
 	hasSent   map[ledger.AuthorID]bool // the authors of whom the response has a proof from an excerpt
 }
 
-// proofsOf returns the proofs for h. A proof from the old part of a log always follows one from its excerpt, which shows
-// the client that the log has grown.
+// proofsOf returns the proofs for h. A proof from the old part of a log always follows one from its excerpt,
+// which shows the client that the log has grown.
 func (p *prover) proofsOf(ctx context.Context, h index.Hit) [][]byte {
 	if proofs := excerptProofs(p.query, h, p.excerpted); proofs != nil {
 		p.hasSent[h.Author] = true

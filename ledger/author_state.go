@@ -23,6 +23,9 @@ type authorState struct {
 	items   map[string][]byte // committed key-value pairs; copies made by the branch method share it read-only
 	changed map[string][]byte // uncommitted changes; nil marks a deletion
 	tree    statemap.Map      // Merkle tree over all key-value pairs, including uncommitted changes
+
+	// require is set only in an excerpt. It records the use of a key, and fails if that is not proved.
+	require func(key string) error
 }
 
 // An entryIterator calls fn with each entry of an author's log in the index range [0, to).
@@ -54,7 +57,7 @@ func loadAuthorState(items []Item) (*authorState, error) {
 
 // branch returns a copy of f to which entries can be applied without changing f.
 func (f *authorState) branch() *authorState {
-	return &authorState{keys: f.keys, items: f.items, changed: maps.Clone(f.changed), tree: f.tree}
+	return &authorState{keys: f.keys, items: f.items, changed: maps.Clone(f.changed), tree: f.tree, require: f.require}
 }
 
 // changes returns the key-value pairs changed since the last commit, sorted by key.
@@ -79,7 +82,17 @@ func (f *authorState) commit() {
 	f.changed = map[string][]byte{}
 }
 
+func (f *authorState) use(key string) error {
+	if f.require == nil {
+		return nil
+	}
+	return f.require(key)
+}
+
 func (f *authorState) get(key string) []byte {
+	if err := f.use(key); err != nil {
+		return nil // Excerpt.Read discards the result
+	}
 	if value, ok := f.changed[key]; ok {
 		return value
 	}
@@ -87,6 +100,9 @@ func (f *authorState) get(key string) []byte {
 }
 
 func (f *authorState) set(key string, value []byte) {
+	if err := f.use(key); err != nil {
+		return // Excerpt.Read discards the result
+	}
 	f.changed[key] = value
 	f.tree.Set([]byte(key), value)
 }

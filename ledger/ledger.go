@@ -282,6 +282,9 @@ func (l *Ledger) frontierAt(author AuthorID, size uint64) (frontier, error) {
 	if size == 0 {
 		return frontier{}, nil
 	}
+	if size > maxLogSize {
+		return frontier{}, fmt.Errorf("%w: a log of %d entries", ErrNotFound, size)
+	}
 	nodes, err := l.store.Hashes(author, frontierIndexes(size))
 	if err != nil {
 		return frontier{}, fmt.Errorf("reading hashes of %s: %w", author, err)

@@ -128,6 +128,8 @@ func (n *node) set(depth int, l *leaf, added *bool) *node {
 	case n.leaf != nil:
 		*added = true
 		return join(depth, n, newLeaf(l))
+	case n.isHidden():
+		panic("statemap: the key was not revealed")
 	}
 	half := n.children
 	b := bit(&l.key, depth)

@@ -87,6 +87,8 @@ func (n *Node) keeperConfig() signing.KeeperConfig {
 		Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil),
 		IsJob:   n.ciKey != nil,
 		State:   n.keeperState(),
+
+		PublishOnly: n.cfg.PublishOnly,
 	}
 	if n.ciKey != nil {
 		cfg.Address, cfg.MinSize = cmp.Or(cfg.Address, n.ciKey.Keeper), n.ciKey.LogSize

@@ -83,6 +83,7 @@ everything. Machines that name the same keeper can sign at the same time. See al
 		complete:      offerFiles,
 		prefixed:      o.prefixedNames,
 		notesCopies:   true,
+		onlyPublishes: true,
 		flagHints:     map[string]string{"-t --tag --name": publishNameHint},
 		extraArgsHint: suggestAsFlags,
 	})

@@ -41,6 +41,7 @@ func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.C
 	if err != nil {
 		return err
 	}
+	first = first && g.signing.keptSize <= g.signing.from // otherwise the node lacks a long log
 	if first && !isInteractive() {
 		g.warnPublic(a, name)
 	}

@@ -93,6 +93,8 @@ type traits struct {
 	leavesContent func() bool
 	// notesCopies means that the command prints its own report of the copies on other nodes.
 	notesCopies bool
+	// onlyPublishes means that the command's temporary node can do without the log, if it has a key for CI.
+	onlyPublishes bool
 	// syncsAlways checks that another node has the log, even if the command added no entry.
 	syncsAlways bool
 

@@ -40,6 +40,7 @@ type signing struct {
 	keeper    string // an address, keepers.None, or "" for the node's setting
 	needsNode bool   // a node must be started if none runs
 	from      uint64 // the log's size before the command signs; 0 until then
+	keptSize  uint64 // its size at the keeper then, which is larger if a job has not downloaded it
 }
 
 func (s signing) has(flag string) bool { return s.cmd.Flags().Changed(flag) }
@@ -131,6 +132,9 @@ func (g *global) ensureNode(ctx context.Context) error {
 		if g.ciKey != "" {
 			*cfg = withFreePorts(*cfg)
 			cfg.BitTorrent, cfg.Invitation, cfg.Guests = "", "", node.GuestsConfig{}
+			if g.signing.cmd.onlyPublishes && !g.signing.has("propose") {
+				cfg.PublishOnly = &keepers.PublishOnly{MaxLog: keepers.ShortLog}
+			}
 		}
 	})
 	if err == nil {
@@ -164,7 +168,7 @@ func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
 		if err != nil && !s.cmd.changesKeys {
 			return err
 		}
-		s.keeper = cmp.Or(synced.Keeper, s.keeper)
+		s.keeper, s.keptSize = cmp.Or(synced.Keeper, s.keeper), synced.Size
 	}
 	s.from = logSize(ctx, c)
 	return nil

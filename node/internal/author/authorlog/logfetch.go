@@ -54,6 +54,9 @@ func (syncer *Syncer) CatchUp(ctx context.Context, author ledger.AuthorID, from 
 // catchUp fetches, verifies and indexes the missing entries of author's log from a peer. first, if not nil, holds the
 // first batch of entries, which was already received.
 func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from peer.ID, first *prefetchedPart) error {
+	if syncer.Deferred.Has(author) {
+		return errDeferred
+	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	unlock, err := syncer.deps.Quotas.LogLock.Lock(ctx, string(author))

@@ -20,7 +20,10 @@ type ownUsage struct {
 }
 
 // OwnLogWarning returns a warning if this node's log is close to the quota that other nodes give it, or "".
-func (q *Quotas) OwnLogWarning(ctx context.Context) string {
+func (q *Quotas) OwnLogWarning(ctx context.Context) string { return q.OwnLogWarningAt(ctx, 0) }
+
+// OwnLogWarningAt is [Quotas.OwnLogWarning] for a log of at least size entries, which need not be stored.
+func (q *Quotas) OwnLogWarningAt(ctx context.Context, size uint64) string {
 	if q.deps.Catalog.IsPrivate() {
 		return "" // members have no quotas
 	}
@@ -28,6 +31,9 @@ func (q *Quotas) OwnLogWarning(ctx context.Context) string {
 	if err != nil {
 		q.log.Debug("cannot measure this node's log", "err", err)
 		return ""
+	}
+	if own.Entries < int64(size) {
+		own.Entries, own.Bytes = int64(size), 0
 	}
 	// Other nodes' settings are unknown. Most have the defaults, and those of one team have this node's.
 	if text := quotaWarning(own, quota.Config{}.WithDefaults()); text != "" {
@@ -62,6 +68,10 @@ func quotaWarning(l quota.Log, cfg quota.Config) string {
 	if !isNear(room) {
 		return ""
 	}
-	return fmt.Sprintf("your log has %d entries (%s), and its quota at other nodes is %d entries or %s; beyond that, %s",
-		l.Entries, units.Bytes(l.Bytes), room.Entries, units.Bytes(room.Bytes), effect)
+	size := fmt.Sprintf("%d entries", l.Entries)
+	if l.Bytes > 0 {
+		size += " (" + units.Bytes(l.Bytes) + ")"
+	}
+	return fmt.Sprintf("your log has %s, and its quota at other nodes is %d entries or %s; beyond that, %s",
+		size, room.Entries, units.Bytes(room.Bytes), effect)
 }

@@ -65,6 +65,7 @@ type Syncer struct {
 	outages      outages
 	partReaders  partReaders
 
+	Deferred      DeferredLog
 	Notices       *notices.Service
 	ownLogReaders chan peer.ID // peers that may have copied this node's log
 	ownLogCopied  chan struct{}

@@ -78,6 +78,9 @@ func (syncer *Syncer) enqueueAnywhere(c syncJob) {
 }
 
 func (syncer *Syncer) enqueue(c syncJob) {
+	if syncer.Deferred.Has(c.author) {
+		return
+	}
 	to := syncer.catchUps
 	if c.author == "" {
 		to = syncer.compares

@@ -82,6 +82,12 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 	}
 	author := ledger.AuthorIDOf(p.Inception)
 	defer syncer.Notices.Hear(author, data)
+	if syncer.Deferred.Has(author) {
+		if _, c, err := p.Verify(); err == nil {
+			syncer.Deferred.record(from, reconcile.Head{Author: author, Size: c.Size, Root: c.Root})
+		}
+		return
+	}
 	c := syncJob{author: author, from: from, size: p.Index + 1}
 	if head, err := syncer.deps.Ledger.Head(author); err == nil {
 		var behind *ledger.Behind

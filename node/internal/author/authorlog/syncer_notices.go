@@ -154,6 +154,8 @@ func (syncer *Syncer) refreshKept(ctx context.Context) {
 			var l *notices.Lookup
 			switch q := syncer.deps.Quotas; {
 			case ctx.Err() != nil:
+			case syncer.Deferred.Has(author): // there is nothing to offer, but the signer compares the head
+				syncer.Notices.LookUpAgain(author).Wait(ctx)
 			case author == syncer.deps.Me.ID:
 				syncer.offerOwn(ctx)
 			case publishers[author]:

@@ -24,6 +24,12 @@ func (syncer *Syncer) NewerOwnHead() *ledger.Proved {
 	return head
 }
 
+// IsOwnLogDisputed reports whether this node knows of a fork of its log, which a later entry may have resolved.
+func (syncer *Syncer) IsOwnLogDisputed() bool {
+	me := syncer.deps.Me.ID
+	return syncer.deps.Validator.IsFrozen(me) || syncer.deps.Validator.notices.Status(me).Evidence != nil
+}
+
 // RequestOwnHead asks p for the newest entry of this node's log, and verifies it. If it reveals a fork, the log is
 // frozen.
 func (syncer *Syncer) RequestOwnHead(ctx context.Context, p peer.ID) (*ledger.Proved, error) {

@@ -173,6 +173,10 @@ func (syncer *Syncer) admitBatch(
 	batch = slices.DeleteFunc(batch, skip)
 	for ; len(rest) > 0 && len(batch) < reconcile.MaxWants; rest = rest[1:] {
 		h := rest[0]
+		if syncer.Deferred.Has(h.Author) {
+			syncer.Deferred.record(from, h)
+			continue
+		}
 		if skip(h) || !syncer.needsSync(h) || syncer.resumeLater(h.Author, from) { // that takes a job of its own
 			continue
 		}

@@ -106,6 +106,9 @@ func (signer *Signer) appendBatch(ctx context.Context, s *keeper.Session, all []
 	if s == nil {
 		return signer.appendHere(ctx, all)
 	}
+	if UsesProofs(s) {
+		return signer.appendFromProofs(ctx, s, all)
+	}
 	return signer.appendViaKeeper(ctx, s, func() (keeper.Batch, error) { return signer.signBatch(ctx, s.Head, all) })
 }
 
@@ -116,7 +119,7 @@ func (signer *Signer) appendHere(ctx context.Context, all []*Pending) error {
 	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
 		return err
 	}
-	fresh, statements, err := signer.newAmong(ctx, all)
+	fresh, statements, err := newAmong(all, signer.prover(ctx))
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
@@ -133,14 +136,21 @@ func (signer *Signer) appendHere(ctx context.Context, all []*Pending) error {
 	return nil
 }
 
+// A proveFunc returns an entry of this author's log with its proof.
+type proveFunc func(index uint64) (*ledger.Proved, error)
+
+func (signer *Signer) prover(ctx context.Context) proveFunc {
+	return func(index uint64) (*ledger.Proved, error) {
+		return signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, index)
+	}
+}
+
 // newAmong returns those among all that the log lacks, and their statements. It gives the others their proofs.
-func (signer *Signer) newAmong(
-	ctx context.Context, all []*Pending,
-) (fresh []*Pending, statements []ledger.Statement, err error) {
+func newAmong(all []*Pending, prove proveFunc) (fresh []*Pending, statements []ledger.Statement, err error) {
 	for _, p := range all {
 		var index uint64
 		if index, p.Existed, err = p.FindExisting(); err == nil && p.Existed {
-			p.Proved, err = signer.deps.Ledger.Prove(ctx, signer.deps.Me.ID, index)
+			p.Proved, err = prove(index)
 		}
 		if err != nil {
 			return nil, nil, err

@@ -33,11 +33,14 @@ type KeeperConfig struct {
 	MinSize uint64 // the log is known to have had this many entries
 	IsJob   bool   // the node has only a key for CI
 	State   keeperstate.Dir
+
+	PublishOnly *keepers.PublishOnly // nil if the node may be asked for more
 }
 
 // OpenKeeper connects to the keeper that opts or the setting names, and makes both copies of the log equal. It returns
 // nil if there is no keeper.
 func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper.Session, error) {
+	signer.deps.Syncer.Deferred.End()
 	return signer.openKeeper(ctx, opts, false)
 }
 
@@ -88,13 +91,24 @@ func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyEl
 		err = signer.deps.Keeper.State.UnmarkSoleSigner()
 	}
 	if err == nil {
-		err = signer.catchUpWithKeeper(ctx, s)
+		err = signer.openLog(ctx, s)
 	}
 	if err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
+}
+
+// openLog chooses between proofs and a download of the keeper's log.
+func (signer *Signer) openLog(ctx context.Context, s *keeper.Session) error {
+	if signer.deps.Syncer.Deferred.Has(signer.deps.Me.ID) {
+		if !s.HasProofs || s.Head.Size <= signer.deps.Keeper.PublishOnly.MaxLog {
+			return signer.fetchDeferred(ctx, s)
+		}
+		s.UseProofs()
+	}
+	return signer.catchUpWithKeeper(ctx, s)
 }
 
 // offerNewLog lets a keeper fetch this node's log while that has only its first entry.
@@ -113,6 +127,9 @@ func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) 
 	me := signer.deps.Me.ID
 	if least := signer.deps.Keeper.MinSize; s.Head.Size < least {
 		return fmt.Errorf("%w: %d entries, and the keeper has %d", errdefs.ErrBehind, least, s.Head.Size)
+	}
+	if UsesProofs(s) {
+		return nil
 	}
 	return s.Retry(ctx, func(ctx context.Context) error {
 		if root, err := signer.deps.Ledger.RootAt(me, s.Head.Size); err == nil && root == s.Head.Root {
@@ -173,7 +190,7 @@ func (signer *Signer) takeTurn(ctx context.Context, s *keeper.Session, build bat
 		return err
 	case err != nil:
 		return errors.Join(err, signer.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(unansweredKey) }))
-	case len(b.Leaves) == 0:
+	case len(b.Leaves) == 0 || UsesProofs(s):
 		return nil
 	}
 	return errdefs.SpaceError(signer.deps.Syncer.AppendAt(context.WithoutCancel(ctx), signer.deps.Me.ID, b))
@@ -199,14 +216,19 @@ func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pe
 	if err := signer.checkReadyAt(ctx, head); err != nil {
 		return b, err
 	}
-	fresh, more, err := signer.newAmong(ctx, all)
+	fresh, more, err := newAmong(all, signer.prover(ctx))
 	if err != nil {
 		return b, err
 	}
 	statements = append(statements, more...)
 	proved, err := signer.deps.Ledger.SignAll(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, statements...))
+	return batchOf(proved, fresh), WrapBadEntry(err)
+}
+
+// batchOf returns the batch of the signed entries, and gives the last of them to fresh.
+func batchOf(proved []*ledger.Proved, fresh []*Pending) (b keeper.Batch) {
 	if len(proved) == 0 {
-		return b, WrapBadEntry(err)
+		return b
 	}
 	b.First, b.Checkpoint = proved[0].Index, proved[0].Checkpoint
 	for _, p := range proved {
@@ -215,13 +237,21 @@ func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pe
 	for i, p := range fresh {
 		p.Proved = proved[len(proved)-len(fresh)+i]
 	}
-	return b, nil
+	return b
+}
+
+// checkHead returns ErrMoved unless this author's log in l ends at head.
+func (signer *Signer) checkHead(l *ledger.Ledger, head keeper.Head) error {
+	if own, err := l.Head(signer.deps.Me.ID); err != nil || own.Root != head.Root {
+		return cmp.Or(err, keeper.ErrMoved)
+	}
+	return nil
 }
 
 // checkReadyAt returns an error unless this node may sign the entry after the keeper's head. The caller holds appendMu.
 func (signer *Signer) checkReadyAt(ctx context.Context, head keeper.Head) error {
-	if own, err := signer.deps.Ledger.Head(signer.deps.Me.ID); err != nil || own.Root != head.Root {
-		return cmp.Or(err, keeper.ErrMoved)
+	if err := signer.checkHead(signer.deps.Ledger, head); err != nil {
+		return err
 	}
 	err := signer.checkKnownHead(checkOptions{})
 	if err == nil {

@@ -220,3 +220,8 @@ func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID,
 func (signer *Signer) QuotaWarning(ctx context.Context) string {
 	return signer.deps.Quotas.OwnLogWarning(ctx)
 }
+
+// QuotaWarningAt is [Signer.QuotaWarning] for a log of at least size entries, which need not be stored.
+func (signer *Signer) QuotaWarningAt(ctx context.Context, size uint64) string {
+	return signer.deps.Quotas.OwnLogWarningAt(ctx, size)
+}

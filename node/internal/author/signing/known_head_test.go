@@ -74,7 +74,8 @@ func TestKnownHead(t *testing.T) {
 				t.Errorf("without the missing entries: got %v, want %v", err, tt.withoutMissing)
 			}
 			r := ledgertest.Release("app", "3", 3)
-			released := signer.AppendAll(t.Context(), nil, []*signing.Pending{signer.PlanRelease(t.Context(), r)})
+			isNew := func() (uint64, bool, error) { return 0, false, nil }
+			released := signer.AppendAll(t.Context(), nil, []*signing.Pending{{Statement: &r, FindExisting: isNew}})
 			_, proposed := signer.ProposeRelease(t.Context(), r)
 			_, direct := stores.Ledger.AppendRelease(t.Context(), me.ID, me.Key, r)
 			for what, err := range map[string]error{"release": released, "proposal": proposed, "direct append": direct} {

@@ -74,7 +74,7 @@ func (signer *Signer) proposeIfNew(ctx context.Context, p *Pending) (Appended, e
 	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
 		return Appended{}, err
 	}
-	if fresh, _, err := signer.newAmong(ctx, []*Pending{p}); len(fresh) == 0 {
+	if fresh, _, err := newAmong([]*Pending{p}, signer.prover(ctx)); len(fresh) == 0 {
 		return Appended{}, err
 	}
 	return signer.propose(ctx, p.Statement, signer.deps.Me.Key)

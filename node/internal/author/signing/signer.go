@@ -65,6 +65,9 @@ func New(deps Deps, log *slog.Logger) *Signer {
 	x.Restoration = &Restoration{signer: x, copies: deps.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
 	x.updateIdentity()
 	x.keeperContact.Store(new(x.configuredKeeper()))
+	if x.mayDeferLog() {
+		deps.Syncer.Deferred.Begin(deps.Me.ID)
+	}
 	deps.Ledger.Guard(deps.Me.ID, x.EnsureReady)
 	return x
 }

@@ -83,6 +83,7 @@ func (signer *Signer) ensureReady(ctx context.Context, opts checkOptions) error 
 // start, an outage or a reported conflict, it asks peers, the DHT and witnesses. Otherwise it only waits briefly for
 // the first few peers. The caller holds appendMu.
 func (signer *Signer) ensureLogComplete(ctx context.Context, opts checkOptions) (err error) {
+	signer.deps.Syncer.Deferred.End()
 	defer func() {
 		signer.updateIdentity()
 		err = signer.Restoration.orReplaced(err)

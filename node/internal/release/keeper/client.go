@@ -72,6 +72,8 @@ type Session struct {
 	Address      string                 // with the peer ID
 	Head         Head                   // of the keeper's log, at the last connection or lease
 	IsPaused     bool                   // at the last connection
+	HasProofs    bool                   // at the last connection
+	Excerpt      *ledger.Excerpt        // the keeper's log, while the signer has no copy; otherwise nil
 	BitTorrent   []string               // the keeper's addresses for ordinary clients
 	Displaced    []string               // the releases that the keeper no longer keeps because of this session's release
 	Lacked       map[digest.Digest]bool // the offered blobs that the keeper did not have
@@ -188,7 +190,7 @@ func (s *Session) greet(ctx context.Context) error {
 		NobodyElse: s.signer.NobodyElse,
 		IsSole:     s.signer.IsSole,
 	}}, nil)
-	s.Head, s.BitTorrent, s.IsPaused = res.Head, res.BitTorrent, res.IsPaused
+	s.Head, s.BitTorrent, s.IsPaused, s.HasProofs = res.Head, res.BitTorrent, res.IsPaused, res.HasProofs
 	for _, upload := range s.uploaded {
 		if err == nil {
 			err = upload(ctx)

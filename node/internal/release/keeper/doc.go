@@ -15,6 +15,8 @@
 //	sketch   has a sample of a missing gzip layer's chunks; the response says whether its list is worth sending
 //	fill     is followed by that list; the response is like that of match
 //	upload   is followed by the missing bytes, as one zstd stream in HTTP's chunked encoding
+//	prove    names entries and keys of the log's state; the response proves them, for a job without the log
+//	history  names an image; the response has the entries of its documents, and says whether a release is revoked
 //	lease    waits for the signer's turn; the response has the log's head
 //	append   has a batch, and ends the turn; the response is the receipt for entries and uploads
 //

@@ -118,7 +118,7 @@ func TestHello(t *testing.T) {
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
-		for _, q := range []request{{Lease: &struct{}{}}, {Offer: &Offer{}}, {Append: &Batch{}}} {
+		for _, q := range []request{{Lease: &struct{}{}}, {Offer: &Offer{}}, {Append: &Batch{}}, {Prove: []byte("{}")}} {
 			if c.want == nil {
 				break
 			}

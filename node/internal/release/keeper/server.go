@@ -65,6 +65,7 @@ type Images interface {
 	// Adopt durably stores those of u's images and documents that the log names.
 	Adopt(ctx context.Context, u *Uploads) error
 	Announce(context.Context, ledger.AuthorID, image.TorrentMap)
+	History(author ledger.AuthorID, root digest.Digest) (History, error)
 }
 
 // Uploads is the content that the signer of one session has, or that is public.

@@ -139,6 +139,8 @@ func (s *serverSession) answer(ctx context.Context, q request) (response, error)
 		return s.fill(ctx, q.Fill)
 	case q.Upload != nil && s.offered != nil:
 		return response{}, explainFull(s.upload(ctx))
+	case q.Prove != nil, q.History != "":
+		return s.prove(ctx, q), nil
 	case q.Lease != nil:
 		return s.lease(ctx)
 	case q.Append != nil:
@@ -173,7 +175,12 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	}
 	s.uploads.Author, s.secret = h.Author, h.Secret
 	_, bitTorrent := s.deps.Hints()
-	return response{Head: Head{head.Size, head.Root}, BitTorrent: bitTorrent, IsPaused: s.deps.Limiter.Paused()}, nil
+	return response{
+		Head:       Head{head.Size, head.Root},
+		BitTorrent: bitTorrent,
+		IsPaused:   s.deps.Limiter.Paused(),
+		HasProofs:  true,
+	}, nil
 }
 
 func (s *serverSession) follows(author ledger.AuthorID) bool {

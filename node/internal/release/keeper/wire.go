@@ -50,6 +50,9 @@ type request struct {
 	Upload *struct{} `json:"upload,omitempty"`
 	Lease  *struct{} `json:"lease,omitempty"`
 	Append *Batch    `json:"append,omitempty"`
+
+	Prove   json.RawMessage `json:"prove,omitempty"` // the query of a ledger.Excerpt
+	History digest.Digest   `json:"history,omitempty"`
 }
 
 type hello struct {
@@ -114,6 +117,10 @@ type response struct {
 	Displaced  []string        `json:"displaced,omitempty"`
 
 	Arrived map[digest.Digest]offsets `json:"arrived,omitempty"` // of the missing blobs
+
+	HasProofs bool            `json:"has_proofs,omitempty"` // it answers prove and history
+	Proofs    json.RawMessage `json:"proofs,omitempty"`
+	History   History         `json:"history,omitzero"`
 }
 
 // offsets say how many bytes a keeper has from interrupted uploads of a blob.

@@ -132,6 +132,9 @@ func (pub *publication) fetchImage(ctx context.Context, r *ledger.Release) error
 
 // download calls get with a link to r.
 func (pub *publication) download(ctx context.Context, r *ledger.Release, get func(context.Context, string) error) error {
+	if err := pub.fetchLog(ctx, "it builds on an earlier release"); err != nil {
+		return err
+	}
 	ih, err := metainfo.ParseInfohash(r.Infohash)
 	if err != nil {
 		return err
@@ -172,6 +175,9 @@ func (pub *publication) promote(ctx context.Context, img *image.Image) (*seed.De
 	p := pub.publisher
 	if pub.keeper == nil || p.isStored(ctx, img.Root) {
 		return nil, nil
+	}
+	if err := pub.fetchLog(ctx, "it lacks layers"); err != nil {
+		return nil, err
 	}
 	e, err := p.validRelease(ctx, image.Ref{Digest: img.Root.Digest})
 	if err != nil || e == nil {

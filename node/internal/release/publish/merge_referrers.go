@@ -26,7 +26,7 @@ type mergeFunc func(base image.Descriptor) (image.Descriptor, error)
 // release that it cannot get.
 func (p *Publisher) extend(ctx context.Context, pub *publication, ref image.Ref, merge mergeFunc) (attachment, error) {
 	a := attachment{Tagged: Tagged{Tag: ref.Tag}, referrers: 1}
-	e, err := p.validRelease(ctx, ref)
+	e, err := pub.currentRelease(ctx, ref)
 	if err != nil {
 		return a, err
 	}
@@ -38,7 +38,7 @@ func (p *Publisher) extend(ctx context.Context, pub *publication, ref image.Ref,
 	}
 	if e != nil && a.base != a.Root.Digest {
 		if err := pub.fetchImage(ctx, e.Release); err != nil {
-			return a, cmp.Or(p.checkBase(ctx, ref, a.base), explainLost(err, ref))
+			return a, cmp.Or(pub.checkBase(ctx, ref, a.base), explainLost(err, ref))
 		}
 		a.Root, err = merge(rootOf(e.Release))
 	}
@@ -56,8 +56,8 @@ func explainLost(err error, ref image.Ref) error {
 }
 
 // checkBase returns errStale unless base is the digest of ref's valid release, or "" and there is none.
-func (p *Publisher) checkBase(ctx context.Context, ref image.Ref, base digest.Digest) error {
-	e, err := p.validRelease(ctx, ref)
+func (pub *publication) checkBase(ctx context.Context, ref image.Ref, base digest.Digest) error {
+	e, err := pub.currentRelease(ctx, ref)
 	if err != nil || e == nil && base == "" || e != nil && e.Release.Image.Digest == base {
 		return err
 	}

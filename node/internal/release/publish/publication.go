@@ -48,7 +48,7 @@ func (r plannedRelease) isStored() bool { return r.torrents.Info != nil }
 func (p *Publisher) begin(
 	ctx context.Context, refs []image.Ref, opts signing.SignOptions, report func(transfers.Progress),
 ) (*publication, error) {
-	s, err := p.deps.Signer.OpenKeeper(ctx, opts)
+	s, err := p.deps.Signer.OpenKeeperToPublish(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (pub *publication) addContent(img *image.Image) {
 // offerNames lets the keeper refuse any new name of the image root before it frees space for the next upload.
 func (pub *publication) offerNames(ctx context.Context, root digest.Digest) {
 	for _, ref := range pub.refs[1:] {
-		e, _ := pub.publisher.validRelease(ctx, ref) // in doubt, the name is new
+		e, _ := pub.currentRelease(ctx, ref) // in doubt, the name is new
 		isNew := e == nil || e.Release.Image.Digest != root
 		if isNew && !image.IsBesideTag(ref.Tag) {
 			pub.unsent.Also = append(pub.unsent.Also, ref.Repo+":"+ref.Tag)
@@ -113,8 +113,16 @@ func (r plannedRelease) require(check func() error) {
 	}
 }
 
+// addRelease adds r, which is skipped if the tag's latest release is identical and not revoked.
 func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) plannedRelease {
-	planned := plannedRelease{pub.publisher.deps.Signer.PlanRelease(ctx, r), d, r}
+	find := func() (uint64, bool, error) {
+		e, err := pub.currentRelease(ctx, image.Ref{Repo: r.Repo, Tag: r.Tag})
+		if err != nil || e == nil {
+			return 0, false, err
+		}
+		return e.Index, signing.SameRelease(*e.Release, r), nil
+	}
+	planned := plannedRelease{&signing.Pending{Statement: &r, FindExisting: find}, d, r}
 	pub.entries, pub.releases = append(pub.entries, planned.Pending), append(pub.releases, planned)
 	return planned
 }
@@ -127,9 +135,13 @@ func (pub *publication) addDocument(
 		return nil
 	}
 	entry, err := pub.publisher.deps.Documents.Plan(ctx, kind, root, ref.Repo+":"+ref.Tag, document)
+	if err != nil {
+		return err
+	}
+	pub.findDocumentByProofs(ctx, entry, kind)
 	pub.entries = append(pub.entries, entry)
 	pub.unsent.Blobs = append(pub.unsent.Blobs, image.Descriptor{Digest: digest.FromBytes(document), Size: int64(len(document))})
-	return err
+	return nil
 }
 
 // upload sends the keeper, if there is one, the content that was added since the last call.
@@ -160,7 +172,7 @@ func (pub *publication) commit(ctx context.Context) error {
 	deps := &pub.publisher.deps
 	err := deps.Signer.AppendAll(ctx, pub.keeper, pub.entries)
 	for _, r := range pub.releases {
-		if r.Proved == nil || !r.isStored() {
+		if r.Proved == nil || !r.isStored() || signing.UsesProofs(pub.keeper) { // seeding needs the log
 			continue
 		}
 		deps.Seeder.RegisterSigned(ctx, r.torrents.Map, r.release.Torrents.Digest)
@@ -187,10 +199,21 @@ func (pub *publication) announce(ctx context.Context) {
 	for _, r := range pub.releases {
 		if d := r.torrents; pub.keeper == nil {
 			wg.Go(func() { deps.Seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
-		} else if r.isStored() {
+		} else if r.isStored() && !signing.UsesProofs(pub.keeper) {
 			deps.Seeder.Provide(ctx, d.Infohash, d.Map)
 		}
 	}
+}
+
+// logSize returns how many entries the log has at least, after the commit.
+func (pub *publication) logSize() (size uint64) {
+	if signing.UsesProofs(pub.keeper) {
+		size = pub.keeper.Head.Size
+	}
+	for _, r := range pub.releases {
+		size = max(size, r.Proved.Index+1)
+	}
+	return size
 }
 
 // result describes the committed releases of pub.refs.

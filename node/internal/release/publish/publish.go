@@ -51,6 +51,9 @@ func (p *Publisher) Publish(
 	if err != nil {
 		return Published{}, err
 	}
+	if err := pub.prefetchProofs(ctx, src.Image); err != nil {
+		return Published{}, err
+	}
 	if req = src.inherit(req); src.entry != nil {
 		others.released = src.entry.Release.Repo
 		others.pushed = authorlog.SelfAuthor + "/" + others.released
@@ -69,7 +72,10 @@ func (p *Publisher) Publish(
 		}
 		return p.proposeRelease(ctx, ref, release)
 	}
-	earlier, _ := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1) // only for advice
+	hasEarlier, err := pub.hasRepository(ctx, ref.Repo)
+	if err != nil {
+		return Published{}, err
+	}
 	revoked := p.revokedWarning(ctx, root.Digest)
 	var named []plannedRelease
 	referrers, err := p.commitWithReferrers(ctx, pub, others, documentsOf(img), func() (err error) {
@@ -86,12 +92,13 @@ func (p *Publisher) Publish(
 	pub.announce(ctx)
 	out := pub.result(named)
 	out.Beside, out.Update = Beside{Foreign: len(img.Foreign), Referrers: referrers}, toUpdate()
-	out.Readme, out.QuotaWarning = documents.DescribeReadme(req.Readme), p.deps.Signer.QuotaWarning(ctx)
+	out.Readme = documents.DescribeReadme(req.Readme)
+	out.QuotaWarning = p.deps.Signer.QuotaWarningAt(ctx, pub.logSize())
 	out.Layers, out.RevokedWarning, out.FromRelease = img.Layers(), revoked, src.entry != nil
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
 		out.BytesSent, out.BytesReused = pub.keeper.Sent, pub.keeper.Reused
-		if len(earlier) > 0 { // a job lacks the previous image
+		if hasEarlier { // a job lacks the previous image
 			out.CompressedToUpdate = p.deps.Updater.CompressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
 		}
 	}

@@ -135,3 +135,24 @@ func (r *Receiver) Announce(ctx context.Context, author ledger.AuthorID, m image
 	p, _ := r.deps.Ledger.Prove(ctx, author, index) // without it, only this holder is announced
 	r.deps.Seeder.Announce(ctx, ih, m, p)
 }
+
+// History implements [keeper.Images].
+func (r *Receiver) History(author ledger.AuthorID, root digest.Digest) (h keeper.History, _ error) {
+	for _, kind := range []*documents.Kind{documents.ReadmeKind, documents.IndexesKind} {
+		signed, err := r.deps.Documents.Of(kind, author, root)
+		if err != nil {
+			return h, err
+		}
+		if signed != nil {
+			h.Documents = append(h.Documents, signed.Entry)
+		}
+	}
+	places, err := r.deps.Store.ReleasesOfDigestBy(root, author)
+	for _, at := range places {
+		_, why, err := authorlog.ReadEntry(r.deps.Ledger, store.EntryAt{Author: author, Index: at.Index})
+		if h.IsRevoked = why != ""; h.IsRevoked || err != nil {
+			return h, err
+		}
+	}
+	return h, err
+}

@@ -211,7 +211,11 @@ func (p *Publisher) addAttached(
 			subjects = append(subjects, documentsOf(a.img)...)
 		}
 		if len(more) == 0 { // a released SBOM may have got a signature
-			subjects = append(subjects, p.knownReferrers(ctx, ref.Repo, subject)...)
+			known, err := pub.knownReferrers(ctx, ref.Repo, subject)
+			if err != nil {
+				return 0, err
+			}
+			subjects = append(subjects, known...)
 		}
 		all = append(all, more...)
 	}
@@ -225,13 +229,16 @@ func (p *Publisher) addAttached(
 }
 
 // knownReferrers returns the released referrers of subject, if their index is here.
-func (p *Publisher) knownReferrers(ctx context.Context, repo string, subject digest.Digest) (all []digest.Digest) {
-	if e, _ := p.validRelease(ctx, image.Ref{Repo: repo, Tag: image.ReferrersTag(subject)}); e != nil {
-		for _, d := range p.listedIn(rootOf(e.Release)) {
+func (pub *publication) knownReferrers(
+	ctx context.Context, repo string, subject digest.Digest,
+) (all []digest.Digest, _ error) {
+	e, err := pub.currentRelease(ctx, image.Ref{Repo: repo, Tag: image.ReferrersTag(subject)})
+	if e != nil {
+		for _, d := range pub.publisher.listedIn(rootOf(e.Release)) {
 			all = append(all, d.Digest)
 		}
 	}
-	return all
+	return all, err
 }
 
 // addAttachment adds the release of a in ref's repository to pub. It is signed only while a's base is current.
@@ -245,7 +252,7 @@ func (p *Publisher) addAttachment(
 	}
 	pub.addContent(a.img)
 	r := pub.addRelease(ctx, releaseOf(PublishRequest{}, ref, a.img, d, mapDigest, p.deps.Clock.Now()), d)
-	r.require(func() error { return p.checkBase(ctx, ref, a.base) })
+	r.require(func() error { return pub.checkBase(ctx, ref, a.base) })
 	return r, nil
 }
 

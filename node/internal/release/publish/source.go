@@ -57,11 +57,17 @@ func (p *Publisher) findSource(
 ) (image.Descriptor, *ledger.Entry, error) {
 	root, importErr := p.importImage(ctx, pub.lease, req, pub.report)
 	_, name := splitSource(req.Source, p.deps.Importers)
-	if importErr == nil || name != req.Source {
+	if importErr == nil {
 		return root, nil, importErr
 	}
 	t, err := p.deps.Catalog.ParseTarget(name)
-	if err != nil || t.Magnet != nil || t.Author != p.deps.Me.ID || (t.IsByTag() && !isAbsent(importErr)) {
+	if err != nil || t.Magnet != nil || t.Author != p.deps.Me.ID {
+		return root, nil, importErr
+	}
+	if err := pub.fetchLog(ctx, "its source is a release"); err != nil { // the advice after importErr needs it too
+		return root, nil, err
+	}
+	if name != req.Source || t.IsByTag() && !isAbsent(importErr) {
 		return root, nil, importErr
 	}
 	e, err := p.releaseNamed(ctx, t.Ref)

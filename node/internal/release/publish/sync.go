@@ -64,6 +64,9 @@ func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
 		return Synced{Size: before.Size, Copied: p.isCopied(ctx, before, digest.Digest(req.Image))}, nil
 	}
 	s := pub.keeper
+	if signing.UsesProofs(s) { // this node has no entries to hand over
+		return Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, nil
+	}
 	if root, err := p.deps.Ledger.RootAt(p.deps.Me.ID, s.Head.Size); err != nil || root != s.Head.Root || s.Head.Size < before.Size {
 		return Synced{}, cmp.Or(p.deps.Signer.CheckSingleKey(false),
 			fmt.Errorf("%w: it has not stored your newest entries", errdefs.ErrKeeperRefused))

@@ -96,6 +96,14 @@ func (n *Node) keeperConfig() signing.KeeperConfig {
 	return cfg
 }
 
+// dhtMode keeps a node that ends with one publish from storing records. Its keeper would send it one for each blob.
+func (n *Node) dhtMode() p2p.Mode {
+	if n.cfg.PublishOnly != nil {
+		return p2p.ModeClient
+	}
+	return p2p.ModeAuto
+}
+
 func (n *Node) keeperState() keeperstate.Dir { return keeperstate.In(n.cfg.Home) }
 
 // keeperStatus returns nil unless the node is a keeper.

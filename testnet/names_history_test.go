@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -26,13 +27,7 @@ func TestNamesAgreeWithModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(*nameSeeds) {
 		t.Run(fmt.Sprint(seed+1), func(t *testing.T) {
-			sim.Run(t, func(t *sim.T) {
-				h := newNamesHistory(t, seed+1)
-				for range 8 {
-					h.step()
-					h.askEverybody()
-				}
-			})
+			sim.Run(t, func(t *sim.T) { newNamesHistory(t, seed+1).run() })
 		})
 	}
 }
@@ -46,6 +41,11 @@ type namesHistory struct {
 	ids      []string
 	follower *testnet.Node
 	images   []*testnet.Layout
+
+	hasThief        bool // a peer serves another history of the first author
+	usesJobs        bool
+	ciKey           string // makes the next node a job
+	jobs, fallbacks int
 }
 
 func newNamesHistory(t *sim.T, seed uint64) *namesHistory {
@@ -53,6 +53,9 @@ func newNamesHistory(t *sim.T, seed uint64) *namesHistory {
 	h.net = testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
 		if i == 0 {
 			forGuests(cfg, "me/*")
+		}
+		if h.ciKey != "" {
+			cfg.CIKey, cfg.PublishOnly = h.ciKey, &keepers.PublishOnly{MaxLog: 0}
 		}
 	}).Start().Connect().AwaitPeers(2)
 	h.authors, h.follower = h.net.Nodes()[:2], h.net.Node(2)
@@ -93,6 +96,13 @@ func (h *namesHistory) settle(others ...*testnet.Node) {
 	synctest.Wait()
 }
 
+func (h *namesHistory) run() {
+	for range 8 {
+		h.step()
+		h.askEverybody()
+	}
+}
+
 func (h *namesHistory) step() {
 	tagged := h.model.current().valid()
 	switch n := h.random.IntN(20); {
@@ -113,10 +123,17 @@ func (h *namesHistory) step() {
 	}
 }
 
+func (h *namesHistory) send(author, image int, req api.PublishRequest) (api.Published, error) {
+	if h.usesJobs && author == 0 {
+		return h.publishInJob(image, req)
+	}
+	return fixture.APIOf(h.authors[author]).Publish(h.t.Context(), req, nil)
+}
+
 func (h *namesHistory) publish(author, image int, names ...string) {
 	h.t.Logf("author %d publishes image %d as %v", author, image, names)
 	req := api.PublishRequest{Source: "oci:" + h.images[image].Dir, As: names[0], AlsoAs: names[1:]}
-	got, err := fixture.APIOf(h.authors[author]).Publish(h.t.Context(), req, nil)
+	got, err := h.send(author, image, req)
 	if h.model.isBanned[[2]int{author, image}] {
 		if err == nil {
 			h.t.Fatal("a revoked digest was published again")
@@ -178,6 +195,7 @@ func (h *namesHistory) forkAndRecover(r *modelRelease) {
 	h.t.Log("a thief forks the log")
 	forged, thief := stolen.Release(testnet.Invent(r.repo, r.tag)), h.net.Hostile()
 	stolen.Serve(thief)
+	h.hasThief = h.hasThief || r.author == 0
 	thief.Connect(h.follower).Gossip(forged.Encode())
 	for _, n := range h.net.Nodes()[:3] {
 		awaitStands(h.t, n, id, common)

@@ -18,7 +18,7 @@ import (
 
 func TestKeeperLaterJobsBuildOnARelease(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(2)
 		x.server.Follow(x.laptop, "*:v*")
 		rc, key := x.publish(x.laptop, "app:rc", x.image(300_000)), x.laptop.CIKey()
 		slow, fast := x.w.Job(key), x.w.Job(key)
@@ -94,7 +94,7 @@ func TestKeeperKeepsReplacedReleases(t *testing.T) {
 func TestKeeperTakesCommonLayerOnce(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		const size = 1_000_000
-		x := newTeam(t, world.Quota(size*3/2))
+		x := newTeam(t, world.Quota(size*3/2)).alsoWithProofs(0)
 		img, key := x.image(size), x.laptop.CIKey()
 		frozen, job := x.w.Job(key), x.w.Job(key)
 		for _, m := range []*world.Member{frozen, job, x.laptop} {

@@ -59,7 +59,7 @@ func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 
 func TestRestoredKeeperWaitsForConfirmation(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(0)
 		job := x.w.Job(x.laptop.CIKey())
 		first := x.publish(job, "app:1", x.image(100))
 		x.backUp()(x.server)
@@ -122,7 +122,7 @@ func TestSoleSignerConfirmsRestoredKeeper(t *testing.T) {
 
 func TestRevertedKeeperAsksPeersFirst(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(0)
 		key := x.laptop.CIKey()
 		x.publish(x.laptop, "app:1", x.image(100))
 		snapshot := x.clone(x.server)
@@ -139,7 +139,7 @@ func TestRevertedKeeperAsksPeersFirst(t *testing.T) {
 
 func TestKeeperWithNewPeerID(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(0)
 		key := x.laptop.CIKey()
 		link := x.publish(x.laptop, "app:1", x.image(100)).Magnet
 		x.laptop.Stop()

@@ -60,7 +60,7 @@ func (x *team) wantError(err error, text string) {
 
 func TestKeeperRefusalsComeAtOnce(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t, world.Quota(1_000_000))
+		x := newTeam(t, world.Quota(1_000_000)).alsoWithProofs(0)
 		job, blocked := x.w.Job(x.laptop.CIKey()), x.image(100)
 		job.LimitLink(100_000)
 		x.must(x.server.API().Block(t.Context(), api.BlockRequest{Target: blocked.Root.Digest.String(), Reason: "spam"}))
@@ -117,7 +117,7 @@ func (x *team) startStuck(name string, img *world.Image) (_ *world.Publication, 
 
 func TestKeeperUploadsAreHiddenAndExpire(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(0)
 		old, img := x.publish(x.laptop, "app:1", x.image(100)), x.w.BuildTar()
 		p, _ := x.startStuck("app:1", img)
 		p.Cancel()
@@ -140,7 +140,7 @@ func TestKeeperUploadsAreHiddenAndExpire(t *testing.T) {
 
 func TestKeeperChangeOfKeysStopsRunningJob(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(0)
 		p, thaw := x.startStuck("app:1", x.image(100))
 		x.must(x.laptop.API().RotateKeys(t.Context()))
 		key := x.laptop.CIKey()
@@ -194,7 +194,7 @@ func (x *team) uploadedBytes(name string, img *world.Image) (n int64) {
 
 func TestKeeperUploadSendsOnlyChanges(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
+		x := newTeam(t).alsoWithProofs(0)
 		data := make([]byte, 4<<20)
 		_, _ = rand.Read(data)
 		next := func() *world.Image {
@@ -216,7 +216,7 @@ func TestKeeperUploadSendsOnlyChanges(t *testing.T) {
 
 func TestKeeperPrivateLayerMustBeUploaded(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t, world.Login("bob"))
+		x := newTeam(t, world.Login("bob")).alsoWithProofs(0)
 		secret := x.w.Registry.PushPrivate("org/secret:1", "bob")
 		x.server.Pull(secret.Name).WantImage(secret)
 		if got := x.uploadedBytes("app:1", secret); got < secret.Size() {

@@ -49,6 +49,15 @@ func TestRobustness(t *testing.T) {
 	}
 }
 
+func TestRobustnessWithProofs(t *testing.T) {
+	t.Parallel()
+	for _, seed := range seeds(t, "1") {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) { robustness.RunAuthorsWithProofs(t, seed) })
+		})
+	}
+}
+
 // Both halves have enough peers to stop bootstrapping, and libp2p backs off from the failed dials.
 func TestPartitionHealsQuickly(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {

@@ -61,13 +61,31 @@ type job struct {
 	machine *world.Member
 	task
 	wasKilled bool
+	hadLog    bool // at its end
 	// wasEarly means that a fault hit before the job had reached the keeper, which it then reports at once.
 	wasEarly bool
 }
 
 // RunAuthors runs one seed of jobs and a laptop that publish through one keeper at the same time.
-func RunAuthors(t *sim.T, seed uint64) {
+func RunAuthors(t *sim.T, seed uint64) { newRun(t, seed).runAuthors() }
+
+// RunAuthorsWithProofs is RunAuthors with jobs that sign from proofs. A job with a new image must not fetch the log.
+func RunAuthorsWithProofs(t *sim.T, seed uint64) {
 	r := newRun(t, seed)
+	r.w.UseProofs()
+	jobs, seen := 0, map[*world.Image]bool{}
+	for _, j := range r.runAuthors() {
+		if j.machine.Config.CIKey != "" {
+			jobs++
+			r.check(seen[j.image] || !j.hadLog, violation{rule: publishWorks}, "%s has fetched the log", j.machine)
+		}
+		seen[j.image] = true
+	}
+	t.Logf("%d of %d jobs have fetched the log", len(r.w.Fallbacks()), jobs)
+}
+
+func (r *run) runAuthors() []*job {
+	t := r.t
 	keeper := r.w.Site(1, world.NoSecret)[0]
 	laptop, stranger := r.w.Site(1, world.NoSecret, world.Keeper(keeper))[0], r.w.Site(1, world.NoSecret)[0]
 	keeper.Follow(laptop, "*")
@@ -102,6 +120,7 @@ func RunAuthors(t *sim.T, seed uint64) {
 	laptop.Stop()
 	r.checkTags(keeper, stranger, all)
 	t.Logf("checks: %v", r.judged)
+	return all
 }
 
 // disturb kills or freezes some jobs, and may restart the keeper.
@@ -142,6 +161,7 @@ func (r *run) awaitJobs(laptop *world.Member, jobs []*job) (failed []*job) {
 		isExcused := j.wasKilled || j.wasEarly && errors.Is(j.Err, api.ErrKeeperAbsent)
 		r.check(j.Err == nil || isExcused, violation{rule: publishWorks}, "%s on %s: %v", j.tag, j.machine, j.Err)
 		if j.machine != laptop {
+			j.hadLog = j.machine.HasOwnLog()
 			j.machine.LoseData()
 		}
 	}

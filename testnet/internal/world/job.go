@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -44,7 +45,23 @@ func (m *Member) CIKey() string {
 func (w *World) Job(key string) *Member {
 	w.t.Helper()
 	w.lans++
-	return w.addMember(w.lans, []Setting{NoSecret, func(cfg *node.Config) { cfg.CIKey, cfg.Bootstrap = key, nil }})
+	return w.addMember(w.lans, []Setting{NoSecret, func(cfg *node.Config) {
+		cfg.CIKey, cfg.Bootstrap, cfg.PublishOnly = key, nil, w.publishOnly
+	}})
+}
+
+// UseProofs makes later jobs sign from proofs, however short the log is.
+func (w *World) UseProofs() { w.publishOnly = &keepers.PublishOnly{MaxLog: 0} }
+
+// Fallbacks returns a log line for each such job that has needed the log.
+func (w *World) Fallbacks() []string { return w.logLines("the job needs the whole log") }
+
+// HasOwnLog reports whether the running node has more than the first entry of its author's log.
+func (m *Member) HasOwnLog() bool {
+	x := m.Node.Exchange()
+	head, err := x.Ledger.Head(x.Me.ID)
+	m.w.must(err)
+	return head.Size > 1
 }
 
 // A Publication is a publish that may still run.

@@ -22,6 +22,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/simnet"
 )
@@ -43,6 +44,8 @@ type World struct {
 	pulls      sync.WaitGroup
 	scale      int64
 	rotations  atomic.Int64 // of the passwords
+
+	publishOnly *keepers.PublishOnly // for jobs
 }
 
 // New returns a world with an empty registry. It ends with the scenario.

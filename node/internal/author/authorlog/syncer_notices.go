@@ -38,6 +38,8 @@ func (syncer *Syncer) newNoticeService() *notices.Service {
 		Kept:      deps.Quotas.keptAuthors,
 		OnChange:  syncer.onNotices,
 		OnForgery: func(p peer.ID) { deps.Peers.Penalize(p, reputation.BadSignature) },
+
+		IsDeferred: syncer.Deferred.Has,
 	}, syncer.log)
 }
 

@@ -57,6 +57,8 @@ type Deps struct {
 	Kept      func() map[ledger.AuthorID]bool
 	OnChange  func(ledger.AuthorID) // called after new notices have arrived
 	OnForgery func(peer.ID)
+	// IsDeferred reports whether this node reads an author's log through proofs. It may be nil.
+	IsDeferred func(ledger.AuthorID) bool
 }
 
 // A Service exchanges notices with other nodes.

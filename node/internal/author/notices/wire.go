@@ -116,8 +116,10 @@ func (s *Service) request(ctx context.Context, p peer.ID, q request) (response, 
 // fetch gets those of p's listed notices that this node lacks, and returns how many bytes p sent.
 func (s *Service) fetch(ctx context.Context, p peer.ID, author ledger.AuthorID, listed list) (size int, err error) {
 	q, set := request{Author: author}, s.deps.Store.get(author).withAliases()
+	isDeferred, atHead := s.deps.IsDeferred != nil && s.deps.IsDeferred(author), localLog{Version: listed[headSlot]}
 	for slot, v := range listed {
-		if set.lacks(slot, v) {
+		isInProofs := isDeferred && slot != headSlot && !atHead.lacks(slot, v)
+		if set.lacks(slot, v) && !isInProofs {
 			q.Want = append(q.Want, slot)
 		}
 	}

@@ -2,12 +2,14 @@ package authorlog
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // Neither her own later tags nor strangers' copies hide a selected author's releases, and strangers stay limited.
@@ -57,5 +59,13 @@ func TestLinkWithoutAuthorBeyondLimit(t *testing.T) {
 	}
 	if all, err := c.Releases(t.Context(), target); err != nil || len(all) != 1 || all[0].Tag != "first" {
 		t.Errorf("got %d releases, %v; want only app:first", len(all), err)
+	}
+}
+
+func TestManyTagsDisplaceNoOtherAuthor(t *testing.T) {
+	t.Parallel()
+	all := []store.ReleaseAt{{Author: "a", Index: 3}, {Author: "a", Index: 2}, {Author: "b", Index: 1}}
+	if got, want := newestOfEachAuthor(all, 2), []store.ReleaseAt{all[0], all[2]}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxForkBytes limits the size of a conflicting log that is downloaded for comparison, since it is held in memory.
+// maxForkBytes limits by how much a conflicting log may exceed the stored one, since it is compared in memory.
 const maxForkBytes = 64 << 20
 
 // errForkTooLarge means that a conflicting log exceeds maxForkBytes.
@@ -66,7 +66,8 @@ func (p *LogFetch) compareFork(ctx context.Context, why error, fallback func() e
 
 // readAll reads the log of the peer from its beginning.
 func (p *LogFetch) readAll(ctx context.Context) (leaves [][]byte, checkpoint []byte, err error) {
-	size, total := 0, uint64(0)
+	stored, _ := p.Syncer.deps.Quotas.UsageOf(ctx, p.Author) // after an error, the limit is lowest
+	size, total := int64(0), uint64(0)
 	for {
 		part, err := p.RequestPart(ctx, uint64(len(leaves)), total, reconcile.MaxPull)
 		if err != nil {
@@ -82,7 +83,8 @@ func (p *LogFetch) readAll(ctx context.Context) (leaves [][]byte, checkpoint []b
 			return nil, nil, p.blamePeer(total)
 		}
 		leaves = append(leaves, part.Leaves...)
-		if size += SizeOf(part.Leaves); size > maxForkBytes {
+		size += int64(SizeOf(part.Leaves))
+		if size > stored.Bytes+maxForkBytes {
 			return nil, nil, errForkTooLarge
 		}
 		if uint64(len(leaves)) >= total {

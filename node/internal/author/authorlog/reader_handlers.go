@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/internal/bykind"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -38,7 +40,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 		return nil, err
 	}
 	var places []store.EntryAt
-	for _, at := range releases {
+	for _, at := range newestOfEachAuthor(releases, peers.MaxReleases) {
 		places = append(places, store.EntryAt(at))
 	}
 	sharers, err := r.deps.Catalog.Shares.Names(ih.String(), maxShares)
@@ -68,6 +70,16 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 		return nil, errdefs.ErrNotFound
 	}
 	return peers.Encode(a), nil
+}
+
+// newestOfEachAuthor returns at most limit of all, which is sorted by author and then newest first. One author's many
+// tags of an image displace no other author's release.
+func newestOfEachAuthor(all []store.ReleaseAt, limit int64) []store.ReleaseAt {
+	all = slices.Clone(all[:min(len(all), 2*maxImageReleases)])
+	slices.Reverse(all)
+	all = bykind.Trim(all, limit, func(at store.ReleaseAt) (string, int64) { return string(at.Author), 1 })
+	slices.Reverse(all)
+	return all
 }
 
 // HandleRelease serves a proof of the latest release of a tag.

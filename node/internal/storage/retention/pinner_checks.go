@@ -154,7 +154,7 @@ func (pn *Pinner) checks(ctx context.Context) map[string]check {
 	for _, author := range pn.FollowedAuthors() {
 		if _, err := pn.deps.Ledger.Head(author); errors.Is(err, ledger.ErrUnknownAuthor) {
 			all["log/"+string(author)] = check{run: func(ctx context.Context, _ *int) time.Duration {
-				pn.deps.Syncer.FetchLog(ctx, author)
+				pn.deps.Syncer.FetchAwaitedLog(ctx, author)
 				return cfg.recheckEvery()
 			}}
 		}

@@ -136,7 +136,7 @@ func (pn *Pinner) pinFollowedRepo(
 ) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
 	if _, err := pn.deps.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
-		pn.deps.Syncer.FetchLog(ctx, ledger.AuthorID(author))
+		pn.deps.Syncer.FetchAwaitedLog(ctx, ledger.AuthorID(author))
 	}
 	if err := pn.checkReleased(ctx, key, req.Target); err != nil {
 		return pinRecord{}, err

@@ -38,6 +38,7 @@ func (n *Node) briefStatus() (views.Status, error) {
 	if n.members != nil {
 		s.Private = new(n.networkStatus())
 	}
+	s.Releases += n.services.Excerpts.Len()
 	if err == nil && s.Releases == 0 { // an empty node gets other advice
 		s.StoredImages, err = n.services.Collector.CountImages()
 	}

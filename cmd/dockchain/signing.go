@@ -132,7 +132,7 @@ func (g *global) ensureNode(ctx context.Context) error {
 		if g.ciKey != "" {
 			*cfg = withFreePorts(*cfg)
 			cfg.BitTorrent, cfg.Invitation, cfg.Guests = "", "", node.GuestsConfig{}
-			if g.signing.cmd.onlyPublishes && !g.signing.has("propose") {
+			if g.mayOmitLog() {
 				cfg.PublishOnly = &keepers.PublishOnly{MaxLog: keepers.ShortLog}
 			}
 		}
@@ -141,6 +141,12 @@ func (g *global) ensureNode(ctx context.Context) error {
 		g.cleanups, g.hasTempNode = append(g.cleanups, stop), true
 	}
 	return err
+}
+
+// mayOmitLog reports whether a job can do without a long log. A data directory that outlives the job keeps the log,
+// because a restored keeper gets its lost entries from there.
+func (g *global) mayOmitLog() bool {
+	return g.isHomeTemporary && g.signing.cmd.onlyPublishes && !g.signing.has("propose")
 }
 
 // cleanUp stops the node and deletes the directory that exist only for this command.

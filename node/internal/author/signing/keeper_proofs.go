@@ -85,7 +85,7 @@ func (signer *Signer) appendFromProofs(ctx context.Context, s *keeper.Session, a
 	if _, err := signer.Settle(ctx, s, sign); err != nil { // a trial, so that a download precedes the lease
 		return err
 	}
-	err := signer.appendViaKeeper(ctx, s, func() (keeper.Batch, error) {
+	return signer.appendViaKeeper(ctx, s, func() (keeper.Batch, error) {
 		if !UsesProofs(s) {
 			return signer.signBatch(ctx, s.Head, all)
 		}
@@ -95,15 +95,6 @@ func (signer *Signer) appendFromProofs(ctx context.Context, s *keeper.Session, a
 		}
 		return b, s.Excerpt.Read(ctx, func(l *ledger.Ledger) error { return signer.checkHead(l, leased) })
 	})
-	if err != nil {
-		return err
-	}
-	signer.appendMu.Lock()
-	defer signer.appendMu.Unlock()
-	for _, p := range all { // a later job in this directory must not sign these positions again
-		err = cmp.Or(err, signer.knownHead.add(p.Proved))
-	}
-	return err
 }
 
 // signFromProofs is signBatch for the head of s.Excerpt. The result counts only if s still uses proofs afterwards.
@@ -130,7 +121,7 @@ func (signer *Signer) signFromProofs(ctx context.Context, s *keeper.Session, all
 }
 
 // checkFresh returns [ledger.ErrUnsettled] unless the proved log has this job's key, and contains every head that the
-// keeper, a peer, the DHT or an earlier job has shown.
+// keeper, a peer or the DHT has shown.
 func (signer *Signer) checkFresh(ctx context.Context, s *keeper.Session) error {
 	me := signer.deps.Me
 	heads, err := signer.seenHeads()

@@ -91,6 +91,16 @@ func (x *Excerpts) Search(ctx context.Context, q index.Query) (results []Result,
 	return results, total - len(hits), err
 }
 
+// Len returns the number of releases in all excerpts.
+func (x *Excerpts) Len() (n int) {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	if x.index != nil {
+		n, _ = x.index.Len() // it has no files
+	}
+	return n
+}
+
 func (x *Excerpts) get(author ledger.AuthorID) storedExcerpt {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

@@ -40,7 +40,9 @@ func hash(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest
 }
 
 func hashBy(ctx context.Context, alg digest.Algorithm, h stdhash.Hash, r io.Reader) (digest.Digest, int64, error) {
-	n, err := io.CopyBuffer(h, contextReader{ctx, r}, make([]byte, chunkSize))
+	buf := buffers.Get().(*[chunkSize]byte)
+	defer buffers.Put(buf)
+	n, err := io.CopyBuffer(h, contextReader{ctx, r}, buf[:])
 	if err != nil {
 		return "", n, err
 	}

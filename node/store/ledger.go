@@ -120,6 +120,12 @@ func (l Ledgers) leaves(author ledger.AuthorID, from, to uint64, extent extent) 
 		if from > to || to > n || n == 0 {
 			return fmt.Errorf("%w: entries %d to %d of %s", ledger.ErrNotFound, from, to, author)
 		}
+		if to == from+1 { // an iterator would seek in every level of the database
+			if leaf, err := getBytes(txn, leafPrefix+string(author)+"/"+indexKey(from)); err == nil {
+				leaves = [][]byte{leaf}
+				return nil
+			}
+		}
 		next := from
 		for key, item := range each(txn, leafPrefix+string(author)+"/", indexKey(from), false) {
 			if next == to {

@@ -2,7 +2,6 @@ package seed
 
 import (
 	"context"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -112,7 +111,7 @@ func (s *Seeder) Provide(ctx context.Context, ih metainfo.Infohash, m image.Torr
 // announceAll seeds and announces the stored images at startup.
 func (s *Seeder) announceAll(ctx context.Context) {
 	var given []*LocalImage
-	for _, hold := range s.deps.Inventory.All() {
+	for _, hold := range s.deps.Inventory.newestFirst() {
 		if ctx.Err() != nil {
 			return
 		}
@@ -133,10 +132,9 @@ func (s *Seeder) announceAll(ctx context.Context) {
 	s.announceOwn(ctx, given)
 }
 
-// announceOwn announces this author's releases of the given images, newest first. Only the newest is gossiped, which
-// makes peers sync the whole log.
+// announceOwn announces this author's releases of the given images, which are sorted newest first. Only the newest is
+// gossiped, which makes peers sync the whole log.
 func (s *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
-	slices.SortFunc(given, func(a, b *LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
 	var g errgroup.Group
 	g.SetLimit(announceParallel)
 	own := 0

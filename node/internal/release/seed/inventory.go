@@ -268,6 +268,14 @@ func (h *Inventory) All() []*LocalImage {
 	return slices.AppendSeq(slices.Collect(maps.Values(h.Images)), maps.Values(h.partial))
 }
 
+// newestFirst returns all local images, the last added first. In this order their log entries are near each other in
+// the database, so that its cache serves most reads.
+func (h *Inventory) newestFirst() []*LocalImage {
+	all := h.All()
+	slices.SortFunc(all, func(a, b *LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
+	return all
+}
+
 // AddedSince returns the images that were added since an earlier call returned version. ok is false if any was removed.
 func (h *Inventory) AddedSince(version uint64) (added []*LocalImage, now uint64, ok bool) {
 	h.mu.RLock()

@@ -27,9 +27,9 @@ type logAnnouncer struct {
 	mu      sync.Mutex
 	images  map[metainfo.Infohash]bool // the announced ones
 	changed map[metainfo.Infohash]bool // the images whose authors must be counted again
+	authors map[metainfo.Infohash][]ledger.AuthorID
 
 	// Only update uses these.
-	authors   map[metainfo.Infohash][]ledger.AuthorID
 	counts    map[ledger.AuthorID]int // how often each is in authors
 	announced map[ledger.AuthorID]bool
 }
@@ -133,6 +133,12 @@ func (a *logAnnouncer) publishers(ctx context.Context) map[ledger.AuthorID]bool 
 	a.mu.Lock()
 	changed := a.changed
 	a.changed = map[metainfo.Infohash]bool{}
+	for ih := range changed {
+		for _, author := range a.authors[ih] {
+			a.counts[author]--
+		}
+		delete(a.authors, ih)
+	}
 	a.mu.Unlock()
 	for ih := range changed {
 		if ctx.Err() == nil {
@@ -150,12 +156,8 @@ func (a *logAnnouncer) publishers(ctx context.Context) map[ledger.AuthorID]bool 
 	return all
 }
 
-// recount updates the authors of an image. After an error, the next update tries again.
+// recount adds the authors of a changed image. After an error, the next update tries again.
 func (a *logAnnouncer) recount(ih metainfo.Infohash) {
-	for _, author := range a.authors[ih] {
-		a.counts[author]--
-	}
-	delete(a.authors, ih)
 	authors, ok := a.authorsOf(ih.String())
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -186,13 +188,24 @@ func (a *logAnnouncer) authorsOf(infohash string) (authors []ledger.AuthorID, ok
 	return authors, true
 }
 
+// currentAuthors is authorsOf, but reads the database only if the last update did not count the image as it is now.
+func (a *logAnnouncer) currentAuthors(infohash string) []ledger.AuthorID {
+	ih, _ := metainfo.ParseInfohash(infohash) // loadInventory parsed it
+	a.mu.Lock()
+	authors, isChanged := a.authors[ih], a.changed[ih]
+	a.mu.Unlock()
+	if len(authors) == 0 || isChanged {
+		authors, _ = a.authorsOf(infohash)
+	}
+	return authors
+}
+
 // Publishers returns the authors from whom the user has fetched the stored images, including revoked ones.
 func (s *Seeder) Publishers() map[ledger.AuthorID]bool {
 	all := map[ledger.AuthorID]bool{}
 	for _, hold := range s.deps.Inventory.All() {
-		authors, _ := s.logs.authorsOf(hold.Record.Infohash)
-		for _, author := range authors {
-			if s.logs.usage.IsInUse(author) {
+		for _, author := range s.logs.currentAuthors(hold.Record.Infohash) {
+			if !all[author] && s.logs.usage.IsInUse(author) {
 				all[author] = true
 			}
 		}

@@ -63,6 +63,10 @@ func TestLogAnnouncements(t *testing.T) {
 		{"none is left", func() { a.removeImage(two) }, nil},
 	} {
 		step.do()
+		stored, _ := a.authorsOf(one.String())
+		if got := a.currentAuthors(one.String()); !slices.Equal(got, stored) {
+			t.Fatalf("%s: the authors before the update are %q, want %q", step.name, got, stored)
+		}
 		a.update(t.Context())
 		var want [][]byte
 		for _, author := range step.want {

@@ -64,7 +64,7 @@ func (s *Seeder) reviewLoop(ctx context.Context) {
 			s.deps.Validator.Verdicts.Invalidate()
 		case <-s.deps.Validator.Verdicts.Changed:
 		}
-		for _, hold := range s.deps.Inventory.All() {
+		for _, hold := range s.deps.Inventory.newestFirst() {
 			if ctx.Err() != nil {
 				return
 			}

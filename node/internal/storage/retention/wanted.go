@@ -64,7 +64,9 @@ func wantedImages(f wantedFacts) []wantedImage {
 	tags := tagHistories(f.releases)
 	wanted := slices.Clone(f.named)
 	for _, rule := range f.rules {
-		for _, r := range f.selectReleases(rule, tags) {
+		selected := f.selectReleases(rule, tags)
+		wanted = slices.Grow(wanted, len(selected))
+		for _, r := range selected {
 			wanted = append(wanted, wantedImage{release: r, platforms: rule.platforms, rule: rule})
 		}
 	}
@@ -153,8 +155,9 @@ func (f wantedFacts) withReferrers(wanted []wantedImage, bySubject map[string][]
 		w := wanted[i]
 		var referrers []tagHistory
 		for _, d := range append(f.blobsOf(w.release), w.digest) {
-			if v := (visit{d, w.rule.key, w.isLent}); !seen[v] {
-				seen[v], referrers = true, append(referrers, bySubject[image.ReferrersTag(d)]...)
+			tags := bySubject[image.ReferrersTag(d)]
+			if v := (visit{d, w.rule.key, w.isLent}); len(tags) > 0 && !seen[v] {
+				seen[v], referrers = true, append(referrers, tags...)
 			}
 		}
 		for _, h := range referrers {

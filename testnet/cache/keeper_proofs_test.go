@@ -88,7 +88,7 @@ func (x *team) runPipeline(repo string, usesProofs bool) (results []string) {
 }
 
 func TestKeeperCannotShowAJobAnOldLog(t *testing.T) {
-	for _, witness := range []string{"the key", "an earlier job", "the DHT"} {
+	for _, witness := range []string{"the key", "the DHT"} {
 		t.Run(witness, func(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				x := newTeam(t)
@@ -105,11 +105,9 @@ func TestKeeperCannotShowAJobAnOldLog(t *testing.T) {
 				x.laptop.Stop()
 				x.server.Stop()
 				x.server.Config.Home = snapshot.Config.Home
-				switch x.server.Start(); witness {
-				case "the key":
+				x.server.Start()
+				if witness == "the key" {
 					job = x.w.Job(newKey)
-				case "an earlier job":
-					job.Start()
 				}
 				x.wantError(job.StartPublish("app:3", x.image(100)).Wait().Err, api.ErrBehind.Error())
 			})

@@ -40,7 +40,7 @@ const (
 )
 
 // ReadKeys parses all keys in an armored, binary or keybox file. It fails if any key is unreadable, because skipping a
-// key would make its signatures appear to be missing.
+// key would make its signatures appear to be missing. Copies of one key are merged.
 func ReadKeys(b []byte) ([]*Key, error) {
 	if len(b) > MaxKeys {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrNoKey, len(b), MaxKeys)
@@ -57,18 +57,14 @@ func ReadKeys(b []byte) ([]*Key, error) {
 		return nil, err
 	}
 	var keys []*Key
-	known := map[string]bool{}
 	for i, group := range groups {
 		k, err := readKey(group)
 		if err != nil {
 			return nil, fmt.Errorf("%w that can be used: key %d of %d in the file: %w", ErrNoKey, i+1, len(groups), err)
 		}
-		if !known[k.Fingerprint()] {
-			known[k.Fingerprint()] = true
-			keys = append(keys, k)
-		}
+		keys = append(keys, k)
 	}
-	return keys, nil
+	return Merge(keys...)
 }
 
 // dearmor returns the OpenPGP packets of all ASCII-armored blocks in b, or b itself if it is not armored. kinds lists
@@ -253,3 +249,8 @@ func (k *Key) State(now time.Time) *Fault {
 
 // IsRevoked reports whether the primary key, not just a subkey, is revoked.
 func (k *Key) IsRevoked() bool { return k.components[0].revoked }
+
+// HasRevocation reports whether the primary key or any subkey is revoked.
+func (k *Key) HasRevocation() bool {
+	return slices.ContainsFunc(k.components, func(c componentKey) bool { return c.revoked })
+}

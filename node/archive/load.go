@@ -130,7 +130,10 @@ func (src *source) find(ctx context.Context, f *os.File, file string) error {
 
 // sendVerified streams the archive to w, and writes the tar trailer only if it has enough trusted signatures.
 func (l *Loading) sendVerified(ctx context.Context, src *source, w io.Writer, res *Loaded) error {
-	by := trustedSigners(l.Trust, l.Keyring)
+	by, err := trustedSigners(l.Trust, l.Keyring)
+	if err != nil {
+		return err
+	}
 	var ours []*openpgp.Signature // hash only for signatures by trusted keys
 	for _, s := range src.all {
 		for _, b := range by {

@@ -18,8 +18,12 @@ type trustedSigner struct {
 }
 
 // trustedSigners merges the people in t with the owners of the keyring's keys. Keyring keys are grouped by email
-// address, so a person with two keys counts once.
-func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigner) {
+// address, so a person with two keys counts once. Copies of a key are merged, because any may be revoked or renewed.
+func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigner, err error) {
+	keyring, err = openpgp.Merge(keyring...)
+	if err != nil {
+		return nil, err
+	}
 	for _, p := range t.People {
 		b := trustedSigner{name: p.Name}
 		for _, k := range p.Keys {
@@ -33,7 +37,11 @@ func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigne
 	for _, k := range keyring {
 		if name, _, known := t.Owner("openpgp:" + k.Fingerprint()); known {
 			i := slices.IndexFunc(all, func(b trustedSigner) bool { return b.name == name })
-			all[i].keys, all[i].fromKeyring = append(all[i].keys, k), true // the keyring's copy may be renewed
+			keys, err := openpgp.Merge(append(all[i].keys, k)...)
+			if err != nil {
+				return nil, err
+			}
+			all[i].keys, all[i].fromKeyring = keys, true
 			continue
 		}
 		at := -1
@@ -51,7 +59,7 @@ func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigne
 			owner[mailOf(name)] = at
 		}
 	}
-	return all
+	return all, nil
 }
 
 // mailOf returns the lower-case address in "Alice <alice@example.org>", or the whole name if it has none.

@@ -129,3 +129,16 @@ func (f Fault) String() string {
 	}
 	return f.Word + ", " + f.Why
 }
+
+// replacedBy returns the key to keep when next, another copy of k, is added. No copy undoes a revocation.
+func (k Key) replacedBy(next Key) Key {
+	if k.OpenPGP == nil || !k.OpenPGP.HasRevocation() {
+		return next
+	}
+	merged, err := openpgp.Merge(k.OpenPGP, next.OpenPGP)
+	if err != nil || !merged[0].HasRevocation() { // next is malformed
+		return k
+	}
+	next.OpenPGP = merged[0]
+	return next
+}

@@ -23,7 +23,7 @@ func (t *Trust) Change(change func(*Trust) error) (*Trust, error) {
 }
 
 // Add adds keys to the named person, creating the person if needed. A key replaces an existing one with the same ID,
-// unless that is revoked.
+// but its revocations stay.
 func (t *Trust) Add(name string, keys ...Key) {
 	p := t.Person(name)
 	if p == nil {
@@ -32,16 +32,13 @@ func (t *Trust) Add(name string, keys ...Key) {
 	}
 	for _, k := range keys {
 		i := slices.IndexFunc(p.Keys, func(old Key) bool { return old.ID() == k.ID() })
-		switch {
-		case i < 0:
+		if i < 0 {
 			p.Keys = append(p.Keys, k)
-		case !isRevoked(p.Keys[i]): // an old copy must not undo a revocation
-			p.Keys[i] = k
+		} else {
+			p.Keys[i] = p.Keys[i].replacedBy(k)
 		}
 	}
 }
-
-func isRevoked(k Key) bool { return k.OpenPGP != nil && k.OpenPGP.IsRevoked() }
 
 // Remove removes the named person or, if ids are given, only the matching keys. A person left without keys is removed
 // too.

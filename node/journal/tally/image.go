@@ -52,6 +52,13 @@ func (s daySet) and(other daySet) daySet {
 	return s
 }
 
+func (s daySet) or(other daySet) daySet {
+	for w := range s {
+		s[w] |= other[w]
+	}
+	return s
+}
+
 func (s daySet) count() (n int) {
 	for _, w := range s {
 		n += bits.OnesCount64(w)
@@ -61,10 +68,11 @@ func (s daySet) count() (n int) {
 
 // image holds the run statistics of one image on this machine.
 type image struct {
-	id       string // key in Tally.images: the config digest if known, else the manifest digest, else the name
-	config   string // digest of its configuration
-	digest   string // manifest or index digest, if Docker knows it
-	name     string // reference that the latest container was created from
+	id       string   // key in Tally.images: the config digest if known, else the manifest digest, else the name
+	config   string   // digest of its configuration
+	digest   string   // manifest or index digest, if Docker knows it
+	name     string   // reference that the latest container was created from; an ID only if it has no other
+	aliases  []string // other references that it ran under, oldest first
 	ran, bad daySet
 	ends     map[runs.Class]int
 	last     day // last day on which the image ran
@@ -98,10 +106,6 @@ func (t *Tally) image(e runs.Event) *image {
 		t.rename(i, e.Config)
 		i.config = e.Config
 	}
-	if e.Image != "" {
-		i.name = e.Image
-		t.byName.Set(e.Image, i)
-	}
 	digest := e.Digest
 	if digest == "" && i.digest == "" && t.Known != nil && e.Config != "" {
 		digest = t.Known(e.Image, e.Config)
@@ -109,6 +113,10 @@ func (t *Tally) image(e runs.Event) *image {
 	if digest != "" && digest != i.digest {
 		i.digest = digest
 		t.indexByDigest(digest, i)
+	}
+	if e.Image != "" {
+		i.addName(e.Image)
+		t.byName.Set(e.Image, i)
 	}
 	i.last = max(i.last, dayOf(e.At))
 	return i

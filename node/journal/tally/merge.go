@@ -67,10 +67,7 @@ func (t *Tally) mergeDuplicates() {
 
 // merge adds other's statistics to i.
 func (i *image) merge(other *image) {
-	for w := range i.ran {
-		i.ran[w] |= other.ran[w]
-		i.bad[w] |= other.bad[w]
-	}
+	i.ran, i.bad = i.ran.or(other.ran), i.bad.or(other.bad)
 	for class, n := range other.ends {
 		if i.ends == nil {
 			i.ends = map[runs.Class]int{}

@@ -27,14 +27,15 @@ type fileHead struct {
 
 // fileLine is a line of the saved statistics. It describes either an image or a running container.
 type fileLine struct {
-	Image  string             `json:"image,omitempty"`
-	Config string             `json:"config,omitempty"`
-	Digest string             `json:"digest,omitempty"`
-	Name   string             `json:"name,omitempty"`
-	Ran    daySet             `json:"ran,omitzero"`
-	Bad    daySet             `json:"bad,omitzero"`
-	Ends   map[runs.Class]int `json:"ends,omitempty"`
-	Last   day                `json:"last,omitempty"`
+	Image   string             `json:"image,omitempty"`
+	Config  string             `json:"config,omitempty"`
+	Digest  string             `json:"digest,omitempty"`
+	Name    string             `json:"name,omitempty"`
+	Aliases []string           `json:"aliases,omitempty"`
+	Ran     daySet             `json:"ran,omitzero"`
+	Bad     daySet             `json:"bad,omitzero"`
+	Ends    map[runs.Class]int `json:"ends,omitempty"`
+	Last    day                `json:"last,omitempty"`
 
 	Container string `json:"container,omitempty"`
 	Of        string `json:"of,omitempty"`
@@ -70,7 +71,7 @@ func (t *Tally) write(to io.Writer) error {
 	}
 	for _, i := range t.list {
 		line := fileLine{
-			Image: i.id, Config: i.config, Digest: i.digest, Name: i.name,
+			Image: i.id, Config: i.config, Digest: i.digest, Name: i.name, Aliases: i.aliases,
 			Ran: i.ran, Bad: i.bad, Ends: i.ends, Last: i.last,
 		}
 		if err := enc.Encode(line); err != nil {
@@ -132,6 +133,7 @@ func (t *Tally) loadLine(l *fileLine) error {
 	switch {
 	case l.Image != "" && l.Container == "" && len(t.images) < maxImages && t.images[l.Image] == nil:
 		i := &image{id: l.Image, config: l.Config, digest: l.Digest, name: l.Name, ran: l.Ran, bad: l.Bad, ends: l.Ends, last: l.Last}
+		i.aliases = l.Aliases
 		t.add(i)
 		if i.digest != "" {
 			t.indexByDigest(i.digest, i)

@@ -158,6 +158,40 @@ func TestDays(t *testing.T) {
 	}
 }
 
+func TestEarlierNames(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	e := happened(0, runs.Die, "1", "app:1", runs.Crash)
+	for _, name := range []string{"web:1", "app:1", "aaaa", e.Config, e.Digest} {
+		e.Image = name
+		m.say(t, e) // also restarts
+	}
+	for _, name := range []string{"web", "app"} {
+		if got, _ := m.Top(Request{Image: name}); len(got) != 1 || got[0].Name != "app:1" || got[0].Bad != 1 {
+			t.Errorf("top %s: %+v", name, got)
+		}
+	}
+	var i image
+	for n := range 3 * maxAliases {
+		i.addName(fmt.Sprint("app:", n))
+	}
+	if len(i.aliases) != maxAliases {
+		t.Errorf("kept %v", i.aliases)
+	}
+}
+
+func TestPlatformsShareDays(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	a, b := happened(0, runs.Die, "1", "a:1", runs.Stopped), happened(0, runs.Die, "2", "b:1", runs.Crash)
+	b.Digest = a.Digest
+	m.say(t, a, b)
+	root, want := digest.Digest(a.Digest), runs.Days{Bad: 1}
+	if own, ran := m.OwnDays(root), m.Ran(begin, begin.Add(aDay)); own != want || ran[root] != want {
+		t.Errorf("got %+v and %+v", own, ran)
+	}
+}
+
 func FuzzFile(f *testing.F) {
 	f.Add([]byte(`{"version":1,"journal":5,"next":7,"today":20513}` + "\n" + `{"image":"sha256:aa","name":"a:1","ran":[1,0,0,0,0,0,0],"last":20513}` + "\n" + `{"container":"4f","of":"sha256:aa","since":20513}`))
 	f.Add([]byte(`{"version":1,"journal":5,"next":7,"today":-99999999999}` + "\n" + `{"container":"4f","of":"x","since":-9223372036854775808}`))

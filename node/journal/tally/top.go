@@ -29,7 +29,7 @@ type Request struct {
 	// Worst lists only images with failures, those with the most failed days first. By default, the most clean days
 	// come first.
 	Worst bool
-	// Image filters by a substring of the name or a prefix of a digest. Empty matches all images.
+	// Image filters by a substring of a name or a prefix of a digest. Empty matches all images.
 	Image string
 	Limit int // maximum number of results; 0 means no limit
 }
@@ -115,18 +115,13 @@ func (r *ranking) sorted() []rankedImage {
 	return r.top
 }
 
-// matches reports whether the query is a substring of the image's name, or a digest prefix of at least six digits.
+// matches reports whether the query is a substring of any of i's names, or a digest prefix of at least six digits.
 func (i *image) matches(typed string) bool {
 	if typed == "" {
 		return true
 	}
-	hex := strings.TrimPrefix(typed, "sha256:")
-	for _, d := range []string{i.digest, i.config} {
-		if len(hex) >= 6 && strings.HasPrefix(strings.TrimPrefix(d, "sha256:"), hex) {
-			return true
-		}
-	}
-	return strings.Contains(i.name, typed)
+	contains := func(name string) bool { return strings.Contains(name, typed) }
+	return contains(i.name) || slices.ContainsFunc(i.aliases, contains) || len(hexOf(typed)) >= 6 && i.hasID(typed)
 }
 
 // OwnDays returns on how many days an image ran on this machine with and without failures. image is its manifest or
@@ -144,14 +139,14 @@ func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 		in.set(d)
 	}
 	out := map[digest.Digest]runs.Days{}
-	for root, of := range t.byRoot {
-		for i := range of {
-			ran, bad := i.ran.and(in).count(), i.bad.and(in).count()
-			if ran > 0 && i.digest == root {
-				d := digest.Digest(root)
-				out[d] = out[d].Add(runs.Days{Clean: ran - bad, Bad: bad})
-			}
+	first := dayOf(from)
+	for _, i := range t.list {
+		if i.last < first || i.digest == "" || i.ran.and(in) == (daySet{}) {
+			continue
 		}
+		all := t.united(i.digest)
+		all.ran, all.bad = all.ran.and(in), all.bad.and(in)
+		out[digest.Digest(i.digest)] = all.days()
 	}
 	return out
 }
@@ -165,8 +160,15 @@ func (t *Tally) Days(digest string) (d runs.Days) {
 	if i := t.images[digest]; i != nil {
 		return i.days()
 	}
+	all := t.united(digest)
+	return all.days()
+}
+
+// united returns the days of all images with a manifest or index digest, such as the platforms of one index. The
+// caller holds t.mu.
+func (t *Tally) united(digest string) (all image) {
 	for i := range t.byRoot[digest] {
-		d = d.Add(i.days())
+		all.ran, all.bad = all.ran.or(i.ran), all.bad.or(i.bad)
 	}
-	return d
+	return all
 }

@@ -156,9 +156,24 @@ func authors(t testing.TB, n int) []*nodetest.Author {
 // made is a journal of what ran here.
 type made map[digest.Digest]runs.Days
 
-func (m made) OwnDays(image digest.Digest) runs.Days                { return m[image] }
-func (m made) Ran(time.Time, time.Time) map[digest.Digest]runs.Days { return m }
-func (m made) Names(digest.Digest) []string                         { return nil }
+func (m made) OwnDays(image digest.Digest) runs.Days { return m[image] }
+func (m made) Names(digest.Digest) []string          { return nil }
+
+// Ran returns everything, unless it is asked for one day. Each image ran daily until today, with its bad days last.
+func (m made) Ran(from, to time.Time) map[digest.Digest]runs.Days {
+	if to.Sub(from) > 24*time.Hour {
+		return m
+	}
+	ago, out := int(today.Sub(from).Hours()/24), made{}
+	for image, d := range m {
+		if ago < d.Bad {
+			out[image] = runs.Days{Bad: 1}
+		} else if ago < d.Bad+d.Clean {
+			out[image] = runs.Days{Clean: 1}
+		}
+	}
+	return out
+}
 
 // called is one that knows by which name each image ran.
 type called struct {

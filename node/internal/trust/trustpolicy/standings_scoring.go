@@ -27,6 +27,9 @@ const selfName = authorlog.SelfAuthor
 // how many days an image ran and failed.
 const reportTTL = 13 * ledger.ReportDays * 24 * time.Hour
 
+// journalDays is how many days of local runs count. It equals the journal's default retention.
+const journalDays = 400
+
 // scoreTable is a snapshot of the reputation scores of all images rated by the user or by people whom the user trusts,
 // directly or indirectly.
 type scoreTable struct {
@@ -65,7 +68,7 @@ func (rt *Rater) Rescore() (err error) {
 	if err != nil {
 		return fmt.Errorf("building the trust circle: %w", err)
 	}
-	w := &scoring{standings: rt, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, ownerships: map[index.Repo]ownership{}}
+	w := &scoring{standings: rt, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*opinion{}, ownerships: map[index.Repo]ownership{}}
 	if err := w.readAll(); err != nil {
 		return fmt.Errorf("reading reports and endorsements: %w", err)
 	}
@@ -85,7 +88,7 @@ type scoring struct {
 	standings  *Rater
 	circle     *trustCircle
 	trusted    *people.Trust
-	voices     map[index.Repo]map[string]*runs.Voice
+	voices     map[index.Repo]map[string]*opinion
 	ownerships map[index.Repo]ownership
 }
 
@@ -115,12 +118,12 @@ func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
 	return c, nil
 }
 
-func (w *scoring) opinion(repo index.Repo, who string) *runs.Voice {
+func (w *scoring) opinion(repo index.Repo, who string) *opinion {
 	if w.voices[repo] == nil {
-		w.voices[repo] = map[string]*runs.Voice{}
+		w.voices[repo] = map[string]*opinion{}
 	}
 	if w.voices[repo][who] == nil {
-		w.voices[repo][who] = &runs.Voice{}
+		w.voices[repo][who] = newOpinion()
 	}
 	return w.voices[repo][who]
 }
@@ -155,8 +158,7 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 			return err
 		}
 		if c.valid && (r.Release > c.since || repo.Author == "") {
-			v := w.opinion(repo, who)
-			v.Days = v.Days.Add(runs.Days{Clean: r.Days - r.Bad, Bad: r.Bad})
+			w.opinion(repo, who).addReport(r)
 		}
 	}
 	for _, e := range s.endorsed {
@@ -175,7 +177,7 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 			return err
 		}
 		if c.valid && released {
-			w.opinion(e.repo, who).Endorsed = true
+			w.opinion(e.repo, who).endorsed = true
 		}
 	}
 	return nil
@@ -207,7 +209,10 @@ func (w *scoring) readJournal() error {
 	if w.standings.deps.Journal == nil {
 		return nil
 	}
-	for image := range w.standings.deps.Journal.Ran(time.Time{}, w.standings.deps.Clock.Now().AddDate(0, 0, 1)) {
+	journal, today := w.standings.deps.Journal, w.standings.deps.Clock.Now().UTC().Truncate(24*time.Hour)
+	credited := map[digest.Digest]*opinion{}
+	unread := 0 // days of the credited images
+	for image := range journal.Ran(time.Time{}, today.AddDate(0, 0, 1)) {
 		repo, _, err := w.standings.ranAs(image)
 		if err != nil {
 			return err
@@ -219,8 +224,18 @@ func (w *scoring) readJournal() error {
 			}
 		}
 		if c.valid {
-			v := w.opinion(repo, selfName)
-			v.Days = v.Days.Add(w.standings.deps.Journal.OwnDays(image))
+			days := journal.OwnDays(image)
+			credited[image] = w.opinion(repo, selfName)
+			unread += days.Clean + days.Bad
+		}
+	}
+	for ago := 0; ago < journalDays && unread > 0; ago++ {
+		day := today.AddDate(0, 0, -ago)
+		for image, days := range journal.Ran(day, day.AddDate(0, 0, 1)) {
+			if o := credited[image]; o != nil {
+				o.addDay(day, days.Bad > 0)
+				unread--
+			}
 		}
 	}
 	return nil
@@ -302,7 +317,7 @@ func ignore(err, known error) error {
 // table aggregates the collected image ratings into reputation scores per repository and per author.
 func (w *scoring) table() *scoreTable {
 	t := &scoreTable{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
-	whole := map[ledger.AuthorID]map[string]*runs.Voice{}
+	whole := map[ledger.AuthorID]map[string]*opinion{}
 	for repo, voices := range w.voices {
 		if s := w.sum(repo.Author, voices); s.People > 0 {
 			t.repos[repo] = s
@@ -311,15 +326,15 @@ func (w *scoring) table() *scoreTable {
 			continue // upstream images have no author standing
 		}
 		if whole[repo.Author] == nil {
-			whole[repo.Author] = map[string]*runs.Voice{}
+			whole[repo.Author] = map[string]*opinion{}
 		}
 		for who, v := range voices {
 			all := whole[repo.Author][who]
 			if all == nil {
-				all = &runs.Voice{}
+				all = newOpinion()
 				whole[repo.Author][who] = all
 			}
-			all.Days, all.Endorsed = all.Days.Add(v.Days), all.Endorsed || v.Endorsed
+			all.merge(v)
 		}
 	}
 	for author, voices := range whole {
@@ -331,13 +346,13 @@ func (w *scoring) table() *scoreTable {
 }
 
 // sum combines voices, each person's ratings of images that author published, into one reputation score.
-func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *runs.Standing {
+func (w *scoring) sum(author ledger.AuthorID, voices map[string]*opinion) *runs.Standing {
 	publisher := w.circle.owner[author]
 	weights := w.circle.weightsFor(publisher)
 	s := &runs.Standing{}
 	var all []runs.Voice
 	for _, who := range slices.Sorted(maps.Keys(voices)) { // sorted, because floating-point sums depend on the order
-		v := *voices[who]
+		v := voices[who].voice()
 		if v.Weight = weights[who]; v.Weight == 0 {
 			continue
 		}

@@ -97,7 +97,7 @@ func TestSharedRanHere(t *testing.T) {
 	w := newStandingWorld(t)
 	a := authors(t, 2)
 	names := map[digest.Digest]string{picture(1): "postgres:17", picture(2): "localhost:5000/" + postgres + ":17", picture(3): "localhost:5000/postgres:17"}
-	w.deps.Journal = called{made{picture(1): {Clean: 10}, picture(2): {Clean: 5}, picture(3): {Clean: 20}}, names}
+	w.deps.Journal = called{made{picture(1): {Clean: 10}, picture(2): {Clean: 15}, picture(3): {Clean: 20}}, names}
 	w.standsElsewhere("nobody shares it", postgres, "-")
 	told := func(want ...RanReport) {
 		t.Helper()
@@ -114,7 +114,7 @@ func TestSharedRanHere(t *testing.T) {
 	told(one)
 	w.says(a[0], shares(postgres, 2), shares(postgres, 3))
 	w.standsElsewhere("pulled by this node's registry, and not what was pushed there", postgres, "33  1 person")
-	told(one, RanReport{Repo: postgres, Digest: picture(2).String(), From: from, Days: 3})
+	told(RanReport{Repo: postgres, Digest: picture(2).String(), From: from, Days: 14}, one)
 }
 
 // An upstream or author repository that serves the digest of a well-rated image does not inherit its standing, even if

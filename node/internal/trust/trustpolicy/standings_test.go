@@ -26,7 +26,7 @@ func TestStanding(t *testing.T) {
 	w.stands("nobody is trusted", publisher, "nginx", "-")
 	w.trusts(named{"ann": {ann}, "bob": {bob, bob2}, "cyd": {cyd}})
 	w.stands("a friend", publisher, "nginx", "50  1 person")
-	w.says(bob, ran(publisher, r, 1, 14, 0))
+	w.says(bob, ran(publisher, r, 2, 14, 0))
 	w.says(bob2, ran(publisher, r, 1, 20, 0))
 	w.stands("two, one of whom has two machines", publisher, "nginx", "67  2 people")
 	w.says(cyd, endorse(publisher, r))
@@ -93,10 +93,37 @@ func TestOwnJournal(t *testing.T) {
 	w := newStandingWorld(t)
 	a := authors(t, 2)
 	one, two := w.releases(a[0], "nginx", "1", 1), w.releases(a[0], "nginx", "2", 2)
-	w.deps.Journal = made{one.Image.Digest: {Clean: 10, Bad: 0}, two.Image.Digest: {Clean: 20}, ledger.AuthorID("x").Inception(): {Clean: 9}}
+	w.deps.Journal = made{one.Image.Digest: {Clean: 10, Bad: 0}, two.Image.Digest: {Clean: 30}, ledger.AuthorID("x").Inception(): {Clean: 9}}
 	w.stands("all digests of a repository", a[0], "nginx", "50  1 person")
 	if s, _ := w.Of(a[0].ID, "nginx"); s.Said[0].Who != "me" || s.Said[0].Clean != 30 {
 		t.Errorf("%+v", s)
+	}
+}
+
+func TestDayCountsOnce(t *testing.T) {
+	t.Parallel()
+	w := newStandingWorld(t)
+	a := authors(t, 2)
+	publisher, ann := a[0], a[1]
+	w.trusts(named{"ann": {ann}})
+	journal := made{}
+	for i, r := range []ledger.Release{
+		w.releases(publisher, "web", "1", 1), w.releases(publisher, "web", "2", 2), w.releases(publisher, "db", "1", 3),
+	} {
+		journal[r.Image.Digest] = runs.Days{Clean: 2 - i%2, Bad: i % 2}
+		w.says(ann, ran(publisher, r, 1, 28, i%2*3))
+	}
+	w.deps.Journal = journal
+	if err := w.Rescore(); err != nil {
+		t.Fatal(err)
+	}
+	want := []runs.Said{
+		{Who: "ann", Weight: 1, Days: runs.Days{Clean: 25, Bad: 3}},
+		{Who: "me", Weight: 1, Days: runs.Days{Clean: 1, Bad: 1}},
+	}
+	repo, author := w.Of(publisher.ID, "web")
+	if d := cmp.Diff(want, repo.Said); d != "" || author.Score != repo.Score {
+		t.Errorf("the repository stands %s, its author %s (-want +got):\n%s", repo, author, d)
 	}
 }
 

@@ -54,7 +54,8 @@ func (n *Node) now() time.Time {
 	return n.cfg.Now()
 }
 
-// safeNow returns the current time minus possible clock skew. Use it for expiry.
+// safeNow returns the current time minus possible clock skew. Use it only for expiry, and never sign or show it: after
+// a start, it lags by the time for which the node was off.
 func (n *Node) safeNow() time.Time {
 	if n.clock == nil {
 		return n.now()

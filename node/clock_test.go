@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -44,5 +46,14 @@ func TestClockAtTheNextStart(t *testing.T) {
 	defer n.Close()
 	if d := n.services.Deps.Clock.Skew(); d < 700*24*time.Hour || time.Since(n.safeNow()) < 700*24*time.Hour {
 		t.Errorf("%v are in doubt", d)
+	}
+	head, err := n.ledger.Head(n.services.Deps.Me.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	asked := time.Now().Unix()
+	sig, err := n.witness.AddCheckpoint(t.Context(), witness.Request{Checkpoint: head.Checkpoint})
+	if at, _ := note.Time(sig); err != nil || at < asked {
+		t.Errorf("asked at %d, the witness signed %d: %v", asked, at, err)
 	}
 }

@@ -165,7 +165,9 @@ func (n *Node) openMembers() (err error) {
 		Left:           p.left,
 		Online:         n.online,
 	}
-	deps := members.ListDeps{Store: n.store.Storage(), Subjects: n.store, Ledger: n.ledger, Now: n.safeNow}
+	deps := members.ListDeps{
+		Store: n.store.Storage(), Subjects: n.store, Ledger: n.ledger, Now: n.now, SafeNow: n.safeNow,
+	}
 	if n.members, err = members.OpenList(cfg, deps, n.log); err != nil {
 		return fmt.Errorf("reading the list of members: %w", err)
 	}

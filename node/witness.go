@@ -20,19 +20,23 @@ func (n *Node) openWitness() error {
 	if err != nil {
 		return fmt.Errorf("opening this node's witness: %w", err)
 	}
-	n.witness, err = witness.New(witness.Config{
+	cfg := witness.Config{
 		Name:  n.cfg.Network + "/w/" + key.Public().Fingerprint()[:16],
 		Key:   key,
 		Logs:  witness.BoundJournals(witness.LogsFunc(n.verifyWitnessed), n.store.Witness()),
 		Store: n.store.Witness(),
-		Now:   n.safeNow, // one timestamp from the future would force all later ones to be as late
+		Now:   n.now,
 		Fork: func(origin string, _, theirs []byte) {
 			n.services.Witnesses.OnContradiction(context.Background(), origin, theirs)
 		},
 		GivenUp: func(ctx context.Context, origin string, r witness.Record) bool {
 			return authorlog.IsHistoryAbandoned(ctx, n.ledger, origin, r)
 		},
-	})
+	}
+	if n.clock != nil {
+		cfg.Reached = n.clock.Reached
+	}
+	n.witness, err = witness.New(cfg)
 	if err != nil {
 		return fmt.Errorf("opening this node's witness: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -143,8 +144,10 @@ func (n Note) With(sigs ...Sig) (Note, error) {
 // Adopt returns a copy of n with those untrusted sigs that verify under one of keys, and reports whether anything
 // changed. It keeps each key's newest signature, and removes invalid ones attributed to keys. If the note would be too
 // large, Adopt drops the signatures by anyone other than keys and the log itself (named in the text's first line).
+// A cosignature over an hour ahead of the system clock gives way to a current one.
 func (n Note) Adopt(sigs []Sig, keys ...Key) (Note, bool, error) {
 	var fresh []Sig
+	now := time.Now().Unix()
 	clean := Note{Text: n.Text, Sigs: slices.Clone(n.Sigs)}
 	for _, k := range keys {
 		clean.Sigs = slices.DeleteFunc(clean.Sigs, func(s Sig) bool { return k.Made(s) && !k.Verify(n.Text, s) })
@@ -154,7 +157,7 @@ func (n Note) Adopt(sigs []Sig, keys ...Key) (Note, bool, error) {
 		}
 		better := false
 		for _, s := range sigs {
-			if k.Verify(n.Text, s) && (!known || isNewer(s, best)) {
+			if k.Verify(n.Text, s) && (!known || supersedes(s, best, now)) {
 				best, known, better = s, true, true
 			}
 		}
@@ -183,9 +186,16 @@ func (n Note) known(keys []Key) Note {
 	return out
 }
 
-// isNewer reports whether the cosignature a has a later timestamp than b.
-func isNewer(a, b Sig) bool {
+// maxAhead is how many seconds a witness's clock may be ahead of the local one, as in package policy.
+const maxAhead = 60 * 60
+
+// supersedes reports whether the cosignature a replaces b. The later one wins, unless it alone is in the future. Then
+// either clock may be wrong, and the one closer to now wins.
+func supersedes(a, b Sig, now int64) bool {
 	at, timed := Time(a)
 	bt, _ := Time(b)
+	if early, late := min(at, bt), max(at, bt); early <= now+maxAhead && late > now+maxAhead && late-now > now-early {
+		return timed && at < bt
+	}
 	return timed && at > bt
 }

@@ -282,6 +282,8 @@ func TestAdopt(t *testing.T) {
 	t.Parallel()
 	a, a7 := cosign(t, 1, "a", text, 7)
 	_, a8 := cosign(t, 1, "a", text, 8)
+	_, future := cosign(t, 1, "a", text, 1<<40)
+	_, further := cosign(t, 1, "a", text, 1<<41)
 	b, b7 := cosign(t, 2, "b", text, 7)
 	_, other := cosign(t, 1, "a", text+"x\n", 9)
 	_, stranger := cosign(t, 3, "c", text, 9)
@@ -291,14 +293,17 @@ func TestAdopt(t *testing.T) {
 		have, sent, want []note.Sig
 		fresh            bool
 	}{
-		"new":            {nil, []note.Sig{a7, b7, plain}, []note.Sig{a7, b7, plain}, true},
-		"later":          {[]note.Sig{a7}, []note.Sig{a8}, []note.Sig{a8}, true},
-		"earlier":        {[]note.Sig{a8}, []note.Sig{a7}, []note.Sig{a8}, false},
-		"latest of many": {nil, []note.Sig{a7, a8, a7}, []note.Sig{a8}, true},
-		"known":          {[]note.Sig{a7, plain}, []note.Sig{a7, plain}, []note.Sig{a7, plain}, false},
-		"of other text":  {[]note.Sig{a7}, []note.Sig{other, b7}, []note.Sig{a7, b7}, true},
-		"strangers":      {[]note.Sig{stranger}, []note.Sig{stranger}, []note.Sig{stranger}, false},
-		"unknown":        {nil, []note.Sig{stranger}, nil, false},
+		"new":             {nil, []note.Sig{a7, b7, plain}, []note.Sig{a7, b7, plain}, true},
+		"later":           {[]note.Sig{a7}, []note.Sig{a8}, []note.Sig{a8}, true},
+		"earlier":         {[]note.Sig{a8}, []note.Sig{a7}, []note.Sig{a8}, false},
+		"clock was ahead": {[]note.Sig{future}, []note.Sig{a8}, []note.Sig{a8}, true},
+		"clock is ahead":  {[]note.Sig{a8}, []note.Sig{future}, []note.Sig{a8}, false},
+		"ours is behind":  {[]note.Sig{future}, []note.Sig{further}, []note.Sig{further}, true},
+		"latest of many":  {nil, []note.Sig{a7, a8, a7}, []note.Sig{a8}, true},
+		"known":           {[]note.Sig{a7, plain}, []note.Sig{a7, plain}, []note.Sig{a7, plain}, false},
+		"of other text":   {[]note.Sig{a7}, []note.Sig{other, b7}, []note.Sig{a7, b7}, true},
+		"strangers":       {[]note.Sig{stranger}, []note.Sig{stranger}, []note.Sig{stranger}, false},
+		"unknown":         {nil, []note.Sig{stranger}, nil, false},
 	} {
 		got, fresh, err := note.Note{Text: text, Sigs: tc.have}.Adopt(tc.sent, a, b, log)
 		if diff := cmp.Diff(tc.want, got.Sigs); err != nil || diff != "" || fresh != tc.fresh {

@@ -35,7 +35,7 @@
 //
 // # What a witness promises
 //
-// For each origin, a witness cosigns only consistent trees, with sizes and times that never
+// For each origin, a witness cosigns only consistent trees, with sizes that never
 // decrease. It records a checkpoint durably before it responds; after a crash in between, repeating
 // the request yields the cosignature. Each update is a compare-and-swap on the Store, so concurrent
 // requests or processes cannot roll each other back.
@@ -46,7 +46,7 @@
 // Witnesses with fixed keys reject the log until their operator adds the new keys.
 //
 // If the clock is set back, a log's cosignatures repeat their latest time until the clock catches
-// up. Package policy evaluates the times of a quorum.
+// up, but no time after [Config.Reached]. Package policy evaluates the times of a quorum.
 package witness
 
 import (

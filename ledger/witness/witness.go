@@ -20,6 +20,10 @@ type Config struct {
 	Store Store            // records the cosigned checkpoints
 	Now   func() time.Time // returns the current time; nil means time.Now
 
+	// Reached, if not nil, returns the latest time that has certainly come. An earlier cosignature raises the time of
+	// later ones only this far, so that a clock that was once ahead does not spoil them.
+	Reached func() time.Time
+
 	// Fork, if not nil, is called with two checkpoints of one log that have the same size but different roots, before
 	// the request is refused.
 	Fork func(origin string, ours, theirs []byte)
@@ -103,8 +107,7 @@ func (w *Witness) record(ctx context.Context, r Request, c ledger.Checkpoint) (i
 			return 0, err
 		}
 	}
-	now := w.cfg.Now().Unix()
-	next := Record{Size: c.Size, Root: c.Root, Time: max(now, old.Time, 0), Checkpoint: r.Checkpoint}
+	next := Record{Size: c.Size, Root: c.Root, Time: w.timeAfter(old), Checkpoint: r.Checkpoint}
 	if old.Size == next.Size && old.Root == next.Root && !old.isZero() {
 		next.Checkpoint = old.Checkpoint // keep the note first seen for this tree
 	}
@@ -115,6 +118,16 @@ func (w *Witness) record(ctx context.Context, r Request, c ledger.Checkpoint) (i
 		return 0, fmt.Errorf("recording checkpoint of %s: %w", c.Origin, err)
 	}
 	return next.Time, nil
+}
+
+// timeAfter returns the Unix time for the cosignature that follows old. It is never before the clock's time, because
+// readers take it to mean "not later than".
+func (w *Witness) timeAfter(old Record) int64 {
+	now, floor := w.cfg.Now().Unix(), old.Time
+	if w.cfg.Reached != nil {
+		floor = min(floor, w.cfg.Reached().Unix())
+	}
+	return max(now, floor, 0)
 }
 
 // compare checks that c, the checkpoint in the request r, is consistent with old, the one that this witness last

@@ -203,6 +203,33 @@ func TestThreatClock(t *testing.T) {
 	}
 }
 
+func TestUnconfirmedClock(t *testing.T) {
+	t.Parallel()
+	log := newLog(t, "example.com/log", "a", 30)
+	var now time.Time
+	store := witness.NewMem()
+	w := newWitnessWith(t, witness.Config{
+		Store: store, Now: func() time.Time { return now }, Reached: func() time.Time { return start },
+	}, log)
+	monday, ahead := start.AddDate(0, 0, 3), start.AddDate(10, 0, 0)
+	for i, step := range []struct {
+		name        string
+		clock, want time.Time
+	}{
+		{"after a weekend off", monday, monday},
+		{"ahead", ahead, ahead},
+		{"corrected", monday, monday},
+		{"set back", time.Unix(0, 0), start},
+	} {
+		now = step.clock
+		at := mustCosign(t, w, log.request(t, int64(i), int64(i+1)))
+		r, err := store.Record(t.Context(), "example.com/log")
+		if err != nil || at != step.want.Unix() || r.Time != at {
+			t.Errorf("%s: signed %d and recorded %d, want %d: %v", step.name, at, r.Time, step.want.Unix(), err)
+		}
+	}
+}
+
 // TestNoRollbackUnderRaces: of requests that race, those that are cosigned form
 // one ascending history.
 func TestNoRollbackUnderRaces(t *testing.T) {

@@ -8,7 +8,7 @@
 //
 // The last accepted time is stored in the database, because the clock can also be wrong when the node starts:
 //
-//	clock  ->  {"believed":"2026-12-21T14:00:00Z"}
+//	clock  ->  {"believed":"2026-12-21T14:00:00Z","reached":"2026-12-21T14:00:00Z"}
 package clock
 
 import (
@@ -51,6 +51,7 @@ type Clock struct {
 	mu        sync.Mutex
 	trusted   time.Time // accepted wall time at the monotonic reading trustedAt
 	trustedAt time.Duration
+	reached   time.Time // latest value that trusted has had
 	skew      skew
 }
 
@@ -75,6 +76,7 @@ type record struct {
 	Believed time.Time     `json:"believed"`
 	Ahead    time.Duration `json:"ahead,omitempty"` // how far the wall clock was ahead of the trusted time
 	Proof    time.Duration `json:"proof,omitempty"`
+	Reached  time.Time     `json:"reached,omitzero"`
 }
 
 // Open returns a Clock that resumes from the state saved in notes. Without saved state it starts from last, the time
@@ -107,6 +109,7 @@ func open(wall func() time.Time, steady func() time.Duration, notes kv.Bucket, l
 		log.Warn("cannot read when the node last stopped", "err", err)
 	} else {
 		c.trusted, c.skew = r.Believed, skew{offset: r.Ahead, stableFor: r.Proof}
+		c.reached = r.Reached
 	}
 	return c, nil
 }
@@ -131,6 +134,22 @@ func (c *Clock) Doubt() time.Duration {
 	return max(0, c.check())
 }
 
+// Reached returns the latest time that was ever accepted. It ignores an unconfirmed jump ahead, and any jump back.
+func (c *Clock) Reached() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.check()
+	return c.reached
+}
+
+// trust accepts t as the time at the monotonic reading at. The caller must hold c.mu.
+func (c *Clock) trust(t time.Time, at time.Duration) {
+	c.trusted, c.trustedAt = t, at
+	if t.After(c.reached) {
+		c.reached = t
+	}
+}
+
 // IsOff reports whether the wall clock has made an unconfirmed jump, or shows a date before this program was written.
 func (c *Clock) IsOff() bool {
 	c.mu.Lock()
@@ -147,10 +166,11 @@ func (c *Clock) check() time.Duration {
 	elapsed := steady - c.trustedAt
 	ahead := now.Sub(c.trusted) - elapsed
 	if ahead.Abs() <= tolerance {
-		c.trusted, c.trustedAt, c.skew = now, steady, skew{}
+		c.trust(now, steady)
+		c.skew = skew{}
 		return 0
 	}
-	c.trusted, c.trustedAt = c.trusted.Add(elapsed), steady
+	c.trust(c.trusted.Add(elapsed), steady)
 	more := ahead - c.skew.offset
 	if c.skew.offset == 0 || more < -tolerance || more > max(tolerance, 2*c.skew.offset.Abs()) {
 		c.skew = skew{offset: ahead} // a new jump restarts the probation
@@ -159,7 +179,8 @@ func (c *Clock) check() time.Duration {
 	// Smaller forward jumps do not restart the probation, or a laptop that sleeps every night would never finish it.
 	c.skew.offset = ahead
 	if c.skew.stableFor += elapsed; c.skew.isAccepted() {
-		c.trusted, c.skew = now, skew{}
+		c.trust(now, steady)
+		c.skew = skew{}
 		return 0
 	}
 	return ahead
@@ -218,7 +239,7 @@ func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time
 func (c *Clock) Close() error {
 	c.mu.Lock()
 	c.check()
-	r := record{c.trusted.UTC(), c.skew.offset, c.skew.stableFor}
+	r := record{c.trusted.UTC(), c.skew.offset, c.skew.stableFor, c.reached.UTC()}
 	c.mu.Unlock()
 	b, err := json.Marshal(r)
 	if err != nil {

@@ -215,3 +215,32 @@ func FuzzDecodeRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestReachedIgnoresJumps(t *testing.T) {
+	t.Parallel()
+	notes, first := &kv.Mem{}, earliestPlausible
+	for _, step := range []struct {
+		years      int
+		runs, want time.Duration
+	}{
+		{0, time.Hour, time.Hour},
+		{10, time.Hour, 2 * time.Hour},
+		{-10, maxProbation, 2*time.Hour + maxProbation}, // long enough to be accepted
+		{-10, time.Hour, 2*time.Hour + maxProbation},
+	} {
+		var up time.Duration
+		wall := func() time.Time { return first.AddDate(step.years, 0, 0).Add(up) }
+		c, err := open(wall, func() time.Duration { return up }, notes, time.Time{}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Doubt()
+		up = step.runs
+		if got := c.Reached().Sub(first); got != step.want {
+			t.Errorf("%+v: reached %v", step, got)
+		}
+		if err := c.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/kv"
@@ -373,6 +374,9 @@ func (d *Dates) RecordWitnessed(authors []ledger.AuthorID) {
 		now := d.currentWitnessed(author)
 		if now.Date == nil || d.firstWitnessed(author, now.Size).Date != nil {
 			continue
+		}
+		if now.Date.Before.Sub(d.deps.Clock.Now()) > policy.MaxAhead {
+			continue // wait for a cosignature from a corrected clock
 		}
 		b, err := json.Marshal(now)
 		if err == nil {

@@ -62,7 +62,7 @@ func (n *testNode) AppendStatement(
 func (w *world) join(name string, i Invitation) *testNode {
 	n := &testNode{world: w, me: w.Named(name)}
 	cfg := ListConfig{Invitation: i, Me: n.me.ID, LocalName: i.Network, Online: true}
-	deps := ListDeps{Store: &kv.Mem{}, Subjects: w, Ledger: w.Ledger, Now: time.Now}
+	deps := ListDeps{Store: &kv.Mem{}, Subjects: w, Ledger: w.Ledger, Now: time.Now, SafeNow: time.Now}
 	list, err := OpenList(cfg, deps, nodetest.DiscardLogger)
 	w.check(err)
 	w.Subscribe(list.OnEntries)

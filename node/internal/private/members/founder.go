@@ -84,7 +84,7 @@ func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error
 	if err != nil {
 		return Invited{}, err
 	}
-	if isExpired(i.Until, s.list.deps.Now()) {
+	if isExpired(i.Until, s.list.deps.SafeNow()) {
 		return Invited{}, fmt.Errorf("%w: the invitation would be expired already", errdefs.ErrBadRequest)
 	}
 	if i.At, err = s.addressesFor(req.At); err != nil {

@@ -38,7 +38,8 @@ type ListDeps struct {
 	Store    kv.Bucket
 	Subjects subjectIndex
 	Ledger   *ledger.Ledger
-	Now      func() time.Time
+	Now      func() time.Time // for times that are signed or shown
+	SafeNow  func() time.Time // Now minus possible clock skew, for expiry
 }
 
 // A subjectIndex finds log entries by their subject. [store.Store] implements it.

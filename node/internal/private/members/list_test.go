@@ -27,7 +27,7 @@ func newBench(t *testing.T) *bench {
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error
-	deps := ListDeps{Store: &kv.Mem{}, Subjects: b.here, Ledger: b.here.Ledger, Now: time.Now}
+	deps := ListDeps{Store: &kv.Mem{}, Subjects: b.here, Ledger: b.here.Ledger, Now: time.Now, SafeNow: time.Now}
 	cfg := ListConfig{Invitation: i, Me: b.here.Named("me").ID}
 	if b.List, err = OpenList(cfg, deps, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)

@@ -92,7 +92,7 @@ func (l *List) checkActive(who ledger.Member) error {
 	switch network := l.Invitation().Network; {
 	case who.Removed:
 		return fmt.Errorf("%s was removed from %s", who.Name, network)
-	case isExpired(who.Until, l.deps.Now()):
+	case isExpired(who.Until, l.deps.SafeNow()):
 		return expiredError(who.Name, network, who.Until)
 	}
 	return nil

@@ -60,7 +60,7 @@ func (l *List) state(host Host) (state, why string) {
 		return StateLeft, "this node has left " + i.Network
 	case own != nil && l.checkActive(own.Member) != nil:
 		return l.stateOf(own), l.checkActive(own.Member).Error()
-	case isExpired(i.Until, l.deps.Now()):
+	case isExpired(i.Until, l.deps.SafeNow()):
 		return StateExpired, expiredError(i.Member, i.Network, i.Until).Error()
 	case refusal != "" && (host == nil || len(host.MemberKeys()) == 0):
 		return StateRefused, refusal
@@ -74,7 +74,7 @@ func (l *List) stateOf(who *member) string {
 	switch {
 	case who.Removed:
 		return StateRemoved
-	case isExpired(who.Until, l.deps.Now()):
+	case isExpired(who.Until, l.deps.SafeNow()):
 		return StateExpired
 	}
 	return StateMember

@@ -52,6 +52,7 @@ func runCheckRange(ctx context.Context, g *global, b []byte) error {
 		if p.Sealed > 0 {
 			lines = append(lines, formatEntryCount(uint64(p.Sealed))+" cannot be read: "+why)
 		}
+		lines = append(lines, replacedKeysLines(p)...)
 		lines = append(lines, cosignedLines(p.Witnesses)...)
 	}
 	v := journalView(g.ui, list)

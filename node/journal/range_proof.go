@@ -30,6 +30,8 @@ type rangeProof struct {
 	Author     []byte   `json:"author"` // encoded ledger.Proved that establishes the author's keys
 	Witnesses  []string `json:"witnesses,omitempty"`
 	First      uint64   `json:"first"`
+	// AuthorLater is a newer Author, which shows that the keys were replaced.
+	AuthorLater []byte `json:"author_later,omitempty"`
 	// Others holds the Merkle hashes needed to compute the root: those of the largest subtrees before the proved
 	// entries, followed by those after them.
 	Others []tlog.Hash `json:"others,omitempty"`
@@ -139,9 +141,9 @@ func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, auth
 // the checkpoint to prove against, signed by the journal's author. Encrypted entries whose daily key the copy lacks
 // stay encrypted in the proof.
 func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved, signed []byte) ([]byte, error) {
-	at, err := witness.VerifyJournal(author, signed)
+	at, err := verifyCheckpoint(author, signed)
 	if err != nil {
-		return nil, fmt.Errorf("its last checkpoint is not signed by the keys that the author has now: %w", err)
+		return nil, fmt.Errorf("verifying the copy's last checkpoint: %w", err)
 	}
 	v := c.j.view()
 	s, days, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, at.Size)
@@ -149,6 +151,7 @@ func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author 
 		return nil, err
 	}
 	s.Days = slices.DeleteFunc(c.Locked(), func(d LockedDay) bool { return !slices.Contains(days, d.Day) })
+	author, s.AuthorLater = c.authorProofs(author, signed)
 	return s.finish(v, at.Size, signed, author)
 }
 
@@ -168,7 +171,7 @@ func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err e
 	if author, err = ledger.DecodeProved(s.Author); err != nil {
 		return nil, c, err
 	}
-	if c, err = witness.VerifyJournal(author, []byte(s.Checkpoint)); err != nil {
+	if c, err = verifyCheckpoint(author, []byte(s.Checkpoint)); err != nil {
 		return nil, c, err
 	}
 	if s.Version != 1 || len(s.Entries) == 0 || c.Size > 1<<maxLevel || s.First >= c.Size || s.end() > c.Size {
@@ -220,6 +223,9 @@ type ProvedStretch struct {
 	Sealed    int             `json:"sealed,omitempty"`   // number of entries that could not be decrypted
 	Days      []LockedDay     `json:"days,omitempty"`     // days whose entries are encrypted in the proof
 	Witnesses []ProvedWitness `json:"witnesses"`
+	// KeysReplacedBy is the index of the entry in the author's log that replaced the signing keys, or 0 if the proof
+	// shows none. Anyone with the replaced keys could have signed the entries, even after that change.
+	KeysReplacedBy uint64 `json:"keys_replaced_by,omitempty"`
 }
 
 // CheckStretch verifies a self-contained proof of a time range. It decrypts the entries of the days in keys.
@@ -268,5 +274,9 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 		out.Entries = append(out.Entries, Entry{s.First + uint64(i), e})
 	}
 	out.Witnesses, err = verifyWitnesses([]byte(s.Checkpoint), s.Witnesses)
+	if err != nil {
+		return out, err
+	}
+	out.KeysReplacedBy, err = s.keysReplacedBy(author)
 	return out, err
 }

@@ -1,9 +1,10 @@
 // Package copies stores verified replicas of other machines' journals, and detects machines that stop reporting.
 //
 // Each copy lives in <dir>/<author>/<first entry>/<journal number>/, in the format of package journal. The file
-// "checkpoint" holds the author's latest signed checkpoint. An author has several copies if its machine started a new
-// journal after a restore, or pruned entries before they were copied. In the latter case, copying resumes after the
-// gap in a new directory. Copied entries are never rewritten, whatever the author signs later.
+// "checkpoint" holds the author's latest signed checkpoint, and "author" the proof of its keys. An author has several
+// copies if its machine started a new journal after a restore, or pruned entries before they were copied. In the latter
+// case, copying resumes after the gap in a new directory. Copied entries are never rewritten, whatever the author signs
+// later.
 package copies
 
 import (
@@ -79,8 +80,10 @@ type author struct {
 type storedCopy struct {
 	*journal.Copy
 	first   uint64
-	signed  []byte    // the latest signed checkpoint received from the source machine
-	savedAt time.Time // when the checkpoint was last saved
+	signed  []byte         // the latest signed checkpoint received from the source machine
+	savedAt time.Time      // when the checkpoint was last saved
+	unsaved bool           // whether signed is newer than the file
+	keys    *ledger.Proved // see Signed.Keys
 }
 
 // Open returns a Keeper with the copies found in cfg.Dir.
@@ -176,6 +179,7 @@ type Signed struct {
 	Size       uint64
 	Root       tlog.Hash
 	Checkpoint []byte
+	Keys       *ledger.Proved // optional: the proof of entry 0 of the author's log that verified Checkpoint
 }
 
 // Add durably appends the entries in more to the local replica of another machine's journal. They must end at the
@@ -218,7 +222,7 @@ func (k *Keeper) Add(s Signed, more journal.Part) (have uint64, wrong string, er
 		defer k.wake()
 	}
 	if s.Size == have {
-		p.setCheckpoint(s.Checkpoint, k.cfg.Now(), k.cfg.Log)
+		p.setCheckpoint(s, k.cfg.Now(), k.cfg.Log)
 	}
 	return have, "", k.evictOldest(a)
 }
@@ -256,8 +260,8 @@ func (p *storedCopy) merge(s Signed, more journal.Part) (wrong string, err error
 
 // setCheckpoint records the latest checkpoint, as proof of what the author signed, and saves it at most once per
 // saveInterval.
-func (p *storedCopy) setCheckpoint(signed []byte, now time.Time, log *slog.Logger) {
-	p.signed = signed
+func (p *storedCopy) setCheckpoint(s Signed, now time.Time, log *slog.Logger) {
+	p.signed, p.keys, p.unsaved = s.Checkpoint, s.Keys, true
 	if now.Sub(p.savedAt).Abs() < saveInterval {
 		return
 	}
@@ -275,7 +279,12 @@ func (p *storedCopy) write() error {
 	if err := durable.Write(file, p.signed, 0o600); err != nil {
 		return err
 	}
-	return os.Chtimes(file, p.savedAt, p.savedAt) // the mtime records when the copy was last known to be complete
+	p.unsaved = false
+	err := os.Chtimes(file, p.savedAt, p.savedAt) // the mtime records when the copy was last known to be complete
+	if err != nil || p.keys == nil {
+		return err
+	}
+	return p.SaveAuthor(p.keys)
 }
 
 // evictOldest deletes a's oldest copies while they exceed the size or count limit. It always keeps one.

@@ -72,12 +72,13 @@ func (k *Keeper) List() []Status {
 	return out
 }
 
-// Run periodically marks machines without recent contact as silent, until ctx ends.
+// Run periodically marks machines without recent contact as silent and saves their checkpoints, until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
 	tick := time.NewTicker(min(k.cfg.Silent/4, 30*time.Second))
 	defer tick.Stop()
 	for {
 		k.checkSilence()
+		k.flushSilent()
 		select {
 		case <-ctx.Done():
 			return

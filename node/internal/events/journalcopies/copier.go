@@ -127,7 +127,7 @@ func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, chec
 		return nil, err
 	}
 	var a response
-	a.Wrong, err = copier.refusalReason(ctx, signed)
+	signed.Keys, a.Wrong, err = copier.authenticate(ctx, signed)
 	if a.Wrong == reasonUnknownAuthor {
 		copier.deps.Syncer.Enqueue(signed.Author, from)
 	}
@@ -144,28 +144,24 @@ func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, chec
 	return peers.Encode(a), nil
 }
 
-// refusalReason checks the author and signature of s, the checkpoint that a peer sent with journal entries. It returns
-// the reason for rejecting those entries, or "" to accept them.
-func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (string, error) {
+// authenticate checks the author and signature of s, the checkpoint that a peer sent with journal entries. Only the
+// author's newest keys count. It returns the proof of those keys, or the reason for rejecting the entries.
+func (copier *Copier) authenticate(ctx context.Context, s copies.Signed) (_ *ledger.Proved, reason string, _ error) {
 	if wanted, err := copier.acceptsAuthor(s.Author); err != nil || !wanted {
-		return reasonUntrusted, err
+		return nil, reasonUntrusted, err
 	}
-	n, err := note.Parse(s.Checkpoint)
-	if err != nil {
-		return "", err
+	keys, err := copier.deps.Ledger.Prove(ctx, s.Author, 0)
+	if err == nil {
+		_, err = witness.VerifyJournal(keys, s.Checkpoint)
 	}
-	c, err := ledger.ParseCheckpointText(n.Text)
-	if err != nil {
-		return "", err
-	}
-	err = witness.Authors(copier.deps.Ledger).Verify(ctx, c, n)
 	switch {
-	case errors.Is(err, witness.ErrUnknownLog), errors.Is(err, witness.ErrUntrusted): // or a key rotation is not synced yet
-		return reasonUnknownAuthor, nil
+	case errors.Is(err, ledger.ErrUnknownAuthor), errors.Is(err, witness.ErrUnknownLog),
+		errors.Is(err, witness.ErrUntrusted): // a key rotation may not be synced yet
+		return nil, reasonUnknownAuthor, nil
 	case err != nil:
-		return "", err
+		return nil, "", err
 	}
-	return "", nil
+	return keys, "", nil
 }
 
 func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {

@@ -349,8 +349,8 @@ var groups = []struct {
 		{"testnet/browser", 6, "the page in a real browser, against real nodes", ""},
 		{"testnet/released", 6, "names, output and data of earlier versions", ""},
 		{"testnet/bench", 6, "measurements, next to the fastest comparable programs", `
-			ledger node node/api node/engine node/exchange node/journal node/kv node/store p2p p2p/swarm
-			reputation reputation/runs testnet/harness testnet/internal testnet/netns`},
+			ledger node node/api node/engine node/exchange node/image node/journal node/kv node/store p2p p2p/swarm
+			p2p/swarm/metainfo reputation reputation/runs testnet/harness testnet/internal testnet/netns`},
 		{"testnet/herdsim", 6, "simulates the swarm's rules with thousands of nodes", `
 			p2p/swarm`},
 		{"testnet/harness", 6, "real nodes for tests, and hostile ones", `

@@ -164,7 +164,14 @@ func (h *namesHistory) revokeTag(r *modelRelease) {
 	}
 	h.t.Logf("author %d revokes %s after entry %d", r.author, r.name(), req.LastValid)
 	got, err := fixture.APIOf(h.authors[r.author]).Revoke(h.t.Context(), req)
+	if h.model.cannotSpare(r, req.LastValid) {
+		if err == nil {
+			h.t.Fatal("revoke has ended a release that it was to spare")
+		}
+		return
+	}
 	h.must(err)
+	r.revokedBy = got.Entry
 	h.model.revokeTag(r, req.LastValid)
 	left := h.model.by(r.author).of(r.image).valid()
 	a := namesAsker{h, h.authors[r.author]}

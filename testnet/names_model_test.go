@@ -12,6 +12,7 @@ type modelRelease struct {
 	repo, tag     string
 	entry         uint64
 	link          string
+	revokedBy     uint64 // the entry that revoked its tag while it was current
 
 	isReplaced, isRevoked, isVoid bool
 	isRevokedItself               bool // by its own tag or its digest
@@ -85,6 +86,17 @@ func (m *namesModel) publish(r *modelRelease) {
 		old.isReplaced = true
 	}
 	m.modelReleases = append(m.modelReleases, r)
+}
+
+// cannotSpare reports whether the tag of now was released between its last revocation and lastValid.
+func (m *namesModel) cannotSpare(now *modelRelease, lastValid uint64) bool {
+	var earlier uint64
+	for _, r := range m.namedAs(now) {
+		earlier = max(earlier, r.revokedBy)
+	}
+	return earlier > 0 && slices.ContainsFunc(m.namedAs(now), func(r *modelRelease) bool {
+		return !r.isVoid && earlier < r.entry && r.entry <= lastValid
+	})
 }
 
 // revokeTag revokes the tag whose current release is now.

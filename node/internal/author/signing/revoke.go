@@ -86,9 +86,28 @@ func (signer *Signer) revokeOwn(ctx context.Context, req RevokeRequest) (Revoked
 		if released <= st.LastValid {
 			return 0, false, fmt.Errorf("%w: nothing about %s comes after entry %d", errdefs.ErrBadRequest, st, st.LastValid)
 		}
-		return signer.isRevoked(st, released)
+		earlier, isRevoked, err := signer.isRevoked(st, released)
+		if err == nil && !isRevoked {
+			err = signer.checkLastValid(ctx, st, earlier)
+		}
+		return earlier, isRevoked, err
 	})
 	return Revoked{What: st.String(), Author: said.Author, Entry: said.Entry, Existed: said.Existed, Proposal: said.Proposal}, err
+}
+
+// checkLastValid refuses st if it would revoke a release that it means to spare. A log's state joins all revocations of
+// a tag into one range, which includes the releases between them. earlier is the tag's last revocation, or 0.
+func (signer *Signer) checkLastValid(ctx context.Context, st *ledger.Revoke, earlier uint64) error {
+	if st.Tag == "" || earlier == 0 || st.LastValid <= earlier {
+		return nil
+	}
+	return signer.deps.Ledger.EntriesOf(ctx, signer.deps.Me.ID, earlier, func(e *ledger.Entry) error {
+		if r := e.Release; r == nil || e.Index > st.LastValid || r.Repo != st.Repo || r.Tag != st.Tag {
+			return nil
+		}
+		return fmt.Errorf("%w: entry %d has revoked %s before, so another revocation would also end entry %d; "+
+			"revoke the bad images by digest, or leave out --last-valid", errdefs.ErrBadRequest, earlier, st, e.Index)
+	})
 }
 
 // revocation builds the unsigned revocation for req.

@@ -39,11 +39,16 @@ func (d journalAPI) JournalEntries(ctx context.Context, req api.JournalRequest) 
 	} else {
 		page.Entries, err = j.Last(ctx, f, req.Before, req.Limit)
 	}
+	if err == nil && req.From == nil && req.Before == 0 {
+		page.Period, err = j.Period(ctx, f, d.isWatching())
+	}
 	if err != nil {
 		err = fmt.Errorf("reading the journal: %w", err)
 	}
 	return page, err
 }
+
+func (d journalAPI) isWatching() bool { return d.n.watcher != nil && d.n.watcher.Stats().Listening }
 
 // ProveJournal returns a proof that the entry with the given number is in this machine's journal.
 func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.JournalProof, error) {

@@ -49,5 +49,9 @@ func (c Config) validateJournalCopies() error {
 // AllJournals implements api.AllJournals.
 func (d journalAPI) AllJournals(ctx context.Context, req api.JournalRequest) (api.HostEntries, error) {
 	f := journal.Filter{Image: req.Image, Container: req.Container, Since: req.Since, Until: req.Until}
-	return d.n.services.Copier.All(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)
+	page, err := d.n.services.Copier.All(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)
+	if err == nil && req.Ends == nil {
+		page.Periods, err = d.n.services.Copier.Periods(ctx, d.n.journal, f, d.isWatching())
+	}
+	return page, err
 }

@@ -173,7 +173,7 @@ var groups = []struct {
 		{"node/transport", 1, "imports and exports images: layouts, archives, registries", `
 			node/image node/upstream ~login`},
 		{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", `
-			node/image node/transport reputation/runs`},
+			node/image node/transport reputation/runs ~daylist`},
 		{"node/archive", 4, "signed archives of images: save and sign, check and load", `
 			ledger node/engine node/gpg node/people node/transport ~authorlog ~trustpolicy`},
 		{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", `
@@ -294,7 +294,8 @@ var groups = []struct {
 	}},
 	{"Events", []rule{
 		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `
-			ledger node/kv reputation/runs typed ~webhook`},
+			ledger node/kv reputation/runs typed ~daylist ~webhook`},
+		{"node/internal/events/daylist", 1, "the entries that frame each day of the journal", "reputation/runs"},
 		{"node/internal/events/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", base + `
 			node/journal ~authorlog ~sealing`},
 		{"node/internal/events/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", base + `

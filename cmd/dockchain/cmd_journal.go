@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +18,9 @@ import (
 // errNoJournal means that the node keeps no journal (its signed record of container events), because its type of
 // author identity does not support one.
 var errNoJournal = errors.New("this node has no journal")
+
+// wholePeriod is the number of entries to show if a period has both ends, and -n is not given.
+const wholePeriod = math.MaxInt
 
 type journalOptions struct {
 	image, container string
@@ -37,7 +42,10 @@ by root.
 
 --since and --until accept 2026-12-21, "2026-12-21 14:00", 2026-12-21T14:00:00Z, 14:00, yesterday,
 seconds since 1970, or an age such as 24h. A date means the start of that day, so --until excludes
-it. With -f the command prints new entries until you press Ctrl-C.`,
+it. With -f the command prints new entries until you press Ctrl-C.
+
+With both --since and --until, and without -n, it lists the whole period. Containers that were
+already running, and gaps, are named on stderr.`,
 		Example: `  dockchain journal
   dockchain journal --image nginx --since 24h
   dockchain journal --container web -n 1000 -o json
@@ -46,6 +54,9 @@ it. With -f the command prints new entries until you press Ctrl-C.`,
   dockchain journal --all -f`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if o.since != "" && o.until != "" && !o.follow && !cmd.Flags().Changed("number") {
+				o.number = wholePeriod
+			}
 			if err := runJournal(cmd.Context(), g, o); err != nil {
 				return fmt.Errorf("reading the journal: %w", err)
 			}
@@ -93,15 +104,23 @@ func runJournal(ctx context.Context, g *global, o journalOptions) error {
 		return g.withNode(ctx, func(c *api.Client) error { return followJournal(ctx, g, c, req, o.number) })
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		list, next, err := tailJournal(ctx, c, req, o.number)
+		tail, err := tailJournal(ctx, c, req, min(o.number, wholePeriod-1)+1) // one more shows that the list is cut
 		if err != nil {
 			return err
 		}
-		v := journalView(g.ui, list)
-		if next > 0 { // the journal has entries
+		cut := max(0, len(tail.Entries)-o.number)
+		v := journalView(g.ui, tail.Entries[cut:])
+		if p := tail.Period; p != nil && len(p.Running)+len(p.Possible) > 0 {
+			v.emptyHint = "no events in that period"
+		} else if tail.Next > 0 { // the journal has entries
 			v.emptyHint = o.noMatchHint()
 		}
-		return g.ui.print(v)
+		err = g.ui.print(v)
+		notePeriod(g.ui, "", tail.Period)
+		if cut > 0 {
+			noteCut(g.ui, o.number)
+		}
+		return err
 	})
 }
 
@@ -118,27 +137,31 @@ func (o journalOptions) noMatchHint() string {
 }
 
 // tailJournal returns the latest entries of the journal (the node's log of container events) that match req. number is
-// how many to return. next is the entry index from which to poll for newer ones.
-func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, number int) (list []api.JournalEntry, next uint64, err error) {
-	for first := true; len(list) < number; first = false {
-		req.Limit = min(number-len(list), 1000)
+// how many to return. The other fields are those of the newest page.
+func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, number int) (api.JournalPage, error) {
+	var tail api.JournalPage
+	var pages [][]api.JournalEntry
+	for ; number > 0; number -= req.Limit {
+		req.Limit = min(number, 1000)
 		page, err := c.JournalEntries(ctx, req)
 		if err == nil && page.Refused != "" {
 			err = fmt.Errorf("%w: %s", errNoJournal, page.Refused)
 		}
 		if err != nil {
-			return nil, 0, err
+			return tail, err
 		}
-		if first {
-			next = page.Next
+		if pages == nil {
+			tail = page
 		}
-		list = append(page.Entries, list...)
-		if len(page.Entries) < req.Limit || list[0].Number == 0 {
+		pages = append(pages, page.Entries)
+		if len(page.Entries) < req.Limit || page.Entries[0].Number == 0 {
 			break
 		}
-		req.Before = list[0].Number
+		req.Before = page.Entries[0].Number
 	}
-	return list, next, nil
+	slices.Reverse(pages)
+	tail.Entries = slices.Concat(pages...)
+	return tail, nil
 }
 
 // longPollTimeout is how long one long-poll request to the node waits for something new, such as a journal entry.

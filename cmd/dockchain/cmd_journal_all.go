@@ -14,21 +14,43 @@ const maxAllJournals = 1000
 // runAllJournals prints the latest container events from this host's journal, and from other hosts' journals that are
 // replicated to this node.
 func runAllJournals(ctx context.Context, g *global, o journalOptions, req api.JournalRequest) error {
-	if o.number > maxAllJournals {
+	if o.number > maxAllJournals && o.number != wholePeriod {
 		return &usageError{err: fmt.Errorf("--all shows at most %d entries", maxAllJournals), command: "dockchain journal"}
 	}
-	req.Limit = o.number
+	req.Limit = min(o.number, maxAllJournals)
 	if o.follow {
 		return g.withNode(ctx, func(c *api.Client) error { return followAllJournals(ctx, g, c, req) })
 	}
 	return g.withData(ctx, func(c *api.Client) error {
+		req.Limit = min(req.Limit+1, maxAllJournals) // one more shows that the list is cut
 		page, err := c.AllJournals(ctx, req)
+		isFull := len(page.Entries) == req.Limit
+		if err == nil && isFull && o.number == wholePeriod {
+			page.Entries, err = readAllJournals(ctx, c, req)
+		}
 		if err != nil {
 			return err
 		}
-		defer noteSealed(g.ui, page)
-		return g.ui.print(allJournalsView(g.ui, page.Entries))
+		err = g.ui.print(allJournalsView(g.ui, page.Entries[max(0, len(page.Entries)-o.number):]))
+		noteUnlisted(g.ui, page)
+		if isFull && o.number != wholePeriod {
+			noteCut(g.ui, o.number)
+		}
+		return err
 	})
+}
+
+// readAllJournals returns all entries of all hosts that match req, sorted by time.
+func readAllJournals(ctx context.Context, c *api.Client, req api.JournalRequest) (all []api.HostEntry, _ error) {
+	req.Ends = map[string]uint64{}
+	for {
+		page, err := c.AllJournals(ctx, req)
+		if err != nil || len(page.Entries) == 0 {
+			slices.SortStableFunc(all, func(a, b api.HostEntry) int { return a.At.Compare(b.At) })
+			return all, err
+		}
+		all, req.Ends = append(all, page.Entries...), page.Next
+	}
 }
 
 // followAllJournals prints the latest entries of all journals, and then new entries as they arrive. Entries from other
@@ -46,13 +68,16 @@ func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.Jo
 		if err != nil {
 			return err
 		}
-		noteSealed(g.ui, page)
+		noteUnlisted(g.ui, page)
 		req.Ends, req.Limit, req.Wait = page.Next, maxAllJournals, longPollTimeout
 	}
 }
 
-// noteSealed prints on stderr how many encrypted entries of each host could not be shown, and why.
-func noteSealed(u *ui, page api.HostEntries) {
+// noteUnlisted prints on stderr each host's period, and how many of its encrypted entries could not be shown.
+func noteUnlisted(u *ui, page api.HostEntries) {
+	for _, p := range page.Periods {
+		notePeriod(u, oneLine(p.Host)+": ", &p.Period)
+	}
 	for _, s := range page.Sealed {
 		u.note("not shown: %s of %s, from %s to %s: %s", formatEntryCount(s.Entries), s.Host,
 			formatTimestamp(s.Since), formatTimestamp(s.Until), oneLine(s.Why))

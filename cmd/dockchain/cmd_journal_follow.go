@@ -13,10 +13,12 @@ import (
 // followJournal prints the latest container events that match req, and then new ones until ctx ends. number is how
 // many past events to print. It survives node restarts.
 func followJournal(ctx context.Context, g *global, c *api.Client, req api.JournalRequest, number int) error {
-	list, next, err := tailJournal(ctx, c, req, number)
+	tail, err := tailJournal(ctx, c, req, number)
 	if err != nil {
 		return err
 	}
+	notePeriod(g.ui, "", tail.Period)
+	list, next := tail.Entries, tail.Next
 	for header := true; ; header = false {
 		if err := g.ui.printMore(journalView(g.ui, list), header); err != nil {
 			return err

@@ -21,6 +21,13 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 		for _, s := range res.Missing {
 			g.ui.note("missing: nothing is known here of %s", s)
 		}
+		proved, err := api.CheckStretch([]byte(res.Proof), nil)
+		if err != nil {
+			return fmt.Errorf("checking the new proof: %w", err)
+		}
+		for _, p := range proved {
+			noteGaps(g.ui, "", p.Period.Gaps)
+		}
 		for _, s := range res.Sealed {
 			g.ui.note("%s stays sealed in the proof; people to whom it is disclosed can read it there", s)
 		}
@@ -57,7 +64,11 @@ func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	}
 	v := journalView(g.ui, list)
 	v.value, v.lines, v.emptyHint = all, lines, ""
-	return g.ui.print(v)
+	err = g.ui.print(v)
+	for _, p := range all {
+		noteProvedPeriod(g.ui, p)
+	}
+	return err
 }
 
 // rangeKeys returns the keys that the user has for decrypting the journal entries in all. Each day's entries have

@@ -197,7 +197,8 @@ proof shows no other entry, and needs no node: dockchain journal verify FILE che
 tools it is a C2SP tlog-proof, with the entry in its extra data.
 
 With --since, it proves all entries of that time, and that none is missing between them. --host
-takes them from the copy of another machine's journal. The command says which hours are missing.`,
+takes them from the copy of another machine's journal. The command says which hours are missing.
+The proof also names containers that were already running. Only whole UTC days can be complete.`,
 		Example: `  dockchain journal prove 4711 > entry.proof
   dockchain journal prove --since 2026-03-03 --until 2026-03-05 > march.proof
   dockchain journal prove --host web --since yesterday > web.proof`,

@@ -15,6 +15,7 @@ import (
 // Types for the journal, the tamper-evident log of events on the node's machine.
 type (
 	JournalEntry   = journal.Entry
+	JournalPeriod  = journal.Period
 	JournalProved  = journal.Proved
 	JournalWitness = journal.ProvedWitness
 	JournalFault   = journal.Fault
@@ -72,6 +73,8 @@ type JournalPage struct {
 	// starts a new journal with a different number.
 	Journal uint64 `json:"journal,string"`
 	Refused string `json:"refused,omitempty"` // why this node keeps no journal; empty: it keeps one
+	// Period is set if the request has "since" or "until", and neither "before" nor "from".
+	Period *JournalPeriod `json:"period,omitempty"`
 }
 
 // JournalProof is the inclusion proof of one journal entry.

@@ -30,7 +30,8 @@
 // # Proofs of periods, and sealed copies
 //
 // A proof of a period (range_proof.go) covers consecutive entries. Those among them that claim another time appear only
-// as hashes, which the verifier counts.
+// as hashes, which the verifier counts. Earlier starts and later gaps come with inclusion proofs of their own
+// (period_proof.go). The watcher frames each UTC day with entries (package daylist) that show a proof to be complete.
 //
 // The keeper of a sealed copy (sealed.go) sees the number, lengths and hashes of each day's entries, and so still
 // notices changes and gaps. Bytes that do not match their hashes show only when the day is opened. Opened days stay

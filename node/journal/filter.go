@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -101,12 +102,18 @@ func (w matcher) mayMatch(b []byte) bool {
 	return w.needles == nil || slices.ContainsFunc(w.needles, func(needle []byte) bool { return bytes.Contains(b, needle) })
 }
 
-// matches reports whether e satisfies the filter.
+// matches reports whether e satisfies the filter. The daily lists never do.
 func (w matcher) matches(e runs.Event) bool {
-	switch {
-	case !w.Since.IsZero() && e.At.Before(w.Since), !w.Until.IsZero() && e.At.After(w.Until):
-		return false
-	case w.Container != "" && !w.isContainer(e):
+	return w.includes(e.At) && !daylist.Has(&e) && w.matchesSubject(e)
+}
+
+func (f Filter) includes(at time.Time) bool {
+	return (f.Since.IsZero() || !at.Before(f.Since)) && (f.Until.IsZero() || !at.After(f.Until))
+}
+
+// matchesSubject reports whether e is about the filter's container and image.
+func (w matcher) matchesSubject(e runs.Event) bool {
+	if w.Container != "" && !w.isContainer(e) {
 		return false
 	}
 	return w.Filter.Image == "" || w.isImage(e) || w.isRelated(e)
@@ -129,7 +136,7 @@ func (w matcher) mayBeDigest(e runs.Event, ref string) bool {
 }
 
 func (w matcher) isContainer(e runs.Event) bool {
-	if e.Kind != runs.Container && (e.Kind != runs.Watch || e.Action != runs.Found) {
+	if e.Kind != runs.Container && (e.Kind != runs.Watch || e.Action != runs.Found && e.Action != daylist.Running) {
 		return false
 	}
 	return e.Name == strings.TrimPrefix(w.Container, "/") || slices.Contains(w.ids, e.ID) || isHex(w.Container) && strings.HasPrefix(e.ID, w.Container)

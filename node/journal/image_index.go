@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -124,7 +125,7 @@ func (v *view) scan(ctx context.Context, next *uint64, mayMatch func([]byte) boo
 		if !mayMatch(r.leaf) || !r.isIntact() {
 			return nil
 		}
-		if e, err := DecodeEntry(r.leaf); err == nil {
+		if e, err := DecodeEntry(r.leaf); err == nil && !daylist.Has(&e) {
 			f(e)
 		}
 		return nil

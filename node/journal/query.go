@@ -108,7 +108,8 @@ func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, w
 		if err != nil {
 			return nil, from, err
 		}
-		err = v.read(ctx, from, func(n uint64, e runs.Event) error {
+		since, until := f.span()
+		err = v.read(ctx, from, since, until, func(n uint64, e runs.Event) error {
 			from = n + 1
 			if w.matches(e) {
 				found = append(found, Entry{n, e})
@@ -118,6 +119,9 @@ func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, w
 			}
 			return nil
 		})
+		if err == nil {
+			from = max(from, v.size)
+		}
 		if len(found) > 0 || err != nil {
 			if errors.Is(err, errStopIteration) {
 				err = nil

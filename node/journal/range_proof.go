@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -39,6 +40,7 @@ type rangeProof struct {
 	// Entries holds each entry after a type byte: 'e' for plain text, 's' for a hash and an encrypted entry, or 'h'
 	// for only the hash of an entry outside the time range.
 	Entries [][]byte `json:"entries"`
+	periodClaim
 }
 
 const plainEntry, sealedEntry, otherEntry = 'e', 's', 'h'
@@ -52,19 +54,31 @@ func IsStretch(b []byte) bool {
 // [rangeProof.finish] completes the proof. days identifies the daily keys of any encrypted entries in it.
 func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s rangeProof, days []Day, err error) {
 	since, until := f.span()
-	w := f.compileSimple()
+	v.ciphers = v.ciphers.within(since, until) // a proof opens no other sealed day
+	scan, err := v.scanPeriod(ctx, f)
+	if err != nil {
+		return s, nil, err
+	}
+	var marks []rawEntry // entries of another time that reveal nothing, and would otherwise count as withheld
 	shown, last, total := map[uint64][]byte{}, uint64(0), 0
 	err = v.walk(ctx, 0, since, until, func(n uint64, r record) error {
 		if n >= size {
 			return nil
 		}
+		if err := scan.readUpTo(ctx, v, n); err != nil {
+			return err
+		}
+		scan.add(n, r)
 		if r.isSealed() && r.day().overlaps(since, until) {
 			if shown[n] = slices.Concat([]byte{sealedEntry}, r.hash[:], r.leaf); !slices.Contains(days, r.day()) {
 				days = append(days, r.day())
 			}
-		} else if e, err := DecodeEntry(r.leaf); err == nil && w.matches(e) {
+		} else if f.proves(r.leaf) {
 			shown[n] = append([]byte{plainEntry}, r.leaf...)
 		} else {
+			if len(shown) > 0 && isMark(r.leaf) {
+				marks = append(marks, rawEntry{n, r}.clone())
+			}
 			return nil
 		}
 		if last = n; len(shown) == 1 {
@@ -75,8 +89,20 @@ func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s range
 		}
 		return nil
 	})
-	if err != nil || len(shown) == 0 {
+	if err == nil {
+		err = scan.readUpTo(ctx, v, size)
+	}
+	if err != nil {
 		return s, nil, err
+	}
+	s.Since, s.Until = f.Since.UTC(), f.Until.UTC()
+	marks = slices.DeleteFunc(marks, func(e rawEntry) bool { return e.number > last })
+	s.setContext(append(scan.evidence(), marks...), shown)
+	if len(shown) == 0 {
+		if len(s.Context) == 0 {
+			return s, nil, nil
+		}
+		s.First, last = s.Context[0].Number, s.Context[0].Number // the format needs an entry, and its hash will do
 	}
 	var block []tlog.Hash
 	for n := s.First; n <= last; n++ {
@@ -112,6 +138,9 @@ func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.
 		}
 		s.Others = append(s.Others, h)
 	}
+	if err := s.proveContext(v, size); err != nil {
+		return nil, err
+	}
 	if _, _, err := s.verify(); err != nil { // detects an entry that was altered on disk
 		return nil, fmt.Errorf("%w: %w", ErrBadProof, err)
 	}
@@ -120,8 +149,8 @@ func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.
 }
 
 // ProveStretch returns a proof that the entries between since and until are in the journal, and that none in between
-// was left out. It returns nil if there are no such entries. author is a current proof of any entry in the author's
-// log, and establishes the signing keys.
+// was left out. It also proves their [Period], and returns nil if the journal knows nothing of that time. author is a
+// current proof of any entry in the author's log, and establishes the signing keys.
 func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
 	s, _, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, v.size)
@@ -129,7 +158,7 @@ func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, auth
 		return nil, err
 	}
 	var x proofExtra
-	signed, size, err := j.bestCheckpoint(v, s.end()-1, &x)
+	signed, size, err := j.bestCheckpoint(v, s.lastNumber(), &x)
 	if err != nil {
 		return nil, err
 	}
@@ -149,6 +178,9 @@ func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author 
 	s, days, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, at.Size)
 	if err != nil || s.Entries == nil {
 		return nil, err
+	}
+	if _, newest := v.times(); s.Entries[0][0] == otherEntry && newest.Before(since.Truncate(dayLength)) {
+		return nil, nil // the copy ends on an earlier day
 	}
 	s.Days = slices.DeleteFunc(c.Locked(), func(d LockedDay) bool { return !slices.Contains(days, d.Day) })
 	author, s.AuthorLater = c.authorProofs(author, signed)
@@ -209,7 +241,7 @@ func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err e
 	if root != c.Root {
 		return nil, c, errors.New("its entries are not those that the author signed")
 	}
-	return author, c, nil
+	return author, c, s.verifyContext(c)
 }
 
 // ProvedStretch is a verified range of consecutive entries in one journal.
@@ -218,6 +250,7 @@ type ProvedStretch struct {
 	Journal   uint64          `json:"journal,string"` // random ID of the journal that has the entries
 	First     uint64          `json:"first"`
 	Last      uint64          `json:"last"`
+	Period    ProvedPeriod    `json:"period"`
 	Entries   []Entry         `json:"entries"`            // the readable entries
 	Withheld  int             `json:"withheld,omitempty"` // number of entries for which the proof has only a hash
 	Sealed    int             `json:"sealed,omitempty"`   // number of entries that could not be decrypted
@@ -254,10 +287,13 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 	}
 	out = ProvedStretch{Author: author.Author(), First: s.First, Last: s.end() - 1, Days: s.Days, Entries: []Entry{}}
 	_, out.Journal, _ = witness.ParseJournal(c.Origin)
+	var readable []rawEntry
 	for i, b := range s.Entries {
-		r := record{leaf: b[1:]}
+		n, r := s.First+uint64(i), record{leaf: b[1:], hash: tlog.RecordHash(b[1:])}
 		if b[0] == otherEntry {
-			out.Withheld++
+			if !s.explains(n) {
+				out.Withheld++
+			}
 			continue
 		}
 		if b[0] == sealedEntry {
@@ -271,8 +307,12 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 		if e, err = DecodeEntry(r.leaf); err != nil {
 			return out, err
 		}
-		out.Entries = append(out.Entries, Entry{s.First + uint64(i), e})
+		readable = append(readable, rawEntry{n, r})
+		if !daylist.Has(&e) {
+			out.Entries = append(out.Entries, Entry{n, e})
+		}
 	}
+	out.Period = s.provedPeriod(readable)
 	out.Witnesses, err = verifyWitnesses([]byte(s.Checkpoint), s.Witnesses)
 	if err != nil {
 		return out, err

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -137,13 +138,13 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 }
 
 // Read calls f with each entry from number from to the current end. It skips pruned entries, and corrupted ones, which
-// Verify reports.
+// Verify reports. Unlike queries, it includes the daily lists.
 func (j *Journal) Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error {
-	return j.view().read(ctx, from, f)
+	return j.view().read(ctx, from, math.MinInt64, math.MaxInt64, f)
 }
 
-func (v *view) read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error {
-	return v.walk(ctx, from, math.MinInt64, math.MaxInt64, func(n uint64, r record) error {
+func (v *view) read(ctx context.Context, from uint64, since, until int64, f func(n uint64, e runs.Event) error) error {
+	return v.walk(ctx, from, since, until, func(n uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
 		if err != nil || !r.isIntact() {
 			return nil //nolint:nilerr // Verify reports corrupt entries
@@ -157,7 +158,7 @@ func (j *Journal) Since(t time.Time) ([]runs.Event, error) {
 	var out []runs.Event
 	err := j.view().walk(context.Background(), 0, t.UnixMilli(), math.MaxInt64, func(_ uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
-		if err != nil || e.At.Before(t) || !r.isIntact() {
+		if err != nil || e.At.Before(t) || daylist.Has(&e) || !r.isIntact() {
 			return nil //nolint:nilerr // Verify reports corrupt entries
 		}
 		if out = append(out, e); len(out) == 2*maxSince {

@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"bytes"
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
@@ -61,17 +60,7 @@ func (d Day) overlaps(since, until int64) bool {
 // Keys maps days to the AES keys that decrypt their entries.
 type Keys map[Day][]byte
 
-// dayOfEntry returns the day of a raw entry. If possible, it parses only the leading timestamp.
-func dayOfEntry(leaf []byte) uint32 {
-	if rest, ok := bytes.CutPrefix(leaf[min(len(leaf), saltSize):], []byte(`{"at":"`)); ok {
-		text, _, _ := bytes.Cut(rest, []byte(`"`))
-		if t := new(time.Time); t.UnmarshalText(text) == nil {
-			return DayOf(*t)
-		}
-	}
-	e, _ := DecodeEntry(leaf)
-	return DayOf(e.At)
-}
+func dayOfEntry(leaf []byte) uint32 { return DayOf(timeOfEntry(leaf)) }
 
 // Seal encrypts and returns the leading entries of p that are from the same UTC day. keyOf takes that day, counted
 // from 1970, and returns the data needed to recover the day's AES key, and the key itself.

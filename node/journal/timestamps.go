@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -161,6 +162,7 @@ func (j *Journal) lateRanges(ctx context.Context, first []Dated) (late []Dated, 
 		case len(first) == 0:
 			return errStopIteration
 		case first[0].Before.Sub(e.At) <= lateAfter:
+		case daylist.Has(&e): // a node that was off writes them afterwards
 		case last >= 0 && late[last].To == n-1 && late[last].Before.Equal(first[0].Before):
 			late[last].To = n
 		default:

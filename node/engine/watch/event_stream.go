@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -84,6 +85,7 @@ func (r *eventStream) connect(ctx context.Context) error {
 		return err
 	}
 	defer resp.Body.Close()
+	r.last = cmp.Or(r.last, now) // without any event, a reconnect cannot rule out a gap
 	r.queue.push(item{client: a})
 	if missing != nil {
 		r.queue.push(item{gap: missing})

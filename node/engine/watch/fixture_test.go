@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -97,7 +98,7 @@ func (f *file) all(t testing.TB, pass func(runs.Event) bool) []runs.Event {
 	t.Helper()
 	var events []runs.Event
 	err := f.Read(t.Context(), 0, func(_ uint64, e runs.Event) error {
-		if pass(e) {
+		if !daylist.Has(&e) && pass(e) {
 			events = append(events, e)
 		}
 		return nil

@@ -91,6 +91,12 @@ func (q *queue) pop(ctx context.Context, wait time.Duration, limit int) []item {
 	}
 }
 
+func (q *queue) isEmpty() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.items) == 0
+}
+
 func (q *queue) tryPop(limit int) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()

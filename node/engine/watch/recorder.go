@@ -1,12 +1,14 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -36,6 +38,7 @@ type recorder struct {
 	imageInfos *cache.LRU[string, *imageInfo]
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
+	days       dayState
 	stored     storedImages                   // the images that podman has, to tell real pulls from no-op ones
 	unstarted  *cache.LRU[string, *startPoll] // containers that have never started, by ID
 
@@ -59,6 +62,7 @@ func newRecorder(w *Watcher) *recorder {
 		imageInfos: cache.New[string, *imageInfo](maxImageInfos),
 		execs:      cache.New[uint64, string](maxExecs),
 		seen:       newDedupWindow(),
+		days:       dayState{running: map[string]runs.Event{}},
 		stored:     newStoredImages(),
 		unstarted:  cache.New[string, *startPoll](maxUnstarted),
 	}
@@ -71,7 +75,15 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 	for pause := backoff.Min; ; pause = backoff.Next(pause) {
 		from := k.journal.Size()
 		from -= min(from, maxReplayed)
+		var watched int64 // stands in for the last event if the Engine never sent one
 		err := k.journal.Read(ctx, from, func(_ uint64, e runs.Event) error {
+			k.days.apply(&e)
+			if e.Action == runs.Found || e.Action == runs.Gap || e.Action == daylist.Begin {
+				watched = e.At.UnixNano()
+			}
+			if daylist.Has(&e) {
+				return nil
+			}
 			k.containers.apply(&e)
 			k.stored.apply(&e)
 			k.trackUnstarted(&e)
@@ -83,7 +95,11 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 		})
 		if err == nil {
 			k.warned = false
+			last = cmp.Or(last, watched)
 			k.lastRead, k.lastRecorded = last, last
+			if k.days.today.IsZero() && last != 0 {
+				k.advanceDay(time.Unix(0, max(last, watched)), nil)
+			}
 			return last, true
 		}
 		k.warnOnce("cannot read the journal", err)
@@ -131,6 +147,7 @@ func (k *recorder) record(ctx context.Context, items []item) {
 		switch {
 		case i.client != nil:
 			k.engine, k.resumedAt = i.client, k.lastRead
+			k.days.nextCheck = time.Now().Add(dayDelay) // the Engine replays its events first
 			k.listPodmanImages(ctx)
 			k.listLater(ctx)
 		case i.listed != nil:
@@ -143,8 +160,10 @@ func (k *recorder) record(ctx context.Context, items []item) {
 			}
 		case i.event.kind == "":
 			k.lastRead = i.event.at
+			k.advanceDay(i.event.time(), nil)
 		default:
 			k.lastRead = i.event.at
+			k.advanceDay(i.event.time(), nil)
 			k.translate(ctx, i.event)
 		}
 	}
@@ -152,6 +171,7 @@ func (k *recorder) record(ctx context.Context, items []item) {
 	if k.lastRead-k.lastRecorded > markInterval && len(k.out) == 0 {
 		k.mark()
 	}
+	k.advanceIdleDay(ctx)
 	k.write(ctx)
 }
 
@@ -168,8 +188,16 @@ func (k *recorder) recordGap(g *gap) {
 	e := runs.Event{At: time.Unix(0, g.until).UTC(), Kind: runs.Watch, Action: runs.Gap, Why: g.reason}
 	if g.since <= g.until {
 		since := time.Unix(0, g.since).UTC()
+		if g.since < k.days.watched && k.days.watched <= g.until { // it was quiet, but connected
+			since = time.Unix(0, k.days.watched).UTC()
+		}
 		e.Since = &since
+		k.advanceDay(since, nil)
+	} else {
+		k.days.today, k.days.watched = time.Time{}, 0
 	}
+	k.days.apply(&e)
+	k.advanceDay(e.At, &e)
 	k.out = append(k.out, e)
 }
 
@@ -181,6 +209,7 @@ func (k *recorder) emit(e runs.Event) {
 	k.containers.apply(&e)
 	k.stored.apply(&e)
 	k.trackUnstarted(&e)
+	k.days.apply(&e)
 	k.out = append(k.out, e)
 }
 
@@ -205,8 +234,10 @@ func (k *recorder) write(ctx context.Context) bool {
 			k.log.Info("container events are saved again")
 		}
 		k.warned = false
-		k.stats.kept.Add(int64(len(k.out)))
 		for i := range k.out {
+			if !daylist.Has(&k.out[i]) {
+				k.stats.kept.Add(1)
+			}
 			if isResumePoint(&k.out[i]) {
 				k.lastRecorded = k.out[i].At.UnixNano()
 			}

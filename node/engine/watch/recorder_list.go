@@ -61,6 +61,12 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	if read := time.Unix(0, k.lastRead).UTC(); read.After(at) {
 		at = read
 	}
+	k.advanceDay(at, nil)
+	for id := range k.days.running {
+		if _, cached := k.containers.byID.Peek(id); !cached && !there[id] {
+			delete(k.days.running, id)
+		}
+	}
 	for id, c := range k.containers.byID.All() {
 		if there[id] || c.lastSeen > l.count {
 			continue
@@ -87,6 +93,7 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 		changed = changed[len(part):]
 		k.recordFound(ctx, part, at)
 	}
+	k.days.confirmed = len(changed) == 0
 }
 
 // recordFound adds a runs.Found journal event for each container in part, to record a status that was learned from

@@ -23,6 +23,11 @@
 // it warns, holds about 40,000 events in memory, and then records a gap. Without access to the Engine, it warns once
 // and retries. Health checks are recorded only when their result changes.
 //
+// # Days
+//
+// The watcher ends each UTC day and lists the running containers (package daylist) before it records anything of the
+// next day. If it is connected and idle, it does so shortly after midnight.
+//
 // # Failed starts and podman
 //
 // A failed start causes no event with podman, or with Docker's --network container:NAME. The watcher polls such

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -64,6 +65,10 @@ func (s *Service) nextBatch(ctx context.Context, ep *endpoint) (batch, error) {
 	err := s.cfg.Journal.Read(ctx, at.Next, func(n uint64, e runs.Event) error {
 		if err := missing(n, e.At); err != nil {
 			return err
+		}
+		if daylist.Has(&e) {
+			b.after.Next = n + 1
+			return nil
 		}
 		if len(b.entries) >= ep.format.batchLimit(ep.batchSize) || bytes >= maxBytes {
 			return errStopIteration

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -58,18 +59,26 @@ func (s *Service) bisectRejected(ctx context.Context, ep *endpoint, b batch, ref
 // bad entry from an endpoint that rejects everything. The entry is sent again later. The result is false if the
 // journal has no entry beyond the position given as after.
 func (s *Service) probeNewest(ctx context.Context, ep *endpoint, after cursor) (bool, error) {
-	last := s.cfg.Journal.Size() - 1
-	if last < after.Next || after.Journal != s.cfg.Journal.Number() {
+	if after.Journal != s.cfg.Journal.Number() {
 		return false, nil
 	}
 	var b batch
-	err := s.cfg.Journal.Read(ctx, last, func(n uint64, e runs.Event) error {
-		raw, err := json.Marshal(ep.format.entry(after.id(n), e))
-		b.entries = []json.RawMessage{raw}
-		return errors.Join(err, errStopIteration)
-	})
-	if len(b.entries) == 0 || !errors.Is(err, errStopIteration) {
+	err := errStopIteration
+	for end := s.cfg.Journal.Size(); end > after.Next && b.entries == nil && errors.Is(err, errStopIteration); end-- {
+		err = s.cfg.Journal.Read(ctx, end-1, func(n uint64, e runs.Event) error {
+			if daylist.Has(&e) {
+				return errStopIteration
+			}
+			raw, err := json.Marshal(ep.format.entry(after.id(n), e))
+			b.entries = []json.RawMessage{raw}
+			return errors.Join(err, errStopIteration)
+		})
+	}
+	if !errors.Is(err, errStopIteration) {
 		return false, err
+	}
+	if b.entries == nil {
+		return false, nil
 	}
 	return s.post(ctx, ep, b) == nil, nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -104,6 +105,9 @@ func (s *Service) step(ctx context.Context, ep *endpoint) (sent bool, err error)
 		return false, fmt.Errorf("reading the journal: %w", err)
 	}
 	if len(b.entries) == 0 {
+		if b.after != ep.cursor() { // only a daily list was read
+			s.advance(ep, b)
+		}
 		return false, nil
 	}
 	if err := s.post(ctx, ep, b); err != nil {
@@ -153,6 +157,10 @@ func (s *Service) Stats() []Stats {
 		if number != 0 && at.firstUnsent() < size {
 			st.Behind = size - at.firstUnsent()
 			err := s.cfg.Journal.Read(context.Background(), at.firstUnsent(), func(_ uint64, e runs.Event) error {
+				if daylist.Has(&e) {
+					st.Behind -= min(st.Behind, 1)
+					return nil
+				}
 				st.Oldest = e.At
 				return errStopIteration
 			})

@@ -1,52 +1,40 @@
 // The containers of the last 24 hours, a lane each.
 import {draw, make, soft} from "./elements.js";
+import {intervals} from "./intervals.js";
 import {get, query} from "./node.js";
 import {date, dayLong} from "./words.js";
 import {figures, plot} from "./plots.js";
 
 const atOnce = 12, pagesAtMost = 5, pageLong = 1000;
-const bad = ["failed", "crash", "out of memory", "abnormal", "start failure"]; // ends that top counts against an image
+const clock = t => new Date(t).toTimeString().slice(0, 5), moment = t => `${date(t)} ${clock(t)}`;
 
-// runsOf reads the journal back to where the day begins. It gives nothing without a journal.
+// runsOf reads the last 24 hours of the journal. It gives nothing without a journal.
 export async function runsOf(signal) {
-  const events = [], begin = Date.now() - dayLong;
-  for (let page = 0, before; page < pagesAtMost; page++) {
-    let answer;
-    try {
-      answer = await get("journal" + query({limit: pageLong, before}), signal);
-    } catch (e) {
-      if (e.told || signal.aborted) throw e;
-      return null;
+  const read = (since, limit, before) => get("journal" + query({since, limit, before}), signal);
+  try {
+    const begin = Date.now() - dayLong, since = new Date(begin).toISOString();
+    const {entries, period = {}, next} = await read(since, pageLong);
+    if (!next) return null;
+    for (let page = 1; entries.length === page * pageLong && entries[0].number; page++) {
+      if (page === pagesAtMost) {
+        const cut = Date.parse(entries[0].at), later = await read(entries[0].at, 1);
+        const lacks = [`the list is cut before ${moment(cut)}; dockchain journal shows the rest`, ...period.lacks ?? []];
+        return {...intervals(entries, {...later.period, gaps: period.gaps}, cut), lacks};
+      }
+      entries.unshift(...(await read(since, pageLong, entries[0].number)).entries);
     }
-    if (answer.refused || !page && !answer.entries?.length) return null; // whoever watches writes at once
-    events.unshift(...answer.entries);
-    before = answer.entries[0]?.number;
-    if (answer.entries.length < pageLong || Date.parse(answer.entries[0].at) < begin) break;
+    return {...intervals(entries, period, begin), lacks: period.lacks ?? []};
+  } catch (e) {
+    if (e.told || signal.aborted) throw e;
+    return null;
   }
-  return containers(events, begin);
 }
 
-// containers pairs starts with ends. One that ends without a start ran before; one that does not end runs on.
-function containers(events, begin) {
-  const all = new Map(), now = Date.now();
-  for (const e of events.filter(e => e.kind === "container")) {
-    const at = Date.parse(e.at), c = all.get(e.id) ?? {runs: []};
-    all.set(e.id, Object.assign(c, {name: e.name || c.name || e.id.slice(0, 12), image: e.image || c.image || ""}));
-    const open = c.runs.at(-1)?.to === null && c.runs.at(-1);
-    if (e.action === "start" || e.action === "found" && e.why === "running") open || c.runs.push({from: at, to: null});
-    else if (e.action === "die" || e.action === "start-failed" || e.action === "found" && open) {
-      const end = open || {from: e.action === "die" ? begin : at};
-      if (!open) c.runs.push(end);
-      Object.assign(end, {to: at, bad: bad.includes(e.class) && e.class});
-    }
-  }
-  for (const c of all.values()) c.runs = c.runs.filter(r => (r.to ?? now) >= begin).map(r => ({...r, from: Math.max(r.from, begin)}));
-  return [...all.values()].filter(c => c.runs.length).sort((a, b) => b.runs.at(-1).from - a.runs.at(-1).from);
-}
-
-export function lanes(all) {
-  if (!all.length) return [soft("No container ran.")];
-  const end = Date.now(), begin = end - dayLong, box = make("div"), clock = t => new Date(t).toTimeString().slice(0, 5);
+export function lanes({containers: all, gaps, lacks}) {
+  const notes = [...gaps.map(g => `the journal has a gap from ${moment(g.from)} to ${moment(g.to)}`), ...lacks]
+    .map(text => soft(text[0].toUpperCase() + text.slice(1) + "."));
+  if (!all.length) return [soft(notes.length ? "No container was recorded." : "No container ran."), ...notes];
+  const end = Date.now(), begin = end - dayLong, box = make("div");
   const more = all.length > atOnce && make("button", {type: "button", click: () => {
     box.replaceChildren(drawn(all));
     more.remove();
@@ -60,5 +48,5 @@ export function lanes(all) {
     }), (width < 500 ? [0, 2, 4] : [0, 1, 2, 3, 4]).map(i => draw("text", {x: left + i * (width - left) / 4, y: list.length * 30 + 30, "text-anchor": ["start", "middle", "middle", "middle", "end"][i]}, i === 4 ? "now" : clock(begin + i * dayLong / 4)))];
   });
   box.append(drawn(all.slice(0, atOnce)));
-  return [box, more, figures(["Container^", "Image^", "Started", "Stopped", "Failure"], all.flatMap(c => c.runs.map(r => [make("bdi", {}, c.name), make("bdi", {}, c.image), `${date(r.from)} ${clock(r.from)}`, r.to ? clock(r.to) : "running", r.bad || ""])))].filter(Boolean);
+  return [box, more, ...notes, figures(["Container^", "Image^", "Started", "Stopped", "Failure"], all.flatMap(c => c.runs.map(r => [make("bdi", {}, c.name), make("bdi", {}, c.image), moment(r.from), r.to ? clock(r.to) : "running", r.bad || ""])))].filter(Boolean);
 }

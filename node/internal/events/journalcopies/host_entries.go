@@ -24,6 +24,37 @@ type HostEntries struct {
 	// Sealed counts the encrypted entries in the time range that this node cannot read. It is omitted if the request
 	// has "from".
 	Sealed []SealedEntries `json:"sealed,omitempty"`
+	// Periods describes the time range for each journal. It is omitted if the request has "from", or no range.
+	Periods []HostPeriod `json:"periods,omitempty"`
+}
+
+// HostPeriod holds what one machine's events within a time range do not show.
+type HostPeriod struct {
+	Host string `json:"host"`
+	journal.Period
+}
+
+// Periods describes f's time range for this node's journal and for each copy, as far as All has unlocked it. live says
+// that this node is recording events.
+func (copier *Copier) Periods(
+	ctx context.Context, own *journal.Journal, f journal.Filter, live bool,
+) (all []HostPeriod, err error) {
+	p, err := own.Period(ctx, f, live)
+	if p != nil {
+		all = append(all, HostPeriod{copier.deps.Catalog.NameOf(copier.deps.Me.ID), *p})
+	}
+	if err != nil || copier.cfg.Keeper == nil {
+		return all, err
+	}
+	for _, h := range copier.cfg.Keeper.Held("") {
+		if p, err = h.Period(ctx, f); err != nil {
+			return nil, err
+		}
+		if p != nil {
+			all = append(all, HostPeriod{copier.deps.Catalog.NameOf(h.Author), *p})
+		}
+	}
+	return all, nil
 }
 
 // All returns entries from this node's journal and its copies of other journals, sorted by time. If from is nil, it
@@ -44,7 +75,7 @@ func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.F
 		}
 		if from == nil {
 			list, ends, err := copies.Last(ctx, all, f, limit)
-			return HostEntries{copier.hostEntries(list), ends, sealed}, err
+			return HostEntries{Entries: copier.hostEntries(list), Next: ends, Sealed: sealed}, err
 		}
 		list, ends, err := copies.After(ctx, all, f, from, limit)
 		if err != nil || len(list) > 0 {

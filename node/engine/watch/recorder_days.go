@@ -1,0 +1,112 @@
+package watch
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+const (
+	// maxBackfill limits the days that get their lists afterwards, so that a wrong clock cannot flood the journal.
+	maxBackfill = 31 * daylist.Day
+	// dayDelay is how long after midnight an idle recorder waits for the last events of the day.
+	dayDelay = time.Minute
+)
+
+// dayState is what the recorder needs to write the daily lists. Times are by the Engine's clock.
+type dayState struct {
+	today time.Time // midnight of the day that is being recorded; zero before the first
+	// running holds the running containers by ID. The container cache would evict a quiet one on a busy machine.
+	running   map[string]runs.Event
+	confirmed bool      // running was compared with the Engine's list, and no event was lost since
+	watched   int64     // the latest midnight that was not within a gap, in Unix nanoseconds
+	nextCheck time.Time // when, by the local clock, to look again whether the day has ended
+}
+
+// apply updates the state from a journal event.
+func (d *dayState) apply(e *runs.Event) {
+	switch {
+	case e.Action == daylist.Begin:
+		d.today, d.confirmed = e.At, e.Why != daylist.Unconfirmed
+	case e.Action == daylist.End && e.Since == nil:
+		d.watched = e.At.UnixNano() + 1
+	case e.Action == runs.Gap:
+		d.confirmed = false
+	case daylist.Starts(e) && len(d.running) < maxContainers:
+		d.running[e.ID] = *e
+	case daylist.Stops(e):
+		delete(d.running, e.ID)
+	case e.Action == runs.Rename:
+		if c, ok := d.running[e.ID]; ok {
+			c.Name = e.Name
+			d.running[e.ID] = c
+		}
+	}
+}
+
+// list returns the entries with which the day begins.
+func (d *dayState) list() []runs.Event {
+	out := []runs.Event{{At: d.today, Kind: runs.Watch, Action: daylist.Begin, ID: strconv.Itoa(len(d.running))}}
+	if !d.confirmed {
+		out[0].Why = daylist.Unconfirmed
+	}
+	for _, id := range slices.Sorted(maps.Keys(d.running)) {
+		e := d.running[id]
+		e.At, e.Kind, e.Action, e.Why = d.today, runs.Watch, daylist.Running, ""
+		out = append(out, e)
+	}
+	return out
+}
+
+// advanceDay ends each day before that of at, and begins the next. All earlier events must have been emitted. lost is
+// the gap that lasts until at, or nil.
+func (k *recorder) advanceDay(at time.Time, lost *runs.Event) {
+	d, last := &k.days, at.UTC().Truncate(daylist.Day)
+	if d.today.IsZero() {
+		d.today = last
+	}
+	for d.today.Before(last) {
+		d.today = d.today.Add(daylist.Day)
+		end := runs.Event{At: d.today.Add(-time.Nanosecond), Kind: runs.Watch, Action: daylist.End}
+		if lost != nil {
+			end.Since, end.Why = lost.Since, lost.Why
+		}
+		d.apply(&end)
+		if last.Sub(d.today) > maxBackfill {
+			d.today = last
+		}
+		k.out = append(append(k.out, end), d.list()...)
+	}
+}
+
+// advanceIdleDay begins a new day when no event does. It asks the Engine for the time once the local date has changed.
+func (k *recorder) advanceIdleDay(ctx context.Context) {
+	d, local := &k.days, time.Now()
+	if local.Before(d.nextCheck) || local.Add(-dayDelay).Truncate(daylist.Day).Equal(d.today) || !k.isCaughtUp() {
+		return
+	}
+	d.nextCheck = local.Add(dayDelay)
+	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
+	defer cancel()
+	now, err := k.engine.clock(ctx)
+	if err != nil || !k.isCaughtUp() {
+		return
+	}
+	if !d.confirmed { // the Engine did not answer the last request for its list
+		k.listLater(ctx)
+	}
+	if now.Before(d.today) { // the clock was set back
+		d.today, d.watched = time.Time{}, 0
+	}
+	k.advanceDay(now.Add(-dayDelay), nil)
+}
+
+// isCaughtUp reports whether the event stream is connected, and all its events and gaps have been processed.
+func (k *recorder) isCaughtUp() bool {
+	return k.engine != nil && k.listening.Load() && k.expected.Load() == 0 && k.queue.isEmpty()
+}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -378,4 +379,23 @@ func FuzzRejected(f *testing.F) {
 			t.Errorf("%d, %d bytes", n, len(why))
 		}
 	})
+}
+
+// Daily lists are not sent, and do not count as missing.
+func TestDailyListsAreSkipped(t *testing.T) {
+	t.Parallel()
+	r, notes := newReceiver(t, nil), &kv.Mem{}
+	j := openJournal(t, t.TempDir(), notes, 0)
+	s := open(t, j, notes, Endpoint{Name: "live", URL: r.URL, Backoff: quick})
+	running(t, s)
+	listed := runs.Event{At: ended(0).At, Kind: runs.Watch, Action: daylist.Running, Name: "listed"}
+	for _, e := range []runs.Event{listed, ended(0), listed, ended(1), listed} {
+		if err := j.Append(t.Context(), []runs.Event{e}); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "the endpoint to have all", func() bool { return s.Stats()[0].Behind == 0 })
+	}
+	if diff := cmp.Diff(namesOf(0, 2), r.names()); diff != "" || s.Stats()[0].Delivered != 2 {
+		t.Error(diff, s.Stats())
+	}
 }

@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -72,4 +73,37 @@ func TestLocalRunsCountForStanding(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// The list and the proof of a period without events name the container that ran all through it.
+func TestJournalPeriod(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	docker, bin, image := tool.Docker(t), fixture.Program(t), fixture.Unique()+":1"
+	home := testnet.Run(t, bin, testnet.Home(t), "--watch-docker").Home()
+	says := func(script, want string) error {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", script, bin)
+		cmd.Env = append(cmd.Environ(), "DOCKCHAIN_HOME="+home)
+		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
+			return errors.Join(err, fmt.Errorf("%s printed %q, want %q", script, out, want))
+		}
+		return nil
+	}
+	importImage(t, docker, 1000, image)
+	docker.Must("run", "-d", "--name", "payments", "--network", "none", "-v", bin+":/dockchain:ro", image,
+		"/dockchain", "run", "--home", "/data")
+	testnet.AwaitNil(t, "the start", func() error { return says("$0 journal", "container start") })
+	now := time.Now()
+	period := " --since " + now.Format(time.RFC3339Nano) + " --until " + now.Add(time.Microsecond).Format(time.RFC3339Nano)
+	docker.Must("kill", "payments")
+	if err := errors.Join(
+		says("$0 journal --image "+image+period, "already running: payments"),
+		says("$0 journal --all"+period, "already running: payments"),
+		says("$0 journal prove"+period+" | $0 journal verify -", "already running: payments"),
+		says("$0 journal -n 1", "the list is cut"),
+	); err != nil {
+		t.Error(err)
+	}
 }

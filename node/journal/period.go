@@ -48,6 +48,9 @@ func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, err
 	} else if v.removed > 0 && s.list == nil {
 		p.Lacks = append(p.Lacks, "containers that started before "+formatUTC(oldest)+" may be missing")
 	}
+	if s.sawSealed && (s.list == nil || !s.confirmed) {
+		p.Lacks = append(p.Lacks, "sealed days may show more containers and gaps")
+	}
 	if !live && newest.Before(s.until) {
 		p.Lacks = append(p.Lacks, "nothing is known after "+formatUTC(newest))
 	}
@@ -86,7 +89,7 @@ var dayBeginNeedle = []byte(`"action":"` + daylist.Begin + `"`)
 func (v *view) scanPeriod(ctx context.Context, f Filter) (*periodScan, error) {
 	s := newPeriodScan(f.Since, f.Until)
 	oldest, _ := v.times()
-	s.done = s.until.Before(oldest)
+	s.done, s.pruned = s.until.Before(oldest), v.removed > 0
 	since, until := f.span()
 	for i := range v.segments {
 		for k := range v.segments[i].count() {

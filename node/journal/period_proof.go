@@ -94,9 +94,31 @@ func (s *rangeProof) lastNumber() uint64 {
 	return s.end() - 1
 }
 
+// cachedHashes reads each hash of a tree only once. The paths of neighbouring entries share most of theirs.
+type cachedHashes struct {
+	tree  tlog.HashReader
+	known map[int64]tlog.Hash
+}
+
+// ReadHashes implements tlog.HashReader.
+func (c cachedHashes) ReadHashes(indexes []int64) (out []tlog.Hash, _ error) {
+	for _, index := range indexes {
+		if _, ok := c.known[index]; !ok {
+			read, err := c.tree.ReadHashes([]int64{index})
+			if err != nil {
+				return nil, err
+			}
+			c.known[index] = read[0]
+		}
+		out = append(out, c.known[index])
+	}
+	return out, nil
+}
+
 func (p *periodClaim) proveContext(v *view, size uint64) (err error) {
+	tree := cachedHashes{v, map[int64]tlog.Hash{}}
 	for i, e := range p.Context {
-		if p.Context[i].Path, err = tlog.ProveRecord(int64(size), int64(e.Number), v); err != nil {
+		if p.Context[i].Path, err = tlog.ProveRecord(int64(size), int64(e.Number), tree); err != nil {
 			return err
 		}
 	}
@@ -118,16 +140,15 @@ func (p *periodClaim) verifyContext(c ledger.Checkpoint) error {
 // provedPeriod evaluates the context together with the proof's other readable entries. All must be verified.
 func (p *periodClaim) provedPeriod(entries []rawEntry) ProvedPeriod {
 	out := ProvedPeriod{Since: p.Since, Until: p.Until}
-	if p.Since.IsZero() {
-		out.Lacks = []string{"the proof names no period, so running containers and gaps may be missing"}
-		return out
-	}
 	for _, e := range p.Context {
 		entries = append(entries, rawEntry{e.Number, record{leaf: e.Entry, hash: tlog.RecordHash(e.Entry)}})
 	}
 	slices.SortFunc(entries, byNumber)
 	entries = slices.CompactFunc(entries, func(a, b rawEntry) bool { return a.number == b.number })
 	scan := newPeriodScan(p.Since, p.Until)
+	if p.Since.IsZero() && len(entries) > 0 {
+		scan.since = timeOfEntry(entries[0].leaf)
+	}
 	for _, e := range entries {
 		scan.add(e.number, e.record)
 	}
@@ -139,6 +160,9 @@ func (p *periodClaim) provedPeriod(entries []rawEntry) ProvedPeriod {
 
 // lacks returns the reasons why entries, which are sorted and distinct, may not be all of the period.
 func (p *periodClaim) lacks(entries []rawEntry) (why []string) {
+	if p.Since.IsZero() {
+		return []string{"the proof names no period, so running containers and gaps may be missing"}
+	}
 	first, last := -1, -1
 	for i, e := range entries {
 		switch string(peek(e.leaf, `,"action":"`)) {

@@ -17,6 +17,8 @@ type periodScan struct {
 	since, until time.Time
 	next         uint64 // number of the first entry that was not added
 	done         bool   // later entries say nothing about the period, unless the clock was set back
+	sawSealed    bool   // an entry could not be read
+	pruned       bool   // the oldest entries are gone
 	horizon      uint64 // no entry from this number on is dated within the period
 
 	live      map[string]bool // IDs of the containers that are running as of the latest entry
@@ -83,6 +85,7 @@ func (s *periodScan) add(n uint64, r record) {
 	}
 	s.next = n + 1
 	if r.isSealed() {
+		s.sawSealed = true
 		s.done = s.done || !r.day().Begins().Before(s.until)
 		if r.day().Begins().Before(s.since) { // it may be the end of any container
 			maps.Copy(s.possible, s.running)
@@ -139,8 +142,8 @@ func (s *periodScan) setUnread(n int) {
 func (s *periodScan) addGap(raw rawEntry, e *runs.Event) {
 	since := *cmp.Or(e.Since, &e.At)
 	switch {
-	case !since.Before(s.until):
-		s.done = true
+	case !since.Before(s.until): // only the next list can still add something: containers whose start was pruned
+		s.done = !s.pruned || !s.begin.At.IsZero() || since.Sub(s.until) > daylist.Day
 	case e.At.Before(s.since):
 		s.earlierGap = []rawEntry{raw.clone()}
 	case len(s.gaps) > 0 && since.Equal(s.gapSince): // the same gap lasted longer

@@ -65,7 +65,7 @@ func TestSealedCopy(t *testing.T) {
 // No modified proof yields an entry that the journal lacks.
 func FuzzCheckStretch(f *testing.F) {
 	j, author, _ := proving(f)
-	proof, err := j.ProveStretch(f.Context(), event(255).At, event(257).At, author)
+	proof, err := j.ProveStretch(f.Context(), event(696).At, event(698).At, author)
 	if err != nil {
 		f.Fatal(err)
 	}

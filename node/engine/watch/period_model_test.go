@@ -288,7 +288,7 @@ func (m *machine) checkPeriod(since, until time.Time) periodCase {
 	if since.Before(m.journal.Begins()) {
 		known.from = m.journal.Begins()
 		if len(c.Period.Lacks) == 0 {
-			m.t.Errorf("%v: the list does not say that entries expired", known)
+			m.t.Errorf("%v: the list does not say that entries expired", since)
 		}
 	}
 	for _, at := range m.lost {
@@ -308,13 +308,14 @@ func (m *machine) checkPeriod(since, until time.Time) periodCase {
 
 	proof := must(journal.CheckStretch(must(m.journal.ProveStretch(ctx, since, until, m.author)), nil))[0]
 	m.checkAnswer("proof", c, proof.Entries, proof.Period.Period)
-	isWhole := since.Truncate(daylist.Day).Equal(since) && since.After(m.journal.Begins())
+	isWhole := since.Truncate(daylist.Day).Equal(since) && !since.Before(m.journal.Begins())
 	isCalm := !slices.ContainsFunc(m.risky, func(r interval) bool { return r.overlaps(since, until) })
+	isCalm = isCalm && since.After(m.journal.Begins()) // a part of the oldest list may have expired
 	if p := proof.Period; p.Complete && (!isWhole || c.lost != nil) || !p.Complete && isWhole && isCalm {
-		m.t.Errorf("%v: complete: %t, with %v and %v", known, p.Complete, p.Lacks, p.Gaps)
+		m.t.Errorf("%v: complete: %t, with %v and %v", since, p.Complete, p.Lacks, p.Gaps)
 	}
 	if len(proof.Entries) != len(c.Entries) {
-		m.t.Errorf("%v: the proof has %d rows, and the list %d", known, len(proof.Entries), len(c.Entries))
+		m.t.Errorf("%v: the proof has %d rows, and the list %d", since, len(proof.Entries), len(c.Entries))
 	}
 	m.checkSealed(c, until)
 	return c

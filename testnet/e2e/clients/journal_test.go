@@ -96,7 +96,8 @@ func TestJournalPeriod(t *testing.T) {
 		"/dockchain", "run", "--home", "/data")
 	testnet.AwaitNil(t, "the start", func() error { return says("$0 journal", "container start") })
 	now := time.Now()
-	period := " --since " + now.Format(time.RFC3339Nano) + " --until " + now.Add(time.Microsecond).Format(time.RFC3339Nano)
+	period := " --since " + now.Format(time.RFC3339Nano) +
+		" --until " + now.Add(time.Microsecond).Format(time.RFC3339Nano)
 	docker.Must("kill", "payments")
 	if err := errors.Join(
 		says("$0 journal --image "+image+period, "already running: payments"),

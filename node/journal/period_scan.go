@@ -156,6 +156,9 @@ func (s *periodScan) addGap(raw rawEntry, e *runs.Event) {
 
 // addContainer processes an entry that says whether a container is running.
 func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
+	if e.ID == "" {
+		return
+	}
 	starts := daylist.Starts(e)
 	isBefore := e.At.Before(s.since) || e.Action == daylist.Running && e.At.Equal(s.since)
 	wasRunning := e.Action == runs.Die || starts && e.Action != runs.Start

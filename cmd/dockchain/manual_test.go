@@ -103,6 +103,22 @@ func TestManualNeedsNoSource(t *testing.T) {
 	}
 }
 
+// TestManualGoExamples checks that each code block of docs/go.md is part of a tested example.
+func TestManualGoExamples(t *testing.T) {
+	t.Parallel()
+	examples := strings.ReplaceAll(readPage(t, "../../node/example_test.go"), "\n\t", "\n")
+	blocks := codeBlock.FindAllString(readPage(t, "../../docs/go.md"), -1)
+	if len(blocks) == 0 {
+		t.Fatal("docs/go.md has no code")
+	}
+	for _, block := range blocks {
+		code := strings.TrimSuffix(strings.TrimPrefix(block, "```go"), "```")
+		if !strings.Contains(examples, code) {
+			t.Errorf("node/example_test.go lacks this code of docs/go.md:%s", code)
+		}
+	}
+}
+
 // TestManualFaults checks that TestManual's checks detect broken input.
 func TestManualFaults(t *testing.T) {
 	t.Parallel()

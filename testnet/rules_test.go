@@ -277,8 +277,10 @@ var groups = []struct {
 			node/blobs node/image node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
 		{"node/store", 2, "the Badger database; each owner has a key prefix and a file; below it the check of its checksums", `
-			ledger node/kv reputation ~loss ~salvaged`},
-		{"node/internal/storage/loss", 0, "which keys a damaged database has lost", ""},
+			ledger node/kv reputation ~loss ~recordkind ~salvaged`},
+		{"node/internal/storage/recordkind", 0, "the declaration of each kind of record", ""},
+		{"node/internal/storage/loss", 1, "which keys a damaged database has lost", `
+			~recordkind`},
 		{"node/internal/storage/kvbatch", 1, "writes more records than one transaction holds", `
 			node/kv`},
 		{"node/internal/author/salvaged", 1, "the surviving parts of logs that have lost entries", `
@@ -290,7 +292,7 @@ var groups = []struct {
 			node/backup node/blobs ~healing ~authorkeys ~keeperstate`},
 		{"node/internal/storage/healing", 4, "what a node does about damaged files and a lost database", `
 			ledger node/backup node/blobs node/image node/kv node/store node/upstream p2p typed ~access ~authorkeys
-			~keeperstate ~kvbatch ~loss ~salvaged`},
+			~keeperstate ~kvbatch ~loss ~recordkind ~salvaged`},
 	}},
 	{"Events", []rule{
 		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `

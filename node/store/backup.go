@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
 
 // Badger's size limits for keys and values.
@@ -16,27 +18,6 @@ const (
 	MaxKey   = 65_000 // maximum length of a database key, in bytes
 	MaxValue = valueLogSize
 )
-
-// excludedFromBackup reports whether backups omit key. Witness state is omitted, because a witness that was rolled
-// back could cosign a conflicting history. Other witnesses' cosignatures may be stale, and are requested again. The
-// format version is stored separately.
-func excludedFromBackup(key string) bool {
-	return hasAnyPrefix(key, "meta/", witnessPrefix, cosignedPrefix)
-}
-
-// isImageRecord reports whether key's record is useless without the image files.
-func isImageRecord(key string) bool {
-	return hasAnyPrefix(key, localImagePrefix, torrentPrefix, infoPrefix, torrentOfPrefix)
-}
-
-func hasAnyPrefix(key string, prefixes ...string) bool {
-	for _, p := range prefixes {
-		if strings.HasPrefix(key, p) {
-			return true
-		}
-	}
-	return false
-}
 
 // Contents summarizes the records in a backup, for display.
 type Contents struct {
@@ -55,7 +36,7 @@ func (c *Contents) count(key string, value []byte) {
 		c.Entries += int(binary.BigEndian.Uint64(value))
 	case strings.HasPrefix(key, aliasPrefix):
 		c.Names++
-	case strings.HasPrefix(key, storagePrefix+"pin/"):
+	case strings.HasPrefix(key, recordkind.Pin):
 		c.Pins++
 	}
 }
@@ -70,7 +51,7 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 			return err
 		}
 		for key, item := range each(txn, "", "", true) {
-			if excludedFromBackup(key) || !images && isImageRecord(key) {
+			if kind := recordkind.Of(key); kind.Has(recordkind.NoBackup) || !images && kind.Has(recordkind.NeedsFiles) {
 				continue
 			}
 			value, err := item.ValueCopy(nil)
@@ -129,7 +110,7 @@ func (s *Store) fillBatch(next func() (string, []byte, error)) (more bool, err e
 		if err != nil {
 			return false, err
 		}
-		if key == "" || excludedFromBackup(key) {
+		if key == "" || recordkind.Of(key).Has(recordkind.NoBackup) {
 			return false, fmt.Errorf("%w: a backup cannot have a record %q", ErrInvalid, key)
 		}
 		if err := batch.Set([]byte(key), value); err != nil {

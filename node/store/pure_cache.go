@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
 
 // pureCacheFile is an empty file. It says that all records are disposable, so that damage is repaired at once.
@@ -82,6 +83,9 @@ func (s *Store) UnmarkPureCache() error {
 
 // beforeSet must succeed before a record of a bucket or a log is written.
 func (s *Store) beforeSet(key string, value []byte) error {
+	if !recordkind.IsDeclared(key) {
+		s.log.Debug("record is not declared in package recordkind", "key", key) // scenarios fail on this line
+	}
 	if s.isOwnHead(key) { // an entry on top of a misread log would fork it
 		return s.Verify()
 	}

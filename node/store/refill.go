@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
 
 // Refill adds those records of a backup whose keys [Repair] could not read, and that have not been written since. It
@@ -20,6 +21,7 @@ func (s *Store) Refill(next func() (key string, value []byte, err error)) (added
 	if err != nil {
 		return nil, err
 	}
+	const neverRefilled = recordkind.Lookup | recordkind.NeedsFiles | recordkind.NoBackup
 	lost := last.Fillable()
 	isDamaged := damagedLogs(lost)
 	var batch []ledger.Item
@@ -32,7 +34,7 @@ func (s *Store) Refill(next func() (key string, value []byte, err error)) (added
 		switch {
 		case isLog && isDamaged(author):
 			key, value = asSalvaged(key, value)
-		case isLog, isLookup(key), isImageRecord(key), excludedFromBackup(key), !lost.MayHave(key):
+		case isLog, recordkind.Of(key).Has(neverRefilled), !lost.MayHave(key):
 			key = "" // it is not lost, or follows from logs and files
 		}
 		if key != "" {
@@ -70,7 +72,7 @@ func (s *Store) addMissing(records []ledger.Item) (added []string, err error) {
 // timeOf returns when a pushed tag or an alias was set. For other records, it returns the zero time.
 func timeOf(key string, value []byte) time.Time {
 	var r struct{ Time, Added time.Time }
-	if hasAnyPrefix(key, registryPrefix+"tag/", aliasPrefix) {
+	if recordkind.Of(key).Has(recordkind.Dated) {
 		_ = json.Unmarshal(value, &r) // its owner reports an invalid record
 	}
 	return cmp.Or(r.Time, r.Added)

@@ -10,19 +10,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/salvaged"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
 )
-
-// cautiousPrefixes lists the records that are kept even if they are outdated. They refuse or preserve something, or are
-// verified before use. For any other record, none is safer than an old one.
-var cautiousPrefixes = []string{
-	"ledger/", "storage/salvaged/", "storage/notice/", "storage/rejected-head/", "storage/own-", "storage/journal",
-	"storage/block/", "storage/pin", "storage/follow", "storage/lent/", "storage/part/", claimedPrefix,
-	"registry/gone/", "upstream/refused/", localImagePrefix, torrentPrefix, infoPrefix, torrentOfPrefix, versionKey,
-}
-
-// isLookup reports whether key belongs to an index that follows from the logs.
-func isLookup(key string) bool { return hasAnyPrefix(key, releasePrefix, sharePrefix, subjectPrefix) }
 
 // salvage writes the readable records to a new database in dir.
 func (s *Store) salvage(dir string) (lost loss.Loss, err error) {
@@ -45,7 +35,9 @@ func (s *Store) salvage(dir string) (lost loss.Loss, err error) {
 			return nil
 		}
 		lost.Records, size = lost.Records+1, size+int64(len(r.Key)+len(r.Value))
-		lost.HasOutdated = lost.HasOutdated || r.State == fsck.MaybeOutdated && disposablePrefix(r.Key) == ""
+		if r.State == fsck.MaybeOutdated && !recordkind.Of(r.Key).Has(recordkind.Disposable) {
+			lost.HasOutdated = true
+		}
 		return nil
 	})
 	if err != nil {
@@ -62,7 +54,8 @@ func (s *Store) salvage(dir string) (lost loss.Loss, err error) {
 }
 
 func isKept(r fsck.Record) bool {
-	return r.State < fsck.Outdated || r.State == fsck.Outdated && hasAnyPrefix(r.Key, cautiousPrefixes...)
+	return r.State < fsck.Outdated ||
+		r.State == fsck.Outdated && recordkind.Of(r.Key).Has(recordkind.Restricts|recordkind.Verified)
 }
 
 // writeSalvaged creates a database whose newest version is given. Records keep their versions, to which the
@@ -82,7 +75,7 @@ func (s *Store) writeSalvaged(records string, old *fsck.Salvage, lost loss.Set, 
 		if author, isLog := logOf(key); isLog && isDamaged(author) {
 			key, value = asSalvaged(key, value)
 		}
-		if key == "" || !isKept(r) || dropsLookups && isLookup(key) {
+		if key == "" || !isKept(r) || dropsLookups && recordkind.Of(key).Has(recordkind.Lookup) {
 			return nil
 		}
 		return batch.SetEntryAt(badger.NewEntry([]byte(key), value), r.Version)
@@ -95,7 +88,7 @@ func (s *Store) writeSalvaged(records string, old *fsck.Salvage, lost loss.Set, 
 
 // logOf returns the author of whose log the record key is a part. The evidence of a fault is none.
 func logOf(key string) (_ ledger.AuthorID, isLog bool) {
-	rest, isLog := strings.CutPrefix(key, "ledger/")
+	rest, isLog := strings.CutPrefix(key, recordkind.Ledger)
 	_, rest, _ = strings.Cut(rest, "/")
 	author, _ := salvaged.ParseSuffix(rest)
 	return author, isLog && !strings.HasPrefix(key, faultPrefix)
@@ -122,7 +115,8 @@ func asSalvaged(key string, value []byte) (string, []byte) {
 		return storagePrefix + salvaged.LeafKey(salvaged.ParseSuffix(suffix)), value
 	}
 	author, _ := logOf(key)
-	if h, err := decodeHead(author, value); err == nil && hasAnyPrefix(key, headPrefix, swappingPrefix) {
+	isHead := strings.HasPrefix(key, headPrefix) || strings.HasPrefix(key, swappingPrefix)
+	if h, err := decodeHead(author, value); err == nil && isHead {
 		return storagePrefix + salvaged.HeadKey(author, h.Size), h.Checkpoint
 	}
 	return "", nil

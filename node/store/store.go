@@ -10,8 +10,8 @@
 //	put-back    marks a pre-upgrade copy of the database; see migration
 //	reserve     space set aside for deletions on a full disk; see diskReserve
 //
-// Each kind of record has its own source file, with its key prefix at the top. Keys are readable text, and values are
-// JSON unless noted otherwise:
+// Package recordkind declares each kind of record. Those of this package each have a source file, with the key prefix
+// at the top. Keys are readable text, and values are JSON unless noted otherwise:
 //
 //	alias/alice                       -> {"author":"bafkrei…"}
 //	torrent/32ba7b976f9e753b…         -> {"digest":"sha256:…","kind":"layer","size":1048576}
@@ -209,7 +209,7 @@ func (s *Store) update(fn func(*badger.Txn) error) error {
 	})
 }
 
-// updateDisposable is update for records that are among the disposablePrefixes.
+// updateDisposable is update for records of a disposable kind.
 func (s *Store) updateDisposable(fn func(*badger.Txn) error) error {
 	return s.transact(func(txn *badger.Txn) (bool, error) { return true, fn(txn) })
 }

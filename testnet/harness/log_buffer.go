@@ -19,10 +19,13 @@ type logBuffer struct {
 const maxLogSize = 256 << 10
 
 // fatalPatterns are strings that fail the test if they appear in a node's log.
-var fatalPatterns = [...]string{"panic: ", "DATA RACE", "fatal error: ", "goroutine 1 [", "[recovered]", "panic recovered", "panic serving"}
+var fatalPatterns = [...]string{
+	"panic: ", "DATA RACE", "fatal error: ", "goroutine 1 [", "[recovered]", "panic recovered", "panic serving",
+	"record is not declared",
+}
 
-// newLogBuffer returns a logBuffer that, at the end of the test, reports any panics as errors and prints the log if
-// the test failed.
+// newLogBuffer returns a logBuffer that, at the end of the test, reports fatalPatterns as errors and prints the log
+// if the test failed.
 func newLogBuffer(t testing.TB, name string) *logBuffer {
 	b := &logBuffer{name: name}
 	t.Cleanup(func() {

@@ -50,11 +50,12 @@ func (w *World) logger(name string) *slog.Logger {
 	}))
 }
 
-func (w *World) logLines(text string) (lines []string) {
+// logLines returns the lines of the nodes' log that contain any of the texts.
+func (w *World) logLines(texts ...string) (lines []string) {
 	all, err := os.ReadFile(w.log.Name())
 	w.must(err)
 	for line := range strings.Lines(string(all)) {
-		if strings.Contains(line, text) {
+		if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(line, text) }) {
 			lines = append(lines, line)
 		}
 	}

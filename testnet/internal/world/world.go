@@ -72,7 +72,7 @@ func (w *World) close() {
 	for _, r := range w.registries {
 		w.must(r.server.Close())
 	}
-	for _, line := range w.logLines("panic") {
+	for _, line := range w.logLines("panic", "record is not declared") {
 		w.t.Errorf("a node logged: %s", line)
 	}
 	w.must(w.log.Close())

@@ -9,22 +9,23 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/storage/kvbatch"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Packages access, mirror, pulled and tags describe the keys of the bucket store.Upstream.
-const upstreamPrefix, originsKey = "upstream/", "origins/"
+const originsKey = "origins/"
 
 // closeCache deletes the permissions that a lost record may have overruled. The registry then decides again, and the
 // layers are used once it has shown a sample.
 func (m *Mender) closeCache() error {
-	if m.lost.Stage != loss.Found || !m.lost.Touches(upstreamPrefix) {
+	if m.lost.Stage != loss.Found || !m.lost.Touches(recordkind.Upstream) {
 		return nil
 	}
 	bucket, changes := m.deps.Store.Upstream(), map[string][]byte{} // nil deletes the key
 	for _, sentinel := range []string{"restricted/-", "open/-"} {
-		if m.lost.MayHave(upstreamPrefix + sentinel) {
+		if m.lost.MayHave(recordkind.Upstream + sentinel) {
 			changes[sentinel] = []byte{} // or the node would guess the lost origins, as after an upgrade
 		}
 	}
@@ -41,7 +42,7 @@ func (m *Mender) closeCache() error {
 			for name := range kv.Keys(tx, prefix, "") {
 				ref, err := upstream.ParseRef(name)
 				repo := ref.Repository()
-				if err == nil && (isClosed(repo) || isPermit && m.lost.Touches(upstreamPrefix+"refused/"+repo+"@")) {
+				if err == nil && (isClosed(repo) || isPermit && m.lost.Touches(recordkind.Refusal+repo+"@")) {
 					changes[prefix+name] = nil
 				}
 			}
@@ -54,7 +55,7 @@ func (m *Mender) closeCache() error {
 	var deleted loss.Set // a backup may bring these back, together with the lost ones
 	for key, value := range changes {
 		if value == nil {
-			deleted.Keys = append(deleted.Keys, upstreamPrefix+key)
+			deleted.Keys = append(deleted.Keys, recordkind.Upstream+key)
 		}
 	}
 	m.lost.Set = m.lost.With(deleted)
@@ -77,11 +78,11 @@ func (m *Mender) closedRepositories(tx kv.Txn) func(repository string) bool {
 	}
 	located := m.lost.Located()
 	return func(repository string) bool {
-		lost, answer := m.lost.Set, upstreamPrefix+"answer/"+repository
+		lost, answer := m.lost.Set, recordkind.RegistryAnswer+repository
 		if narrowest[repository] > access.NodeLogin {
 			lost = located
 		}
 		return lost.MayHave(answer) || lost.Touches(answer+":", answer+"@") ||
-			narrowest[repository] == access.ClientLogin && lost.Touches(upstreamPrefix+"restricted/")
+			narrowest[repository] == access.ClientLogin && lost.Touches(recordkind.RestrictedName)
 	}
 }

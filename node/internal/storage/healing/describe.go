@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/salvaged"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -42,56 +43,32 @@ func (l Line) Names() (text string) {
 	return text
 }
 
-// A kind is a group of records that the user knows by one name.
-type kind struct {
-	name     string
-	prefixes string // separated by spaces
-	hasNames bool   // the rest of a key means something to the user
-	inCache  bool   // a pure cache can have such records
-}
-
-// kinds lacks the records that the node derives from others.
-var kinds = []kind{
-	{name: "pushed tags", prefixes: "registry/tag/", hasNames: true},
-	{name: "pushed images without a tag", prefixes: "registry/manifest/", hasNames: true},
-	{name: "publish-on-push settings", prefixes: "registry/repo/", hasNames: true},
-	{name: "pushes that were not yet published", prefixes: "registry/pending/", hasNames: true},
-	{name: "deletions of your releases", prefixes: "registry/gone/ storage/removed/"},
-	{name: "blocks", prefixes: "storage/block/", hasNames: true},
-	{name: "aliases", prefixes: "alias/", hasNames: true},
-	{name: "owners of domains", prefixes: "storage/claimed/", hasNames: true},
-	{name: "pins", prefixes: "storage/pin/ storage/pinnames/", hasNames: true},
-	{name: "followed images", prefixes: "storage/follow/ storage/followset/ storage/followtag/", hasNames: true},
-	{name: "options of pins", prefixes: "storage/load/ storage/platforms/ storage/copied/"},
-	{name: "copies for peers", prefixes: "storage/lent/"},
-	{name: "shared images", prefixes: "sharing/"},
-	{name: "proposed releases", prefixes: "storage/proposed/"},
-	{name: "the newest entries of logs", prefixes: "ledger/head/", hasNames: true, inCache: true},
-	{name: "revocations and forks that peers reported", prefixes: "storage/notice/ ledger/fault/", inCache: true},
-	{name: "releases of which some platforms were fetched", prefixes: "storage/part/", inCache: true},
-	{name: "cached images", prefixes: "upstream/answer/ upstream/image/ upstream/tag/", hasNames: true, inCache: true},
-	{
-		name:     "permissions for cached images",
-		prefixes: "upstream/origins/ upstream/restricted/ upstream/refused/ upstream/permit/ upstream/signed/",
-		inCache:  true,
-	},
-	{name: "limits from dockchain limits", prefixes: "bandwidth/", inCache: true},
-	{name: "known peers", prefixes: "peer/ reputation/", inCache: true},
-	{name: "statistics and notifications", prefixes: "notify/ upstream/day/ upstream/pull/ storage/news/", inCache: true},
+// reportedGroups returns the kinds of records that the user knows, grouped by their description.
+func reportedGroups() (groups [][]recordkind.Kind) {
+	for _, k := range recordkind.With(recordkind.Reported) {
+		i := slices.IndexFunc(groups, func(g []recordkind.Kind) bool { return g[0].Description == k.Description })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], k)
+	}
+	return groups
 }
 
 // linesOf names the records in set.
 func linesOf(set loss.Set, isPureCache bool) (lines []Line) {
-	for _, k := range kinds {
+	for _, group := range reportedGroups() {
 		var found []Line
-		for prefix := range strings.FieldsSeq(k.prefixes) {
-			for _, r := range set.Under(prefix) {
-				found = append(found, Line{Kind: k.name, From: readable(r.From), To: readable(r.To)})
+		common := group[0]
+		for _, k := range group {
+			common.Traits &= k.Traits
+			for _, r := range set.Under(k.Prefix) {
+				found = append(found, Line{Kind: k.Description, From: readable(r.From), To: readable(r.To)})
 			}
 		}
-		switch whole := (Line{Kind: k.name}); {
-		case len(found) == 0, isPureCache && !k.inCache:
-		case !k.hasNames, slices.Contains(found, whole):
+		switch whole := (Line{Kind: common.Description}); {
+		case len(found) == 0, isPureCache && !common.Has(recordkind.Disposable):
+		case !common.Has(recordkind.Named), slices.Contains(found, whole):
 			lines = append(lines, whole)
 		default:
 			lines = append(lines, withoutOverlaps(found)...)

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/author/salvaged"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
 
 // saveDoubts records the losses that may make the node serve what it had refused.
@@ -20,16 +21,19 @@ func (m *Mender) saveDoubts() error {
 	noticed, noticesErr := m.authorsWithLostNotices()
 	self := authorkeys.In(m.dir.home).ID()
 	own, _ := m.deps.Ledger.Head(self) // it may be lost
-	mayLackRemovals := incomplete[m.deps.Founder].Size > 0 || m.lost.MayHave("ledger/head/"+string(m.deps.Founder))
+	mayLackRemovals := incomplete[m.deps.Founder].Size > 0 ||
+		m.lost.MayHave(recordkind.LogHead+string(m.deps.Founder))
 	mayHaveReleases := max(own.Size, incomplete[self].Size) > 1
 	for text, applies := range map[string]bool{
-		"a tag, alias or setting may be back at an earlier value":                         m.lost.HasOutdated,
-		"a block may be missing":                                                          m.lost.Touches("storage/block/"),
-		"a domain may lead to another author than before":                                 m.lost.Touches("storage/claimed/"),
-		"a revocation or a frozen log may be forgotten":                                   len(noticed) > 0,
-		"a removed member may get in, unless a peer or a backup has supplied the removal": m.deps.Founder != "" && mayLackRemovals,
+		"a tag, alias or setting may be back at an earlier value": m.lost.HasOutdated,
+		"a block may be missing":                                  m.lost.Touches(recordkind.Block),
+		"a domain may lead to another author than before":         m.lost.Touches(recordkind.DomainOwner),
+		"a revocation or a frozen log may be forgotten":           len(noticed) > 0,
+
+		"a removed member may get in, unless a peer or a backup has supplied the removal": m.deps.Founder != "" &&
+			mayLackRemovals,
 		"a tag under me/ that you deleted or pushed again may show its release": mayHaveReleases &&
-			m.lost.Touches("registry/gone/me/", "registry/tag/me/"),
+			m.lost.Touches(recordkind.Tombstone+"me/", recordkind.PushedTag+"me/"),
 	} {
 		if applies && !slices.Contains(m.lost.Doubts, text) {
 			m.lost.Doubts = append(m.lost.Doubts, text)

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/author/salvaged"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
 
 // mendLogs puts the salvaged logs back into the ledger as far as they verify, and records which stay incomplete.
@@ -44,7 +45,7 @@ func (m *Mender) mendLogs(ctx context.Context) error {
 			return err
 		}
 	}
-	if m.mayLack("ledger/", "storage/claims/") {
+	if m.mayLack(recordkind.Ledger, recordkind.DomainClaim) {
 		return m.deps.Index.Reset() // the services fill it again
 	}
 	return nil
@@ -61,7 +62,8 @@ func (m *Mender) wantedLogs(logs salvaged.Logs) (map[ledger.AuthorID]salvaged.Lo
 		wanted[author] = salvaged.Log{Size: max(size, wanted[author].Size), NeedsLookUp: wanted[author].NeedsLookUp}
 	}
 	mayLackSize := func(author ledger.AuthorID) bool {
-		return m.lost.MayHave("ledger/head/"+string(author)) || m.lost.MayHave("storage/salvaged/log/"+string(author))
+		return m.lost.MayHave(recordkind.LogHead+string(author)) ||
+			m.lost.MayHave(recordkind.Salvaged+"log/"+string(author))
 	}
 	for author, size := range signed {
 		raise(author, size)
@@ -106,8 +108,8 @@ func (m *Mender) authorsWithLostNotices() (authors []ledger.AuthorID, _ error) {
 			entry, err := strconv.ParseUint(slots.From, 10, 64)
 			return err != nil || slots.From != slots.To || entry == 0 || entry >= h.Size || noFault == nil
 		}
-		isLost := slices.ContainsFunc(m.lost.Under("storage/notice/"+id+"/"), isBeyondLog) ||
-			m.lost.MayHave("ledger/fault/"+id) || m.lost.MayHave("storage/rejected-head/"+id)
+		isLost := slices.ContainsFunc(m.lost.Under(recordkind.Notice+id+"/"), isBeyondLog) ||
+			m.lost.MayHave(recordkind.LogFault+id) || m.lost.MayHave(recordkind.RejectedHead+id)
 		if isLost && h.Size > 1 {
 			authors = append(authors, h.Author)
 		}

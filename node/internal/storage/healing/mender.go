@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
 	"github.com/dockchains/dockchain/node/internal/author/salvaged"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -91,21 +92,21 @@ func (m *Mender) setGuards() error {
 	switch keeper := keeperstate.In(m.dir.home); {
 	case m.lost.IsBehind:
 		err = errors.Join(err, keeper.MarkRestored())
-	case m.lost.Touches("ledger/head/"):
+	case m.lost.Touches(recordkind.LogHead):
 		err = errors.Join(err, keeper.MarkShortened())
 	}
-	if m.mayLack("held/", "ledger/", "registry/", "sharing/", "storage/", upstreamPrefix) {
+	if m.mayLack(recordkind.LocalImage, recordkind.Ledger, recordkind.Registry, recordkind.Sharing,
+		recordkind.Storage, recordkind.Upstream) {
 		err = errors.Join(err, m.dir.KeepAllContent(m.deps.Blobs))
 	}
 	return err
 }
 
 func (m *Mender) relinkPushed() error {
-	const prefix = "registry/"
-	if !m.lost.Touches(prefix) {
+	if !m.lost.Touches(recordkind.Registry) {
 		return nil
 	}
-	return m.deps.Pushed.Relink(func(key string) bool { return m.lost.MayHave(prefix + key) })
+	return m.deps.Pushed.Relink(func(key string) bool { return m.lost.MayHave(recordkind.Registry + key) })
 }
 
 // Finish registers the images whose records were lost, and reports the loss. It must run before garbage collection.
@@ -135,7 +136,8 @@ func (m *Mender) readoptImages(ctx context.Context, images Images) error {
 		return err
 	}
 	maps.DeleteFunc(m.torrentMaps, func(_ digest.Digest, t image.TorrentMap) bool { // removed before the damage
-		return !isHeld[t.Infohash] && !m.lost.MayHave("held/"+t.Infohash) && !m.mayLack("storage/part/"+t.Infohash)
+		return !isHeld[t.Infohash] && !m.lost.MayHave(recordkind.LocalImage+t.Infohash) &&
+			!m.mayLack(recordkind.PlatformSubset+t.Infohash)
 	})
 	for d, t := range m.torrentMaps {
 		if err := images.Readopt(ctx, d, t); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -25,7 +26,8 @@ func dropPartials(content *blobs.Store) error {
 // sortDocuments finds the stored torrent maps. A pure cache deletes the manifests that have no origin and belong to no
 // release. They would count as the user's imports, and publishing one could disclose a private layer that it lists.
 func (m *Mender) sortDocuments() error {
-	if !m.mayLack("upstream/", "ledger/", "held/", "info/", "torrent", "storage/part/", "storage/notice/") {
+	if !m.mayLack(recordkind.Upstream, recordkind.Ledger, recordkind.LocalImage, recordkind.TorrentInfo,
+		recordkind.Torrents, recordkind.PlatformSubset, recordkind.Notice) {
 		return nil
 	}
 	m.torrentMaps = map[digest.Digest]image.TorrentMap{}

@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -112,7 +113,7 @@ func (r Refill) Returned(db *store.Store) (lines []Line, _ error) {
 
 // isGone reports whether key is a tag that the Mender has deleted again, because its image is gone.
 func isGone(db *store.Store, key string) bool {
-	rest, isPushed := strings.CutPrefix(key, "registry/")
+	rest, isPushed := strings.CutPrefix(key, recordkind.Registry)
 	return isPushed && db.Registry().View(func(tx kv.Txn) error {
 		_, err := tx.Get(rest)
 		return err

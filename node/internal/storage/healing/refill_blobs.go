@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -30,9 +31,9 @@ type blobRefill struct {
 func (b *blobRefill) noteRecord(key string, value []byte) {
 	var r struct{ Held store.Held }
 	switch {
-	case strings.HasPrefix(key, "held/"):
+	case strings.HasPrefix(key, recordkind.LocalImage):
 		_ = json.Unmarshal(value, &r.Held) // checked below
-	case strings.HasPrefix(key, "storage/part/"):
+	case strings.HasPrefix(key, recordkind.PlatformSubset):
 		_ = json.Unmarshal(value, &r)
 		b.subsets[r.Held.Infohash] = value
 	default:

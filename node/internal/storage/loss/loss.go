@@ -22,6 +22,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
 
 // End sorts after all keys.
@@ -89,7 +90,10 @@ func (s Set) Touches(prefixes ...string) bool {
 }
 
 // TouchesLogs reports whether a part of an author's log may be lost, or of the lookup indexes that follow from logs.
-func (s Set) TouchesLogs() bool { return s.Touches("ledger/", "about/", "release-of/", "share-of/") }
+func (s Set) TouchesLogs() bool {
+	isTouched := func(k recordkind.Kind) bool { return s.Touches(k.Prefix) }
+	return s.Touches(recordkind.Ledger) || slices.ContainsFunc(recordkind.With(recordkind.Lookup), isTouched)
+}
 
 // Located returns s without the gaps that have no filter. Those cover many keys that they never had.
 func (s Set) Located() Set {

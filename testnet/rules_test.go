@@ -74,8 +74,9 @@ var groups = []struct {
 			internal/early/piecehash internal/early/snapshotter node/api p2p/swarm/metainfo`},
 		{"internal/early/snapshotter", 1, "a snapshotter and a differ for containerd, whose layers are mounted tars", ""},
 		{"internal/early/piecehash", 1, "compares a complete file with its piece hashes", "p2p/swarm/metainfo"},
-		{"cmd/release", 6, "release files: programs, packages, checksums", ""},
-		{"cmd/release/image", 6, "writes the container image", ""},
+		{"cmd/release", 6, "release files: programs, packages, checksums", "cmd/release/internal/licenses"},
+		{"cmd/release/image", 6, "writes the container image", "cmd/release/internal/licenses"},
+		{"cmd/release/internal/licenses", 0, "collects the licences of the linked modules", ""},
 	}},
 	{"Serving clients", []rule{
 		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `

@@ -15,6 +15,8 @@ import (
 	"golang.org/x/mod/semver"
 )
 
+const programPackage = "github.com/dockchains/dockchain/cmd/dockchain"
+
 // platform is a GOOS/GOARCH build target.
 type platform struct{ os, arch string }
 
@@ -109,7 +111,7 @@ func (r release) build(ctx context.Context, p platform, work string) (string, er
 	}
 	fmt.Fprintf(os.Stderr, "building for %s/%s: the first time this takes minutes\n", p.os, p.arch)
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
-		"-ldflags", "-s -w -X main.stamped="+r.version, "-o", file, "github.com/dockchains/dockchain/cmd/dockchain")
+		"-ldflags", "-s -w -X main.stamped="+r.version, "-o", file, programPackage)
 	cmd.Env = p.environ()
 	_, err := output(cmd)
 	return file, err

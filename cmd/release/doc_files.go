@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// docFile is a man page or completion script. name is its path within the archive's top-level directory.
+// docFile is a man page, completion script or licence text. name is its path within the archive's top directory.
 type docFile struct {
 	name    string
 	content []byte

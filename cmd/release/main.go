@@ -16,6 +16,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/dockchains/dockchain/cmd/release/internal/licenses"
 )
 
 func main() {
@@ -137,6 +139,11 @@ func (o options) makePackages(ctx context.Context, root string) ([]string, error
 		if err != nil {
 			return nil, err
 		}
+		thirdParty, err := licenses.Collect(ctx, p.environ(), programPackage)
+		if err != nil {
+			return nil, err
+		}
+		files := append(slices.Clip(docs), docFile{licenses.FileName, thirdParty})
 		for _, kind := range o.kinds {
 			if kind == "chart" || kind != "tar" && p.os != "linux" {
 				continue
@@ -144,9 +151,9 @@ func (o options) makePackages(ctx context.Context, root string) ([]string, error
 			name := fmt.Sprintf("dockchain_%s_%s_%s.%s", strings.TrimPrefix(o.version, "v"), p.os, p.name(), kind)
 			if kind == "tar" {
 				name += ".gz"
-				err = writeArchive(filepath.Join(o.out, name), root, program, docs, o.time)
+				err = writeArchive(filepath.Join(o.out, name), root, program, files, o.time)
 			} else {
-				err = k.pack(ctx, filepath.Join(o.out, name), program, docs, p)
+				err = k.pack(ctx, filepath.Join(o.out, name), program, files, p)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("making %s: %w", name, err)

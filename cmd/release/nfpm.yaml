@@ -19,7 +19,7 @@ contents:
     expand: true
     dst: /usr/bin/dockchain
     file_info: {mode: 0755}
-  # manual pages and completion
+  # manual pages, completion, and the licences of the linked modules
   - src: ${PAPERS}
     expand: true
     dst: /usr/share

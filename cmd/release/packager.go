@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/cmd/release/internal/licenses"
 )
 
 // sourceRoot is the folder of this module.
@@ -28,18 +30,20 @@ func buildPackager(ctx context.Context, root string) (string, error) {
 	return strings.TrimSpace(file), err
 }
 
-// completionDirs holds the install paths of shell completion scripts below /usr/share, by package format and then by
-// the script's path in the release archive.
-var completionDirs = map[string]map[string]string{
+// sharePaths holds the install paths below /usr/share, by package format and then by the file's path in the release
+// archive. The licences are not in doc/, which minimal systems do not install.
+var sharePaths = map[string]map[string]string{
 	"deb": {
 		"completions/dockchain.bash": "bash-completion/completions/dockchain",
 		"completions/_dockchain":     "zsh/vendor-completions/_dockchain",
 		"completions/dockchain.fish": "fish/vendor_completions.d/dockchain.fish",
+		licenses.FileName:            "licenses/dockchain/" + licenses.FileName,
 	},
 	"rpm": {
 		"completions/dockchain.bash": "bash-completion/completions/dockchain",
 		"completions/_dockchain":     "zsh/site-functions/_dockchain",
 		"completions/dockchain.fish": "fish/vendor_completions.d/dockchain.fish",
+		licenses.FileName:            "licenses/dockchain/" + licenses.FileName,
 	},
 }
 
@@ -59,7 +63,7 @@ func (k packager) pack(ctx context.Context, file, program string, docs []docFile
 		return err
 	}
 	defer os.RemoveAll(share)
-	if err := stageDocFiles(share, docs, completionDirs[kind], k.time); err != nil {
+	if err := stageDocFiles(share, docs, sharePaths[kind], k.time); err != nil {
 		return err
 	}
 	if program, err = filepath.EvalSymlinks(program); err != nil { // nfpm would pack the link
@@ -81,8 +85,8 @@ func (k packager) pack(ctx context.Context, file, program string, docs []docFile
 	return err
 }
 
-// stageDocFiles lays out completions and gzipped man pages in the directory share, as they will be installed below
-// /usr/share. homes maps each completion script's name to its path there. For reproducibility, all files get fixed
+// stageDocFiles lays out docs in the directory share, as they will be installed below /usr/share. homes maps their
+// names to paths there. The others are man pages, which it gzips. For reproducibility, all files get fixed
 // modes and the modification time at.
 func stageDocFiles(share string, docs []docFile, homes map[string]string, at time.Time) error {
 	for _, p := range docs {

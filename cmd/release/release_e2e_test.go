@@ -72,8 +72,14 @@ func TestRelease(t *testing.T) {
 		"-rw-r--r-- ./etc/dockchain/config.toml", "-rw-r--r-- ./usr/share/man/man1/dockchain.1.gz", "-rw-r--r-- ./usr/share/bash-completion/completions/dockchain",
 		"-rw-r--r-- ./usr/share/zsh/vendor-completions/_dockchain", "-rw-r--r-- ./usr/share/fish/vendor_completions.d/dockchain.fish")
 	has(t, names(t, member(t, first[stem+".deb"], "control.tar.gz")), "-rw-r--r-- ./conffiles", "-rwxr-xr-x ./postinst", "-rwxr-xr-x ./prerm", "-rwxr-xr-x ./postrm")
+	has(t, names(t, first[stem+".tar.gz"]), "-rw-r--r-- "+stem+"/THIRD_PARTY_LICENSES")
+	has(t, names(t, member(t, first[stem+".deb"], "data.tar.gz")),
+		"-rw-r--r-- ./usr/share/licenses/dockchain/THIRD_PARTY_LICENSES")
 	// The header of an rpm is not compressed.
-	for _, want := range []string{"dockchain.service", "config.toml", "/usr/sbin/useradd", "site-functions/", "1.2.3~rc.1", "localhost"} {
+	for _, want := range []string{
+		"dockchain.service", "config.toml", "/usr/sbin/useradd", "site-functions/", "1.2.3~rc.1", "localhost",
+		"THIRD_PARTY_LICENSES",
+	} {
 		if !bytes.Contains(first[stem+".rpm"], []byte(want)) {
 			t.Errorf("the rpm has no %s", want)
 		}

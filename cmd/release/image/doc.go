@@ -7,8 +7,8 @@
 // With -push NAME it uploads the image instead, and prints the command that installs it in Kubernetes.
 //
 // The image has two layers. The first holds the CA certificates and empty /data and /tmp directories, and does not
-// change between versions. The second holds /dockchain, which runs as the user nobody, and /dockchain-sidecar for
-// Kubernetes. There is no shell and no other package.
+// change between versions. The second holds /dockchain, which runs as the user nobody, /dockchain-sidecar for
+// Kubernetes, and /licenses. There is no shell and no other package.
 //
 // The image is reproducible for the same binaries. Its creation time is SOURCE_DATE_EPOCH, or else the commit time.
 package main

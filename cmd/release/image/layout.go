@@ -36,6 +36,7 @@ type program struct {
 	platform v1.Platform
 	file     string
 	sidecar  string // the program of the pod's second container
+	licenses []entry
 }
 
 // write writes an OCI layout with one multi-platform index to dir, and returns the index's digest.
@@ -133,10 +134,10 @@ func (r release) image(base v1.Layer, p program) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	layer, err := buildLayer(
-		entry{name: "dockchain", mode: 0o755, content: content},
-		entry{name: "dockchain-sidecar", mode: 0o755, content: sidecar},
-	)
+	layer, err := buildLayer(append([]entry{
+		{name: "dockchain", mode: 0o755, content: content},
+		{name: "dockchain-sidecar", mode: 0o755, content: sidecar},
+	}, p.licenses...)...)
 	if err != nil {
 		return nil, err
 	}

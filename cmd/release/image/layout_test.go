@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"crypto/x509"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
@@ -27,7 +29,7 @@ func written(t *testing.T, dir string, content string) v1.Hash {
 	t.Helper()
 	r := release{version: "v1.2.3", created: time.Unix(1e9, 0).UTC()}
 	for _, p := range platforms {
-		r.programs = append(r.programs, program{p, standIn(t, content+p.Architecture), standIn(t, "sidecar")})
+		r.programs = append(r.programs, program{p, standIn(t, content+p.Architecture), standIn(t, "sidecar"), nil})
 	}
 	digest, err := r.write(dir)
 	if err != nil {
@@ -70,12 +72,38 @@ func TestImageIsReproducible(t *testing.T) {
 func TestForeignDirectoryIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	file := standIn(t, "precious")
-	r := release{programs: []program{{platforms[0], file, file}}}
+	r := release{programs: []program{{platforms[0], file, file, nil}}}
 	if _, err := r.write(filepath.Dir(file)); err == nil {
 		t.Error("it wrote into a directory with something else in it")
 	}
 	if left, err := os.ReadDir(filepath.Dir(file)); err != nil || len(left) != 1 {
 		t.Errorf("left: %v, %v", left, err)
+	}
+}
+
+func TestImageHasLicenses(t *testing.T) {
+	t.Parallel()
+	entries, err := licenseEntries(t.Context(), platforms[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	base, err := buildLayer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := standIn(t, "program")
+	image, err := release{}.image(base, program{platforms[0], file, file, entries})
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := io.ReadAll(mutate.Extract(image))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"licenses/LICENSE", "licenses/THIRD_PARTY_LICENSES", "anacrolix/torrent@"} {
+		if !bytes.Contains(files, []byte(want)) {
+			t.Errorf("the image lacks %s", want)
+		}
 	}
 }
 

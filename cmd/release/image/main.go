@@ -18,6 +18,12 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
+const (
+	modulePath     = "github.com/dockchains/dockchain"
+	programPackage = modulePath + "/cmd/dockchain"
+	sidecarPackage = programPackage + "/internal/sidecar"
+)
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -44,7 +50,7 @@ func run(ctx context.Context, args []string) error {
 		wanted = append(wanted, names...)
 		return err
 	})
-	version := flags.String("version", "", "version that the labels name (default: that of the program)")
+	version := flags.String("version", "", "`version` for the labels and the built program (default: from git)")
 	given := map[string]string{}
 	flags.Func("program", "`OS/ARCH=FILE`: a program that is already built, such as linux/amd64=dockchain; "+
 		"repeatable. Other platforms are then built only with -platform", func(s string) error {
@@ -83,7 +89,7 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	programs, err := buildPrograms(ctx, dir, given)
+	programs, err := buildPrograms(ctx, dir, *version, given)
 	if err != nil {
 		return err
 	}
@@ -135,7 +141,7 @@ func platformNames() string {
 
 // buildPrograms compiles the image's programs into dir. given maps the wanted platforms to existing dockchain binaries,
 // or to "". If it is empty, all platforms are built.
-func buildPrograms(ctx context.Context, dir string, given map[string]string) (programs []program, err error) {
+func buildPrograms(ctx context.Context, dir, version string, given map[string]string) (programs []program, err error) {
 	for _, platform := range platforms { // a fixed order, independent of the flags
 		p := program{platform: platform, file: given[platformName(platform)]}
 		if _, wanted := given[platformName(platform)]; !wanted && len(given) > 0 {
@@ -143,11 +149,14 @@ func buildPrograms(ctx context.Context, dir string, given map[string]string) (pr
 		}
 		if p.file == "" {
 			fmt.Fprintf(os.Stderr, "building for %s: the first time this takes minutes\n", platformName(platform))
-			if p.file, err = build(ctx, dir, platform, "cmd/dockchain"); err != nil {
+			if p.file, err = build(ctx, dir, platform, programPackage, version); err != nil {
 				return nil, err
 			}
 		}
-		if p.sidecar, err = build(ctx, dir, platform, "cmd/dockchain/internal/sidecar"); err != nil {
+		if p.sidecar, err = build(ctx, dir, platform, sidecarPackage, version); err != nil {
+			return nil, err
+		}
+		if p.licenses, err = licenseEntries(ctx, platform); err != nil {
 			return nil, err
 		}
 		programs = append(programs, p)
@@ -156,17 +165,22 @@ func buildPrograms(ctx context.Context, dir string, given map[string]string) (pr
 }
 
 // build compiles a package of this module to a static, stripped binary in dir, and returns its path.
-func build(ctx context.Context, dir string, p v1.Platform, pkg string) (string, error) {
+func build(ctx context.Context, dir string, p v1.Platform, pkg, version string) (string, error) {
 	file := filepath.Join(dir, filepath.Base(pkg)+"-"+p.Architecture)
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", file,
-		"github.com/dockchains/dockchain/"+pkg)
-	cmd.Env = append(os.Environ(),
-		"CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Architecture, "GOARM="+strings.TrimPrefix(p.Variant, "v"))
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto",
+		"-ldflags=-s -w -X main.stamped="+version, "-o", file, pkg)
+	cmd.Env = environ(p)
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("building %s for %s: %w", pkg, platformName(p), err)
 	}
 	return file, nil
+}
+
+// environ returns the environment for building for p.
+func environ(p v1.Platform) []string {
+	return append(os.Environ(),
+		"CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Architecture, "GOARM="+strings.TrimPrefix(p.Variant, "v"))
 }
 
 // sourceDate returns the image's creation time: SOURCE_DATE_EPOCH

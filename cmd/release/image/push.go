@@ -40,6 +40,7 @@ func (t *target) push(ctx context.Context, dir string, digest v1.Hash) error {
 	return remote.WriteIndex(t.tag, index, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain))
 }
 
+// installCommand returns the Helm command for the pushed image. The release workflow signs what follows "image=".
 func (t *target) installCommand(digest v1.Hash) string {
 	return fmt.Sprintf("helm install dockchain ./cmd/release/chart -n dockchain --create-namespace --set image=%s@%s",
 		t.tag, digest)

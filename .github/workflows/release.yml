@@ -18,24 +18,30 @@ jobs:
     permissions:
       contents: write
       packages: write
+      id-token: write # cosign signs as this workflow, so there is no key to keep
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # Go takes the version of the image's program from the tags
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           check-latest: true
           cache: false
+      - uses: sigstore/cosign-installer@v4.1.2
       - name: Build the packages and the chart
         run: go run ./cmd/release -version "$GITHUB_REF_NAME"
-      - name: Build and push the image
+      - name: Sign the checksums
+        run: cosign sign-blob --yes --bundle dist/SHA256SUMS.sigstore.json dist/SHA256SUMS
+      - name: Build, push and sign the image
         env:
+          REGISTRY: ghcr.io
           TOKEN: ${{ github.token }}
         run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          go run ./cmd/release/image -version "$GITHUB_REF_NAME" -push "ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          image="$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+          helm_command=$(go run ./cmd/release/image -version "$GITHUB_REF_NAME" -push "$image")
+          cosign sign --yes "${helm_command##*image=}" # with the digest, because a tag can move
       - name: Publish the packages and the chart
         env:
           GH_TOKEN: ${{ github.token }}

@@ -25,7 +25,7 @@ const (
 	compressionWindow = 256 << 10
 )
 
-// offerCompression returns q with acceptsZstd, if there is room for it and the response may be large.
+// offerCompression returns q with acceptsZstd, if it fits and the response may be large.
 func offerCompression(q reconcile.Pull) reconcile.Pull {
 	if n := len(q.Wants); n > 0 && n < reconcile.MaxWants && q.MaxBytes >= minCompressed {
 		q.Wants = append(slices.Clip(q.Wants), acceptsZstd)

@@ -22,10 +22,14 @@ type pinNames []string
 
 // canonicalName returns the same HOST/REPO:TAG or HOST/REPO@DIGEST for every spelling of ref.
 func canonicalName(ref upstream.Ref) string {
-	if ref.Digest != "" {
-		return ref.Repository() + "@" + ref.Digest.String()
+	repo := ref.Repository()
+	if host, _, _ := strings.Cut(repo, "/"); !upstream.IsHost(host) {
+		repo = ref.Name() // without its port, registry:443 would be the name of an author
 	}
-	return ref.Repository() + ":" + cmp.Or(ref.Tag, image.DefaultTag)
+	if ref.Digest != "" {
+		return repo + "@" + ref.Digest.String()
+	}
+	return repo + ":" + cmp.Or(ref.Tag, image.DefaultTag)
 }
 
 // with returns a copy of n that also has the given names. It skips those that name no registry.

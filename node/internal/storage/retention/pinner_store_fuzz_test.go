@@ -49,6 +49,7 @@ func FuzzFollow(f *testing.F) {
 	for _, name := range []string{"quay.io/org/app", "Index.Docker.io:443/postgres:17", "me/app", "me/app:1", "me/app@sha256:", "alice/app", "me/team/app:v1"} {
 		f.Add(name)
 	}
+	f.Add("registry:443/app")
 	f.Fuzz(func(t *testing.T, name string) {
 		key, err := x.parseFollow(name)
 		if err != nil {

@@ -53,7 +53,9 @@ func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	for _, p := range all {
 		list = append(list, p.Entries...)
 		lines = append(lines, fmt.Sprintf("the proof holds: these are entries %d to %d of journal %d of author %s", p.First, p.Last, p.Journal, p.Author))
-		if p.Withheld > 0 {
+		if p.Withheld > 0 && p.Period.Complete {
+			lines = append(lines, "it skips "+formatEntryCount(uint64(p.Withheld))+" recorded outside the period")
+		} else if p.Withheld > 0 {
 			lines = append(lines, "it does not show "+formatEntryCount(uint64(p.Withheld))+" between them")
 		}
 		if p.Sealed > 0 {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -20,6 +21,9 @@ type Period struct {
 	Gaps     []Entry  `json:"gaps,omitempty"`  // the gaps that overlap the range, also those that end after it
 	Lacks    []string `json:"lacks,omitempty"` // what else may be missing, in words
 }
+
+// doubtRunning is for a range that begins after the known entries, when any container may have ended.
+func (p *Period) doubtRunning() { p.Running, p.Possible = nil, append(p.Running, p.Possible...) }
 
 // Period describes f's time range for the containers that f selects, or returns nil if f has no range. live says that
 // events are being recorded, so that nothing has happened since the last entry.
@@ -44,7 +48,7 @@ func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, err
 	p.Running, p.Possible = slices.DeleteFunc(p.Running, isOther), slices.DeleteFunc(p.Possible, isOther)
 	oldest, newest := v.times()
 	if !f.Since.IsZero() && f.Since.Before(oldest) {
-		p.Lacks = append(p.Lacks, "nothing is known before "+formatUTC(oldest))
+		p.Lacks = append(p.Lacks, fmt.Sprintf("journal %d has nothing before %s", j.Number(), formatUTC(oldest)))
 	} else if v.removed > 0 && s.list == nil {
 		p.Lacks = append(p.Lacks, "containers that started before "+formatUTC(oldest)+" may be missing")
 	}
@@ -52,10 +56,10 @@ func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, err
 		p.Lacks = append(p.Lacks, "sealed days may show more containers and gaps")
 	}
 	if !live && newest.Before(s.until) {
-		p.Lacks = append(p.Lacks, "nothing is known after "+formatUTC(newest))
+		p.Lacks = append(p.Lacks, fmt.Sprintf("journal %d has nothing after %s", j.Number(), formatUTC(newest)))
 	}
 	if !live && newest.Before(f.Since) {
-		p.Running, p.Possible = nil, append(p.Running, p.Possible...)
+		p.doubtRunning()
 	}
 	return &p, nil
 }

@@ -62,9 +62,11 @@ func (f Filter) proves(leaf []byte) bool {
 	return !at.IsZero() && f.includes(at)
 }
 
+func actionOf(leaf []byte) string { return string(peek(leaf, `,"action":"`)) }
+
 // isMark reports whether a raw entry only says how far events were read or pruned. Such entries are often out of order.
 func isMark(leaf []byte) bool {
-	action := string(peek(leaf, `,"action":"`))
+	action := actionOf(leaf)
 	return action == runs.Seen || action == Removed
 }
 
@@ -153,7 +155,11 @@ func (p *periodClaim) provedPeriod(entries []rawEntry) ProvedPeriod {
 		scan.add(e.number, e.record)
 	}
 	out.Period = scan.period()
-	out.Lacks = p.lacks(entries)
+	midnight := p.Since.Truncate(daylist.Day)
+	if !slices.ContainsFunc(entries, func(e rawEntry) bool { return !timeOfEntry(e.leaf).Before(midnight) }) {
+		out.doubtRunning()
+	}
+	out.Lacks = append(out.Lacks, p.lacks(entries)...)
 	out.Complete = len(out.Lacks)+len(out.Gaps) == 0
 	return out
 }
@@ -165,7 +171,7 @@ func (p *periodClaim) lacks(entries []rawEntry) (why []string) {
 	}
 	first, last := -1, -1
 	for i, e := range entries {
-		switch string(peek(e.leaf, `,"action":"`)) {
+		switch actionOf(e.leaf) {
 		case daylist.Begin:
 			if first < 0 && timeOfEntry(e.leaf).Equal(p.Since) && isWholeList(entries[i:]) {
 				first = i
@@ -185,7 +191,24 @@ func (p *periodClaim) lacks(entries []rawEntry) (why []string) {
 	} else if n := entries[last].number - entries[max(first, 0)].number - uint64(last-first); first >= 0 && n > 0 {
 		why = append(why, fmt.Sprintf("entries are missing, because they are withheld or sealed (%d)", n))
 	}
+	if why != nil {
+		return why
+	}
+	if slices.ContainsFunc(slices.Concat(entries[:first], entries[last+1:]), p.isStray) {
+		why = append(why, "entries were recorded out of order, so others may be missing")
+	}
+	for i := first; i < last; i++ {
+		if actionOf(entries[i].leaf) == daylist.Begin && !isWholeList(entries[i:]) {
+			return append(why, "a later day of the period has no confirmed list")
+		}
+	}
 	return why
+}
+
+// isStray reports whether e, which is before the period's first list or after its end, should be between them.
+func (p *periodClaim) isStray(e rawEntry) bool {
+	at := timeOfEntry(e.leaf)
+	return !isMark(e.leaf) && !at.Before(p.Since) && at.Before(p.Until)
 }
 
 // isWholeList reports whether entries begin with a confirmed daily list that is as long as its head says.
@@ -196,6 +219,6 @@ func isWholeList(entries []rawEntry) bool {
 		return false
 	}
 	return !slices.ContainsFunc(entries[1:1+count], func(e rawEntry) bool {
-		return string(peek(e.leaf, `,"action":"`)) != daylist.Running
+		return actionOf(e.leaf) != daylist.Running
 	})
 }

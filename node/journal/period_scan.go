@@ -32,6 +32,7 @@ type periodScan struct {
 	gaps              []rawEntry
 	list, earlierGap  []rawEntry // the last head of a list and the last gap before the period, if any
 	missedEnds        []rawEntry // the entries that moved a container from running to possible
+	step              []rawEntry // the last step of the clock that touches the period, if any
 }
 
 // rawEntry is an entry that is not decoded yet.
@@ -103,7 +104,7 @@ func (s *periodScan) add(n uint64, r record) {
 	case runs.Start, runs.Die, runs.Destroy:
 		id := string(peek(r.leaf, `,"id":"`))
 		s.addContainer(raw, &runs.Event{At: timeOfEntry(r.leaf), Action: string(action), ID: id})
-	case runs.Found, runs.Gap, daylist.Begin, daylist.Running, daylist.End:
+	case runs.Found, runs.Gap, daylist.Begin, daylist.Running, daylist.End, daylist.ClockStep:
 		if e, err := DecodeEntry(r.leaf); err == nil {
 			s.addWatch(raw, &e)
 		}
@@ -127,6 +128,12 @@ func (s *periodScan) addWatch(raw rawEntry, e *runs.Event) {
 		}
 		count, _ := strconv.Atoi(e.ID)
 		s.setUnread(count)
+	case e.Action == daylist.ClockStep:
+		from := *cmp.Or(e.Since, &e.At)
+		isBefore := from.Before(s.since) && e.At.Before(s.since)
+		if !isBefore && (from.Before(s.until) || e.At.Before(s.until)) {
+			s.step = []rawEntry{raw.clone()}
+		}
 	case e.Action == runs.Gap, e.Since != nil:
 		s.addGap(raw, e)
 	}
@@ -162,6 +169,8 @@ func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
 	starts := daylist.Starts(e)
 	isBefore := e.At.Before(s.since) || e.Action == daylist.Running && e.At.Equal(s.since)
 	wasRunning := e.Action == runs.Die || starts && e.Action != runs.Start
+	ranInGap := e.Action == runs.Found && e.Why == "exited" && len(s.gaps) > 0
+	isUnlisted := e.At.After(s.until) || e.Action == daylist.Running
 	switch {
 	case isBefore && starts:
 		s.running[e.ID], s.unended[e.ID] = raw.clone(), true
@@ -177,7 +186,7 @@ func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
 		delete(s.unended, e.ID)
 	case s.unended[e.ID] && !starts:
 		delete(s.unended, e.ID)
-	case wasRunning && !s.confirmed && !s.live[e.ID] && (e.At.After(s.until) || e.Action == daylist.Running):
+	case (wasRunning || ranInGap) && !s.confirmed && !s.live[e.ID] && isUnlisted:
 		if len(s.possible) < maxPossible {
 			s.possible[e.ID] = raw.clone() // its start was missed
 		}
@@ -189,20 +198,24 @@ func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
 	}
 }
 
-// maxPossible bounds the containers with a missed start. They all ran at once, and the watcher tracks no more.
+// maxPossible bounds the containers with a missed start. They all existed at once, and the watcher tracks no more.
 const maxPossible = 16 << 10
 
 func (s *periodScan) period() Period {
-	return Period{
+	p := Period{
 		Running:  decodeEntries(slices.SortedFunc(maps.Values(s.running), byNumber)),
 		Possible: decodeEntries(slices.SortedFunc(maps.Values(s.possible), byNumber)),
 		Gaps:     decodeEntries(s.gaps),
 	}
+	if s.step != nil {
+		p.Lacks = []string{"the clock jumped, so entries may be missing or have wrong times"}
+	}
+	return p
 }
 
 // evidence returns the entries that another scan needs, besides those within the period, to reach the same result.
 func (s *periodScan) evidence() []rawEntry {
-	all := slices.Concat(s.list, s.earlierGap, s.gaps, s.missedEnds)
+	all := slices.Concat(s.list, s.earlierGap, s.gaps, s.missedEnds, s.step)
 	return slices.AppendSeq(slices.AppendSeq(all, maps.Values(s.running)), maps.Values(s.possible))
 }
 

@@ -2,7 +2,9 @@ package journal
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,6 +79,59 @@ func TestPeriodAfterWrongClock(t *testing.T) {
 	}
 	p, err := j.Period(t.Context(), Filter{Since: day.Add(2 * time.Hour), Until: day.Add(3 * time.Hour)}, true)
 	if err != nil || len(p.Running) != 2 {
+		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+func TestProofOfIrregularDay(t *testing.T) {
+	t.Parallel()
+	day := start.Add(2 * dayLength)
+	noon, later := day.Add(dayLength/2), day.Add(2*dayLength)
+	before, whole := quietDay(day.Add(-dayLength), "web"), quietDay(day, "web")
+	late := []runs.Event{{At: noon, Kind: runs.Container, Action: runs.Start, ID: "job"}}
+	mark := []runs.Event{{At: noon, Kind: runs.Watch, Action: runs.Seen}}
+	gap := []runs.Event{
+		{At: later, Kind: runs.Watch, Action: runs.Gap, Since: &noon},
+		{At: later, Kind: runs.Watch, Action: runs.Found, ID: "job", Why: "exited"},
+	}
+	for name, tt := range map[string]struct {
+		events   []runs.Event
+		complete bool
+		possible int
+	}{
+		"event after the end": {slices.Concat(whole, quietDay(later, "web"), late), false, 0},
+		"early mark":          {slices.Concat(before[:2], mark, before[2:], whole), true, 0},
+		"ran within a gap":    {slices.Concat(whole[:2], gap), false, 1},
+		"not watched":         {before[:2], false, 1},
+	} {
+		j, author, _ := proving(t)
+		if err := j.Append(t.Context(), tt.events); err != nil {
+			t.Fatal(err)
+		}
+		b, err := j.ProveStretch(t.Context(), day, day.Add(dayLength), author)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, err := CheckStretch(b, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := all[0].Period
+		if p.Complete != tt.complete || len(p.Possible) != tt.possible || p.Complete && all[0].Withheld > 0 {
+			t.Errorf("%s: %+v", name, all[0])
+		}
+	}
+}
+
+// A restored host has several journals, and another one may have the period.
+func TestPeriodNamesItsJournal(t *testing.T) {
+	t.Parallel()
+	j := open(t, testConfig(t))
+	if err := j.Append(t.Context(), quietDay(start, "web")); err != nil {
+		t.Fatal(err)
+	}
+	p, err := j.Period(t.Context(), Filter{Since: start.Add(-dayLength)}, false)
+	if err != nil || strings.Count(fmt.Sprint(p.Lacks), fmt.Sprint("journal ", j.Number())) != 2 {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

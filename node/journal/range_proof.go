@@ -76,7 +76,7 @@ func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s range
 		} else if f.proves(r.leaf) {
 			shown[n] = append([]byte{plainEntry}, r.leaf...)
 		} else {
-			if len(shown) > 0 && isMark(r.leaf) {
+			if len(shown) > 0 && (isMark(r.leaf) || actionOf(r.leaf) == daylist.End) {
 				marks = append(marks, rawEntry{n, r}.clone())
 			}
 			return nil

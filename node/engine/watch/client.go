@@ -20,6 +20,8 @@ var errGone = errors.New("the Engine does not have it")
 // engineClient is a minimal Docker API client. It sends only GET requests, so it works through a read-only socket
 // proxy.
 type engineClient struct {
+	connected clockReading // taken before the event stream was requested
+
 	http   *http.Client
 	seed   maphash.Seed
 	podman bool // whether the server is podman, not Docker; detected when its time is read

@@ -70,6 +70,7 @@ func (r *eventStream) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	a.connected = newClockReading(time.Unix(0, now))
 	since, expected := r.last-overlap, r.last
 	var missing *gap
 	switch {

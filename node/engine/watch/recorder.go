@@ -84,6 +84,9 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 			if daylist.Has(&e) {
 				return nil
 			}
+			if isResumePoint(&e) || e.Action == runs.Found || e.Action == runs.Gap {
+				k.days.skipTo(e.At)
+			}
 			k.containers.apply(&e)
 			k.stored.apply(&e)
 			k.trackUnstarted(&e)
@@ -97,9 +100,6 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 			k.warned = false
 			last = cmp.Or(last, watched)
 			k.lastRead, k.lastRecorded = last, last
-			if k.days.today.IsZero() && last != 0 {
-				k.advanceDay(time.Unix(0, max(last, watched)), nil)
-			}
 			return last, true
 		}
 		k.warnOnce("cannot read the journal", err)
@@ -147,7 +147,8 @@ func (k *recorder) record(ctx context.Context, items []item) {
 		switch {
 		case i.client != nil:
 			k.engine, k.resumedAt = i.client, k.lastRead
-			k.days.nextCheck = time.Now().Add(dayDelay) // the Engine replays its events first
+			k.days.connect(i.client.connected)
+			k.checkStepBack(i.client.connected.engine)
 			k.listPodmanImages(ctx)
 			k.listLater(ctx)
 		case i.listed != nil:
@@ -159,11 +160,9 @@ func (k *recorder) record(ctx context.Context, items []item) {
 				k.listLater(ctx)
 			}
 		case i.event.kind == "":
-			k.lastRead = i.event.at
-			k.advanceDay(i.event.time(), nil)
+			k.advanceTo(ctx, i.event)
 		default:
-			k.lastRead = i.event.at
-			k.advanceDay(i.event.time(), nil)
+			k.advanceTo(ctx, i.event)
 			k.translate(ctx, i.event)
 		}
 	}

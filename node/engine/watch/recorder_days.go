@@ -26,6 +26,24 @@ type dayState struct {
 	confirmed bool      // running was compared with the Engine's list, and no event was lost since
 	watched   int64     // the latest midnight that was not within a gap, in Unix nanoseconds
 	nextCheck time.Time // when, by the local clock, to look again whether the day has ended
+
+	started time.Time // when this process first reached the Engine
+	clock   clockReading
+}
+
+// connect prepares for a new event stream.
+func (d *dayState) connect(now clockReading) {
+	d.nextCheck = time.Now().Add(dayDelay) // the Engine replays its events first
+	if d.started.IsZero() {
+		d.started, d.clock = now.engine, now
+	}
+}
+
+// skipTo passes over days that were recorded without lists. A list written now would name later containers.
+func (d *dayState) skipTo(at time.Time) {
+	if day := at.UTC().Truncate(daylist.Day); day.After(d.today) {
+		d.today = day
+	}
 }
 
 // apply updates the state from a journal event.
@@ -35,6 +53,8 @@ func (d *dayState) apply(e *runs.Event) {
 		d.today, d.confirmed = e.At, e.Why != daylist.Unconfirmed
 	case e.Action == daylist.End && e.Since == nil:
 		d.watched = e.At.UnixNano() + 1
+	case e.Action == daylist.ClockStep:
+		d.today, d.watched = e.At.Truncate(daylist.Day), 0
 	case e.Action == runs.Gap:
 		d.confirmed = false
 	case daylist.Starts(e) && len(d.running) < maxContainers:
@@ -50,9 +70,9 @@ func (d *dayState) apply(e *runs.Event) {
 }
 
 // list returns the entries with which the day begins.
-func (d *dayState) list() []runs.Event {
+func (d *dayState) list(confirmed bool) []runs.Event {
 	out := []runs.Event{{At: d.today, Kind: runs.Watch, Action: daylist.Begin, ID: strconv.Itoa(len(d.running))}}
-	if !d.confirmed {
+	if !confirmed {
 		out[0].Why = daylist.Unconfirmed
 	}
 	for _, id := range slices.Sorted(maps.Keys(d.running)) {
@@ -66,6 +86,7 @@ func (d *dayState) list() []runs.Event {
 // advanceDay ends each day before that of at, and begins the next. All earlier events must have been emitted. lost is
 // the gap that lasts until at, or nil.
 func (k *recorder) advanceDay(at time.Time, lost *runs.Event) {
+	k.checkStepForward(at)
 	d, last := &k.days, at.UTC().Truncate(daylist.Day)
 	if d.today.IsZero() {
 		d.today = last
@@ -80,7 +101,9 @@ func (k *recorder) advanceDay(at time.Time, lost *runs.Event) {
 		if last.Sub(d.today) > maxBackfill {
 			d.today = last
 		}
-		k.out = append(append(k.out, end), d.list()...)
+		// If the node was off all day and the Engine has no event of it, a wrong clock may have skipped the day.
+		isWitnessed := d.today.Equal(last) || d.today.Add(daylist.Day).After(d.started)
+		k.out = append(append(k.out, end), d.list(d.confirmed && isWitnessed)...)
 	}
 }
 
@@ -100,9 +123,7 @@ func (k *recorder) advanceIdleDay(ctx context.Context) {
 	if !d.confirmed { // the Engine did not answer the last request for its list
 		k.listLater(ctx)
 	}
-	if now.Before(d.today) { // the clock was set back
-		d.today, d.watched = time.Time{}, 0
-	}
+	k.checkStepBack(now)
 	k.advanceDay(now.Add(-dayDelay), nil)
 }
 

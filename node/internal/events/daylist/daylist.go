@@ -20,6 +20,8 @@ const (
 	Running = "running"
 	// End is dated at the day's last nanosecond. If the day ends within a gap, it has that gap's Since and Why.
 	End = "day-end"
+	// ClockStep says that the clock jumped from Since to At. No day ends or begins by such a jump.
+	ClockStep = "clock-step"
 )
 
 // Unconfirmed is the Why of a Begin entry whose list may be outdated, as it is after a gap.
@@ -27,7 +29,7 @@ const Unconfirmed = "unconfirmed"
 
 // Has reports whether e is one of these entries.
 func Has(e *runs.Event) bool {
-	return e.Kind == runs.Watch && (e.Action == Begin || e.Action == Running || e.Action == End)
+	return e.Kind == runs.Watch && (e.Action == Begin || e.Action == Running || e.Action == End || e.Action == ClockStep)
 }
 
 // Starts reports whether e says that its container is running or paused from now on.

@@ -174,7 +174,7 @@ var groups = []struct {
 		{"node/transport", 1, "imports and exports images: layouts, archives, registries", `
 			node/image node/upstream ~login`},
 		{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", `
-			node/image node/transport reputation/runs ~daylist`},
+			node/image node/transport reputation/runs ~clock ~daylist`},
 		{"node/archive", 4, "signed archives of images: save and sign, check and load", `
 			ledger node/engine node/gpg node/people node/transport ~authorlog ~trustpolicy`},
 		{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", `

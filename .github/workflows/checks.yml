@@ -33,8 +33,6 @@ jobs:
           go-version: ${{ matrix.go }}
           check-latest: true
       - run: ${{ matrix.command }}
-        # This build needs go-utp, which some module proxies do not serve. No released file depends on it.
-        continue-on-error: ${{ github.ref_type == 'tag' && contains(matrix.command, 'GOWORK=off') }}
 
   lint:
     runs-on: ubuntu-24.04

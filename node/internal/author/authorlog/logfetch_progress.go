@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// A long log takes longer than any fixed timeout allows. So whoever waits for one has an idle timeout, which every
+// A long log takes longer than any fixed timeout allows. So callers use an idle timeout, which every
 // download of that log restarts while verified entries arrive at a useful rate, and while they are indexed.
 
 const (

@@ -67,7 +67,7 @@ func (x *Excerpts) Run(ctx context.Context) {
 	}
 }
 
-// next returns the author who is due and has waited longest, or "".
+// next returns the author with the oldest due refresh, or "".
 func (r *refresher) next() (next ledger.AuthorID) {
 	refused := map[ledger.AuthorID]time.Time{}
 	for author := range r.excerpts.stored {

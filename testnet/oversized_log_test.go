@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -44,6 +45,13 @@ func TestSearchFindsReleasesBeyondTheQuota(t *testing.T) {
 		laptop.Start().Connect(index)
 		await(laptop, local, old, true)
 		await(laptop, remote, newest, false)
+		laptop.PublishLayout("tool:1", smallImage(t, 6605))
+		for query, want := range map[string]string{"tool": "", "app": "available", "secret": "optional"} {
+			page, err := clientOf(laptop).SearchPage(t.Context(), api.SearchRequest{Query: query})
+			if got := cmp.Or(page.Remote, &api.RemoteSearch{}).State; err != nil || got != want {
+				t.Errorf("%q: index nodes are %q, %v; want %q", query, got, err, want)
+			}
+		}
 		local.Remote, local.Author = true, newest.Author
 		await(laptop, local, newest, false)
 		c, repo := clientOf(laptop), newest.Author+"/app"

@@ -95,7 +95,7 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 		if req.Cached {
 			noteCacheLeftOut(ctx, g.ui, c)
 		}
-		page, err := printSearch(ctx, g.ui, c, req)
+		page, err := printSearch(ctx, g.ui, c, req, o.remote)
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
 		}

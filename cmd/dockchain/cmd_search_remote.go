@@ -17,13 +17,19 @@ type searchClient interface {
 }
 
 // printSearch runs a search, prints its results and returns the final page. On a terminal it says who will see the
-// query before it asks index nodes, and prints the first page's local results without waiting for them.
-func printSearch(ctx context.Context, u *ui, c searchClient, req api.SearchRequest) (api.SearchPage, error) {
+// query before it asks index nodes, and prints the first page's local results without waiting for them. If insists is
+// true, it asks them even if the node lacks only long logs.
+func printSearch(
+	ctx context.Context, u *ui, c searchClient, req api.SearchRequest, insists bool,
+) (api.SearchPage, error) {
 	first := req
 	first.Remote = req.Remote && !u.isTableOnTerminal()
 	page, err := c.SearchPage(ctx, first)
 	if req.Remote && !first.Remote && errors.Is(err, api.ErrOverQuota) { // index nodes may know this author
 		page.Remote, err = &api.RemoteSearch{State: api.RemoteAvailable}, nil
+	}
+	if err == nil && insists && !first.Remote && (page.Remote == nil || page.Remote.State == api.RemoteOptional) {
+		page, err = c.SearchPage(ctx, req)
 	}
 	if err != nil {
 		return page, err
@@ -104,6 +110,8 @@ func incompleteReason(state string) (reason, next string) {
 	switch state {
 	case api.RemoteAvailable:
 		return "this node keeps only part of the network", "add --remote to send the query to index nodes"
+	case api.RemoteOptional:
+		return "this node lacks the newer parts of very long logs", "add --remote to send the query to index nodes"
 	case api.RemoteOff:
 		return "remote search is off", "to turn it on: dockchain run --remote-search"
 	case api.RemoteOffline:

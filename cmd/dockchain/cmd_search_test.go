@@ -34,6 +34,9 @@ type fakeSearchClient struct {
 	status api.Status
 }
 
+// onRequest is the state of a node that lacks only oversized logs, and has found the words elsewhere.
+const onRequest = "on request"
+
 func (c fakeSearchClient) BriefStatus(context.Context) (api.Status, error) { return c.status, nil }
 
 func (c fakeSearchClient) CacheDetails(_ context.Context, names []string) ([]api.CacheDetails, error) {
@@ -42,6 +45,9 @@ func (c fakeSearchClient) CacheDetails(_ context.Context, names []string) ([]api
 
 func (c fakeSearchClient) SearchPage(_ context.Context, req api.SearchRequest) (api.SearchPage, error) {
 	page := api.SearchPage{Results: []api.Found{{Ref: "me/apple:2", Signer: signerMe, OtherTags: 1}}}
+	if c.state == onRequest {
+		c.state = map[bool]string{true: api.RemoteAvailable}[req.Remote]
+	}
 	if c.state != "" {
 		page.Remote = &api.RemoteSearch{State: c.state}
 	}
@@ -68,9 +74,12 @@ func TestPrintSearch(t *testing.T) {
 		status api.Status
 		offset int
 		script bool
+		flag   bool
 		want   string
 	}{
 		"all logs":   {want: local},
+		"settled":    {state: onRequest, want: local},
+		"--remote":   {state: onRequest, flag: true, want: "SENT\n" + remote + local},
 		"turned off": {state: api.RemoteOff, want: local},
 		"first page": {state: api.RemoteAvailable, want: local + asking + remote},
 		"later page": {state: api.RemoteAvailable, offset: 1, want: asking + local},
@@ -87,7 +96,7 @@ func TestPrintSearch(t *testing.T) {
 			u.format = formatName
 		}
 		c := fakeSearchClient{&screen, tt.state, tt.status}
-		if _, err := printSearch(t.Context(), u, c, api.SearchRequest{Remote: true, Offset: tt.offset}); err != nil {
+		if _, err := printSearch(t.Context(), u, c, api.SearchRequest{Remote: true, Offset: tt.offset}, tt.flag); err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(tt.want, screen.String()); diff != "" {
@@ -100,6 +109,7 @@ func TestIncompleteSearchFailsOnlyWithRemoteFlag(t *testing.T) {
 	t.Parallel()
 	for state, want := range map[string]string{
 		api.RemoteAvailable:  "add --remote",
+		api.RemoteOptional:   "add --remote",
 		api.RemoteUnanswered: "no index node answered",
 		api.RemoteOff:        "--remote-search",
 		api.RemoteOffline:    "no node is running",

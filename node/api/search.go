@@ -22,6 +22,7 @@ type (
 // Values of RemoteSearch.State.
 const (
 	RemoteAvailable  = imagesearch.RemoteAvailable
+	RemoteOptional   = imagesearch.RemoteOptional
 	RemoteAnswered   = imagesearch.RemoteAnswered
 	RemoteUnanswered = imagesearch.RemoteUnanswered
 	RemoteOff        = imagesearch.RemoteOff

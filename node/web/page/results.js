@@ -33,6 +33,7 @@ export let skipPause = async () => {};
 export async function listResults(request, view, signal) {
   /** @type {Map<string, HTMLElement>} */
   const listed = new Map();
+  let needsIndexNodes = false;
 
   /**
    * Adds a page of results. Rows that are already listed stay, so that they keep the focus.
@@ -42,7 +43,8 @@ export async function listResults(request, view, signal) {
    */
   async function addPage(remote, offset, previous) {
     /** @type {SearchPage} */
-    const page = await get("search" + query({...request, remote, site: remote, offset}), signal);
+    const page = await get("search" + query({...request, remote: remote && needsIndexNodes, site: remote, offset}), signal);
+    needsIndexNodes = needsIndexNodes || page.remote?.state === "available";
     if (!listed.size) view.rows.replaceChildren();
     for (const image of page.results) {
       const item = listed.get(image.ref) ?? view.row(image);
@@ -95,7 +97,11 @@ function coverageText({state, asked, answered}) {
   const notice = `Searches also go to index nodes: ${who} see your words.`;
   if (answered) return `${notice} ${answered.length} of ${asked} answered: ${answered.map(short).join(", ")}.`;
   if (state === "available") return "This node keeps only part of the network. " + notice;
-  const reason = {off: "remote search is off.", withheld: "private names are not sent to index nodes."}[state];
+  const reason = {
+    off: "remote search is off.",
+    withheld: "private names are not sent to index nodes.",
+    optional: "this node lacks the newer parts of very long logs. To ask index nodes, run dockchain search --remote.",
+  }[state];
   return `The search is incomplete: ${reason ?? "no index node answered. " + notice}`;
 }
 

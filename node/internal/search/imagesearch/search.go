@@ -95,15 +95,20 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 		}
 	}
 	state := x.remoteState(ctx, q, req.Query)
+	var page SearchPage
 	if req.Remote && state == RemoteAvailable {
-		return x.searchEverywhere(ctx, q, cached)
+		page, err = x.searchEverywhere(ctx, q, cached)
+	} else {
+		page, err = x.searchHere(ctx, q, cached)
+		if err == nil && page.Total == 0 {
+			err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
+		}
+		if state != "" {
+			page.Remote = &RemoteSearch{State: state}
+		}
 	}
-	page, err := x.searchHere(ctx, q, cached)
-	if err == nil && page.Total == 0 {
-		err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
-	}
-	if state != "" {
-		page.Remote = &RemoteSearch{State: state}
+	if page.Remote != nil && q.Author == "" && !x.deps.Quotas.Partial() {
+		page.Remote = page.remoteForOversizedLogs()
 	}
 	return page, err
 }

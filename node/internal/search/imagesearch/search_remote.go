@@ -21,11 +21,27 @@ type SearchPage struct {
 	Remote *RemoteSearch `json:"remote,omitempty"`
 }
 
+// remoteForOversizedLogs returns p.Remote for a node that lacks only parts of oversized logs. One busy author must not
+// make every search leave the machine, or count as incomplete.
+func (p SearchPage) remoteForOversizedLogs() *RemoteSearch {
+	isBehind := func(f authorlog.Found) bool { return f.Behind != "" }
+	switch {
+	case p.Remote.State == RemoteAnswered, slices.ContainsFunc(p.Results, isBehind):
+		return p.Remote
+	case p.Total > 0 && (len(p.Results) == 0 || len(p.Results[0].Missing) == 0):
+		return nil
+	case p.Remote.State == RemoteAvailable:
+		return &RemoteSearch{State: RemoteOptional}
+	}
+	return p.Remote
+}
+
 // RemoteSearch says whether index nodes searched the logs that this node has left out.
 type RemoteSearch struct {
-	// State is "available" (repeat the search with remote=true), "answered", "unanswered" (no index node answered in
-	// time), "off" (by the setting remote_search), "offline", or "withheld" (the query names an alias, a private cached
-	// image, or something in a private network). The results are incomplete unless it is "answered".
+	// State is "available" (repeat the search with remote=true), "optional" (the same, but only long logs are missing),
+	// "answered", "unanswered" (no index node answered in time), "off" (by the setting remote_search), "offline", or
+	// "withheld" (the query names an alias, a private cached image, or something in a private network). The results are
+	// incomplete unless it is "answered".
 	State    string   `json:"state"`
 	Asked    int      `json:"asked,omitempty"`    // number of index nodes that were sent the query
 	Answered []string `json:"answered,omitempty"` // peer ids of those that gave a valid answer in time
@@ -35,6 +51,7 @@ type RemoteSearch struct {
 // Values of RemoteSearch.State.
 const (
 	RemoteAvailable  = "available"
+	RemoteOptional   = "optional"
 	RemoteAnswered   = "answered"
 	RemoteUnanswered = "unanswered"
 	RemoteOff        = "off"

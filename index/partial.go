@@ -3,8 +3,8 @@ package index
 import (
 	"context"
 	"maps"
-	"math"
 	"slices"
+	"strings"
 
 	"github.com/RoaringBitmap/roaring/v2"
 )
@@ -12,13 +12,13 @@ import (
 const (
 	// Hit.Score of a partial match lies in this range.
 	minPartialScore, maxPartialScore = 0.1, 0.3
-	// maxCountedTags is the number of matches up to which a word's rarity is counted in repositories. Beyond it, tags
+	// maxCountedTags is the size of the index up to which a word's rarity is counted in repositories. Beyond it, tags
 	// count, which needs no scan.
 	maxCountedTags = 20_000
-	// Weights are in half bits. nameBonus outweighs a word that a quarter of the matches have, but no rarer one.
-	nameBonus = 5
-	// minMatches is the fewest matches that rarity assumes, so that a word is not common just because there are few.
-	minMatches = 24
+	// A word is common if more than a quarter of all repositories mention it, and at least minCommon.
+	minCommon = 6
+	// No number of common words outweighs a whole name, and no name outweighs a further rare word.
+	commonWeight, nameBonus, rareWeight = 1, 1 << 8, 1 << 16
 )
 
 // addPartialMatches fills the page with the images that have only some words of the query, the heaviest first.
@@ -57,17 +57,25 @@ func partialTiers(words []string, lo, hi float64) []tier {
 	}
 }
 
-// groupByWeight groups matches by the sum of the weights of the words that they have. A weight is the word's inverse
-// document frequency, rounded so that trust decides between similar matches. A whole name gets nameBonus.
+// isFiller reports whether a word fits any image, however few descriptions have it.
+func isFiller(word string) bool {
+	return slices.Contains([]string{"base", "container", "docker", "image", "official"}, strings.TrimSuffix(word, "s"))
+}
+
+// groupByWeight groups matches by the sum of the weights of the words that they have.
 func (r *reader) groupByWeight(ctx context.Context, words []string, matches docSet) (weightGroups, error) {
+	all, err := r.match(ctx, exact(fieldKind, kindSearchable), nil)
+	if err != nil {
+		return nil, err
+	}
 	count := func(set docSet) (int, error) {
-		if matches.len() > maxCountedTags {
+		if all.len() > maxCountedTags {
 			return set.len(), nil
 		}
 		repos, err := r.countTags(ctx, set)
 		return len(repos), err
 	}
-	total, err := count(matches)
+	total, err := count(all)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +94,11 @@ func (r *reader) groupByWeight(ctx context.Context, words []string, matches docS
 		if err != nil {
 			return nil, err
 		}
-		weight := 2 * int(math.Round(math.Log2(1+float64(max(total, minMatches))/float64(mentions+1))))
-		groups = groups.raise(having, weight).raise(named, nameBonus)
+		if isFiller(w) || mentions >= minCommon && 4*mentions > total {
+			groups = groups.raise(having, commonWeight)
+		} else {
+			groups = groups.raise(having, rareWeight).raise(named, nameBonus)
+		}
 	}
 	return groups, nil
 }

@@ -27,10 +27,17 @@ func TestPartialMatches(t *testing.T) {
 	add("a", "adminer", "1", "An image to manage MySQL")
 	add("a", "mysql-exporter", "1", "Metrics")
 	add("a", "proxysql", "1", "Pools connections to MySQL")
+	add("a", "docker", "1", "Docker in Docker")
+	add("a", "haproxy", "1", "A proxy and load balancer")
+	add("a", "envoy", "1", "A service proxy with load shedding and a balancer")
+	add("a", "gobetween", "1", "A load balancer")
 	x := openAt(t, "")
 	apply(t, x, entries...)
 	for text, want := range map[string]string{
 		"official mysql image":       "mysql",
+		"mysql docker image":         "mysql",
+		"docker reverse proxy":       "nginx",
+		"load shedding rust":         "envoy",
 		"fast web server":            "nginx",
 		"mysql metrics tool":         "mysql-exporter",
 		"rust base image":            "rust",

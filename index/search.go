@@ -32,8 +32,8 @@ type Hit struct {
 //  4. The name starts with the query or is one typo away.
 //  5. Every word matches a word of the name exactly, as its start or end, or with one typo (from four letters); then
 //     the title, exact matches anywhere, and the parts of words in mixed case, such as OpenJDK, count too.
-//  6. Some words match. A word weighs more the fewer of the matches have it, and more if it is the whole name. Among
-//     equal sums, a word in the name comes first.
+//  6. Some words match. The number of rare words counts first, then whether one is the whole name, then the number
+//     of common words, such as "image". Among equals, a word in the name comes first.
 //
 // Words match by their English stems, and punctuation and stop words do not matter. Before these tiers come the images
 // of [Query.NamedAuthor]. A registry's host at the start of the text counts only for shared and preferred images that

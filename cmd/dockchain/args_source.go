@@ -54,18 +54,11 @@ func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	packed := withoutExtension(path) != path
 	switch st, err := os.Stat(path); {
 	case err == nil && st.IsDir():
-		return "oci", path, ref, plain || isImageDir(path)
+		return "oci", path, ref, plain || pathExists(filepath.Join(path, "oci-layout"))
 	case err == nil || packed:
 		return "docker-archive", path, ref, plain || packed || hasDownloadExtension(path)
 	}
 	return "oci", path, ref, plain
-}
-
-// isImageDir reports whether dir is an OCI layout, or has the directory format of skopeo and podman. A project's folder
-// may have files of the same names, so the content counts.
-func isImageDir(dir string) bool {
-	version, _ := os.ReadFile(filepath.Join(dir, "version")) // a layout has none
-	return pathExists(filepath.Join(dir, "oci-layout")) || strings.HasPrefix(string(version), "Directory Transport Version")
 }
 
 // hasDownloadExtension reports whether path is named like a download that users mistake for an image archive.

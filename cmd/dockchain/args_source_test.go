@@ -4,7 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestRefFromSource(t *testing.T) {
@@ -104,17 +106,12 @@ func TestFileHint(t *testing.T) {
 	}
 }
 
-func TestBareFolders(t *testing.T) {
+func TestFolderOfSkopeoHidesNoImage(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for version, want := range map[string]bool{"Directory Transport Version: 1.1\n": true, "1.1\n": false} {
-		if err := os.MkdirAll("app", 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile("app/version", []byte(version), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, _, _, got := splitPath("app"); got != want {
-			t.Errorf("a folder with the version %q is an image: %v", version, got)
-		}
+	if err := os.CopyFS("app", fstest.MapFS{"version": {Data: []byte("Directory Transport Version: 1.1\n")}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, _, isPath := splitPath("app"); isPath || !strings.Contains(withFileHint("app"), "./app") {
+		t.Error("the folder hides Docker's image of that name, or gets no hint")
 	}
 }

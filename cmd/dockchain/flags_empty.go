@@ -43,6 +43,17 @@ func (g *global) isEnvEmpty(name string) bool {
 	return isSet && isEmptyValue(value)
 }
 
+// emptyInvitation names the variable or setting that gives an empty invitation, or returns "".
+func (g *global) emptyInvitation() string {
+	switch {
+	case g.isEnvEmpty(invitationEnv):
+		return invitationEnv
+	case g.file.Invitation != nil && isEmptyValue(*g.file.Invitation):
+		return "the setting invitation"
+	}
+	return ""
+}
+
 // readEmptyFlags rejects the flags that need a value, and sets g.emptyAudienceFlag. It must run before defaults
 // replace empty values.
 func (g *global) readEmptyFlags(cmd *cobra.Command) error {
@@ -65,8 +76,8 @@ func (g *global) checkEmptyValues(a audience) error {
 		return nil
 	}
 	cause := g.emptyAudienceFlag // no setting overrides it, because a real value would outrank the setting
-	if c.offersImages && g.isEnvEmpty(invitationEnv) && !g.isNamedBySetting(a.network) {
-		cause = cmp.Or(cause, invitationEnv)
+	if c.offersImages && !g.isNamedBySetting(a.network) {
+		cause = cmp.Or(cause, g.emptyInvitation())
 	}
 	if cause != "" {
 		return &nameError{
@@ -96,8 +107,8 @@ func (g *global) emptySetting(cfg node.Config) string {
 	switch {
 	case cfg.Network != "" || g.ciKey != "":
 		return ""
-	case cfg.Invitation == "" && g.isEnvEmpty(invitationEnv):
-		return invitationEnv
+	case cfg.Invitation == "":
+		return cmp.Or(g.emptyInvitation(), g.emptyAudienceFlag)
 	}
 	return g.emptyAudienceFlag
 }

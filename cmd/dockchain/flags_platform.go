@@ -1,11 +1,15 @@
 package main
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/dockchains/dockchain/node/image"
+)
 
 // platformFlag is a --platform that takes one platform, and notices if it gets several.
 type platformFlag struct {
 	value string   // the last one
-	all   []string // without empty and repeated ones
+	all   []string // normalized, without empty and repeated ones
 }
 
 func (*platformFlag) Type() string     { return "string" }
@@ -13,6 +17,9 @@ func (v *platformFlag) String() string { return v.value }
 
 func (v *platformFlag) Set(s string) error {
 	v.value = s
+	if p, err := image.ParsePlatform(s); err == nil {
+		s = image.FormatPlatform(p)
+	}
 	if s != "" && !slices.Contains(v.all, s) {
 		v.all = append(v.all, s)
 	}

@@ -95,8 +95,8 @@ func (r *Registry) newerRelease(x *requestState, ref reference) (_ manifestInfo,
 
 func isCosign(req *http.Request) bool { return strings.HasPrefix(req.UserAgent(), "cosign/") }
 
-// isCopyProbe reports whether cosign copy asks if a referrers tag is free, to push the image itself there. It is free
-// in other registries with the referrers API.
+// isCopyProbe reports whether cosign copy asks if a referrers tag is free, to push the image itself there. In other
+// registries with the referrers API, it is free or holds that image.
 func isCopyProbe(x *requestState, tag string) bool {
 	return x.req.Method == http.MethodHead && isCosign(x.req) && image.IsBesideTag(tag) && !strings.Contains(tag, ".")
 }

@@ -29,7 +29,11 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attache
 		if _, err := load(tx, repoKey(name), &repo); err != nil {
 			return err
 		}
-		a.PublishOnPush = repo.PublishOnPush
+		isPushed, err := load(tx, manifestKey(name, subject), &manifestRecord{})
+		if err != nil {
+			return err
+		}
+		a.IsDetached = repo.PublishOnPush && !isPushed
 		for range tx.Each(tombstoneKey(name, tombstoneManifest, ""), "") {
 			a.Deleted = true
 			break

@@ -93,8 +93,15 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 			}
 			return m, func() (io.ReadCloser, error) { return r.openPushed(x, m.digest) }, err
 		}
-		if gone || repo.owner == ownLocal || isCopyProbe(x, ref.tag) {
+		if gone || repo.owner == ownLocal {
 			return manifestInfo{}, nil, r.unknownManifest(repo, ref)
+		}
+		if isCopyProbe(x, ref.tag) { // cosign skips the upload of an image that it finds there
+			subject := reference{digest: digest.Digest(strings.Replace(ref.tag, "-", ":", 1))}
+			if isHere, _ := r.isReleasedHere(x, repo.name+"@"+subject.digest.String(), subject); !isHere {
+				return manifestInfo{}, nil, r.unknownManifest(repo, ref)
+			}
+			ref = subject
 		}
 	}
 	m, err := r.pull(x, ref)
@@ -153,18 +160,24 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
 }
 
-// mayBeReleased reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.
-// ref is target's tag or digest; a digest may also name a part of a published image. It is meant for this node's own
-// images, about which peers need not be queried, except by a job that lacks their indexes.
+// mayBeReleased is isReleasedHere for this node's own images, about which peers need not be queried, except by a job
+// that lacks their indexes.
 func (r *Registry) mayBeReleased(x *requestState, target string, ref reference) (bool, error) {
+	here, err := r.isReleasedHere(x, target, ref)
+	if here || err != nil || ref.tag != "" || !r.AwaitPublish {
+		return here, err
+	}
+	return r.seeksPlatform(x)
+}
+
+// isReleasedHere reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.
+// ref is target's tag or digest; a digest may also name a part of a published image.
+func (r *Registry) isReleasedHere(x *requestState, target string, ref reference) (bool, error) {
 	here, err := r.Exchange.Released(x.req.Context(), target)
 	if here || err != nil || ref.tag != "" {
 		return here, err
 	}
 	c, err := r.openPulled(x, ref.digest) // the digest may be a child of a released index
-	if err != nil && r.AwaitPublish {
-		return r.seeksPlatform(x)
-	}
 	if err != nil {
 		return false, nil //nolint:nilerr // not part of any local release
 	}

@@ -130,6 +130,24 @@ func TestCosignReachesTheKeeper(t *testing.T) {
 	})
 }
 
+func TestAttestationWaitsForUnpublishedPush(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		app, kept := x.publishing(x.w.Job(x.laptop.CIKey()), "app"), x.cosignAt(x.server, x.laptop.Author()+"/app")
+		candidate := fixture.RandomImage(t)
+		d, err := candidate.Digest()
+		x.must(nil, err)
+		x.must(nil, remote.Write(app.repo.Digest(d.String()), candidate, app.options...))
+		tag := x.referrersTag(candidate) + ".att"
+		app.write(tag, "scan")
+		if _, err := remote.Head(kept.repo.Tag(tag), kept.options...); err == nil {
+			t.Error("the scan of an unpublished image is public")
+		}
+		x.must(nil, app.push("1", candidate))
+		kept.read(tag, "scan")
+	})
+}
+
 func TestCosignReplacesWhatItHasRead(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
@@ -166,7 +184,10 @@ func TestCosignCopy(t *testing.T) {
 		app, prod := x.publishing(job, "app"), x.publishing(job, "prod")
 		source, err := remote.Get(app.repo.Tag("rc"), app.options...)
 		x.must(nil, err)
-		_, err = remote.Head(app.repo.Tag(tag), app.options...)
+		if found, err := remote.Head(app.repo.Tag(tag), app.options...); err != nil || found.Digest != source.Digest {
+			t.Errorf("cosign would upload a released image again: %v", err)
+		}
+		_, err = remote.Head(prod.repo.Tag(tag), prod.options...)
 		x.wantError(err, "404")
 		for _, content := range []remote.Taggable{source, fixture.RandomImage(t)} {
 			x.must(nil, app.push(tag, content))

@@ -167,7 +167,7 @@ func (ts *Resolver) registryFacts(who access.Requester, ref upstream.Ref, r resu
 		registry:       r.outcome,
 		rejectingFor:   ts.memory.rejectingFor(ref),
 		mayBeLoggedOut: mayBeLoggedOut(r.err),
-		dependsOnNode:  r.outcome == unusable && ts.dependsOnNode(who, ref),
+		dependsOnNode:  r.outcome == unusable && !hasUnknownIssuer(r.err) && ts.dependsOnNode(who, ref),
 		mayLogIn: r.outcome.isOutage() && !who.Login.IsFor(ref.Repository()) &&
 			strings.HasPrefix(ts.deps.Source.Challenge(who, r.err), "Bearer "),
 	}

@@ -2,6 +2,8 @@ package tags
 
 import (
 	"context"
+	"crypto/x509"
+	"errors"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
@@ -46,6 +48,13 @@ func (ts *Resolver) dependsOnNode(who access.Requester, ref upstream.Ref) bool {
 	// A node in a pod does not see its machine's containerd on loopback.
 	isHere := who.Fallback == access.LocalFallback || (ts.deps.Machine != "" && !who.IsOutsider())
 	return who.Fallback == access.NoFallback || (isHere && ts.deps.Routes != nil && ts.deps.Routes.ClientsVerify(ref))
+}
+
+// hasUnknownIssuer reports whether a certificate has the right name, unlike a captive portal's, but an unknown issuer.
+// A client may have been given that CA in ways that the node cannot see, and would then get a newer image.
+func hasUnknownIssuer(err error) bool {
+	_, is := errors.AsType[x509.UnknownAuthorityError](err)
+	return is
 }
 
 // isUnverified reports whether somebody between this node and the registry could have chosen the answer for tag ref.

@@ -3,6 +3,7 @@ package tags
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"net/http"
 	"testing"
 	"time"
@@ -124,4 +125,17 @@ func TestOldAnswerBehindCaptivePortal(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestNoOldAnswerAfterChangeOfCA(t *testing.T) {
+	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
+		nodes[0].pull(t, app, "one")
+		r.set(func(r *registry) {
+			r.fails = always(&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}})
+		})
+		who := access.Requester{Role: access.Local, Fallback: access.NoFallback}
+		if _, err := nodes[0].Resolve(t.Context(), who, app); err == nil {
+			t.Error("a client that knows the new CA gets the old image")
+		}
+	})
 }

@@ -12,16 +12,26 @@ import (
 // so its answer does not show that an image is public. The hosts of a name that is only an alias are no mirrors.
 func (c *Client) markedRouteOf(ctx context.Context, ref Ref) (route, error) {
 	r, err := c.routeOf(ref)
-	if len(r.mirrors) == 0 || c.cfg.MachineDir != "" {
+	if !c.hasPassedOnHosts(r) {
 		return r, err
 	}
-	if c.isRealRegistry(ctx, ref) {
+	// A firewall can hide the name of a server that the client's file declares.
+	isDeclared := r.server.settings().IsDeclared && !c.locate(ctx, ref.Host).isLoopback
+	if isDeclared || c.isRealRegistry(ctx, ref) {
 		for i, p := range r.mirrors {
-			isServer := strings.TrimSuffix(p.host, ":443") == strings.TrimSuffix(r.server.host, ":443")
-			r.mirrors[i].isPassedOnMirror = !isServer
+			r.mirrors[i].isPassedOnMirror = !r.isServer(p)
 		}
 	}
 	return r, nil
+}
+
+// hasPassedOnHosts reports whether "dockchain setup" has put other hosts before r's server, as mirrors or as aliases.
+func (c *Client) hasPassedOnHosts(r route) bool {
+	return c.cfg.MachineDir == "" && slices.ContainsFunc(r.mirrors, func(p endpoint) bool { return !r.isServer(p) })
+}
+
+func (r route) isServer(p endpoint) bool {
+	return strings.TrimSuffix(p.host, ":443") == strings.TrimSuffix(r.server.host, ":443")
 }
 
 // isRealRegistry reports whether ref's registry exists apart from its [host] tables. A well-known one does even while

@@ -46,7 +46,7 @@ func (c *Client) Route(ctx context.Context, ref Ref) machine.Route {
 	r, err := c.markedRouteOf(ctx, ref)
 	others := r.withoutPassedOnMirrors()
 	route := machine.Route{
-		HasMirrors:     r.hasPassedOnMirrors(),
+		HasMirrors:     c.hasPassedOnHosts(r),
 		VerifiesServer: err == nil && !slices.ContainsFunc(others.reachable(ref), c.resolvesUnverified),
 	}
 	r, err = c.clientRouteOf(ref)

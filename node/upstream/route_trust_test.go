@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/hoststoml"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
@@ -150,6 +151,22 @@ func TestListedMirrorSaysNothingAboutItsRegistry(t *testing.T) {
 		drill := afterSetup(t, Config{Instead: map[string]string{host: "127.0.0.1:1"}}, host, hosts)
 		if drill.Alias(ref) != c.Alias(ref) {
 			t.Errorf("a drill changes the alias of %s", host)
+		}
+	}
+}
+
+func TestMirrorOfUnresolvedRegistry(t *testing.T) {
+	t.Parallel()
+	const host, mirror = "hidden.example", "[host.'https://m.example']\n"
+	for own, want := range map[string]bool{mirror: false, "server = 'https://" + host + "'\n" + mirror: true} {
+		etc := machinetest.Write(t, t.TempDir(), map[string]string{"certs.d/" + host + "/hosts.toml": own})
+		c := afterSetup(t, Config{}, host, hoststoml.FolderPrefix+filepath.Join(etc, "certs.d", host)+"\n"+mirror)
+		ref := Ref{Host: host, Repo: "app"}
+		if r, err := c.markedRouteOf(t.Context(), ref); err != nil || r.hasPassedOnMirrors() != want {
+			t.Errorf("%q: it is a mirror: %v, %v", own, !want, err)
+		}
+		if !c.Route(t.Context(), ref).HasMirrors {
+			t.Errorf("%q: an upgrade without DNS would believe the old origins", own)
 		}
 	}
 }

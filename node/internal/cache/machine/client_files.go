@@ -28,14 +28,24 @@ func clientFolders(config, registry string) (dirs []string) {
 	return dirs
 }
 
-// ownHosts returns the user's settings in a client's folder. ok is false if they are unreadable or invalid.
+// ownHosts returns the user's settings in a client's folder. ok is false if they are unreadable or invalid, or if the
+// client's whole directory is missing, as in a container.
 func ownHosts(dir string) (_ []Host, ok bool) {
+	if _, err := os.Stat(filepath.Join(dir, "../..")); err != nil {
+		return nil, false
+	}
 	text, err := os.ReadFile(filepath.Join(dir, "hosts.toml"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, false
 	}
 	if own := hoststoml.OwnLines(string(text)); own != "" {
 		hosts, err := parseHosts([]byte(own), dir)
+		if all, allErr := parseHosts(text, dir); err == nil && allErr == nil {
+			server := &hosts[len(hosts)-1].TLS // setup's block names the folder's certificates
+			if server.CAs == nil {
+				server.CAs = all[len(all)-1].TLS.CAs
+			}
+		}
 		return hosts, err == nil
 	}
 	entries, err := os.ReadDir(dir)

@@ -24,6 +24,8 @@ import (
 type Host struct {
 	// URL is the root of the API, such as https://mirror.example/v2. It is nil for the registry itself.
 	URL *url.URL
+	// IsDeclared means that the client's own file has the host's address. It is set only for passed-on settings.
+	IsDeclared bool
 	// TryTLS means that HTTPS is tried first, although URL has the scheme http.
 	TryTLS bool
 	// Pull means that the host serves content by digest, and Resolve that it is trusted to resolve tags.

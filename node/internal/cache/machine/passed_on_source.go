@@ -62,7 +62,9 @@ func (s source) limit(copied []Host) (hosts []Host) {
 		if used := sameEndpoints(inUse, h, s.registry); used != nil {
 			h = h.noLaxerThan(used)
 		}
-		h.TLS.CAs = s.currentCAs(h.TLS.CAs, sameEndpoints(own, h, s.registry))
+		written := sameEndpoints(own, h, s.registry)
+		h.TLS.CAs = s.currentCAs(h.TLS.CAs, written)
+		h.IsDeclared = slices.ContainsFunc(written, func(other Host) bool { return other.URL != nil })
 		hosts = append(hosts, h)
 	}
 	return hosts

@@ -73,6 +73,8 @@ func TestPassedOnTrustFollowsItsSource(t *testing.T) {
 		"hidden CA":          {from + ca, "ca = 'hidden/own.pem'", "", "1 copy.pem"},
 		"deleted CA":         {from + ca, "ca = 'gone.pem'", "", "1"},
 		"removed CA":         {from + ca, setupBlock, "", "1"},
+		"added mirror":       {from + ca, hoststoml.BlockBegin + "\nca = 'own.pem'\n" + hoststoml.BlockEnd + "\n" + mirror, "", "1 own.pem"},
+		"hidden client":      {hoststoml.FolderPrefix + "ETC/hidden/certs.d/r.example\n" + ca, "", "", "1 copy.pem"},
 		"old copy":           {skip, skip + setupBlock, "{}", "1 skip"},
 		"old copy, removed":  {skip, setupBlock, "{}", "1"},
 		"old copy, flags":    {insecure, strict, "{}", "1 skip http"},

@@ -2,7 +2,7 @@ package machine
 
 // A Route summarizes how the node reaches a registry.
 type Route struct {
-	HasMirrors     bool // "dockchain setup" has passed on mirrors, which are asked before the server
+	HasMirrors     bool // "dockchain setup" has passed on mirrors or aliases; this does not depend on DNS
 	VerifiesServer bool // all other endpoints must present a valid certificate
 	IsAlias        bool // the clients never reach a registry of this name
 }

@@ -117,7 +117,7 @@ func TestSignaturesOfLimitedPins(t *testing.T) {
 			t.Fatal(err)
 		}
 		fixture.Trust(t, n, nil).Require(1, o.Host+"/*")
-		time.Sleep(20 * time.Minute)
+		time.Sleep(5 * time.Second)
 		lookups.Store(0)
 		pin("after", 1)
 		o.GoOffline()

@@ -12,6 +12,7 @@ func (s *Services) buildPolicyFile(cfg Config, deps Deps) error {
 	s.PolicyFile = trustpolicy.NewPolicyFile(cfg.TrustFile, trustpolicy.PolicyFileDeps{
 		Store:      deps.Store,
 		IsRegistry: deps.IsRegistry,
+		OnUpdate:   func() { s.PinState.Recheck() }, // a new rule may need the signatures of pins
 	}, s.Log)
 	return nil
 }

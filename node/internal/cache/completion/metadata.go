@@ -66,6 +66,11 @@ func NewMetadataKeeper(deps MetadataKeeperDeps, log *slog.Logger) *MetadataKeepe
 	}
 }
 
+// NeedsSignatures reports whether a rule for image d of name (HOST/REPO) accepts cosign's signatures.
+func (k *MetadataKeeper) NeedsSignatures(name string, d digest.Digest) bool {
+	return k.deps.NeedsSignatures(name + "@" + d.String())
+}
+
 // Renew repeats Keep if that has failed, or if a rule needs signatures and they are due. Other pins cost no request.
 func (k *MetadataKeeper) Renew(ctx context.Context, name string, d digest.Digest) {
 	key := name + "@" + d.String()

@@ -63,6 +63,7 @@ type PinnerDeps struct {
 // A metadataKeeper stores the signatures and other manifests of a pin. [completion.MetadataKeeper] implements it.
 type metadataKeeper interface {
 	Renew(ctx context.Context, name string, root digest.Digest)
+	NeedsSignatures(name string, root digest.Digest) bool
 }
 
 // A digestIndex finds the releases of an image. [store.Store] implements it.

@@ -3,6 +3,7 @@ package retention
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sort"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 const (
@@ -145,7 +147,7 @@ func (pn *Pinner) checks(ctx context.Context) map[string]check {
 	}
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		if rec.Infohash == "" {
-			all["upstream/"+rec.Digest.String()] = check{run: func(ctx context.Context, _ *int) time.Duration {
+			all[pn.upstreamCheckKey(rec)] = check{run: func(ctx context.Context, _ *int) time.Duration {
 				pn.checkUpstream(ctx, rec)
 				return cfg.CheckEvery // frequent retries would use up the registry's rate limit
 			}}
@@ -160,6 +162,13 @@ func (pn *Pinner) checks(ctx context.Context) map[string]check {
 		}
 	}
 	return all
+}
+
+// upstreamCheckKey changes when a rule begins to need the pin's signatures, so that the check runs again at once.
+func (pn *Pinner) upstreamCheckKey(rec pinRecord) string {
+	ref, err := upstream.ParseRef(rec.Name)
+	needs := err == nil && pn.deps.Metadata != nil && pn.deps.Metadata.NeedsSignatures(ref.Name(), rec.Digest)
+	return fmt.Sprintf("upstream/%s/%t", rec.Digest, needs)
 }
 
 func (pn *Pinner) holdersCheck(r release) check {

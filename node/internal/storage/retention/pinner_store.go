@@ -247,3 +247,6 @@ func (pn *Pinner) dropPin(root digest.Digest) error {
 	}
 	return nil
 }
+
+// Recheck makes the Pinner work out again what its pins need. It does not block.
+func (s *PinState) Recheck() { s.Pins.wake() }

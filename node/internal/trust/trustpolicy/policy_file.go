@@ -25,6 +25,8 @@ type PolicyFileDeps struct {
 	Store *store.Store
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
 	IsRegistry func(host string) bool
+	// OnUpdate is called after the node has rewritten the file. It must not block, and may be nil.
+	OnUpdate func()
 }
 
 // A PolicyFile holds the last valid contents of trust.toml. Users edit or replace the file by hand, so every read
@@ -160,6 +162,9 @@ func (f *PolicyFile) update(change func(*people.Trust) error) (*people.Trust, er
 	f.reloadIfChanged()
 	if f.loadErr != nil {
 		return nil, f.loadErr
+	}
+	if f.deps.OnUpdate != nil {
+		f.deps.OnUpdate()
 	}
 	return f.trust, nil
 }

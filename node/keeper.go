@@ -111,7 +111,7 @@ func (n *Node) keeperStatus(ctx context.Context) (*views.KeeperStatus, error) {
 	if !n.keeperState().IsKeeper() {
 		return nil, nil
 	}
-	s := views.KeeperStatus{Presumed: !n.keeperState().IsUsed()}
+	s := views.KeeperStatus{Presumed: n.keeperState().IsPresumed()}
 	for _, author := range n.services.Keeper.Unconfirmed() {
 		if author != n.me.ID {
 			s.Unconfirmed = append(s.Unconfirmed, n.services.Catalog.NameOf(author))

@@ -35,8 +35,8 @@ type About struct {
 	Mainline bool `json:"mainline,omitempty"`
 	// Keeper reports whether authors sign through the node. The backup then has its peer key.
 	Keeper bool `json:"keeper,omitempty"`
-	// KeeperUsed reports whether a signer is known to have used the node. Otherwise Keeper may be a guess.
-	KeeperUsed bool `json:"keeper_used,omitempty"`
+	// KeeperPresumed reports whether Keeper is a guess that no signer has confirmed.
+	KeeperPresumed bool `json:"keeper_presumed,omitempty"`
 	// KeptImages is the number of images that a keeper keeps for others, whether the backup has them or not.
 	KeptImages int `json:"kept_images,omitempty"`
 	// LostAt is the time of a repair or restore whose gaps only an earlier backup can fill, if there was one.

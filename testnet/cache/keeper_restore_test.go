@@ -2,9 +2,12 @@ package cache
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -51,8 +54,13 @@ func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 		x.server.Restart()
 		time.Sleep(time.Hour)
 		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{}, nil))
-		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 1 {
+		lost, err := x.server.API().LostBlobs(t.Context())
+		if err != nil || lost.Count != 1 || !strings.Contains(fmt.Sprint(lost), "/app@sha256:") { // app:1 is intact
 			t.Errorf("lost are %+v, %v", lost, err)
+		}
+		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
+		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 0 {
+			t.Errorf("when space is needed, the keeper still has the rest of %+v, %v", lost, err)
 		}
 	})
 }
@@ -77,18 +85,21 @@ func TestRestoredKeeperWaitsForConfirmation(t *testing.T) {
 	})
 }
 
-func TestOnlyAUsedKeeperFailsChecks(t *testing.T) {
+func TestPresumedKeeperFailsNoCheck(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
 		x.publish(x.laptop, "app:1", x.image(100))
 		x.laptop.Stop()
-		for _, step := range []struct{ node, lacks, want string }{
-			{"keeper", "nothing", "fail warn "},
-			{"follower that 1d45a4f took for a keeper", "used", "warn warn "},
-			{"follower", "active", ""},
+		for _, step := range []struct{ node, files, want string }{
+			{"keeper", "active migrated", "fail warn "}, // as 1d45a4f leaves them
+			{"node that an upgrade took for a keeper", "active migrated presumed", "warn warn "},
+			{"follower", "migrated", ""},
 		} {
-			home := x.server.Config.Home
-			x.must(nil, os.RemoveAll(filepath.Join(home, "keeper", step.lacks)))
+			dir := filepath.Join(x.server.Config.Home, "keeper")
+			x.must(nil, errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)))
+			for name := range strings.FieldsSeq(step.files) {
+				x.must(nil, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+			}
 			var archive bytes.Buffer
 			x.must(nil, x.server.Node.Backup(t.Context(), &archive, false))
 			x.server.LoseData()

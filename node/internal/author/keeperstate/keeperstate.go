@@ -3,7 +3,7 @@
 // The state is a set of empty files in the folder keeper/ of the data directory:
 //
 //	active            this node is or may be a keeper, so keys for CI may name its peer ID
-//	used              a signer has used it, so "active" is no guess
+//	presumed          "active" is a guess at an upgrade, and no signer has used the node since
 //	migrated          a program that writes "active" has opened the directory
 //	shortened         a restore or repair may have shortened the logs that the node keeps
 //	confirmed/AUTHOR  the author's node has confirmed that log since
@@ -24,7 +24,7 @@ import (
 
 const (
 	activeFile     = "active"
-	usedFile       = "used"
+	presumedFile   = "presumed"
 	migratedFile   = "migrated"
 	shortenedFile  = "shortened"
 	confirmedDir   = "confirmed"
@@ -41,17 +41,17 @@ func In(home string) Dir { return Dir{home} }
 // IsKeeper reports whether signers may rely on this node and its peer ID.
 func (d Dir) IsKeeper() bool { return d.mayHave(activeFile) }
 
-// IsUsed reports whether the node is a keeper that a signer is known to have used. Any other may be a mere follower.
-func (d Dir) IsUsed() bool { return d.IsKeeper() && d.mayHave(usedFile) }
+// IsPresumed reports whether the node only counts as a keeper by the guess of Migrate. It may be a mere follower.
+func (d Dir) IsPresumed() bool { return d.has(presumedFile) }
 
 // MarkKeeper records that a signer uses this node as its keeper.
-func (d Dir) MarkKeeper() error { return errors.Join(d.create(activeFile), d.create(usedFile)) }
+func (d Dir) MarkKeeper() error { return errors.Join(d.create(activeFile), d.remove(presumedFile)) }
 
 // Migrate takes a guess at whether the node was a keeper under a release that did not record it. Only the first call
 // for a directory counts.
 func (d Dir) Migrate(wasKeeper bool) error {
-	if wasKeeper && !d.has(migratedFile) {
-		if err := d.create(activeFile); err != nil {
+	if wasKeeper && !d.has(migratedFile) && !d.has(activeFile) {
+		if err := errors.Join(d.create(presumedFile), d.create(activeFile)); err != nil {
 			return err
 		}
 	}

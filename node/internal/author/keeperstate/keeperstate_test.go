@@ -29,7 +29,7 @@ func TestConfirmations(t *testing.T) {
 func TestOnlyTheFirstMigrationCounts(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		d := In(t.TempDir())
-		if err := errors.Join(d.Migrate(first), d.Migrate(!first)); err != nil || d.IsKeeper() != first || d.IsUsed() {
+		if err := errors.Join(d.Migrate(first), d.Migrate(!first)); err != nil || d.IsKeeper() != first || d.IsPresumed() != first {
 			t.Errorf("%v first: got %v, %v", first, d.IsKeeper(), err)
 		}
 	}

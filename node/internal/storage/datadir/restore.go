@@ -112,7 +112,7 @@ func Restore(
 	if err := keeperstate.In(part).Migrate(s.Keeper); err != nil { // the first start must not guess
 		return s, fmt.Errorf("recording whether the node is a keeper: %w", err)
 	}
-	if s.KeeperUsed {
+	if s.Keeper && !s.KeeperPresumed {
 		if err := keeperstate.In(part).MarkKeeper(); err != nil {
 			return s, fmt.Errorf("marking the node as a keeper: %w", err)
 		}

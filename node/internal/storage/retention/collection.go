@@ -162,8 +162,10 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	began := c.gc.deps.Blobs.Cutoff(c.began)
 	before := c.gc.deps.Blobs.Cutoff(c.cutoff(c.grace))
 	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
-	s, err := c.gc.buildLiveSet(ctx, sweep, c.add)
-	if err != nil {
+	s := newLiveSet()
+	_, needsSpace := c.target(0)
+	s.isFull = needsSpace && !c.forCache
+	if err := c.gc.buildLiveSet(ctx, s, sweep, c.add); err != nil {
 		return err
 	}
 	if err := c.gc.confirm(s); err != nil {
@@ -190,7 +192,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		}
 	}
 	went := file("file", "nothing needs it")
-	err = c.gc.deps.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
+	err := c.gc.deps.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
 		if size, err := c.gc.deps.Blobs.Stat(d); err == nil && !needed[d] {
 			c.res.Recent += size
 		}

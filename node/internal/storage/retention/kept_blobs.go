@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -17,14 +18,14 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 	if err != nil {
 		return nil, err
 	}
-	subsets := map[string][]digest.Digest{}
 	for _, hold := range gc.deps.Inventory.Partial() {
-		files := []digest.Digest{hold.Record.Map}
-		for _, b := range hold.Map.Blobs {
-			files = append(files, b.Digest)
-		}
-		records, subsets[hold.Record.Infohash] = append(records, hold.Record), files
+		records = append(records, hold.Record)
 	}
+	matching := map[string][]digest.Digest{} // by infohash; usually empty, which spares judging each image
+	for _, rec := range records {
+		matching[rec.Infohash] = slices.DeleteFunc(gc.heldBlobs(rec), func(d digest.Digest) bool { return !match(d) })
+	}
+	records = slices.DeleteFunc(records, func(rec store.Held) bool { return len(matching[rec.Infohash]) == 0 })
 	protected, err := gc.Protected(ctx, records)
 	if err != nil {
 		return nil, err
@@ -36,12 +37,8 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 	replaced := slices.DeleteFunc(records, func(rec store.Held) bool { return !isReplaced[rec.Infohash] })
 	found := map[digest.Digest]string{}
 	for _, rec := range slices.Concat(protected, replaced) {
-		files, isSubset := subsets[rec.Infohash]
-		if !isSubset {
-			files = gc.BlobsOf(rec)
-		}
-		for _, d := range files {
-			if found[d] == "" && match(d) {
+		for _, d := range matching[rec.Infohash] {
+			if found[d] == "" {
 				found[d] = gc.NameOf(ctx, rec)
 			}
 		}
@@ -54,6 +51,20 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 		}
 	}
 	return found, ctx.Err()
+}
+
+// heldBlobs is BlobsOf for the platforms that this node holds. It reads no file if the image is in the inventory.
+func (gc *Collector) heldBlobs(rec store.Held) []digest.Digest {
+	ih, _ := metainfo.ParseInfohash(rec.Infohash) // the inventory lacks the zero value
+	hold, ok := gc.deps.Inventory.Get(ih)
+	if !ok {
+		return gc.BlobsOf(rec)
+	}
+	all := []digest.Digest{hold.Record.Map}
+	for _, b := range hold.Map.Blobs {
+		all = append(all, b.Digest)
+	}
+	return all
 }
 
 // Protected returns those of the images that are exempt from eviction.
@@ -77,10 +88,13 @@ func (gc *Collector) Protected(ctx context.Context, images []store.Held) (protec
 	return protected, nil
 }
 
-// NameOf returns the display name of an image.
+// NameOf returns a name by which commands find this image, and no other.
 func (gc *Collector) NameOf(ctx context.Context, rec store.Held) string {
-	ih, _ := metainfo.ParseInfohash(rec.Infohash) // without one, the name is the digest
-	return gc.imageName(ctx, ih, rec.Root.Digest)
+	releases := gc.releasesOf(ctx, rec.Infohash)
+	if len(releases) == 0 || slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent }) {
+		return gc.namesOf(ctx, rec)[0]
+	}
+	return gc.deps.Catalog.NameOf(releases[0].Author) + "/" + releases[0].Repo + "@" + rec.Root.Digest.String()
 }
 
 // BlobsOf returns an image's torrent map and blobs, as far as the map or the manifests are readable.

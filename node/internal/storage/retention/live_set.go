@@ -71,6 +71,7 @@ type liveSet struct {
 	images   []*storedImage
 	stale    []store.Held // records of incomplete images
 	brief    bool         // build the set without looking up image names or validating releases
+	isFull   bool         // space is needed, so replaced releases that have lost files count as stale
 }
 
 func newLiveSet() *liveSet {
@@ -107,17 +108,16 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 	return func(root digest.Digest) bool { return roots[root] || s.loose[root] }
 }
 
-// buildLiveSet is the mark phase of garbage collection: it returns the files that are in use. The blob store itself
+// buildLiveSet is the mark phase of garbage collection: it adds the files in use to s. The blob store itself
 // keeps files added during the scan from being deleted. sweep holds the options for cleaning up the local registry,
 // and gone is called for each item removed from it.
-func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
-	s := newLiveSet()
+func (gc *Collector) buildLiveSet(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
 	if err := gc.markLeased(s, gc.deps.Clients.LeasedImages(transfers.LeaseTimeout)); err != nil {
-		return nil, err
+		return err
 	}
 	err := gc.markLive(ctx, s, sweep, gone)
 	s.addSeekableCopies(gc.deps.Tars.SeekableCopies())
-	return s, err
+	return err
 }
 
 func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
@@ -254,7 +254,7 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 	}
 	u := storedImage{reason: why, refused: why == ownImage && gc.isRevoked(ctx, ih)}
 	isReplaced := slices.ContainsFunc(gc.deps.PinState.wanted.Load().replaced, func(w wantedImage) bool { return w.infohash == ih })
-	if !u.isProtected() && !isReplaced { // a backup must be able to name the loss
+	if !u.isProtected() && (!isReplaced || s.isFull) { // until then, a backup must be able to name the loss
 		s.stale = append(s.stale, rec)
 		return nil
 	}

@@ -74,16 +74,22 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	var s backup.Summary
 	var size int64
 	g.mayActAsOwner = true
+	var lost *api.LostBlobs
+	earlier, _ := os.Stat(file)       // nil if there is none
 	seal := func(w io.Writer) error { // the owner of the data may have no access to file
 		err := g.withData(ctx, func(c *api.Client) (err error) {
 			defer g.warnSecondaryNetworks(ctx, c)
 			s, size, err = encryptBackup(ctx, c, w, passphrase, o.images)
+			lost = s.Lost
+			if err == nil && !o.images && !stdout && earlier != nil && earlier.Size() > size { // it may have images
+				lost = lostBlobsOf(ctx, c)
+			}
 			return err
 		})
 		if err != nil || !o.force || stdout {
 			return err
 		}
-		return g.keepEarlierBackup(ctx, file, passphrase, s)
+		return g.keepEarlierBackup(ctx, file, passphrase, s, lost)
 	}
 	if stdout {
 		err = seal(cmd.OutOrStdout())

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
 )
 
@@ -19,7 +20,10 @@ import (
 const keptTimeFormat = "20060102-150405"
 
 // keepEarlierBackup renames file if it has something that the node has lost, so that the backup s does not replace it.
-func (g *global) keepEarlierBackup(ctx context.Context, file, passphrase string, s backup.Summary) error {
+func (g *global) keepEarlierBackup(
+	ctx context.Context, file, passphrase string, s backup.Summary, lost *api.LostBlobs,
+) error {
+	s.Lost = lost
 	if err := g.keepBackupFromBefore(s.LostAt, file); err != nil {
 		return err
 	}
@@ -36,6 +40,15 @@ func (g *global) keepEarlierBackup(ctx context.Context, file, passphrase string,
 	}
 	g.warn("the previous backup may have the last copy of lost files; it is now %s", kept)
 	return setAside(file, kept)
+}
+
+// lostBlobsOf returns the blobs that the node has lost, or nil if it reports none.
+func lostBlobsOf(ctx context.Context, c *api.Client) *api.LostBlobs {
+	lost, err := c.LostBlobs(ctx)
+	if err != nil || lost.Count == 0 { // older nodes lack the route
+		return nil
+	}
+	return &lost
 }
 
 // mayHaveLostBlobs reports whether the backup in file has a blob that s lists as lost, or cannot be read.

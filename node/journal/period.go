@@ -58,7 +58,7 @@ func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, err
 	if !live && newest.Before(s.until) {
 		p.Lacks = append(p.Lacks, fmt.Sprintf("journal %d has nothing after %s", j.Number(), formatUTC(newest)))
 	}
-	if !live && newest.Before(f.Since) {
+	if newest.Before(f.Since) && (!live || f.Since.After(j.cfg.Now())) {
 		p.doubtRunning()
 	}
 	return &p, nil

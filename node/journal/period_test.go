@@ -83,6 +83,18 @@ func TestPeriodAfterWrongClock(t *testing.T) {
 	}
 }
 
+func TestNothingIsKnownToRunInTheFuture(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	j := open(t, cfg)
+	if err := j.Append(t.Context(), quietDay(start, "web")); err != nil {
+		t.Fatal(err)
+	}
+	if p, err := j.Period(t.Context(), Filter{Since: cfg.Now().Add(2 * dayLength)}, true); err != nil || len(p.Running) > 0 {
+		t.Errorf("%+v, %v", p, err)
+	}
+}
+
 func TestProofOfIrregularDay(t *testing.T) {
 	t.Parallel()
 	day := start.Add(2 * dayLength)

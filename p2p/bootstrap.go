@@ -48,7 +48,7 @@ func (h *Host) bootstrap(ctx context.Context) error {
 		wait := maxBackoff
 		switch c := h.census(); {
 		case c.hasFew():
-			wait = h.dialCandidates(ctx, c, visitors.next(h.directIPs()), history)
+			wait = h.dialCandidates(ctx, c, visitors.next(h.directIPs(), c.hasOutside, h.rejoin.outages.Load()), history)
 		case c.isIsolated():
 			wait = h.dialCandidates(ctx, c, outsidePeers, history)
 		}

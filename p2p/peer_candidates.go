@@ -16,6 +16,8 @@ const (
 	maxUnclassifiedBackoff = 24 * time.Hour
 	// maxVisit tells CI jobs from lasting members, which may rely on this node's calls after it has moved.
 	maxVisit = 30 * time.Minute
+	// maxLineDelay is how long after a start the internet connection may come up, as after a power cut.
+	maxLineDelay = 30 * time.Minute
 )
 
 // A candidate is a configured or remembered peer that is not connected.
@@ -119,18 +121,23 @@ func (h *Host) promoteVisitors() {
 }
 
 // A visitorSchedule includes visitors in the first round of dials, and in the first after this node gains an IP. At
-// other times they know where to find it.
+// other times they know where to find it. The line may still be down then, so they stay included until the node has
+// reached somebody, for at most maxLineDelay.
 type visitorSchedule struct {
-	started bool
 	ips     []netip.Addr // this node's, when visitors were last included
+	since   time.Time
+	outages int64 // see rejoinState; a change shows that the node has had a peer
 }
 
-func (v *visitorSchedule) next(ips []netip.Addr) selection {
-	if v.started && !slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !slices.Contains(v.ips, ip) }) {
-		return regularPeers
+func (v *visitorSchedule) next(ips []netip.Addr, hasOutside bool, outages int64) selection {
+	if v.since.IsZero() || slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !slices.Contains(v.ips, ip) }) {
+		*v = visitorSchedule{ips, time.Now(), outages}
+		return allPeers
 	}
-	v.started, v.ips = true, ips
-	return allPeers
+	if !hasOutside && outages == v.outages && time.Since(v.since) < maxLineDelay {
+		return allPeers
+	}
+	return regularPeers
 }
 
 func (h *Host) directIPs() (ips []netip.Addr) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -46,13 +47,28 @@ func TestCandidates(t *testing.T) {
 func TestVisitorSchedule(t *testing.T) {
 	t.Parallel()
 	home, work := []netip.Addr{netip.MustParseAddr("10.0.0.1")}, []netip.Addr{netip.MustParseAddr("10.1.0.1")}
-	var v visitorSchedule
-	for i, step := range []struct {
-		ips  []netip.Addr
-		want selection
-	}{{home, allPeers}, {nil, regularPeers}, {home, regularPeers}, {work, allPeers}, {home, allPeers}} {
-		if got := v.next(step.ips); got != step.want {
-			t.Errorf("step %d: selection %d", i, got)
+	synctest.Test(t, func(t *testing.T) {
+		var v visitorSchedule
+		for _, step := range []struct {
+			name       string
+			after      time.Duration
+			ips        []netip.Addr
+			hasOutside bool
+			outages    int64
+			want       selection
+		}{
+			{"start", 0, home, false, 0, allPeers},
+			{"the line is still down", time.Minute, home, false, 0, allPeers},
+			{"connected", 0, nil, true, 0, regularPeers},
+			{"alone again", 0, home, false, 1, regularPeers},
+			{"moved", 0, work, true, 1, allPeers},
+			{"moved back", 0, home, false, 1, allPeers},
+			{"nobody answers", maxLineDelay, home, false, 1, regularPeers},
+		} {
+			time.Sleep(step.after)
+			if got := v.next(step.ips, step.hasOutside, step.outages); got != step.want {
+				t.Errorf("%s: selection %d", step.name, got)
+			}
 		}
-	}
+	})
 }

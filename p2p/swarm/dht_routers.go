@@ -21,18 +21,23 @@ const routerNameTTL = 5 * time.Minute
 
 // liveRouters resolves and queries all hosts at once, and returns the addresses that answer first. The DHT library
 // would resolve them one by one, and wait two seconds for every three silent addresses.
+//
+// If none answers, it returns one of them. Without any, the library would start over every minute, not twice an hour.
 func liveRouters(hosts []string, resolve func(string) []dht.Addr, answers func(dht.Addr) bool) []dht.Addr {
 	var mu sync.Mutex
-	var live []dht.Addr
+	var live, silent []dht.Addr
 	done := make(chan struct{})
 	finish := sync.OnceFunc(func() { close(done) })
 	query := func(a dht.Addr) {
-		if answers(a) {
-			mu.Lock()
-			defer mu.Unlock()
-			live = append(live, a)
-			time.AfterFunc(routerGrace, finish)
+		isLive := answers(a)
+		mu.Lock()
+		defer mu.Unlock()
+		if !isLive {
+			silent = []dht.Addr{a}
+			return
 		}
+		live = append(live, a)
+		time.AfterFunc(routerGrace, finish)
 	}
 	var wg sync.WaitGroup
 	for _, host := range hosts {
@@ -49,6 +54,9 @@ func liveRouters(hosts []string, resolve func(string) []dht.Addr, answers func(d
 	<-done
 	mu.Lock()
 	defer mu.Unlock()
+	if live == nil {
+		return silent
+	}
 	return slices.Clone(live)
 }
 

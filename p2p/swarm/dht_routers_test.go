@@ -30,6 +30,9 @@ func TestSilentRoutersDelayNobody(t *testing.T) {
 		if took := time.Since(began); len(live) != 1 || took > routerGrace {
 			t.Errorf("got %v after %s", live, took)
 		}
+		if got := liveRouters([]string{"a:2", "b:3"}, names.resolve, func(dht.Addr) bool { return false }); len(got) != 1 {
+			t.Errorf("in an air gap, got %v", got)
+		}
 		time.Sleep(time.Minute) // the other queries end
 	})
 }

@@ -69,7 +69,7 @@ func (f *Failures) Explain(timeout error) error {
 	for _, holder := range slices.Sorted(maps.Keys(f.last)) {
 		name := CleanText(holder, maxFailureText)
 		if err := f.last[holder]; err != nil {
-			text := strings.ReplaceAll(err.Error(), " "+holder+":", " it:") // errors repeat the name
+			text := strings.NewReplacer("dial tcp "+holder+": ", "", " "+holder+":", " it:").Replace(err.Error()) // errors repeat the name
 			if _, causes, ok := strings.Cut(text, "all dials failed; "); ok {
 				text = causes
 			}

@@ -59,7 +59,7 @@ func partialTiers(words []string, lo, hi float64) []tier {
 
 // isFiller reports whether a word fits any image, however few descriptions have it.
 func isFiller(word string) bool {
-	return slices.Contains([]string{"base", "container", "docker", "image", "official"}, strings.TrimSuffix(word, "s"))
+	return slices.Contains([]string{"container", "docker", "image", "official"}, strings.TrimSuffix(word, "s"))
 }
 
 // groupByWeight groups matches by the sum of the weights of the words that they have.
@@ -94,9 +94,12 @@ func (r *reader) groupByWeight(ctx context.Context, words []string, matches docS
 		if err != nil {
 			return nil, err
 		}
-		if isFiller(w) || mentions >= minCommon && 4*mentions > total {
+		switch {
+		case isFiller(w):
 			groups = groups.raise(having, commonWeight)
-		} else {
+		case mentions >= minCommon && 4*mentions > total: // as a whole name, it still outweighs a rare word
+			groups = groups.raise(having, commonWeight).raise(named, rareWeight+nameBonus/2)
+		default:
 			groups = groups.raise(having, rareWeight).raise(named, nameBonus)
 		}
 	}

@@ -55,3 +55,16 @@ func TestPartialMatches(t *testing.T) {
 		}
 	}
 }
+
+func TestMuchMentionedNameComesFirst(t *testing.T) {
+	t.Parallel()
+	entries := []*ledger.Entry{entry("a", 0, "postgres", "1"), entry("a", 1, "redis", "1", titled("", "A database"))}
+	for i := range minCommon {
+		entries = append(entries, entry("a", uint64(len(entries)), fmt.Sprint("tool", i), "1", titled("", "For postgres")))
+	}
+	x := openAt(t, "")
+	apply(t, x, entries...)
+	if hits, _ := find(t, x, Query{Text: "postgres database"}); hits[0].Repo != "postgres" {
+		t.Errorf("got %v", rows(hits))
+	}
+}

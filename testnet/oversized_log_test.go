@@ -46,7 +46,7 @@ func TestSearchFindsReleasesBeyondTheQuota(t *testing.T) {
 		await(laptop, local, old, true)
 		await(laptop, remote, newest, false)
 		laptop.PublishLayout("tool:1", smallImage(t, 6605))
-		for query, want := range map[string]string{"tool": "", "app": "available", "secret": "optional"} {
+		for query, want := range map[string]string{"tool": "", "app": "optional", "secret": "optional"} {
 			page, err := clientOf(laptop).SearchPage(t.Context(), api.SearchRequest{Query: query})
 			if got := cmp.Or(page.Remote, &api.RemoteSearch{}).State; err != nil || got != want {
 				t.Errorf("%q: index nodes are %q, %v; want %q", query, got, err, want)

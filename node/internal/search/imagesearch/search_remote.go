@@ -22,13 +22,12 @@ type SearchPage struct {
 }
 
 // remoteForOversizedLogs returns p.Remote for a node that lacks only parts of oversized logs. One busy author must not
-// make every search leave the machine, or count as incomplete.
+// make searches leave the machine unasked, or make all of them count as incomplete.
 func (p SearchPage) remoteForOversizedLogs() *RemoteSearch {
-	isBehind := func(f authorlog.Found) bool { return f.Behind != "" }
+	isInDoubt := slices.ContainsFunc(p.Results, func(f authorlog.Found) bool { return f.Behind != "" }) ||
+		p.Total == 0 || (len(p.Results) > 0 && len(p.Results[0].Missing) > 0)
 	switch {
-	case p.Remote.State == RemoteAnswered, slices.ContainsFunc(p.Results, isBehind):
-		return p.Remote
-	case p.Total > 0 && (len(p.Results) == 0 || len(p.Results[0].Missing) == 0):
+	case p.Remote.State != RemoteAnswered && !isInDoubt:
 		return nil
 	case p.Remote.State == RemoteAvailable:
 		return &RemoteSearch{State: RemoteOptional}

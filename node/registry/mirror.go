@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -20,8 +21,15 @@ func (ex *requestState) isMirrorClient() bool {
 	return (ex.ns != "" || ex.host != "") && ex.req.Header.Get("Dockchain-Only") == ""
 }
 
+// registriesConfClients are the user agents of the clients that read registries.conf.
+var registriesConfClients = []string{"containers", "libpod", "cri-o", "Buildah", "skopeo"}
+
 // fallback says from where the client would ask the upstream registry.
 func (ex *requestState) fallback() access.Fallback {
+	// These name the node even as a mirror, and take flags such as --tls-verify=false, which the node cannot see.
+	if product, _, _ := strings.Cut(ex.req.UserAgent(), "/"); slices.Contains(registriesConfClients, product) {
+		return access.RemoteFallback
+	}
 	if !ex.isMirrorClient() {
 		return access.NoFallback
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -229,6 +230,20 @@ func TestRestartedDownloadIsNotIdle(t *testing.T) {
 		p := &idleTimer{content: unseenBytes{n: n}, received: 10}
 		if got := p.grew(); got != want {
 			t.Errorf("from 10 to %d unverified bytes: grew = %t, want %t", n, got, want)
+		}
+	}
+}
+
+func TestPodmanMayHaveAFallback(t *testing.T) {
+	t.Parallel()
+	for agent, want := range map[string]access.Fallback{
+		"containers/5.30.0 (github.com/containers/image)": access.RemoteFallback,
+		"docker/28.5.2": access.NoFallback,
+	} {
+		x := &requestState{req: httptest.NewRequest(http.MethodGet, "/v2/quay.io/org/app/manifests/1", nil)}
+		x.req.Header.Set("User-Agent", agent)
+		if got := x.fallback(); got != want {
+			t.Errorf("%s: got %d", agent, got)
 		}
 	}
 }

@@ -39,7 +39,7 @@ type Fallback int
 const (
 	NoFallback     Fallback = iota // the client names the node, or has no other source
 	LocalFallback                  // from this machine
-	RemoteFallback                 // from another machine, or from a container
+	RemoteFallback                 // with settings that the node cannot see, as from another machine
 )
 
 // IsOutsider reports whether r is neither a client of the local registry nor a member.

@@ -1,6 +1,8 @@
 package registry
 
 import (
+	"context"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -35,10 +37,16 @@ func tagClientOf(x *requestState, tag string) tagClient {
 	return tagClient{host, clip(x.req.UserAgent()), x.repo.name, tag}
 }
 
+// subjectOf returns the digest after which a referrers tag or one of cosign's is named.
+func subjectOf(tag string) digest.Digest {
+	name, _, _ := strings.Cut(tag, ".")
+	return digest.Digest(strings.Replace(name, "-", ":", 1))
+}
+
 // signedBy returns the digest of the subject, if tag is one of cosign's.
 func signedBy(tag string) (subject string, ok bool) {
-	subject, _, ok = strings.Cut(strings.Replace(tag, "-", ":", 1), ".")
-	return subject, ok && image.IsBesideTag(tag) && digest.Digest(subject).Validate() == nil
+	d := subjectOf(tag)
+	return d.String(), strings.Contains(tag, ".") && image.IsBesideTag(tag) && d.Validate() == nil
 }
 
 // recordRead remembers that the client gets the manifest d for tag, or none if d is "". HEAD does not count, because
@@ -99,6 +107,25 @@ func isCosign(req *http.Request) bool { return strings.HasPrefix(req.UserAgent()
 // registries with the referrers API, it is free or holds that image.
 func isCopyProbe(x *requestState, tag string) bool {
 	return x.req.Method == http.MethodHead && isCosign(x.req) && image.IsBesideTag(tag) && !strings.Contains(tag, ".")
+}
+
+// copyProbeTimeout limits the wait for a released image's manifest. Without it, cosign just uploads the image.
+const copyProbeTimeout = 2 * time.Second
+
+// answerCopyProbe returns the image that ref's tag is named after, if it is released here, so that cosign skips it.
+func (r *Registry) answerCopyProbe(x *requestState, ref reference) (manifestInfo, opener, error) {
+	req := x.req
+	ctx, cancel := context.WithTimeout(req.Context(), copyProbeTimeout)
+	defer cancel()
+	x.req = req.WithContext(ctx)
+	defer func() { x.req = req }()
+	subject := reference{digest: subjectOf(ref.tag)}
+	if isHere, _ := r.isReleasedHere(x, x.repo.name+"@"+subject.digest.String(), subject); isHere {
+		if m, err := r.pull(x, subject); err == nil {
+			return m, func() (io.ReadCloser, error) { return r.openPulled(x, m.digest) }, nil
+		}
+	}
+	return manifestInfo{}, nil, r.unknownManifest(x.repo, ref)
 }
 
 // seeksPlatform reports whether a job should look for an unknown digest in its released indexes, at one request for

@@ -29,7 +29,7 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attache
 		if _, err := load(tx, repoKey(name), &repo); err != nil {
 			return err
 		}
-		isPushed, err := load(tx, manifestKey(name, subject), &manifestRecord{})
+		isPushed, err := wasPushed(tx, name, subject)
 		if err != nil {
 			return err
 		}
@@ -90,6 +90,14 @@ func tagged(tx kv.Txn, name, tag string) (t publish.Tagged, err error) {
 	}
 	root := image.Descriptor{MediaType: m.MediaType, Digest: rec.Digest, Size: m.Size}
 	return publish.Tagged{Tag: tag, Root: root, Ancestor: rec.Ancestor}, nil
+}
+
+// wasPushed reports whether the named repository has the manifest d, or had it until a client deleted it.
+func wasPushed(tx kv.Txn, name string, d digest.Digest) (bool, error) {
+	if ok, err := has(tx, manifestKey(name, d)); ok || err != nil {
+		return ok, err
+	}
+	return has(tx, tombstoneKey(name, tombstoneManifest, d.String()))
 }
 
 // Left returns the manifests in list that were not deleted from the named repository.

@@ -96,12 +96,8 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		if gone || repo.owner == ownLocal {
 			return manifestInfo{}, nil, r.unknownManifest(repo, ref)
 		}
-		if isCopyProbe(x, ref.tag) { // cosign skips the upload of an image that it finds there
-			subject := reference{digest: digest.Digest(strings.Replace(ref.tag, "-", ":", 1))}
-			if isHere, _ := r.isReleasedHere(x, repo.name+"@"+subject.digest.String(), subject); !isHere {
-				return manifestInfo{}, nil, r.unknownManifest(repo, ref)
-			}
-			ref = subject
+		if isCopyProbe(x, ref.tag) {
+			return r.answerCopyProbe(x, ref)
 		}
 	}
 	m, err := r.pull(x, ref)

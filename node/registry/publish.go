@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -89,7 +90,11 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 
 // publish publishes one queue entry: a tag, or the referrers of an already published image.
 func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
-	name, subject, isReferrer := strings.Cut(p.ref, ":@")
+	ref, err := r.deferToSubject(ctx, p.ref)
+	if err != nil {
+		return err
+	}
+	name, subject, isReferrer := strings.Cut(ref, ":@")
 	if !isReferrer {
 		_, err := r.Exchange.Publish(ctx, publish.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
 		return err
@@ -98,6 +103,28 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 		return nil
 	}
 	return r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject))
+}
+
+// deferToSubject returns NAME:@SUBJECT for a referrers or cosign tag whose subject is an unpublished push, so that it
+// is published only with that image. It returns other refs unchanged.
+func (r *Registry) deferToSubject(ctx context.Context, ref string) (string, error) {
+	name, tag, _ := strings.Cut(ref, ":")
+	if !image.IsBesideTag(tag) {
+		return ref, nil
+	}
+	subject := subjectOf(tag)
+	var isPushed bool
+	err := r.repositories.bucket.View(func(tx kv.Txn) (err error) {
+		isPushed, err = wasPushed(tx, name, subject)
+		return err
+	})
+	if err != nil || !isPushed {
+		return ref, err
+	}
+	if isReleased, err := r.Exchange.Released(ctx, name+"@"+subject.String()); err != nil || isReleased {
+		return ref, err
+	}
+	return name + ":@" + subject.String(), nil
 }
 
 // backoff returns the delay after the given number of failed attempts to publish.

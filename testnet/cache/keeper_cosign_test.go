@@ -85,6 +85,13 @@ func (c cosignClient) read(tag string, want ...string) {
 	}
 }
 
+func (c cosignClient) wantNo(tag string) {
+	c.t.Helper()
+	if _, err := remote.Get(c.repo.Tag(tag), c.options...); err == nil {
+		c.t.Errorf("%s is public", tag)
+	}
+}
+
 func (x *team) referrersTag(of interface{ Digest() (v1.Hash, error) }) string {
 	d, err := of.Digest()
 	x.must(nil, err)
@@ -109,8 +116,8 @@ func TestCosignReachesTheKeeper(t *testing.T) {
 		x.server.Follow(x.laptop, "sigs:*")
 		sigs.write(foreign, "foreign")
 		kept("sigs").read(foreign, "foreign")
-		app.write(foreign, "early")
-		kept("app").read(foreign, "early")
+		app.write(foreign, "unpublished")
+		kept("app").wantNo(foreign)
 
 		d, err := platform.Digest()
 		x.must(nil, err)
@@ -133,18 +140,20 @@ func TestCosignReachesTheKeeper(t *testing.T) {
 func TestAttestationWaitsForUnpublishedPush(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
-		app, kept := x.publishing(x.w.Job(x.laptop.CIKey()), "app"), x.cosignAt(x.server, x.laptop.Author()+"/app")
-		candidate := fixture.RandomImage(t)
-		d, err := candidate.Digest()
-		x.must(nil, err)
-		x.must(nil, remote.Write(app.repo.Digest(d.String()), candidate, app.options...))
-		tag := x.referrersTag(candidate) + ".att"
-		app.write(tag, "scan")
-		if _, err := remote.Head(kept.repo.Tag(tag), kept.options...); err == nil {
-			t.Error("the scan of an unpublished image is public")
+		for repo, m := range map[string]*world.Member{"job": x.w.Job(x.laptop.CIKey()), "own": x.laptop} {
+			x.server.Follow(x.laptop, repo+":*")
+			app, kept := x.publishing(m, repo), x.cosignAt(x.server, x.laptop.Author()+"/"+repo)
+			candidate := fixture.RandomImage(t)
+			d, err := candidate.Digest()
+			x.must(nil, err)
+			x.must(nil, remote.Write(app.repo.Digest(d.String()), candidate, app.options...))
+			tag := x.referrersTag(candidate) + ".att"
+			app.write(tag, "scan")
+			kept.wantNo(tag)
+			x.must(nil, app.push("1", candidate))
+			time.Sleep(5 * time.Second)
+			kept.read(tag, "scan")
 		}
-		x.must(nil, app.push("1", candidate))
-		kept.read(tag, "scan")
 	})
 }
 
@@ -171,6 +180,21 @@ func TestCosignReplacesWhatItHasRead(t *testing.T) {
 		other.write(tag, "sbom", "scan 2", "tests")
 		scanner.write(subject+".sig", "signature")
 		kept.read(tag, "sbom", "scan 3", "tests")
+	})
+}
+
+func TestCosignCopyWaitsForNoRemovedImage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		removed := x.publish(x.laptop, "app:1", x.image(100))
+		app := x.publishing(x.laptop, "app")
+		x.server.Stop()
+		removeImage(t, x.laptop, removed.Image)
+		began := time.Now()
+		_, err := remote.Head(app.repo.Tag(image.ReferrersTag(removed.Root.Digest)), app.options...)
+		if x.wantError(err, "404"); time.Since(began) > 3*time.Second {
+			t.Errorf("the answer took %v", time.Since(began))
+		}
 	})
 }
 

@@ -8,10 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// detachedReferrers returns the signatures and SBOMs whose subject is no release, where a rule keeps every tag. Those
-// in a repository without images, as COSIGN_REPOSITORY makes, are wanted for their own sake. The spare ones may precede
-// their image, or be left from an evicted platform, and stay while there is space.
-func (f wantedFacts) detachedReferrers(tags []tagHistory) (wanted, spare []wantedImage) {
+// detachedReferrers returns the signatures and SBOMs in repositories without images, as COSIGN_REPOSITORY makes them,
+// where a rule keeps every tag. In other repositories, one without a released subject is about an unpublished image.
+func (f wantedFacts) detachedReferrers(tags []tagHistory) (wanted []wantedImage) {
 	isReleased, hasImages := map[string]bool{}, map[string]bool{}
 	for _, r := range f.releases {
 		isReleased[image.ReferrersTag(r.digest)] = true
@@ -20,20 +19,15 @@ func (f wantedFacts) detachedReferrers(tags []tagHistory) (wanted, spare []wante
 	for _, h := range tags {
 		subject, _, _ := strings.Cut(h[0].tag, ".")
 		i := slices.IndexFunc(f.rules, func(rule followRule) bool { return rule.keepsEveryTag(h[0].repo) })
-		if i < 0 || isReleased[subject] || !image.IsBesideTag(h[0].tag) {
+		if i < 0 || isReleased[subject] || hasImages[h[0].repo] {
 			continue
 		}
 		missing, here := f.imagesOf(h, nil)
 		for _, r := range slices.Concat(missing, here) {
-			w := wantedImage{release: r, rule: f.rules[i], isReferrer: true}
-			if !hasImages[r.repo] {
-				wanted = append(wanted, w)
-			} else if slices.Contains(here, r) {
-				spare = append(spare, w)
-			}
+			wanted = append(wanted, wantedImage{release: r, rule: f.rules[i], isReferrer: true})
 		}
 	}
-	return wanted, spare
+	return wanted
 }
 
 // FollowsRepository reports whether a follow rule could keep an image in one of author's repositories.

@@ -3,7 +3,6 @@ package retention
 import (
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -12,14 +11,13 @@ import (
 )
 
 // replacedImages returns the replaced releases of one author, oldest first. Each is followed by its referrers, which
-// have its time. Spare referrers come before all of them. wanted is the result of wantedImages.
+// have its time. wanted is the result of wantedImages.
 func replacedImages(f wantedFacts, wanted []wantedImage) (replaced []wantedImage) {
 	seen := map[metainfo.Infohash]bool{}
 	for _, w := range wanted {
 		seen[w.infohash] = seen[w.infohash] || !w.isLent
 	}
-	tags := tagHistories(f.releases)
-	bySubject := referrersBySubject(tags)
+	bySubject := referrersBySubject(tagHistories(f.releases))
 	for _, r := range slices.Backward(f.releases) { // an image is as old as its last release
 		i := slices.IndexFunc(f.rules, func(rule followRule) bool {
 			return !r.revoked && !seen[r.infohash] && rule.isPattern() && rule.keep == 0 && rule.matches(r.repo, r.tag) &&
@@ -33,13 +31,6 @@ func replacedImages(f wantedFacts, wanted []wantedImage) (replaced []wantedImage
 				w.created = r.created
 				seen[w.infohash], replaced = true, append(replaced, w)
 			}
-		}
-	}
-	_, spare := f.detachedReferrers(tags)
-	for _, w := range spare {
-		if !seen[w.infohash] {
-			w.created = time.Time{}
-			seen[w.infohash], replaced = true, append(replaced, w)
 		}
 	}
 	slices.Reverse(replaced)

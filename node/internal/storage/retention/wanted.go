@@ -70,8 +70,7 @@ func wantedImages(f wantedFacts) []wantedImage {
 			wanted = append(wanted, wantedImage{release: r, platforms: rule.platforms, rule: rule})
 		}
 	}
-	detached, _ := f.detachedReferrers(tags)
-	return f.withReferrers(append(wanted, detached...), referrersBySubject(tags))
+	return f.withReferrers(append(wanted, f.detachedReferrers(tags)...), referrersBySubject(tags))
 }
 
 // A tagHistory holds the releases of one tag, newest first.

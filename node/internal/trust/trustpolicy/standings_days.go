@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// An opinion is one person's experience with a repository, or with all repositories of an author. A day counts once,
-// however many versions ran on it. All times are in UTC.
+// An opinion is one person's experience with a repository. A day counts once, however many versions ran on it. All
+// times are in UTC.
 type opinion struct {
 	endorsed bool
 	local    map[time.Time]bool       // days in the local journal; true if any run failed
@@ -25,16 +25,6 @@ func (o *opinion) addDay(day time.Time, bad bool) { o.local[day] = o.local[day] 
 func (o *opinion) addReport(r *ledger.Report) {
 	from := r.From.UTC()
 	o.reported[from] = o.reported[from].plus(periodDays{ran: r.Days, bad: r.Bad, worst: r.Bad})
-}
-
-func (o *opinion) merge(other *opinion) {
-	o.endorsed = o.endorsed || other.endorsed
-	for day, bad := range other.local {
-		o.addDay(day, bad)
-	}
-	for from, p := range other.reported {
-		o.reported[from] = o.reported[from].plus(p)
-	}
 }
 
 // voice returns the opinion without a weight.

@@ -317,8 +317,12 @@ func ignore(err, known error) error {
 // table aggregates the collected image ratings into reputation scores per repository and per author.
 func (w *scoring) table() *scoreTable {
 	t := &scoreTable{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
-	whole := map[ledger.AuthorID]map[string]*opinion{}
-	for repo, voices := range w.voices {
+	whole := map[ledger.AuthorID]map[string]*runs.Voice{}
+	for repo, opinions := range w.voices {
+		voices := map[string]*runs.Voice{}
+		for who, o := range opinions {
+			voices[who] = new(o.voice())
+		}
 		if s := w.sum(repo.Author, voices); s.People > 0 {
 			t.repos[repo] = s
 		}
@@ -326,15 +330,15 @@ func (w *scoring) table() *scoreTable {
 			continue // upstream images have no author standing
 		}
 		if whole[repo.Author] == nil {
-			whole[repo.Author] = map[string]*opinion{}
+			whole[repo.Author] = map[string]*runs.Voice{}
 		}
 		for who, v := range voices {
 			all := whole[repo.Author][who]
 			if all == nil {
-				all = newOpinion()
+				all = &runs.Voice{}
 				whole[repo.Author][who] = all
 			}
-			all.merge(v)
+			all.Days, all.Endorsed = all.Days.Add(v.Days), all.Endorsed || v.Endorsed
 		}
 	}
 	for author, voices := range whole {
@@ -346,13 +350,13 @@ func (w *scoring) table() *scoreTable {
 }
 
 // sum combines voices, each person's ratings of images that author published, into one reputation score.
-func (w *scoring) sum(author ledger.AuthorID, voices map[string]*opinion) *runs.Standing {
+func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *runs.Standing {
 	publisher := w.circle.owner[author]
 	weights := w.circle.weightsFor(publisher)
 	s := &runs.Standing{}
 	var all []runs.Voice
 	for _, who := range slices.Sorted(maps.Keys(voices)) { // sorted, because floating-point sums depend on the order
-		v := voices[who].voice()
+		v := *voices[who]
 		if v.Weight = weights[who]; v.Weight == 0 {
 			continue
 		}

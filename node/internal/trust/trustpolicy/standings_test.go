@@ -121,8 +121,8 @@ func TestDayCountsOnce(t *testing.T) {
 		{Who: "ann", Weight: 1, Days: runs.Days{Clean: 25, Bad: 3}},
 		{Who: "me", Weight: 1, Days: runs.Days{Clean: 1, Bad: 1}},
 	}
-	repo, author := w.Of(publisher.ID, "web")
-	if d := cmp.Diff(want, repo.Said); d != "" || author.Score != repo.Score {
+	repo, author := w.Of(publisher.ID, "web") // web's bad days do not spoil those of db
+	if d := cmp.Diff(want, repo.Said); d != "" || author.Score <= repo.Score {
 		t.Errorf("the repository stands %s, its author %s (-want +got):\n%s", repo, author, d)
 	}
 }

@@ -48,9 +48,10 @@ func (h *Host) bootstrap(ctx context.Context) error {
 		wait := maxBackoff
 		switch c := h.census(); {
 		case c.hasFew():
-			wait = h.dialCandidates(ctx, c, visitors.next(h.directIPs(), c.hasOutside, h.rejoin.outages.Load()), history)
+			due := visitors.due(h.directIPs(), h.candidates(allPeers), h.candidates(regularPeers))
+			wait = h.dialCandidates(ctx, c, due, history)
 		case c.isIsolated():
-			wait = h.dialCandidates(ctx, c, outsidePeers, history)
+			wait = h.dialCandidates(ctx, c, h.candidates(outsidePeers), history)
 		}
 		timer := time.NewTimer(wait)
 		select {
@@ -85,12 +86,11 @@ func (h *Host) memberCount() int {
 	return n
 }
 
-// dialCandidates dials the bootstrap and remembered peers whose backoff in history has expired. It updates history and
+// dialCandidates dials the candidates whose backoff in history has expired. It updates history and
 // returns the time until the next retry.
 func (h *Host) dialCandidates(
-	ctx context.Context, c census, which selection, history map[peer.ID]*backoff,
+	ctx context.Context, c census, candidates map[peer.ID]candidate, history map[peer.ID]*backoff,
 ) time.Duration {
-	candidates := h.candidates(which)
 	for id := range history {
 		if _, ok := candidates[id]; !ok {
 			delete(history, id)

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -16,8 +17,8 @@ const (
 	maxUnclassifiedBackoff = 24 * time.Hour
 	// maxVisit tells CI jobs from lasting members, which may rely on this node's calls after it has moved.
 	maxVisit = 30 * time.Minute
-	// maxLineDelay is how long after a start the internet connection may come up, as after a power cut.
-	maxLineDelay = 30 * time.Minute
+	// maxLineDelay is how long after a start either side may still be offline, as after a power cut.
+	maxLineDelay = 10 * time.Minute
 )
 
 // A candidate is a configured or remembered peer that is not connected.
@@ -120,24 +121,28 @@ func (h *Host) promoteVisitors() {
 	}
 }
 
-// A visitorSchedule includes visitors in the first round of dials, and in the first after this node gains an IP. At
-// other times they know where to find it. The line may still be down then, so they stay included until the node has
-// reached somebody, for at most maxLineDelay.
+// A visitorSchedule decides which visitors are dialled: those that the node remembers at its start, or when it gains
+// an IP, for at most maxLineDelay. At other times they know where to find it.
 type visitorSchedule struct {
-	ips     []netip.Addr // this node's, when visitors were last included
-	since   time.Time
-	outages int64 // see rejoinState; a change shows that the node has had a peer
+	ips     []netip.Addr // this node's, when awaited was filled
+	until   time.Time
+	awaited map[peer.ID]candidate
 }
 
-func (v *visitorSchedule) next(ips []netip.Addr, hasOutside bool, outages int64) selection {
-	if v.since.IsZero() || slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !slices.Contains(v.ips, ip) }) {
-		*v = visitorSchedule{ips, time.Now(), outages}
-		return allPeers
+// due returns the regular candidates, and those among all that are awaited.
+func (v *visitorSchedule) due(ips []netip.Addr, all, regular map[peer.ID]candidate) map[peer.ID]candidate {
+	if v.until.IsZero() || slices.ContainsFunc(ips, func(ip netip.Addr) bool { return !slices.Contains(v.ips, ip) }) {
+		*v = visitorSchedule{ips, time.Now().Add(maxLineDelay), all}
 	}
-	if !hasOutside && outages == v.outages && time.Since(v.since) < maxLineDelay {
-		return allPeers
+	maps.DeleteFunc(v.awaited, func(id peer.ID, _ candidate) bool {
+		_, isUnconnected := all[id]
+		return !isUnconnected || time.Now().After(v.until)
+	})
+	due := maps.Clone(regular)
+	for id := range v.awaited {
+		due[id] = all[id]
 	}
-	return regularPeers
+	return due
 }
 
 func (h *Host) directIPs() (ips []netip.Addr) {

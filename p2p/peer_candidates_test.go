@@ -3,6 +3,7 @@ package p2p
 import (
 	"maps"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,24 +51,28 @@ func TestVisitorSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var v visitorSchedule
 		for _, step := range []struct {
-			name       string
-			after      time.Duration
-			ips        []netip.Addr
-			hasOutside bool
-			outages    int64
-			want       selection
+			name              string
+			after             time.Duration
+			ips               []netip.Addr
+			unconnected, want string // a letter for each visitor
 		}{
-			{"start", 0, home, false, 0, allPeers},
-			{"the line is still down", time.Minute, home, false, 0, allPeers},
-			{"connected", 0, nil, true, 0, regularPeers},
-			{"alone again", 0, home, false, 1, regularPeers},
-			{"moved", 0, work, true, 1, allPeers},
-			{"moved back", 0, home, false, 1, allPeers},
-			{"nobody answers", maxLineDelay, home, false, 1, regularPeers},
+			{"start", 0, home, "ab", "ab"},
+			{"a line is still down", time.Minute, nil, "ab", "ab"},
+			{"b answers, and c has visited", 0, home, "ac", "a"},
+			{"b has left", 0, home, "abc", "a"},
+			{"a is gone", maxLineDelay, home, "abc", ""},
+			{"moved", 0, work, "abc", "abc"},
 		} {
 			time.Sleep(step.after)
-			if got := v.next(step.ips, step.hasOutside, step.outages); got != step.want {
-				t.Errorf("%s: selection %d", step.name, got)
+			all, got := map[peer.ID]candidate{}, ""
+			for _, id := range step.unconnected {
+				all[peer.ID(id)] = candidate{}
+			}
+			for _, id := range slices.Sorted(maps.Keys(v.due(step.ips, all, map[peer.ID]candidate{}))) {
+				got += string(id)
+			}
+			if got != step.want {
+				t.Errorf("%s: dials %q", step.name, got)
 			}
 		}
 	})

@@ -78,6 +78,9 @@ func (h Host) isRegistry(registry string) bool {
 	return isNamed && (h.URL.Path == "/v2" || h.URL.Path == "")
 }
 
+// address returns the host and path of h.URL, without the port of HTTPS.
+func (h Host) address() string { return strings.TrimSuffix(h.URL.Host, ":443") + h.URL.Path }
+
 func (h Host) isPlain() bool     { return h.URL != nil && h.URL.Scheme == "http" }
 func (h Host) skipsVerify() bool { return h.TLS.SkipVerify }
 
@@ -92,7 +95,7 @@ func (h Host) isLoopback() bool {
 // sameEndpoints returns those of a registry's hosts that have the address of h, with any scheme.
 func sameEndpoints(hosts []Host, h Host, registry string) (same []Host) {
 	for _, other := range hosts {
-		hasSameURL := h.URL != nil && other.URL != nil && h.URL.Host == other.URL.Host && h.URL.Path == other.URL.Path
+		hasSameURL := h.URL != nil && other.URL != nil && h.address() == other.address()
 		if hasSameURL || (h.isRegistry(registry) && other.isRegistry(registry)) {
 			same = append(same, other)
 		}

@@ -66,6 +66,7 @@ func TestPassedOnTrustFollowsItsSource(t *testing.T) {
 		"strict":             {from + skip, strict + hoststoml.DisabledPrefix + skip, "", "1 skip"},
 		"strict, alias":      {aliases + mirror, strict + hoststoml.DisabledPrefix + mirror, "", "2"},
 		"removed mirror":     {aliases + mirror, setupBlock, "", "1"},
+		"respelt mirror":     {from + mirror, "[host.'https://m.example:443']\n", "", "2"},
 		"insecure":           {daemon + insecure, "", listed, "1 skip http"},
 		"no longer insecure": {daemon + insecure, "", "{}", "1"},
 		"edited block":       {daemon + insecure, setupBlock, listed, "1"},

@@ -22,6 +22,9 @@ func (n *Node) openRegistry() error {
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
 	cfg.PublishRefusal = n.audienceRefusal()
+	if cfg.PublishRefusal != nil {
+		n.log.Warn("pushes will not be published", "err", cfg.PublishRefusal)
+	}
 	cfg.Observer = n.notify
 	cfg.Sockets = n.cfg.Sockets
 	cfg.IsOwn = n.isRegistry

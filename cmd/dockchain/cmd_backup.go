@@ -75,13 +75,12 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	var size int64
 	g.mayActAsOwner = true
 	var lost *api.LostBlobs
-	earlier, _ := os.Stat(file)       // nil if there is none
 	seal := func(w io.Writer) error { // the owner of the data may have no access to file
 		err := g.withData(ctx, func(c *api.Client) (err error) {
 			defer g.warnSecondaryNetworks(ctx, c)
 			s, size, err = encryptBackup(ctx, c, w, passphrase, o.images)
 			lost = s.Lost
-			if err == nil && !o.images && !stdout && earlier != nil && earlier.Size() > size { // it may have images
+			if err == nil && !o.images && !stdout && pathExists(file) { // the previous backup may have images
 				lost = lostBlobsOf(ctx, c)
 			}
 			return err
@@ -110,7 +109,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	}
 	if s.Lost != nil {
 		return &nameError{fmt.Errorf("%w: the backup lacks %s: %s",
-			errPartial, plural(s.Lost.Count, "damaged or missing file"), s.Lost.Names()), g.lostBlobsFix()}
+			errPartial, plural(s.Lost.Count, "damaged or missing file"), s.Lost.Names()), lostBlobsFix(g.home, g.network)}
 	}
 	if s.Damaged > 0 {
 		return fmt.Errorf("%w: the backup lacks %s", errPartial, plural(s.Damaged, "damaged file"))

@@ -79,13 +79,13 @@ func mayHaveLostBlobs(ctx context.Context, file, passphrase string, s backup.Sum
 	return err != nil || (isListCut && earlier.Images && (earlier.Lost == nil || earlier.Lost.Sum != s.Lost.Sum))
 }
 
-// lostBlobsFix says how to get lost blobs back.
-func (g *global) lostBlobsFix() string {
-	command := "dockchain restore FILE --home " + quoteArg(g.home)
-	if g.network != "" {
-		command += " --network " + quoteArg(g.network)
+// lostBlobsFix says how to get a network's lost blobs back. network is "" for the first one.
+func lostBlobsFix(home, network string) string {
+	command := "dockchain restore FILE --home " + quoteArg(home)
+	if network != "" {
+		command += " --network " + quoteArg(network)
 	}
-	if belongsToAnother(g.home) {
+	if belongsToAnother(home) {
 		command = "sudo " + command
 	}
 	return "stop the node, and take them from an earlier backup made with --images: " + command +

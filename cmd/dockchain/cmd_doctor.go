@@ -96,13 +96,13 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	}
 	var lines []doctor.Line
 	g.mayActAsOwner = true
-	fix := g.lostBlobsFix()
+	home, network := g.home, g.network
 	examine := func(c *api.Client) error {
 		var lost []doctor.Line
 		if c != nil {
-			p.Node, lines, lost = c, checkNodeVersion(ctx, c), checkLostBlobs(ctx, c, fix)
+			p.Node, lines, lost = c, checkNodeVersion(ctx, c), checkLostBlobs(ctx, c, home, network)
 		} else if g.actsAsOwner() {
-			lost = g.checkAsOwner(ctx, p, fix)
+			lost = g.checkAsOwner(ctx, p, home, network)
 		}
 		p.Bypasses, p.Registries = g.bypasses(ctx, c), g.usedRegistries(ctx, c)
 		lines = append(append(lines, doctor.Examine(ctx, p)...), lost...)

@@ -7,10 +7,20 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkLostBlobs names the missing blobs of own, kept and pushed images.
-func checkLostBlobs(ctx context.Context, c *api.Client, fix string) []doctor.Line {
-	lost, err := c.LostBlobs(ctx)
-	if err != nil || lost.Count == 0 { // other checks report an older node and an unreadable database
+// checkLostBlobs names the missing blobs of own, kept and pushed images, in one network or else in all.
+func checkLostBlobs(ctx context.Context, c *api.Client, home, network string) []doctor.Line {
+	lines := lostBlobLines(lostBlobsOf(ctx, c), lostBlobsFix(home, network))
+	all, _ := c.Networks(ctx) // older nodes lack the route, and have only one network
+	for _, n := range all {
+		if !n.First && network == "" {
+			lines = append(lines, lostBlobLines(lostBlobsOf(ctx, c.In(n.Name)), lostBlobsFix(home, n.Name))...)
+		}
+	}
+	return lines
+}
+
+func lostBlobLines(lost *api.LostBlobs, fix string) []doctor.Line {
+	if lost == nil {
 		return nil
 	}
 	return []doctor.Line{{
@@ -24,9 +34,9 @@ func checkLostBlobs(ctx context.Context, c *api.Client, fix string) []doctor.Lin
 
 // checkAsOwner lets root check the database and the blobs of another user's stopped node. The other checks follow as
 // root, who can read the clients' files.
-func (g *global) checkAsOwner(ctx context.Context, p *doctor.Patient, fix string) (lines []doctor.Line) {
+func (g *global) checkAsOwner(ctx context.Context, p *doctor.Patient, home, network string) (lines []doctor.Line) {
 	p.OpenErr = g.offline("", 0, func(c *api.Client) error {
-		lines = checkLostBlobs(ctx, c, fix)
+		lines = checkLostBlobs(ctx, c, home, network)
 		return nil
 	})
 	return lines

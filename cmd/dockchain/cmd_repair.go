@@ -164,10 +164,10 @@ func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader
 	}
 	r, summary, err := g.refill(ctx, o, from)
 	if refusal != nil && len(r.Returned) == 0 {
-		isUnreadable := errors.Is(err, backup.ErrNoBackup) || errors.Is(err, backup.ErrPassphrase) || errors.Is(err, backup.ErrDamaged)
+		hasFailed := err != nil && !errors.Is(err, errMustStop)
 		err = fmt.Errorf("%w: %v", refusal, cmp.Or(err, errors.New("the backup has no file that this node has lost")))
-		if isUnreadable { // the refusal's own hint would give up the node's newer data
-			err = &nameError{err, "check the file and the passphrase, or use another backup"}
+		if hasFailed { // the refusal's own hint would give up the node's newer data
+			err = &nameError{err, "check the backup, its passphrase and the free space, and repeat the command"}
 		}
 	}
 	if err != nil {

@@ -82,7 +82,7 @@ func (g *global) checkEmptyValues(a audience) error {
 	if cause != "" {
 		return &nameError{
 			&usageError{err: fmt.Errorf("%s is empty, so this would reach %s", cause, a)},
-			"give it a value, or choose that audience with --network " + a.network,
+			"give it a value, remove it, or choose that audience with --network " + a.network,
 		}
 	}
 	for _, name := range []string{"DOCKCHAIN_HOME", "DOCKCHAIN_NETWORK"} {

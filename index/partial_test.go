@@ -35,6 +35,7 @@ func TestPartialMatches(t *testing.T) {
 	apply(t, x, entries...)
 	for text, want := range map[string]string{
 		"official mysql image":       "mysql",
+		"docker shedding":            "docker",
 		"mysql docker image":         "mysql",
 		"docker reverse proxy":       "nginx",
 		"load shedding rust":         "envoy",

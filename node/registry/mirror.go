@@ -24,14 +24,17 @@ func (ex *requestState) isMirrorClient() bool {
 // registriesConfClients are the user agents of the clients that read registries.conf.
 var registriesConfClients = []string{"containers", "libpod", "cri-o", "Buildah", "skopeo"}
 
-// fallback says from where the client would ask the upstream registry.
+// fallback says from where the client would ask the upstream registry. podman and ctr count as remote, because the
+// node cannot see flags such as --tls-verify=false.
 func (ex *requestState) fallback() access.Fallback {
-	// These name the node even as a mirror, and take flags such as --tls-verify=false, which the node cannot see.
-	if product, _, _ := strings.Cut(ex.req.UserAgent(), "/"); slices.Contains(registriesConfClients, product) {
+	product, _, _ := strings.Cut(ex.req.UserAgent(), "/")
+	switch {
+	case slices.Contains(registriesConfClients, product): // they name the node even as a mirror
 		return access.RemoteFallback
-	}
-	if !ex.isMirrorClient() {
+	case !ex.isMirrorClient():
 		return access.NoFallback
+	case product == "containerd":
+		return access.RemoteFallback
 	}
 	if from, err := netip.ParseAddrPort(ex.req.RemoteAddr); err == nil && from.Addr().IsLoopback() {
 		return access.LocalFallback

@@ -234,16 +234,22 @@ func TestRestartedDownloadIsNotIdle(t *testing.T) {
 	}
 }
 
-func TestPodmanMayHaveAFallback(t *testing.T) {
+func TestClientsWithFlagsCountAsRemote(t *testing.T) {
 	t.Parallel()
-	for agent, want := range map[string]access.Fallback{
-		"containers/5.30.0 (github.com/containers/image)": access.RemoteFallback,
-		"docker/28.5.2": access.NoFallback,
+	for _, c := range []struct {
+		agent, ns string
+		want      access.Fallback
+	}{
+		{"containers/5.30.0 (github.com/containers/image)", "", access.RemoteFallback},
+		{"containerd/2.1.9", "quay.io", access.RemoteFallback},
+		{"containerd/2.1.9", "", access.NoFallback},
+		{"docker/28.5.2", "quay.io", access.LocalFallback},
 	} {
-		x := &requestState{req: httptest.NewRequest(http.MethodGet, "/v2/quay.io/org/app/manifests/1", nil)}
-		x.req.Header.Set("User-Agent", agent)
-		if got := x.fallback(); got != want {
-			t.Errorf("%s: got %d", agent, got)
+		x := &requestState{req: httptest.NewRequest(http.MethodGet, "/v2/org/app/manifests/1", nil), ns: c.ns}
+		x.req.RemoteAddr = "127.0.0.1:40000"
+		x.req.Header.Set("User-Agent", c.agent)
+		if got := x.fallback(); got != c.want {
+			t.Errorf("%s for %q: got %d", c.agent, c.ns, got)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -102,7 +103,25 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	if r.Referrers == nil {
 		return nil
 	}
-	return r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject))
+	if err := r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject)); err != nil || ref == p.ref {
+		return err
+	}
+	return r.checkPublished(p.ref)
+}
+
+// checkPublished returns an error if ref is one of cosign's tags, and still waits for its image.
+func (r *Registry) checkPublished(ref string) error {
+	name, tag, _ := strings.Cut(ref, ":")
+	if _, isSignature := signedBy(tag); !isSignature {
+		return nil
+	}
+	return r.repositories.bucket.View(func(tx kv.Txn) error {
+		var t tagRecord
+		if ok, err := load(tx, tagKey(name, tag), &t); !ok || err != nil || t.isPublished() {
+			return err
+		}
+		return errors.New("it waits until its image is published")
+	})
 }
 
 // deferToSubject returns NAME:@SUBJECT for a referrers or cosign tag whose subject is an unpublished push, so that it

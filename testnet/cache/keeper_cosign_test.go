@@ -112,8 +112,8 @@ func TestCosignReachesTheKeeper(t *testing.T) {
 		sigs.write(tag, "apart")
 		kept("sigs").read(tag, "apart")
 
-		x.wantError(sigs.push(foreign, x.statements("foreign")), "neither the signed image nor sigs:*")
-		x.server.Follow(x.laptop, "sigs:*")
+		x.wantError(sigs.push(foreign, x.statements("foreign")), "neither the signed image nor sigs:sha256-*")
+		x.server.Follow(x.laptop, "sigs:sha256-*")
 		sigs.write(foreign, "foreign")
 		kept("sigs").read(foreign, "foreign")
 		app.write(foreign, "unpublished")
@@ -154,6 +154,21 @@ func TestAttestationWaitsForUnpublishedPush(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			kept.read(tag, "scan")
 		}
+	})
+}
+
+func TestAttestationFollowsAnotherMachinesRelease(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		own, candidate := x.publishing(x.laptop, "app"), fixture.RandomImage(t)
+		d, err := candidate.Digest()
+		x.must(nil, err)
+		x.must(nil, remote.Write(own.repo.Digest(d.String()), candidate, own.options...))
+		tag := x.referrersTag(candidate) + ".att"
+		own.write(tag, "scan")
+		x.must(nil, x.publishing(x.w.Job(x.laptop.CIKey()), "app").push("1", candidate))
+		time.Sleep(time.Minute)
+		x.cosignAt(x.server, x.laptop.Author()+"/app").read(tag, "scan")
 	})
 }
 

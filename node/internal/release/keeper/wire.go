@@ -148,7 +148,8 @@ var (
 	// ErrUnsure means that the keeper may have appended a batch, but gave no receipt.
 	ErrUnsure = errors.New("it may have stored the entry")
 	// errUnconfirmed has its advice in the text, so that signers of earlier releases show it too.
-	errUnconfirmed = fmt.Errorf("%w: it was restored or repaired, or copied without a clean stop, and may lack the newest entries of your log. "+
+	errUnconfirmed = fmt.Errorf("%w: it was restored or repaired, or copied without a clean stop, "+
+		"and may lack the newest entries of your log. "+
 		"Check that dockchain ledger log AUTHOR on the keeper shows your last entry. "+
 		"Then run dockchain restore --nobody-else there, or on the author's machine with the setting keeper",
 		errdefs.ErrKeeperRefused)

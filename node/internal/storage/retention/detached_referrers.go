@@ -8,18 +8,17 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// detachedReferrers returns the signatures and SBOMs in repositories without images, as COSIGN_REPOSITORY makes them,
-// where a rule keeps every tag. In other repositories, one without a released subject is about an unpublished image.
+// detachedReferrers returns the signatures and SBOMs whose subject is no release, as COSIGN_REPOSITORY makes them for
+// other registries' images. A rule must ask for them, because they may also describe an image that was never published.
 func (f wantedFacts) detachedReferrers(tags []tagHistory) (wanted []wantedImage) {
-	isReleased, hasImages := map[string]bool{}, map[string]bool{}
+	isReleased := map[string]bool{}
 	for _, r := range f.releases {
 		isReleased[image.ReferrersTag(r.digest)] = true
-		hasImages[r.repo] = hasImages[r.repo] || !image.IsBesideTag(r.tag)
 	}
 	for _, h := range tags {
 		subject, _, _ := strings.Cut(h[0].tag, ".")
-		i := slices.IndexFunc(f.rules, func(rule followRule) bool { return rule.keepsEveryTag(h[0].repo) })
-		if i < 0 || isReleased[subject] || hasImages[h[0].repo] {
+		i := slices.IndexFunc(f.rules, func(rule followRule) bool { return rule.keepsAllReferrers(h[0].repo) })
+		if i < 0 || isReleased[subject] || !image.IsBesideTag(h[0].tag) {
 			continue
 		}
 		missing, here := f.imagesOf(h, nil)

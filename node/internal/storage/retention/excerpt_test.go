@@ -48,7 +48,7 @@ func (r randomLog) facts() wantedFacts {
 	}
 	f := factsOf(log, "", 0)
 	for range 1 + r.IntN(3) {
-		rule := followRule{key: "alice/" + r.oneOf("*,*,app:*,sigs:*,*:v*,app:v*,app,app:1")}
+		rule := followRule{key: "alice/" + r.oneOf("*,*,app:*,sigs:*,sigs:sha256-*,*:v*,app:v*,app,app:1")}
 		if rule.isPattern() {
 			rule.keep = r.IntN(2) * (1 + r.IntN(3))
 		}

@@ -44,9 +44,10 @@ func (r followRule) tagIn(repo string) (tag string, ok bool) {
 	return tag, ruleRepo == wildcard || ruleRepo == repo
 }
 
-func (r followRule) keepsEveryTag(repo string) bool {
+// keepsAllReferrers reports whether r asks for the signatures and SBOMs in repo, whatever their subjects.
+func (r followRule) keepsAllReferrers(repo string) bool {
 	tag, ok := r.tagIn(repo)
-	return ok && r.isPattern() && r.keep == 0 && (tag == "" || tag == wildcard)
+	return ok && r.keep == 0 && tag == "sha256-*"
 }
 
 // limitIn returns how many of repo's newest tags r keeps, or 0 if their order does not matter to r.

@@ -78,8 +78,10 @@ func (h Host) isRegistry(registry string) bool {
 	return isNamed && (h.URL.Path == "/v2" || h.URL.Path == "")
 }
 
-// address returns the host and path of h.URL, without the port of HTTPS.
-func (h Host) address() string { return strings.TrimSuffix(h.URL.Host, ":443") + h.URL.Path }
+// address returns the host and path of h.URL, without a default port.
+func (h Host) address() string {
+	return strings.TrimSuffix(strings.TrimSuffix(h.URL.Host, ":443"), ":80") + h.URL.Path
+}
 
 func (h Host) isPlain() bool     { return h.URL != nil && h.URL.Scheme == "http" }
 func (h Host) skipsVerify() bool { return h.TLS.SkipVerify }

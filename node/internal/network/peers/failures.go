@@ -69,7 +69,8 @@ func (f *Failures) Explain(timeout error) error {
 	for _, holder := range slices.Sorted(maps.Keys(f.last)) {
 		name := CleanText(holder, maxFailureText)
 		if err := f.last[holder]; err != nil {
-			text := strings.NewReplacer("dial tcp "+holder+": ", "", " "+holder+":", " it:").Replace(err.Error()) // errors repeat the name
+			withoutName := strings.NewReplacer("dial tcp "+holder+": ", "", " "+holder+":", " it:")
+			text := withoutName.Replace(err.Error())
 			if _, causes, ok := strings.Cut(text, "all dials failed; "); ok {
 				text = causes
 			}

@@ -18,7 +18,7 @@ const (
 	// maxVisit tells CI jobs from lasting members, which may rely on this node's calls after it has moved.
 	maxVisit = 30 * time.Minute
 	// maxLineDelay is how long after a start either side may still be offline, as after a power cut.
-	maxLineDelay = 10 * time.Minute
+	maxLineDelay = time.Hour
 )
 
 // A candidate is a configured or remembered peer that is not connected.

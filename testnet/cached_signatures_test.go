@@ -113,6 +113,7 @@ func TestSignaturesOfLimitedPins(t *testing.T) {
 			}
 		}
 		pin("before", 0)
+		time.Sleep(time.Minute) // past the pin's first check
 		if _, err := c.Trust(t.Context(), api.TrustRequest{Name: "ci", Keys: keys}); err != nil {
 			t.Fatal(err)
 		}

@@ -29,11 +29,10 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attache
 		if _, err := load(tx, repoKey(name), &repo); err != nil {
 			return err
 		}
-		isPushed, err := wasPushed(tx, name, subject)
-		if err != nil {
+		a.PublishOnPush = repo.PublishOnPush
+		if a.HasSubject, err = wasPushed(tx, name, subject); err != nil {
 			return err
 		}
-		a.IsDetached = repo.PublishOnPush && !isPushed
 		for range tx.Each(tombstoneKey(name, tombstoneManifest, ""), "") {
 			a.Deleted = true
 			break

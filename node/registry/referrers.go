@@ -23,7 +23,8 @@ type Referrers interface {
 	// available.
 	Referrers(ctx context.Context, req mirror.ReferrersRequest) ([]image.Descriptor, error)
 	// PublishReferrers releases the referrers that were pushed to a repository of this node's author, if their subject
-	// is released, or if cosign has pushed them to a repository that publishes on push and lacks the subject.
+	// is released, or if cosign has pushed them to a repository that publishes on push. See
+	// [publish.Publisher.PublishReferrers].
 	PublishReferrers(ctx context.Context, name string, subject digest.Digest) error
 }
 

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -109,6 +110,10 @@ func TestCosignReachesTheKeeper(t *testing.T) {
 		tag, foreign := x.referrersTag(platform)+".sig", image.ReferrersTag(digest.FromString("elsewhere"))+".sig"
 		app.write(tag, "platform")
 		kept("app").read(tag, "platform")
+		again, child := job("app"), digest.Digest(strings.Replace(x.referrersTag(platform), "-", ":", 1))
+		x.must(nil, remote.Write(again.repo.Digest(child.String()), platform, again.options[0])) // not as cosign
+		again.write(x.referrersTag(platform)+".att", "pushed again")
+		kept("app").read(x.referrersTag(platform)+".att", "pushed again")
 		sigs.write(tag, "apart")
 		kept("sigs").read(tag, "apart")
 
@@ -154,6 +159,24 @@ func TestAttestationWaitsForUnpublishedPush(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			kept.read(tag, "scan")
 		}
+	})
+}
+
+func TestAttestationWaitsWithoutKeeper(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		own, candidate := x.publishing(x.server, "app"), fixture.RandomImage(t)
+		d, err := candidate.Digest()
+		x.must(nil, err)
+		x.must(nil, remote.Write(own.repo.Digest(d.String()), candidate, own.options...))
+		tag := x.referrersTag(candidate) + ".att"
+		own.write(tag, "scan")
+		if _, err := x.server.API().Show(t.Context(), "me/app:"+tag); err == nil {
+			t.Error("the scan of an unpublished image is released")
+		}
+		x.must(nil, own.push("1", candidate))
+		time.Sleep(time.Minute)
+		x.must(x.server.API().Show(t.Context(), "me/app:"+tag))
 	})
 }
 

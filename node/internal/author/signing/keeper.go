@@ -64,8 +64,18 @@ func (signer *Signer) isSoleSigner() bool {
 	return err == nil && len(keys.Keys) == 1 && !me.Again && !me.Restored.Unsure() && signer.deps.Keeper.State.IsSoleSigner()
 }
 
+// HasKeeper reports whether opts or the setting names a keeper.
+func (signer *Signer) HasKeeper(opts SignOptions) bool {
+	address, err := signer.keeperAddress(opts)
+	return err == nil && address != keepers.None
+}
+
+func (signer *Signer) keeperAddress(opts SignOptions) (string, error) {
+	return keepers.Normalize(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keepers.None))
+}
+
 func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyElse bool) (*keeper.Session, error) {
-	address, err := keepers.Normalize(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keepers.None))
+	address, err := signer.keeperAddress(opts)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: the keeper: %w", errdefs.ErrBadRequest, err)

@@ -48,8 +48,10 @@ type Attached struct {
 	// Deleted is set if manifests were deleted from the repository, so a previously released referrers index may be
 	// stale.
 	Deleted bool
-	// IsDetached is set if the repository publishes on push, and the subject itself was not pushed to it.
-	IsDetached bool
+	// PublishOnPush is the repository's setting.
+	PublishOnPush bool
+	// HasSubject is set if the image itself was pushed to the repository.
+	HasSubject bool
 }
 
 // hasCosign reports whether cosign has made any of a.
@@ -83,8 +85,9 @@ type attachment struct {
 // PublishReferrers releases the referrers of subject that were pushed to name, such as "me/app". If subject is not yet
 // part of an image released there, it does nothing: publishing the image will include them.
 //
-// The exception is what cosign pushes to a repository that publishes on push, if its subject is elsewhere. That waits
-// for its image only if the keeper does not take it alone.
+// The exception is what cosign pushes to a repository that publishes on push, because its subject may be in a release
+// that this node lacks, or in another repository. A keeper decides whether it takes that alone. Without a keeper, it
+// waits only for an image that was pushed here.
 func (p *Publisher) PublishReferrers(
 	ctx context.Context, name string, subject digest.Digest, opts signing.SignOptions,
 ) error {
@@ -102,8 +105,11 @@ func (p *Publisher) PublishReferrers(
 		return p.releaseReferrers(ctx, ref, subject, opts)
 	}
 	pushed, err := p.deps.Pushed.Attached(ref.Name(), subject)
-	if err != nil || !pushed.IsDetached || !pushed.hasCosign() {
+	if err != nil || !pushed.PublishOnPush || !pushed.hasCosign() {
 		return err
+	}
+	if pushed.HasSubject && !p.deps.Signer.HasKeeper(opts) {
+		return nil
 	}
 	err = p.releaseReferrers(ctx, ref, subject, opts)
 	if errors.Is(err, errSubjectNotKept) {

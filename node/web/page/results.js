@@ -33,7 +33,7 @@ export let skipPause = async () => {};
 export async function listResults(request, view, signal) {
   /** @type {Map<string, HTMLElement>} */
   const listed = new Map();
-  let needsIndexNodes = false;
+  let asksIndexNodes = false;
 
   /**
    * Adds a page of results. Rows that are already listed stay, so that they keep the focus.
@@ -43,8 +43,7 @@ export async function listResults(request, view, signal) {
    */
   async function addPage(remote, offset, previous) {
     /** @type {SearchPage} */
-    const page = await get("search" + query({...request, remote: remote && needsIndexNodes, site: remote, offset}), signal);
-    needsIndexNodes = needsIndexNodes || page.remote?.state === "available";
+    const page = await get("search" + query({...request, remote: remote && asksIndexNodes, site: remote, offset}), signal);
     if (!listed.size) view.rows.replaceChildren();
     for (const image of page.results) {
       const item = listed.get(image.ref) ?? view.row(image);
@@ -72,6 +71,7 @@ export async function listResults(request, view, signal) {
   /** @param {string} whom */
   async function addRemote(whom) {
     if (signal.aborted) return;
+    asksIndexNodes = whom === "index nodes";
     const waiting = view.more.appendChild(soft(`Asking ${whom} …`));
     await next(true, 0);
     waiting.remove();

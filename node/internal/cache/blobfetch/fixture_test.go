@@ -76,8 +76,11 @@ func (f *fake) Open(ctx context.Context, r Range) (Stream, error) {
 	if err := f.fault(ctx); err != nil {
 		return Stream{}, err
 	}
-	if f.maxOpen > 0 && f.open.Load() >= f.maxOpen {
-		return Stream{}, &SourceError{Err: errors.New("429"), RetryAfter: time.Second}
+	if f.maxOpen > 0 {
+		time.Sleep(time.Duration(r.From >> 10)) // orders simultaneous requests, which the scheduler would do at random
+		if f.open.Load() >= f.maxOpen {
+			return Stream{}, &SourceError{Err: errors.New("429"), RetryAfter: time.Second}
+		}
 	}
 	if f.ignoresRanges {
 		r = Range{0, int64(len(f.lab.data))}

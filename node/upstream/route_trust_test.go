@@ -53,6 +53,8 @@ func TestRouteTrust(t *testing.T) {
 		{host: "localhost:5001", isLocal: true},
 		{host: "myreg:5001", verifies: true, isLocal: true},
 		{host: "alias.example", hosts: "server = " + local, isLocal: true},
+		{host: "hidden.example", hosts: "[host." + local + "]"},
+		{host: "hidden.example", hosts: "[host.'http://10.0.0.1']", forOthers: true},
 		{host: "kind.local", hosts: "[host." + local + "]", isLocal: true},
 	} {
 		c, ref := afterSetup(t, tc.cfg, tc.host, tc.hosts), Ref{Host: tc.host, Repo: "app"}

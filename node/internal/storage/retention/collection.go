@@ -163,12 +163,13 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	before := c.gc.deps.Blobs.Cutoff(c.cutoff(c.grace))
 	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
 	s := newLiveSet()
-	_, needsSpace := c.target(0)
-	s.isFull = needsSpace && !c.forCache
 	if err := c.gc.buildLiveSet(ctx, s, sweep, c.add); err != nil {
 		return err
 	}
 	if err := c.gc.confirm(s); err != nil {
+		return err
+	}
+	if err := c.giveUpDamaged(s, began); err != nil {
 		return err
 	}
 	c.dropStale(s)
@@ -257,6 +258,23 @@ func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 		bytes = min(bytes, used-c.wantBytes-slack)
 	}
 	return max(bytes, 0), bytes < used
+}
+
+// giveUpDamaged makes s.damaged stale, if evicting all other images would not free enough space.
+func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
+	limit, overLimit := c.target(0)
+	if len(s.damaged) == 0 || !overLimit || c.forCache {
+		return nil
+	}
+	p, err := c.newPlan(s, before)
+	if err != nil {
+		return err
+	}
+	p.choose(s.images, limit, func(*storedImage) bool { return false })
+	if p.used > limit {
+		s.stale, s.damaged, s.remains = append(s.stale, s.damaged...), nil, nil
+	}
+	return nil
 }
 
 // dropStale deletes the records of images that have lost files and are not exempt from eviction. They can be fetched

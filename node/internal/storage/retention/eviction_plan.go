@@ -39,7 +39,7 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 	if c.req.To == nil {
 		p.reserve = store.Usage().SmallReserve * 3 / 4 // the rest is for new images
 	}
-	for _, set := range []map[digest.Digest]bool{s.registry, s.loose, s.leased} {
+	for _, set := range []map[digest.Digest]bool{s.registry, s.loose, s.leased, s.remains} {
 		for d := range set {
 			p.refCount[d]++
 		}

@@ -210,8 +210,10 @@ func (s *liveSet) kinds(images []*storedImage) map[digest.Digest]string {
 	for d := range s.registry {
 		claim(KindPushed, d)
 	}
-	for d := range s.loose {
-		claim(KindPinned, d)
+	for _, set := range []map[digest.Digest]bool{s.loose, s.remains} {
+		for d := range set {
+			claim(KindPinned, d)
+		}
 	}
 	return of
 }

@@ -71,7 +71,9 @@ type liveSet struct {
 	images   []*storedImage
 	stale    []store.Held // records of incomplete images
 	brief    bool         // build the set without looking up image names or validating releases
-	isFull   bool         // space is needed, so replaced releases that have lost files count as stale
+
+	damaged []store.Held           // replaced releases that have lost files; they stay, so that a backup names the loss
+	remains map[digest.Digest]bool // their files
 }
 
 func newLiveSet() *liveSet {
@@ -79,13 +81,14 @@ func newLiveSet() *liveSet {
 		registry: map[digest.Digest]bool{},
 		loose:    map[digest.Digest]bool{},
 		leased:   map[digest.Digest]bool{},
+		remains:  map[digest.Digest]bool{},
 	}
 }
 
 // needed returns the files in s, except those that are only leased.
 func (s *liveSet) needed() map[digest.Digest]bool {
 	all := map[digest.Digest]bool{}
-	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
+	for _, set := range []map[digest.Digest]bool{s.registry, s.loose, s.remains} {
 		for d := range set {
 			all[d] = true
 		}
@@ -105,7 +108,7 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 	for _, u := range s.images {
 		roots[u.root] = roots[u.root] || u.isProtected()
 	}
-	return func(root digest.Digest) bool { return roots[root] || s.loose[root] }
+	return func(root digest.Digest) bool { return roots[root] || s.loose[root] || s.remains[root] }
 }
 
 // buildLiveSet is the mark phase of garbage collection: it adds the files in use to s. The blob store itself
@@ -254,17 +257,22 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 	}
 	u := storedImage{reason: why, refused: why == ownImage && gc.isRevoked(ctx, ih)}
 	isReplaced := slices.ContainsFunc(gc.deps.PinState.wanted.Load().replaced, func(w wantedImage) bool { return w.infohash == ih })
-	if !u.isProtected() && (!isReplaced || s.isFull) { // until then, a backup must be able to name the loss
+	files := s.loose
+	switch {
+	case u.isProtected():
+	case isReplaced:
+		s.damaged, files = append(s.damaged, rec), s.remains
+	default:
 		s.stale = append(s.stale, rec)
 		return nil
 	}
 	m, err := gc.deps.Content.ReadMap(rec.Map)
 	if err != nil { // the manifests list the same blobs
-		return gc.deps.Pinner.WalkBlobs(rec.Root.Digest, func(d digest.Digest, _ int64) { s.loose[d] = true })
+		return gc.deps.Pinner.WalkBlobs(rec.Root.Digest, func(d digest.Digest, _ int64) { files[d] = true })
 	}
-	s.loose[rec.Map] = true
+	files[rec.Map] = true
 	for _, b := range m.Blobs {
-		s.loose[b.Digest] = true
+		files[b.Digest] = true
 	}
 	return nil
 }
@@ -401,7 +409,7 @@ func (gc *Collector) markAttachments(s *liveSet) error {
 		units[u.root] = append(units[u.root], u)
 	}
 	needs, err := gc.deps.Documents.Referenced(func(image digest.Digest) bool {
-		return units[image] != nil || s.loose[image] || s.leased[image]
+		return units[image] != nil || s.loose[image] || s.leased[image] || s.remains[image]
 	})
 	for image, documents := range needs {
 		for _, u := range units[image] {
@@ -413,6 +421,9 @@ func (gc *Collector) markAttachments(s *liveSet) error {
 			}
 			if units[image] == nil && s.loose[image] {
 				s.loose[d] = true
+			}
+			if s.remains[image] {
+				s.remains[d] = true
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -23,15 +24,7 @@ func TestFirstPullWaitsForLongLog(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				w := world.New(t)
 				site := w.Site(1, world.NoSecret)
-				x := site[0].Node.Exchange()
-				drafts := make([]ledger.Draft, 700)
-				for i := range drafts {
-					r := ledgertest.Release("old", fmt.Sprint(i%10), i)
-					drafts[i] = ledger.Draft{Statement: &r, Keys: []ledger.Key{x.Me.Key}}
-				}
-				if _, err := x.Ledger.AppendUnguarded(t.Context(), x.Me.ID, drafts); err != nil {
-					t.Fatal(err)
-				}
+				appendReleases(t, site[0].Node.Exchange(), 700)
 				img := site[0].Publish("app:1", 1000)
 				stranger := site.Add(world.NoSecret, func(cfg *node.Config) {
 					cfg.Quota.Base = quota.Room{Entries: 10, Bytes: 1 << 20}
@@ -46,5 +39,29 @@ func TestFirstPullWaitsForLongLog(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// The ledger has the release, but the node is still indexing the entries before it.
+func TestFirstPullWhileLogIsIndexed(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2, world.NoSecret)
+		site[1].Node.Exchange().Rooms().Catalog.Subscribe(func([]*ledger.Entry) { time.Sleep(5 * time.Second) })
+		appendReleases(t, site[0].Node.Exchange(), 1100)
+		img := site[0].Publish("app:1", 1000)
+		time.Sleep(time.Second)
+		site[1].Pull(img.Name).WantImage(img)
+	})
+}
+
+func appendReleases(t *sim.T, x *exchange.Exchange, n int) {
+	drafts := make([]ledger.Draft, n)
+	for i := range drafts {
+		r := ledgertest.Release("old", fmt.Sprint(i%10), i)
+		drafts[i] = ledger.Draft{Statement: &r, Keys: []ledger.Key{x.Me.Key}}
+	}
+	if _, err := x.Ledger.AppendUnguarded(t.Context(), x.Me.ID, drafts); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -114,7 +114,9 @@ func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 		j.log.Warn("cannot check whether an image may be served", "infohash", ih, "err", err)
 		return false
 	}
-	j.Verdicts.set(ih, v, epoch)
+	if len(v.authors) > 0 { // otherwise its entries may still await indexing, and no author's would invalidate it
+		j.Verdicts.set(ih, v, epoch)
+	}
 	return v.ok
 }
 

@@ -161,7 +161,7 @@ func (l *deliveredLayer) passOn(noSpace error) error {
 	if err != nil {
 		return err
 	}
-	if !f.deps.Validator.MayServe(l.ctx, ih) {
+	if !f.mayServe(l.ctx, c.Author, ih) {
 		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, l.layer.Digest)
 	}
 	f.log.Warn("passing on a blob without saving it", "digest", l.layer.Digest, "err", noSpace)

@@ -293,7 +293,7 @@ func (f *Fetcher) openDocument(
 	if err != nil {
 		return nil, err
 	}
-	if !f.deps.Validator.MayServe(ctx, ih) {
+	if !f.mayServe(ctx, c.Author, ih) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	if !f.deps.Content.HasDocument(image.Descriptor{Digest: d, Size: s.documents[d]}) {
@@ -303,6 +303,15 @@ func (f *Fetcher) openDocument(
 	}
 	content, err := f.deps.Content.OpenDocument(ctx, s.gate, who, "", d)
 	return content, seed.AsNotFound(d, err)
+}
+
+// mayServe is [authorlog.Validator.MayServe] for a release of author that was found by its tag, and may await indexing.
+func (f *Fetcher) mayServe(ctx context.Context, author ledger.AuthorID, ih metainfo.Infohash) bool {
+	if f.deps.Validator.MayServe(ctx, ih) {
+		return true
+	}
+	err := f.deps.Syncer.AwaitIndexed(ctx, author)
+	return err == nil && f.deps.Validator.MayServe(ctx, ih)
 }
 
 // canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from

@@ -31,6 +31,9 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 		for _, s := range res.Sealed {
 			g.ui.note("%s stays sealed in the proof; people to whom it is disclosed can read it there", s)
 		}
+		for _, s := range res.Opened {
+			g.warn("%s is plain text in the proof, because you can read it; so can anybody who gets the file", s)
+		}
 		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n"), noWrap: true})
 	})
 }

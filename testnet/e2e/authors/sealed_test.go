@@ -225,7 +225,7 @@ func TestSealedJournal(t *testing.T) {
 	keeper.awaits("dockchain journal --all -n 1000", 0, "not shown: 302 entries")
 	keeper.types("dockchain journal --all --container incident-two"+stretch+" | wc -l", 0, "3")
 	out := keeper.types("dockchain journal prove --host web --since "+day(20)+" > proof && dockchain journal verify proof --home nobody", 0,
-		"missing: nothing is known here of "+day(20)[:10]+" 00:00 to ", "while-plain", "incident-one", "302 entries cannot be read")
+		"missing: nothing is known here of "+day(20)[:10]+" 00:00 to ", "is plain text in the proof", "while-plain", "incident-one", "302 entries cannot be read")
 	if n := strings.Count(out, "missing: "); n != 2 {
 		t.Errorf("%d times are missing, want those before the copy and after the host", n)
 	}

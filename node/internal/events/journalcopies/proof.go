@@ -27,6 +27,7 @@ type Stretch struct {
 	Proof   string `json:"proof"`
 	Missing []Span `json:"missing,omitempty"` // periods for which this node has no journal data
 	Sealed  []Span `json:"sealed,omitempty"`  // days that stay encrypted, except to readers who were given the keys
+	Opened  []Span `json:"opened,omitempty"`  // sealed days that this node can read, which the proof has as plain text
 }
 
 // Span is a time range.
@@ -112,15 +113,24 @@ func (copier *Copier) proveCopies(ctx context.Context, author *ledger.Proved, re
 		covered = append(covered, Span{h.Begins(), h.Until})
 		for _, d := range h.Locked() {
 			day := Span{d.Begins(), d.Begins().AddDate(0, 0, 1)}
-			if shut[d.Day] == "" || !day.Until.After(req.Since) || !req.Until.IsZero() && !day.Since.Before(req.Until) {
+			if !day.Until.After(req.Since) || !req.Until.IsZero() && !day.Since.Before(req.Until) {
 				continue
 			}
-			if n := len(out.Sealed); n > 0 && !out.Sealed[n-1].Until.Before(day.Since) && out.Sealed[n-1].Since.Before(day.Until) {
-				out.Sealed[n-1].Until = day.Until
+			if shut[d.Day] == "" {
+				out.Opened = appendDay(out.Opened, day)
 			} else {
-				out.Sealed = append(out.Sealed, day)
+				out.Sealed = appendDay(out.Sealed, day)
 			}
 		}
 	}
 	return proof, covered, nil
+}
+
+// appendDay adds day to spans, or extends the last one if they touch.
+func appendDay(spans []Span, day Span) []Span {
+	if n := len(spans); n > 0 && !spans[n-1].Until.Before(day.Since) && spans[n-1].Since.Before(day.Until) {
+		spans[n-1].Until = day.Until
+		return spans
+	}
+	return append(spans, day)
 }

@@ -14,7 +14,8 @@ import (
 
 // Period holds what the events within a time range do not show.
 type Period struct {
-	// Running has an earlier entry for each container that was already running when the range began.
+	// Running has an earlier entry for each container that was already running when the range began, with the name
+	// that it had then.
 	Running []Entry `json:"running,omitempty"`
 	// Possible has an entry for each container that may have run in the range, but whose start or end is unknown.
 	Possible []Entry  `json:"possible,omitempty"`

@@ -29,6 +29,7 @@ type periodScan struct {
 
 	running, possible map[string]rawEntry // by container ID
 	unended           map[string]bool     // the containers in running whose end was not read yet
+	renames           map[string]rawEntry // by container ID: the last one between its entry in running and the period
 	gaps              []rawEntry
 	list, earlierGap  []rawEntry // the last head of a list and the last gap before the period, if any
 	missedEnds        []rawEntry // the entries that moved a container from running to possible
@@ -59,6 +60,7 @@ func newPeriodScan(since, until time.Time) *periodScan {
 		running:  map[string]rawEntry{},
 		possible: map[string]rawEntry{},
 		unended:  map[string]bool{},
+		renames:  map[string]rawEntry{},
 	}
 }
 
@@ -104,6 +106,10 @@ func (s *periodScan) add(n uint64, r record) {
 	case runs.Start, runs.Die, runs.Destroy:
 		id := string(peek(r.leaf, `,"id":"`))
 		s.addContainer(raw, &runs.Event{At: timeOfEntry(r.leaf), Action: string(action), ID: id})
+	case runs.Rename:
+		if id := string(peek(r.leaf, `,"id":"`)); s.unended[id] && timeOfEntry(r.leaf).Before(s.since) {
+			s.renames[id] = raw.clone()
+		}
 	case runs.Found, runs.Gap, daylist.Begin, daylist.Running, daylist.End, daylist.ClockStep:
 		if e, err := DecodeEntry(r.leaf); err == nil {
 			s.addWatch(raw, &e)
@@ -125,6 +131,7 @@ func (s *periodScan) addWatch(raw rawEntry, e *runs.Event) {
 			clear(s.running)
 			clear(s.possible)
 			clear(s.unended)
+			clear(s.renames)
 		}
 		count, _ := strconv.Atoi(e.ID)
 		s.setUnread(count)
@@ -174,7 +181,9 @@ func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
 	switch {
 	case isBefore && starts:
 		s.running[e.ID], s.unended[e.ID] = raw.clone(), true
+		delete(s.renames, e.ID)
 	case isBefore:
+		delete(s.renames, e.ID)
 		delete(s.running, e.ID)
 		delete(s.possible, e.ID)
 		delete(s.unended, e.ID)
@@ -207,6 +216,13 @@ func (s *periodScan) period() Period {
 		Possible: decodeEntries(slices.SortedFunc(maps.Values(s.possible), byNumber)),
 		Gaps:     decodeEntries(s.gaps),
 	}
+	for _, rename := range decodeEntries(slices.Collect(maps.Values(s.renames))) {
+		for _, list := range [][]Entry{p.Running, p.Possible} {
+			if i := slices.IndexFunc(list, func(e Entry) bool { return e.ID == rename.ID }); i >= 0 {
+				list[i].Name = rename.Name
+			}
+		}
+	}
 	if s.step != nil {
 		p.Lacks = []string{"the clock jumped, so entries may be missing or have wrong times"}
 	}
@@ -215,7 +231,7 @@ func (s *periodScan) period() Period {
 
 // evidence returns the entries that another scan needs, besides those within the period, to reach the same result.
 func (s *periodScan) evidence() []rawEntry {
-	all := slices.Concat(s.list, s.earlierGap, s.gaps, s.missedEnds, s.step)
+	all := slices.Concat(s.list, s.earlierGap, s.gaps, s.missedEnds, s.step, slices.Collect(maps.Values(s.renames)))
 	return slices.AppendSeq(slices.AppendSeq(all, maps.Values(s.running)), maps.Values(s.possible))
 }
 

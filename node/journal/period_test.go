@@ -165,3 +165,27 @@ func FuzzProvedPeriod(f *testing.F) {
 		}
 	})
 }
+
+func TestPeriodHasTheNameAtItsStart(t *testing.T) {
+	t.Parallel()
+	j, author, _ := proving(t)
+	day := start.Add(dayLength)
+	rename := func(hour time.Duration, name string) runs.Event {
+		return runs.Event{At: day.Add(hour * time.Hour), Kind: runs.Container, Action: runs.Rename, ID: "web", Name: name}
+	}
+	all := slices.Insert(quietDay(day, "web"), 2, rename(1, "old"), rename(2, "shop"), rename(4, "new"))
+	if err := j.Append(t.Context(), all); err != nil {
+		t.Fatal(err)
+	}
+	f := Filter{Since: day.Add(3 * time.Hour), Until: day.Add(5 * time.Hour)}
+	if p, err := j.Period(t.Context(), f, true); err != nil || len(p.Running) != 1 || p.Running[0].Name != "shop" {
+		t.Errorf("the journal has %+v, %v", p, err)
+	}
+	proof, err := j.ProveStretch(t.Context(), f.Since, f.Until, author)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := CheckStretch(proof, nil); err != nil || got[0].Period.Running[0].Name != "shop" {
+		t.Errorf("the proof has %+v, %v", got, err)
+	}
+}

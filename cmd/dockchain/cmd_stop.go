@@ -76,7 +76,7 @@ func noteUnpublished(ctx context.Context, u *ui, c *api.Client) {
 		u.note("Not published until the node runs again: %s", strings.Join(queued, ", "))
 	}
 	if len(left) > 0 {
-		u.note("Pushed but not published, so other jobs cannot get them: %s", strings.Join(left, ", "))
+		u.note("Pushed but not published by this job, so other jobs may not get them: %s", strings.Join(left, ", "))
 	}
 }
 

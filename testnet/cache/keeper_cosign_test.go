@@ -117,7 +117,7 @@ func TestCosignReachesTheKeeper(t *testing.T) {
 		sigs.write(tag, "apart")
 		kept("sigs").read(tag, "apart")
 
-		x.wantError(sigs.push(foreign, x.statements("foreign")), "neither the signed image nor sigs:sha256-*")
+		x.wantError(sigs.push(foreign, x.statements("foreign")), "it follows no tag of sigs")
 		x.server.Follow(x.laptop, "sigs:sha256-*")
 		sigs.write(foreign, "foreign")
 		kept("sigs").read(foreign, "foreign")

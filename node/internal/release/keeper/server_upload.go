@@ -90,7 +90,7 @@ func (s *serverSession) checkOffer(ctx context.Context, o Offer) error {
 	if ok, err := s.deps.Rules.FollowsRepository(s.uploads.Author, o.Repo); err != nil || ok {
 		return cmp.Or(err, refusal)
 	}
-	return fmt.Errorf("%w: it keeps neither the signed image nor %s:sha256-*; publish the image first, or follow that there",
+	return fmt.Errorf("%w: it follows no tag of %s; follow the signed image's tag there, or %[2]s:sha256-*",
 		errdefs.ErrKeeperRefused, o.Repo)
 }
 

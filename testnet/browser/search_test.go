@@ -102,6 +102,16 @@ func TestRemoteSearch(t *testing.T) {
 	}
 }
 
+func TestSearchAmongMembersAsksNoIndexNode(t *testing.T) {
+	b := openImages(t, browser(t, phone), phone, link(t, newOffice(t, "laptop", "desk").Node(0)))
+	has[bool](b, controlRemoteSearch)
+	b.do("searching without a pause", chromedp.SendKeys(chromedp.CSS("#words"), "app"+kb.Enter))
+	b.holds("the members' answer", `performance.getEntriesByType("resource").some(r => /search\?.*site=/.test(r.name))`)
+	if sent := has[[]string](b, "sent"); len(sent) > 0 {
+		t.Errorf("index nodes may get %q", sent)
+	}
+}
+
 func TestIncompleteSearch(t *testing.T) {
 	for reason, off := range map[string]bool{"no index node answered": false, "remote search is off": true} {
 		t.Run(reason, func(t *testing.T) {

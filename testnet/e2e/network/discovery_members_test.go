@@ -28,8 +28,10 @@ const (
 
 func addrOf(part, i int) string { return fmt.Sprintf("11.%d.%d.1", part, 1+i) }
 
+func partOf(addr netip.Addr) int { return int(addr.As4()[1]) }
+
 // Among 12 DHT nodes and 20 members, a new node finds members even if 90 % of the addresses belong to others, which it
-// dials at most once. Different networks stay apart.
+// retries only with a backoff. Different networks stay apart.
 func TestFindMembers(t *testing.T) {
 	t.Parallel()
 	const members, besieged, liars = 20, 5, 45
@@ -55,12 +57,16 @@ func TestFindMembers(t *testing.T) {
 	for i := range liars {
 		standBy(t, i, &knocks[i])
 	}
+	began := time.Now()
 	awaitMembers(t, "besieged", addrOf(freshPart, 1))
-	bothered := 0
+	bothered, allowed := 0, int64(1)
+	for delay := 2 * time.Second; time.Since(began) > delay; delay *= 4 {
+		allowed++
+	}
 	for i := range knocks {
-		if n := knocks[i].Load(); n > 1 {
-			t.Errorf("liar %d was dialled %d times", i, n)
-		} else if n == 1 {
+		if n := knocks[i].Load(); n > allowed {
+			t.Errorf("liar %d was dialled %d times, want at most %d", i, n, allowed)
+		} else if n > 0 {
 			bothered++
 		}
 	}
@@ -115,7 +121,12 @@ func startMember(t *testing.T, network, ip string) *p2p.Host {
 	h, err := p2p.New(p2p.Config{
 		Network: network, Key: key, Listen: []string{"/ip4/" + ip + "/tcp/4747"},
 		Find: func(ctx context.Context, at p2p.Rendezvous, port uint16, heard func(netip.AddrPort)) error {
-			return s.AskMainline(ctx, at, port, heard)
+			return s.AskMainline(ctx, at, port, func(addr netip.AddrPort) {
+				// On one machine all are neighbours, so members keep searching. They must call no liar or fresh node.
+				if part := partOf(netip.MustParseAddr(ip)); part == freshPart || part == partOf(addr.Addr()) {
+					heard(addr)
+				}
+			})
 		},
 	}, slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -47,7 +48,8 @@ func TestFirstPullWhileLogIsIndexed(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
 		site := w.Site(2, world.NoSecret)
-		site[1].Node.Exchange().Rooms().Catalog.Subscribe(func([]*ledger.Entry) { time.Sleep(5 * time.Second) })
+		catalog := fixture.Services(site[1].Node.Exchange()).Catalog
+		catalog.Subscribe(func([]*ledger.Entry) { time.Sleep(5 * time.Second) })
 		appendReleases(t, site[0].Node.Exchange(), 1100)
 		img := site[0].Publish("app:1", 1000)
 		time.Sleep(time.Second)

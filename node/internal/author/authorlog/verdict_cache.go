@@ -49,6 +49,12 @@ func (v *VerdictCache) get(ih metainfo.Infohash) (is cachedVerdict, known bool, 
 	return is, known, v.epoch
 }
 
+// IsRefused reports whether the cache holds a decision not to serve image ih.
+func (v *VerdictCache) IsRefused(ih metainfo.Infohash) bool {
+	is, known, _ := v.get(ih)
+	return known && !is.ok
+}
+
 // Epoch returns a counter that increases with every invalidation.
 func (v *VerdictCache) Epoch() int {
 	v.mu.RLock()

@@ -23,14 +23,25 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 		released := authorlog.ReleaseIn(e)
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
-			if released != nil && s.deps.Inventory.HasComplete(released.Infohash) {
-				ih, _ := metainfo.ParseInfohash(released.Infohash) // HasComplete has parsed it
-				s.deps.Validator.Verdicts.OnRelease(ih)
+			if released != nil {
+				s.onRelease(released.Infohash)
 			}
 		default:
 			s.deps.Validator.Invalidate()
 			return
 		}
+	}
+}
+
+// onRelease revalidates a newly released image if it is stored, or was refused. A refusal outlasts the image's files.
+func (s *Seeder) onRelease(infohash string) {
+	ih, err := metainfo.ParseInfohash(infohash)
+	if err != nil {
+		return
+	}
+	verdicts := s.deps.Validator.Verdicts
+	if _, held := s.deps.Inventory.Complete(ih); held || verdicts.IsRefused(ih) {
+		verdicts.OnRelease(ih)
 	}
 }
 

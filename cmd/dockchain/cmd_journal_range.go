@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -34,8 +35,16 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 		for _, s := range res.Opened {
 			g.warn("%s is plain text in the proof, because you can read it; so can anybody who gets the file", s)
 		}
+		if len(res.Sealed) > 0 && len(res.Opened) == 0 && slices.ContainsFunc(proved, hasPlainEntries) {
+			g.warn("the proof also has entries that were copied before sealing began; anybody who gets the file can read those")
+		}
 		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n"), noWrap: true})
 	})
+}
+
+// hasPlainEntries reports whether p, which was checked without keys, shows any entry.
+func hasPlainEntries(p api.ProvedStretch) bool {
+	return len(p.Entries)+len(p.Period.Running)+len(p.Period.Possible) > 0
 }
 
 // runCheckRange verifies b, a proof for a range of journal entries, and prints the entries. It contacts the node only

@@ -93,8 +93,12 @@ func (d *download) fetchExternal(
 	if d.fetcher.deps.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
 		return
 	}
+	reserve := d.reserve
+	if d.fetcher.deps.Inventory.IsLost(d.ih) { // a repair that may find no source must evict no replaced release
+		reserve = d.fetcher.deps.Blobs.ReserveCached
+	}
 	// Unpacking the torrent into the store needs space for two copies.
-	unreserve, err := d.reserve(ctx, blobs.Want{Digest: d.flatKey(), Size: 2 * c.Release.Size})
+	unreserve, err := reserve(ctx, blobs.Want{Digest: d.flatKey(), Size: 2 * c.Release.Size})
 	if err != nil {
 		d.fetcher.log.Info("no node has the image, and there is not enough disk space to fetch it "+
 			"from ordinary BitTorrent clients", "infohash", d.ih, "err", err)

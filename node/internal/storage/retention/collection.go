@@ -271,9 +271,21 @@ func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 		return err
 	}
 	p.choose(s.images, limit, func(*storedImage) bool { return false })
-	if p.used > limit {
-		s.stale, s.damaged, s.remains = append(s.stale, s.damaged...), nil, nil
+	if p.used <= limit {
+		return nil
 	}
+	p.remove(&storedImage{files: slices.Collect(maps.Keys(s.remains))})
+	if c.wantBytes > 0 && p.used > limit {
+		return nil // the write is refused anyway
+	}
+	if !c.req.DryRun {
+		pins := c.gc.deps.PinState
+		for _, rec := range s.damaged {
+			c.gc.log.Warn("evicted a damaged replaced release for lack of space", "digest", rec.Root.Digest)
+			pins.recordEviction(pins.wanted.Load(), rec.Root.Digest)
+		}
+	}
+	s.stale, s.damaged, s.remains = append(s.stale, s.damaged...), nil, nil
 	return nil
 }
 

@@ -36,7 +36,7 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 			g.warn("%s is plain text in the proof, because you can read it; so can anybody who gets the file", s)
 		}
 		if len(res.Sealed) > 0 && len(res.Opened) == 0 && slices.ContainsFunc(proved, hasPlainEntries) {
-			g.warn("the proof also has entries that were copied before sealing began; anybody who gets the file can read those")
+			g.warn("the proof also has entries that were copied unsealed; anybody who gets the file can read those")
 		}
 		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n"), noWrap: true})
 	})

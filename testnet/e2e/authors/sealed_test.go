@@ -216,7 +216,7 @@ func TestSealedJournal(t *testing.T) {
 	carol.types("dockchain disclose --journal web --to keeper --yes"+stretch, 4, "not a trustee")
 	a.types("dockchain disclose --journal web --to carol --yes"+stretch, 0, "With the parts of 2 trustees, carol can read the journal of web from "+day(4)+" to "+day(2))
 	keeper.types("dockchain journal prove --host web"+stretch+" > "+carol.dir+"/proof", 0, "stays sealed in the proof")
-	keeper.types("dockchain journal prove --host web --since "+day(6)+" > proof", 0, "copied before sealing began")
+	keeper.types("dockchain journal prove --host web --since "+day(6)+" > proof", 0, "copied unsealed")
 	carol.awaits("dockchain journal verify proof", 0, "302 entries cannot be read: it is sealed: too few trustees")
 	b.types("dockchain disclose --journal web --to carol --yes"+stretch, 0)
 	carol.awaits("dockchain journal verify proof", 0, "incident-two")

@@ -25,6 +25,9 @@ func (ts *Resolver) usesLogin(who access.Requester, ref upstream.Ref) bool {
 // recall returns the newest image of tag ref if who may know it, and the refusal that stands for who. Each may be nil.
 func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagRecord, *refusal) {
 	a := ts.answerFor(ref)
+	if who.IsOutsider() {
+		a.Image = a.imageForOutsiders()
+	}
 	isRestricted := ts.deps.Restricted.Has(ref)
 	switch {
 	case who.Approved:

@@ -41,3 +41,26 @@ func TestDamageCostsNoOtherReplacedFile(t *testing.T) {
 		}
 	})
 }
+
+func TestDamagedReleaseIsEvictedInItsTurn(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		const size, small = 200_000, 5000
+		x := newTeam(t, world.Quota(3*size+size/2))
+		job := x.w.Job(x.laptop.CIKey())
+		damaged := x.publish(job, "app:1", x.w.Registry.Push("org/source:1", size, small)).Image
+		job.Stop()
+		intact := x.publish(x.laptop, "app:1", x.image(size)).Image
+		x.publish(x.laptop, "app:1", x.image(size))
+		for d, n := range damaged.Blobs {
+			if n == small {
+				x.server.Corrupt(d)
+			}
+		}
+		x.backUp() // finds the damage
+		time.Sleep(time.Hour)
+		got := x.publish(x.laptop, "app:2", x.image(size)).Displaced
+		if !x.server.Has(intact) || !strings.Contains(got, damaged.Root.Digest.String()) {
+			t.Errorf("publish has displaced %q, and not the oldest release", got)
+		}
+	})
+}

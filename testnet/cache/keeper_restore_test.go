@@ -42,8 +42,8 @@ func (x *team) clone(m *world.Member) *world.Member {
 func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
-		earlier := x.publish(x.laptop, "app:1", x.image(5000))
 		x.publish(x.laptop, "app:1", x.image(300_000))
+		earlier := x.publish(x.laptop, "app:1", x.image(5000))
 		x.publish(x.laptop, "app:1", x.image(6000))
 		x.laptop.Stop()
 		for d, size := range earlier.Blobs {
@@ -61,7 +61,7 @@ func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 		}
 		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{To: new(int64(200_000))}, nil))
 		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 1 {
-			t.Errorf("although another release makes enough space, the keeper forgets its loss: %+v, %v", lost, err)
+			t.Errorf("although an older release makes enough space, the keeper forgets its loss: %+v, %v", lost, err)
 		}
 		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
 		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 0 {

@@ -260,7 +260,7 @@ func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	return max(bytes, 0), bytes < used
 }
 
-// giveUpDamaged makes s.damaged stale, if evicting all other images would not free enough space.
+// giveUpDamaged makes s.damaged stale, if the images that are evicted before them do not free enough space.
 func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 	limit, overLimit := c.target(0)
 	if len(s.damaged) == 0 || !overLimit || c.forCache {
@@ -270,19 +270,21 @@ func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 	if err != nil {
 		return err
 	}
-	p.choose(s.images, limit, func(*storedImage) bool { return false })
+	pins, neverInUse := c.gc.deps.PinState, func(*storedImage) bool { return false }
+	set := pins.wanted.Load()
+	p.choose(set.evictedBefore(s.images, s.damaged), limit, neverInUse)
 	if p.used <= limit {
 		return nil
 	}
+	p.choose(s.images, limit, neverInUse)
 	p.remove(&storedImage{files: slices.Collect(maps.Keys(s.remains))})
 	if c.wantBytes > 0 && p.used > limit {
 		return nil // the write is refused anyway
 	}
 	if !c.req.DryRun {
-		pins := c.gc.deps.PinState
 		for _, rec := range s.damaged {
 			c.gc.log.Warn("evicted a damaged replaced release for lack of space", "digest", rec.Root.Digest)
-			pins.recordEviction(pins.wanted.Load(), rec.Root.Digest)
+			pins.recordEviction(set, rec.Root.Digest)
 		}
 	}
 	s.stale, s.damaged, s.remains = append(s.stale, s.damaged...), nil, nil

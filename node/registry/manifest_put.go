@@ -44,8 +44,9 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
-	p.awaited, p.refusal = r.AwaitPublish, r.PublishRefusal
-	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok {
+	p.awaited, p.refusal, p.byCosign = r.AwaitPublish, r.PublishRefusal, isCosign(x.req)
+	// Another client that pushes what it has read is restoring a copy, and not editing.
+	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok && (p.byCosign || read.digest != d) {
 		p.read = read.digest
 	}
 	if p.adopted, err = r.adopt(x, doc); err != nil {

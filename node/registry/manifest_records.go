@@ -18,6 +18,7 @@ type push struct {
 	mine     bool
 	awaited  bool  // see Config.AwaitPublish
 	refusal  error // see Config.PublishRefusal
+	byCosign bool
 	digest   digest.Digest
 	size     int64
 	document *image.Document
@@ -30,7 +31,8 @@ type push struct {
 
 // tagsToPublish leaves out the manifest's own referrers tag, under which cosign copy pushes each image.
 func (p push) tagsToPublish() []string {
-	return slices.DeleteFunc(slices.Clone(p.tags), func(tag string) bool { return tag == image.ReferrersTag(p.digest) })
+	isCopy := func(tag string) bool { return p.byCosign && tag == image.ReferrersTag(p.digest) }
+	return slices.DeleteFunc(slices.Clone(p.tags), isCopy)
 }
 
 // put checks that the repository has all blobs that a manifest references, and records the manifest. queued reports

@@ -91,7 +91,7 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 
 // publish publishes one queue entry: a tag, or the referrers of an already published image.
 func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
-	ref, err := r.deferToSubject(ctx, p.ref)
+	ref, err := r.deferToSubject(ctx, p.ref, p.Digest)
 	if err != nil {
 		return err
 	}
@@ -125,10 +125,10 @@ func (r *Registry) checkPublished(ref string) error {
 }
 
 // deferToSubject returns NAME:@SUBJECT for a referrers or cosign tag whose subject is an unpublished push, so that it
-// is published only with that image. It returns other refs unchanged.
-func (r *Registry) deferToSubject(ctx context.Context, ref string) (string, error) {
+// is published only with that image. It returns other refs unchanged, and those whose manifest d is the subject itself.
+func (r *Registry) deferToSubject(ctx context.Context, ref string, d digest.Digest) (string, error) {
 	name, tag, _ := strings.Cut(ref, ":")
-	if !image.IsBesideTag(tag) {
+	if !image.IsBesideTag(tag) || tag == image.ReferrersTag(d) {
 		return ref, nil
 	}
 	subject := subjectOf(tag)

@@ -253,6 +253,7 @@ func TestCosignCopy(t *testing.T) {
 		x.wantError(err, "404")
 		for _, content := range []remote.Taggable{source, fixture.RandomImage(t)} {
 			x.must(nil, app.push(tag, content))
+			x.must(nil, remote.Push(app.repo.Tag(tag), content, app.options[0])) // not as cosign
 			if got := x.server.Referrers(rc.Image); !slices.Equal(got, []string{"sbom"}) {
 				t.Errorf("got the referrers %v", got)
 			}
@@ -264,5 +265,26 @@ func TestCosignCopy(t *testing.T) {
 		x.must(nil, prod.push(tag, img))
 		x.must(nil, prod.push("v1", img))
 		x.cosignAt(x.server, x.laptop.Author()+"/prod").read(tag+".sig", "signature")
+	})
+}
+
+func TestOtherClientsPushesAreTakenLiterally(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		tag := image.ReferrersTag(x.publish(x.laptop, "app:1", x.image(100)).Root.Digest) + ".sig"
+		cosign, kept := x.publishing(x.laptop, "app"), x.cosignAt(x.server, x.laptop.Author()+"/app")
+		other := cosignClient{x, cosign.repo, cosign.options[:1]}
+		cosign.write(tag, "good")
+		other.read(tag, "good")
+		cosign.read(tag, "good")
+		cosign.write(tag, "good", "bad")
+		other.write(tag, "good")
+		kept.read(tag, "good")
+
+		own, tag := x.publishing(x.server, "app"), x.referrersTag(x.statements("named after its digest"))
+		own.options = own.options[:1]
+		own.write(tag, "named after its digest")
+		own.read(tag, "named after its digest")
+		x.must(x.server.API().Show(t.Context(), "me/app:"+tag))
 	})
 }

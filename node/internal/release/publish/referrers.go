@@ -119,7 +119,7 @@ func (p *Publisher) PublishReferrers(
 	return err
 }
 
-var errSubjectNotKept = errors.New("it does not keep the signed image")
+var errSubjectNotKept = errors.New("no follow rule keeps the signed image")
 
 func (p *Publisher) releaseReferrers(
 	ctx context.Context, ref image.Ref, subject digest.Digest, opts signing.SignOptions,

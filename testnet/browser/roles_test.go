@@ -100,6 +100,10 @@ func TestOverviewWithKeeper(t *testing.T) {
 	b.setHidden(false)
 	b.answers(keeperHas, "It lacks 1")
 	b.cardSays("Problems", "lacked me/web:1")
+	b.cardSays("Your keeper", "pin --follow '"+alice+"/*'")
+	if strings.Contains(b.text(), "/*' --home") {
+		t.Error("the command for the keeper names this machine's data directory")
+	}
 	b.checkBothSizes("overview keeper behind")
 	server.Stop()
 	b.setHidden(false)

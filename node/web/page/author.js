@@ -1,6 +1,6 @@
 // The overview of an author: her repositories, and who holds their releases.
-import {make, soft} from "./elements.js";
-import {inThis, status} from "./node.js";
+import {command, make, soft} from "./elements.js";
+import {status, withNetwork} from "./node.js";
 import {ago, count, named, to} from "./words.js";
 import {answerTile, card, entryList, listEntry, nameList, smallPrint, toned} from "./cards.js";
 import {allTagsURL} from "./tags.js";
@@ -77,7 +77,7 @@ function repositoryEntry(repository) {
 
 /** @param {Publishing} own */
 export function ownKeeperCard({keeper, only_here: onlyHere, keeper_lacks: lacks}) {
-  const follow = inThis(`dockchain pin --follow '${status?.author}/*'`);
+  const follow = command(withNetwork(`dockchain pin --follow '${status?.author}/*'`)); // for another machine
   if (!keeper) {
     return onlyHere > 0 && card("Next step: keep a copy", null,
       soft("Releases that are only here are unavailable while this machine is off. On a server, run:"), follow);

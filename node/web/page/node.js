@@ -116,7 +116,9 @@ export const pull = (ref, tool) => pullCached(full(ref), tool);
 // pullCached is pull for a name outside any network, such as that of a cached image.
 export const pullCached = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + ref : withHome("dockchain fetch " + ref + " --load");
 const full = ref => (status?.private ? status.private.name + "/" : "") + ref;
-// inThis makes a command one of the network that the page shows.
-export const inThis = text => command(withHome(network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text));
+/** @type {(text: string) => string} Makes a command one of the network that the page shows. */
+export const withNetwork = text => network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text;
+// inThis shows a command for this node, in that network.
+export const inThis = text => command(withHome(withNetwork(text)));
 // audience is who can read what is signed in that network, as the start of a sentence.
 export const audience = () => status.private ? "All members of " + status.private.name : "Anyone";

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -187,5 +188,43 @@ func TestPeriodHasTheNameAtItsStart(t *testing.T) {
 	}
 	if got, err := CheckStretch(proof, nil); err != nil || got[0].Period.Running[0].Name != "shop" {
 		t.Errorf("the proof has %+v, %v", got, err)
+	}
+}
+
+// The copy was plain, then sealed while a container ended, and then plain again.
+func TestSealedEntryMayEndAContainer(t *testing.T) {
+	t.Parallel()
+	j, author, _ := proving(t)
+	c, day := openCopy(t, t.TempDir(), j.Number(), Limits{}), start.Add(dayLength)
+	record := func(hour time.Duration, action, name string) {
+		e := runs.Event{At: day.Add(hour * time.Hour), Kind: runs.Container, Action: action, ID: name, Name: name}
+		if err := j.Append(t.Context(), []runs.Event{e}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	record(1, runs.Start, "ended")
+	err := send(t, j, c, 1<<20)
+	record(2, runs.Die, "ended")
+	p, partErr := j.Part(t.Context(), c.Size(), 1<<20)
+	p, sealErr := p.Seal(func(day uint32) (LockedDay, []byte, error) {
+		return LockedDay{Day{3, day}, []byte("lock")}, make([]byte, 16), nil
+	})
+	root, rootErr := j.view().root(j.Size())
+	err = errors.Join(err, partErr, sealErr, rootErr, c.Add(p, root))
+	record(3, runs.Start, "running")
+	record(5, runs.Start, "later")
+	signed, signErr := j.Checkpoint(j.Size())
+	if err := errors.Join(err, signErr, send(t, j, c, 1<<20)); err != nil {
+		t.Fatal(err)
+	}
+	proof, err := c.ProveStretch(t.Context(), day.Add(4*time.Hour), day.Add(6*time.Hour), author, signed)
+	all, checkErr := CheckStretch(proof, nil)
+	if err := errors.Join(err, checkErr); err != nil {
+		t.Fatal(err)
+	}
+	got := all[0].Period
+	if len(got.Running) != 1 || got.Running[0].Name != "running" ||
+		!slices.ContainsFunc(got.Possible, func(e Entry) bool { return e.Name == "ended" }) {
+		t.Errorf("%d containers are running, and %d may be", len(got.Running), len(got.Possible))
 	}
 }

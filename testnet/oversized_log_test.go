@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
@@ -60,6 +61,23 @@ func TestSearchFindsReleasesBeyondTheQuota(t *testing.T) {
 		}
 		if _, err := c.Show(t.Context(), repo+":2"); !strings.Contains(fmt.Sprint(err), "behind") {
 			t.Errorf("an unknown tag: %v", err)
+		}
+	})
+}
+
+func TestOutdatedExcerptWarns(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+			cfg.FullIndex, cfg.Quota.Max = i == 1, quota.Room{Entries: 3, Bytes: 1 << 20}
+		}).Start().Connect().AwaitPeers(1)
+		alice, index := net.Node(0), net.Node(1)
+		for i := range 10 { // more than the index node refreshes at once
+			newest := alice.PublishLayout("app:latest", smallImage(t, 6610+uint64(i)))
+			time.Sleep(10 * time.Second)
+			found, _, err := clientOf(index).Search(t.Context(), api.SearchRequest{Query: "app", Group: true})
+			if len(found) != 1 || (found[0].Behind == "") != (found[0].Digest == newest.Digest) {
+				t.Fatalf("after release %d: %+v, %v", i, found, err)
+			}
 		}
 	})
 }

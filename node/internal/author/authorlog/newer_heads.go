@@ -72,6 +72,12 @@ func (j *Validator) behindReason(author ledger.AuthorID) string {
 	return ""
 }
 
+// HasRefusedBeyond reports whether a quota has refused an entry that author signed after her first size entries.
+func (j *Validator) HasRefusedBeyond(author ledger.AuthorID, size uint64) bool {
+	gap, _ := j.rejected.gap(author) // the verdict reports errors
+	return gap != nil && gap.Want > size
+}
+
 // Behind returns a warning if the stored log of author is known to lack entries, or "". A log that is catching up for a
 // moment gets none.
 func (c *Catalog) Behind(author ledger.AuthorID) string {

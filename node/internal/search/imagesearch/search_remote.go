@@ -212,7 +212,7 @@ func (x Service) remoteResult(ctx context.Context, h index.Hit, sent []remotesea
 		}
 		f = x.sharedResult(ctx, h.Ref(), k)
 	}
-	if sent[0].IsBehind {
+	if sent[0].IsBehind || x.deps.Validator.HasRefusedBeyond(sent[0].Entry.Author, sent[0].LogSize()) {
 		f.Behind = "the index nodes' copy of the log of " + x.deps.Catalog.NameOf(sent[0].Entry.Author) + " is behind"
 	}
 	slices.Sort(via)

@@ -27,6 +27,9 @@ type Result struct {
 	proof      []byte
 }
 
+// LogSize returns the number of entries at r.Checkpoint.
+func (r Result) LogSize() uint64 { return r.version.Size }
+
 // NewestFirst orders the results from one log by their checkpoints.
 func NewestFirst(a, b Result) int { return b.version.compare(a.version) }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -113,4 +115,18 @@ func TestKeeperCannotShowAJobAnOldLog(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestKeeperTellsAJobTheBytesOfItsLog(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		x.w.UseProofs()
+		for i := range 5 {
+			x.publish(x.laptop, fmt.Sprint("app:", i), x.image(100))
+		}
+		job := x.w.Job(x.laptop.CIKey(), func(cfg *node.Config) { cfg.Quota.Max = quota.Room{Entries: 1000, Bytes: 4000} })
+		if x.publish(job, "app:5", x.image(100)).QuotaWarning == "" || job.HasOwnLog() {
+			t.Errorf("no warning, or the job has fetched the log: %v", x.w.Fallbacks())
+		}
+	})
 }

@@ -42,12 +42,12 @@ func (m *Member) CIKey() string {
 }
 
 // Job starts a machine that has only a key for CI.
-func (w *World) Job(key string) *Member {
+func (w *World) Job(key string, settings ...Setting) *Member {
 	w.t.Helper()
 	w.lans++
-	return w.addMember(w.lans, []Setting{NoSecret, func(cfg *node.Config) {
+	return w.addMember(w.lans, append(settings, NoSecret, func(cfg *node.Config) {
 		cfg.CIKey, cfg.Bootstrap, cfg.PublishOnly = key, nil, w.publishOnly
-	}})
+	}))
 }
 
 // UseProofs makes later jobs sign from proofs, however short the log is.

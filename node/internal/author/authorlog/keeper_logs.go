@@ -14,6 +14,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
 )
 
+// StoredBytes implements [keeper.Logs].
+func (syncer *Syncer) StoredBytes(author ledger.AuthorID) int64 {
+	l, _ := syncer.deps.Quotas.State.inventory.Get(string(author))
+	return l.Bytes
+}
+
 // EnsureCurrent implements [keeper.Logs].
 func (syncer *Syncer) EnsureCurrent(ctx context.Context, author ledger.AuthorID) error {
 	_ = syncer.completeLog(ctx, author) // if that fails, the entries still count as lost

@@ -20,10 +20,12 @@ type ownUsage struct {
 }
 
 // OwnLogWarning returns a warning if this node's log is close to the quota that other nodes give it, or "".
-func (q *Quotas) OwnLogWarning(ctx context.Context) string { return q.OwnLogWarningAt(ctx, 0) }
+func (q *Quotas) OwnLogWarning(ctx context.Context) string {
+	return q.OwnLogWarningAt(ctx, quota.Room{})
+}
 
-// OwnLogWarningAt is [Quotas.OwnLogWarning] for a log of at least size entries, which need not be stored.
-func (q *Quotas) OwnLogWarningAt(ctx context.Context, size uint64) string {
+// OwnLogWarningAt is [Quotas.OwnLogWarning] for a log of at least this size, which need not be stored.
+func (q *Quotas) OwnLogWarningAt(ctx context.Context, size quota.Room) string {
 	if q.deps.Catalog.IsPrivate() {
 		return "" // members have no quotas
 	}
@@ -32,8 +34,8 @@ func (q *Quotas) OwnLogWarningAt(ctx context.Context, size uint64) string {
 		q.log.Debug("cannot measure this node's log", "err", err)
 		return ""
 	}
-	if own.Entries < int64(size) {
-		own.Entries, own.Bytes = int64(size), 0
+	if own.Entries < size.Entries {
+		own.Entries, own.Bytes = size.Entries, size.Bytes
 	}
 	// Other nodes' settings are unknown. Most have the defaults, and those of one team have this node's.
 	if text := quotaWarning(own, quota.Config{}.WithDefaults()); text != "" {

@@ -221,7 +221,7 @@ func (signer *Signer) QuotaWarning(ctx context.Context) string {
 	return signer.deps.Quotas.OwnLogWarning(ctx)
 }
 
-// QuotaWarningAt is [Signer.QuotaWarning] for a log of at least size entries, which need not be stored.
-func (signer *Signer) QuotaWarningAt(ctx context.Context, size uint64) string {
+// QuotaWarningAt is [Signer.QuotaWarning] for a log of at least this size, which need not be stored.
+func (signer *Signer) QuotaWarningAt(ctx context.Context, size quota.Room) string {
 	return signer.deps.Quotas.OwnLogWarningAt(ctx, size)
 }

@@ -73,6 +73,7 @@ type Session struct {
 	Head         Head                   // of the keeper's log, at the last connection or lease
 	IsPaused     bool                   // at the last connection
 	HasProofs    bool                   // at the last connection
+	LogBytes     int64                  // of the keeper's log, at the last connection; 0 if unknown
 	Excerpt      *ledger.Excerpt        // the keeper's log, while the signer has no copy; otherwise nil
 	BitTorrent   []string               // the keeper's addresses for ordinary clients
 	Displaced    []string               // the releases that the keeper no longer keeps because of this session's release
@@ -191,6 +192,7 @@ func (s *Session) greet(ctx context.Context) error {
 		IsSole:     s.signer.IsSole,
 	}}, nil)
 	s.Head, s.BitTorrent, s.IsPaused, s.HasProofs = res.Head, res.BitTorrent, res.IsPaused, res.HasProofs
+	s.LogBytes = res.LogBytes
 	for _, upload := range s.uploaded {
 		if err == nil {
 			err = upload(ctx)

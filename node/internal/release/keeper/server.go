@@ -36,6 +36,8 @@ type Logs interface {
 	EnsureCurrent(context.Context, ledger.AuthorID) error
 	// AppendAt appends b durably, unless the log has it. It returns ErrMoved if other entries are in its place.
 	AppendAt(ctx context.Context, author ledger.AuthorID, b Batch) error
+	// StoredBytes returns the size of a log's entries, or 0 if it is unknown.
+	StoredBytes(ledger.AuthorID) int64
 	// Spread tells the network of the log's newest entries.
 	Spread(context.Context, ledger.AuthorID)
 }

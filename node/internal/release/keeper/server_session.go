@@ -180,6 +180,7 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 		BitTorrent: bitTorrent,
 		IsPaused:   s.deps.Limiter.Paused(),
 		HasProofs:  true,
+		LogBytes:   s.deps.Logs.StoredBytes(h.Author),
 	}, nil
 }
 

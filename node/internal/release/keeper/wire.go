@@ -119,6 +119,7 @@ type response struct {
 	Arrived map[digest.Digest]offsets `json:"arrived,omitempty"` // of the missing blobs
 
 	HasProofs bool            `json:"has_proofs,omitempty"` // it answers prove and history
+	LogBytes  int64           `json:"log_bytes,omitempty"`  // for the quota warning of a signer without the log
 	Proofs    json.RawMessage `json:"proofs,omitempty"`
 	History   History         `json:"history,omitzero"`
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
@@ -206,12 +207,12 @@ func (pub *publication) announce(ctx context.Context) {
 }
 
 // logSize returns how many entries the log has at least, after the commit.
-func (pub *publication) logSize() (size uint64) {
+func (pub *publication) logSize() (size quota.Room) {
 	if signing.UsesProofs(pub.keeper) {
-		size = pub.keeper.Head.Size
+		size = quota.Room{Entries: int64(pub.keeper.Head.Size), Bytes: pub.keeper.LogBytes}
 	}
 	for _, r := range pub.releases {
-		size = max(size, r.Proved.Index+1)
+		size.Entries = max(size.Entries, int64(r.Proved.Index)+1)
 	}
 	return size
 }

@@ -2,7 +2,6 @@ package journal
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,14 +25,6 @@ type Period struct {
 
 // doubtRunning is for a range that begins after the known entries, when any container may have ended.
 func (p *Period) doubtRunning() { p.Running, p.Possible = nil, append(p.Running, p.Possible...) }
-
-// doubtRunningBefore is for an entry n that cannot be read, and may be the end of any container that began earlier.
-func (p *Period) doubtRunningBefore(n uint64) {
-	earlier, _ := slices.BinarySearchFunc(p.Running, n, func(e Entry, n uint64) int { return cmp.Compare(e.Number, n) })
-	if earlier > 0 {
-		p.Running, p.Possible = p.Running[earlier:], slices.Concat(p.Running[:earlier], p.Possible)
-	}
-}
 
 // Period describes f's time range for the containers that f selects, or returns nil if f has no range. live says that
 // events are being recorded, so that nothing has happened since the last entry.

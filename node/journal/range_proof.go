@@ -288,7 +288,6 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 	out = ProvedStretch{Author: author.Author(), First: s.First, Last: s.end() - 1, Days: s.Days, Entries: []Entry{}}
 	_, out.Journal, _ = witness.ParseJournal(c.Origin)
 	var readable []rawEntry
-	var lastSealed uint64 // the last unreadable entry that may be from before the period
 	for i, b := range s.Entries {
 		n, r := s.First+uint64(i), record{leaf: b[1:], hash: tlog.RecordHash(b[1:])}
 		if b[0] == otherEntry {
@@ -301,9 +300,6 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 			r = record{hash: tlog.Hash(b[1:]), leaf: b[1+tlog.HashSize:]}
 			if r = with.decrypt(r); tlog.RecordHash(r.leaf) != r.hash {
 				out.Sealed++
-				if r.isSealed() && r.day().Begins().Before(s.Since) {
-					lastSealed = n
-				}
 				continue
 			}
 		}
@@ -316,9 +312,7 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 			out.Entries = append(out.Entries, Entry{n, e})
 		}
 	}
-	if out.Period = s.provedPeriod(readable); !out.Period.Complete {
-		out.Period.doubtRunningBefore(lastSealed)
-	}
+	out.Period = s.provedPeriod(readable)
 	out.Witnesses, err = verifyWitnesses([]byte(s.Checkpoint), s.Witnesses)
 	if err != nil {
 		return out, err

@@ -42,7 +42,6 @@ func (x *team) clone(m *world.Member) *world.Member {
 func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
-		x.publish(x.laptop, "app:1", x.image(300_000))
 		earlier := x.publish(x.laptop, "app:1", x.image(5000))
 		x.publish(x.laptop, "app:1", x.image(6000))
 		x.laptop.Stop()
@@ -58,10 +57,6 @@ func TestBackupNamesLossOfReplacedRelease(t *testing.T) {
 		lost, err := x.server.API().LostBlobs(t.Context())
 		if err != nil || lost.Count != 1 || !strings.Contains(fmt.Sprint(lost), "/app@sha256:") { // app:1 is intact
 			t.Errorf("lost are %+v, %v", lost, err)
-		}
-		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{To: new(int64(200_000))}, nil))
-		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 1 {
-			t.Errorf("although an older release makes enough space, the keeper forgets its loss: %+v, %v", lost, err)
 		}
 		x.must(x.server.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
 		if lost, err := x.server.API().LostBlobs(t.Context()); err != nil || lost.Count != 0 {

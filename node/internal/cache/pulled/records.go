@@ -34,6 +34,8 @@ type TagRecord struct {
 	Waived bool `json:"waived,omitempty"`
 	// Alias is the result of upstream.Client.Alias at that time, or "" if the registry itself has answered.
 	Alias string `json:"alias,omitempty"`
+	// FromMirror means that a passed-on mirror has answered this node.
+	FromMirror bool `json:"from_mirror,omitempty"`
 	// Unverified means that the answer may have come over plain HTTP, or with an unchecked certificate.
 	Unverified bool `json:"unverified,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never

@@ -25,9 +25,6 @@ func (ts *Resolver) usesLogin(who access.Requester, ref upstream.Ref) bool {
 // recall returns the newest image of tag ref if who may know it, and the refusal that stands for who. Each may be nil.
 func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagRecord, *refusal) {
 	a := ts.answerFor(ref)
-	if who.IsOutsider() {
-		a.Image = a.imageForOutsiders()
-	}
 	isRestricted := ts.deps.Restricted.Has(ref)
 	switch {
 	case who.Approved:
@@ -38,10 +35,10 @@ func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagR
 		return nil, nil
 	}
 	r := cmp.Or(ts.refusalIn(who, ref, ts.memory.get(ref.Repository())), ts.refusalIn(who, ref, a))
-	if a.Image == nil || isRestricted && !ts.usesLogin(who, ref) || !who.Identity().Node && !ts.IsOpen(ref, *a.Image) {
-		return nil, r
+	if who.IsOutsider() {
+		a.Image = ts.imageForOutsiders(ref, a)
 	}
-	if who.IsOutsider() && ts.deps.Source.IsOnlyFromMirror(ref, a.Image.Root.Digest) {
+	if a.Image == nil || isRestricted && !ts.usesLogin(who, ref) || !who.Identity().Node && !ts.IsOpen(ref, *a.Image) {
 		return nil, r
 	}
 	return a.Image, cmp.Or(ts.refusalIn(who, ref, ts.memory.get(imageName(ref, a.Image.Root.Digest))), r)

@@ -65,7 +65,7 @@ type answer struct {
 	Anonymous *refusal          `json:"anonymous,omitempty"` // to this node without a login
 	Heard     *refusal          `json:"heard,omitempty"`     // to a member
 	Ban       *refusal          `json:"ban,omitempty"`       // see bans.go
-	Lag       *mirrorLag        `json:"lag,omitempty"`
+	History   tagHistory        `json:"history,omitzero"`
 	PublicTag string            `json:"public_tag,omitempty"`
 	Rejecting time.Time         `json:"rejecting,omitzero"`
 
@@ -76,8 +76,8 @@ func decodeAnswer(b []byte) (a answer, err error) {
 	if err = json.Unmarshal(b, &a); err == nil && a.Image != nil {
 		err = image.CheckDescriptor(a.Image.Root)
 	}
-	if err == nil && a.Lag != nil {
-		err = image.CheckDescriptor(a.Lag.Registry.Root)
+	if err == nil && a.History.Before != nil {
+		err = image.CheckDescriptor(a.History.Before.Root)
 	}
 	return a, err
 }
@@ -120,7 +120,7 @@ func (a answer) isEmpty() bool { return a == answer{} }
 func (a answer) mayRevertTo(last answer, name string) bool {
 	isRepository := !strings.Contains(path.Base(name), ":") // its image is that of any tag
 	if last.Image == nil || a.Image != nil && (isRepository || a.Image.Confirms(*last.Image)) {
-		last.Image, last.Lag, last.PublicTag = a.Image, a.Lag, a.PublicTag
+		last.Image, last.History, last.PublicTag = a.Image, a.History, a.PublicTag
 	}
 	return a == last
 }
@@ -137,7 +137,7 @@ func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) bool {
 	default:
 		return false
 	}
-	a.Image, a.Lag = &rec, a.lagAfter(rec)
+	a.Image, a.History = &rec, a.historyAfter(rec)
 	return true
 }
 

@@ -1,39 +1,57 @@
 package tags
 
 import (
+	"slices"
+
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A mirrorLag says that the registry has moved a tag away from the image that a mirror last gave. Outsiders ask only
-// the registry, so that mirror's later answers must not move their tag back.
-type mirrorLag struct {
-	Mirror   digest.Digest    `json:"mirror"`
-	Registry pulled.TagRecord `json:"registry"`
+// Outsiders ask only the registry, while the node's clients may ask a passed-on mirror first. A mirror's answer must
+// neither move the outsiders' tag back, nor leave them without an image.
+
+// tagHistory is what outsiders need of a tag's earlier images.
+type tagHistory struct {
+	Replaced [3]digest.Digest  `json:"replaced,omitzero"` // the last images that the registry has moved the tag from
+	Before   *pulled.TagRecord `json:"before,omitempty"`  // the outsiders' image before a mirror moved the tag
 }
 
-// lagAfter returns a's mirrorLag once rec is its image, or nil if there is none.
-func (a answer) lagAfter(rec pulled.TagRecord) *mirrorLag {
-	var mirrored digest.Digest
-	if a.Image != nil && a.Image.Alias != "" {
-		mirrored = a.Image.Root.Digest
-	} else if a.Lag != nil {
-		mirrored = a.Lag.Mirror
-	}
-	switch isMirror, isSame := rec.Alias != "", rec.Root.Digest == mirrored; {
-	case isMirror && isSame:
-		return a.Lag
-	case isMirror, isSame, mirrored == "":
-		return nil
-	}
-	return &mirrorLag{Mirror: mirrored, Registry: rec}
+func (h tagHistory) wasReplaced(rec *pulled.TagRecord) bool {
+	return rec.FromMirror && slices.Contains(h.Replaced[:], rec.Root.Digest)
 }
 
-// imageForOutsiders returns a's image, or the registry's if a mirror has repeated the one before.
-func (a answer) imageForOutsiders() *pulled.TagRecord {
-	if a.Lag != nil && a.Image != nil && a.Image.Root.Digest == a.Lag.Mirror {
-		return &a.Lag.Registry
+// historyAfter returns a's history once rec is its image.
+func (a answer) historyAfter(rec pulled.TagRecord) tagHistory {
+	h, last := a.History, a.Image
+	if last == nil || a.refusalFor(false) != nil {
+		return tagHistory{}
 	}
-	return a.Image
+	switch isMove := rec.Root.Digest != last.Root.Digest; {
+	case !rec.FromMirror && isMove:
+		return tagHistory{Replaced: [...]digest.Digest{last.Root.Digest, h.Replaced[0], h.Replaced[1]}}
+	case !rec.FromMirror:
+		h.Before = nil
+	case !isMove && !last.FromMirror: // the mirror has caught up
+		return tagHistory{}
+	case isMove && !h.wasReplaced(last):
+		h.Before = last
+	}
+	return h
+}
+
+// imageForOutsiders returns the image of a, the answer for tag ref, that outsiders may know, or nil.
+func (ts *Resolver) imageForOutsiders(ref upstream.Ref, a answer) *pulled.TagRecord {
+	isProven := func(rec *pulled.TagRecord) bool { return !ts.deps.Source.IsOnlyFromMirror(ref, rec.Root.Digest) }
+	before := a.History.Before
+	hasBefore := before != nil && before.Alias == "" && isProven(before)
+	switch {
+	case a.Image == nil:
+	case isProven(a.Image) && (!hasBefore || !a.History.wasReplaced(a.Image)):
+		return a.Image
+	case hasBefore:
+		return before
+	}
+	return nil
 }

@@ -9,7 +9,14 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream"
 )
+
+type unprovenSource struct{ *node }
+
+func (unprovenSource) IsOnlyFromMirror(_ upstream.Ref, d digest.Digest) bool {
+	return d == digest.FromString("unproven")
+}
 
 // Local clients get their answers from a mirror, and served machines from the registry. Then both fail.
 func TestLaggingMirrorMovesNoTagBack(t *testing.T) {
@@ -21,14 +28,17 @@ func TestLaggingMirrorMovesNoTagBack(t *testing.T) {
 		{"mirror=1 registry=2 registry=1 mirror=1", "1", "1"},
 		{"mirror=1 registry=2 mirror=2 mirror=1", "1", "1"},
 		{"registry=1 mirror=2", "2", "2"},
+		{"registry=1 registry=2 mirror=1", "1", "2"},
+		{"registry=1 mirror=unproven mirror=unproven", "unproven", "1"},
+		{"mirror=1 mirror=unproven", "unproven", "1"},
 	} {
 		t.Run(c.answers, func(t *testing.T) {
 			play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 				n := nodes[0]
-				n.deps.Routes = fixedRoutes{verifies: true, hasMirrors: true, alias: "a"}
+				n.deps.Source = unprovenSource{n}
 				for answer := range strings.FieldsSeq(c.answers) {
 					from, image, _ := strings.Cut(answer, "=")
-					who, via := local, login.ViaOtherHost
+					who, via := local, login.ViaOtherHost|login.ViaPassedOnMirror
 					if from == "registry" {
 						who, via = served, 0
 					}

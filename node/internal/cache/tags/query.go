@@ -246,7 +246,7 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	case answered:
 		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
 			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
-			rec.Unverified = q.via&login.ViaUnverified != 0
+			rec.Unverified, rec.FromMirror = q.via&login.ViaUnverified != 0, q.via&login.ViaPassedOnMirror != 0
 			if q.via&login.ViaOtherHost != 0 {
 				rec.Alias = ts.alias(q.ref)
 			}

@@ -7,7 +7,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -83,15 +82,4 @@ func (s *wantedSet) splitReplaced(queue []*storedImage) (others, replaced []*sto
 	}
 	slices.SortFunc(replaced, func(a, b *storedImage) int { return position[a.infohash] - position[b.infohash] })
 	return others, replaced
-}
-
-// evictedBefore returns images without the replaced releases that are newer than one in damaged.
-func (s *wantedSet) evictedBefore(images []*storedImage, damaged []store.Held) []*storedImage {
-	isNewer, isPast := map[string]bool{}, false
-	for _, w := range s.replaced {
-		ih := w.infohash.String()
-		isNewer[ih] = isPast
-		isPast = isPast || slices.ContainsFunc(damaged, func(rec store.Held) bool { return rec.Infohash == ih })
-	}
-	return slices.DeleteFunc(slices.Clone(images), func(u *storedImage) bool { return isNewer[u.infohash] })
 }

@@ -22,11 +22,15 @@ func (n *Node) markUnchosenNetwork() error {
 	return durable.Write(filepath.Join(n.cfg.Home, unchosenNetworkFile), nil, 0o600)
 }
 
-// isInvitedTooLate reports whether cfg's invitation would have chosen the primary network, but for an empty setting at
-// the first start.
-func (c Config) isInvitedTooLate() bool {
-	_, err := os.Stat(filepath.Join(c.Home, unchosenNetworkFile))
-	return err == nil && c.Invitation != "" && c.Network == "" && c.CIKey == ""
+// isInvitedTooLate reports whether the node has a private network that would be its primary one, but for an empty
+// setting at the first start. Naming the open network, or signing something there, chooses it.
+func (n *Node) isInvitedTooLate() bool {
+	if _, err := os.Stat(filepath.Join(n.cfg.Home, unchosenNetworkFile)); err != nil || n.isNetworkNamed {
+		return false
+	}
+	private, _ := secondaryNames(n.cfg.Home) // openSecondaries reports the error
+	head, err := n.ledger.Head(n.me.ID)
+	return (n.cfg.Invitation != "" || len(private) > 0) && (err != nil || head.Size <= 1)
 }
 
 // audienceRefusal returns why this network takes images only from requests that name it, or nil.
@@ -36,7 +40,7 @@ func (n *Node) audienceRefusal() error {
 	case n.cfg.EmptySetting != "":
 		return fmt.Errorf("%w: %s was empty when the node started, and anybody can join its network; "+
 			"start it with a value, or with --network %s", errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
-	case n.isInvitedTooLate:
+	case n.isInvitedTooLate():
 		return fmt.Errorf("%w: the node first started with an empty setting, so its first network is %s, "+
 			"which anybody can join; name the network, as in --as NETWORK/me/app:1, or start it with --network %[2]s",
 			errdefs.ErrBadRequest, n.cfg.Network)

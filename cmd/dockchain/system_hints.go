@@ -79,6 +79,9 @@ func (n nodeState) howToApply(changes []configChange) string {
 		if c.key.String() == "proxy" && strings.Contains(value, "@") {
 			value = "-"
 		}
+		if c.key.String() == "invitation" && rejectSecretInArgs([]string{value}) != nil {
+			value = "FILE" // the setting names a file, and logs must not get the secret
+		}
 		args = append(args, c.key.String()+"="+quoteArg(value))
 	}
 	if len(args) == 1 && !strings.Contains(args[0], "=-") {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -97,20 +98,27 @@ func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys ap
 		return keys, why
 	}
 	err := g.withData(ctx, func(c *api.Client) error {
+		var reasons []string
 		res, err := c.Open(ctx, req)
 		for i, d := range res.Days[:min(len(res.Days), len(req.Days))] {
 			if d.Key != nil {
 				keys[req.Days[i].Day] = d.Key
 			} else {
-				why = oneLine(d.Why)
+				reasons = append(reasons, oneLine(d.Why))
 			}
 		}
+		why = cmp.Or(joinReasons(reasons), why)
 		return err
 	})
 	if err != nil {
 		why = "they are sealed, and your keys are not available: " + oneLine(err.Error())
 	}
 	return keys, why
+}
+
+// joinReasons names each reason once. Days differ if the trustees have changed.
+func joinReasons(reasons []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(reasons))), "; for others, ")
 }
 
 func cosignedLines(all []api.JournalWitness) (lines []string) {

@@ -18,6 +18,7 @@ type periodScan struct {
 	next         uint64 // number of the first entry that was not added
 	done         bool   // later entries say nothing about the period, unless the clock was set back
 	sawSealed    bool   // an entry could not be read
+	lastSealed   uint64 // the last such entry that may be from before the period
 	pruned       bool   // the oldest entries are gone
 	horizon      uint64 // no entry from this number on is dated within the period
 
@@ -91,6 +92,7 @@ func (s *periodScan) add(n uint64, r record) {
 		s.sawSealed = true
 		s.done = s.done || !r.day().Begins().Before(s.until)
 		if r.day().Begins().Before(s.since) { // it may be the end of any container
+			s.lastSealed = n
 			maps.Copy(s.possible, s.running)
 			clear(s.running)
 			clear(s.unended)
@@ -230,9 +232,14 @@ func (s *periodScan) period() Period {
 }
 
 // evidence returns the entries that another scan needs, besides those within the period, to reach the same result.
+// It omits the containers that a sealed entry may have ended, because that scan would take them for running.
 func (s *periodScan) evidence() []rawEntry {
-	all := slices.Concat(s.list, s.earlierGap, s.gaps, s.missedEnds, s.step, slices.Collect(maps.Values(s.renames)))
-	return slices.AppendSeq(slices.AppendSeq(all, maps.Values(s.running)), maps.Values(s.possible))
+	var containers []rawEntry
+	for _, byID := range []map[string]rawEntry{s.renames, s.running, s.possible} {
+		containers = slices.AppendSeq(containers, maps.Values(byID))
+	}
+	containers = slices.DeleteFunc(containers, func(e rawEntry) bool { return e.number < s.lastSealed })
+	return slices.Concat(s.list, s.earlierGap, s.gaps, s.missedEnds, s.step, containers)
 }
 
 // decodeEntries skips corrupt entries, which Verify reports.

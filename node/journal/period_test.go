@@ -223,8 +223,7 @@ func TestSealedEntryMayEndAContainer(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := all[0].Period
-	if len(got.Running) != 1 || got.Running[0].Name != "running" ||
-		!slices.ContainsFunc(got.Possible, func(e Entry) bool { return e.Name == "ended" }) {
+	if len(got.Running) != 1 || got.Running[0].Name != "running" || len(got.Possible) > 0 || got.Complete {
 		t.Errorf("%d containers are running, and %d may be", len(got.Running), len(got.Possible))
 	}
 }

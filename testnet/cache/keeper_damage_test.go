@@ -42,14 +42,14 @@ func TestDamageCostsNoOtherReplacedFile(t *testing.T) {
 	})
 }
 
-func TestDamagedReleaseIsEvictedInItsTurn(t *testing.T) {
+func TestDamagedReleaseIsEvictedFirst(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		const size, small = 200_000, 5000
 		x := newTeam(t, world.Quota(3*size+size/2))
+		intact := x.publish(x.laptop, "app:1", x.image(size)).Image
 		job := x.w.Job(x.laptop.CIKey())
 		damaged := x.publish(job, "app:1", x.w.Registry.Push("org/source:1", size, small)).Image
 		job.Stop()
-		intact := x.publish(x.laptop, "app:1", x.image(size)).Image
 		x.publish(x.laptop, "app:1", x.image(size))
 		for d, n := range damaged.Blobs {
 			if n == small {
@@ -60,7 +60,7 @@ func TestDamagedReleaseIsEvictedInItsTurn(t *testing.T) {
 		time.Sleep(time.Hour)
 		got := x.publish(x.laptop, "app:2", x.image(size)).Displaced
 		if !x.server.Has(intact) || !strings.Contains(got, damaged.Root.Digest.String()) {
-			t.Errorf("publish has displaced %q, and not the oldest release", got)
+			t.Errorf("publish has displaced %q, and not the damaged release", got)
 		}
 	})
 }

@@ -260,7 +260,8 @@ func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	return max(bytes, 0), bytes < used
 }
 
-// giveUpDamaged makes s.damaged stale, if the images that are evicted before them do not free enough space.
+// giveUpDamaged makes s.damaged stale, if evicting the cache does not free enough space. Intact replaced releases go
+// only after them.
 func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 	limit, overLimit := c.target(0)
 	if len(s.damaged) == 0 || !overLimit || c.forCache {
@@ -272,11 +273,12 @@ func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 	}
 	pins, neverInUse := c.gc.deps.PinState, func(*storedImage) bool { return false }
 	set := pins.wanted.Load()
-	p.choose(set.evictedBefore(s.images, s.damaged), limit, neverInUse)
+	cached, replaced := set.splitReplaced(s.images)
+	p.choose(cached, limit, neverInUse)
 	if p.used <= limit {
 		return nil
 	}
-	p.choose(s.images, limit, neverInUse)
+	p.choose(replaced, limit, neverInUse)
 	p.remove(&storedImage{files: slices.Collect(maps.Keys(s.remains))})
 	if c.wantBytes > 0 && p.used > limit {
 		return nil // the write is refused anyway
@@ -287,6 +289,7 @@ func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 			pins.recordEviction(set, rec.Root.Digest)
 		}
 	}
+	c.res.Images += len(s.damaged)
 	s.stale, s.damaged, s.remains = append(s.stale, s.damaged...), nil, nil
 	return nil
 }

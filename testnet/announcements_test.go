@@ -71,6 +71,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		time.Sleep(time.Second) // until the notices have been sent, or he would still get them
 		bob = bob.Start()
 		for _, link := range []string{held.Magnet, trusted.Magnet} {
 			testnet.Await(t, "Bob to catch up", func() bool {

@@ -264,7 +264,8 @@ func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 // only after them.
 func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 	limit, overLimit := c.target(0)
-	if len(s.damaged) == 0 || !overLimit || c.forCache {
+	isInUse := func(rec store.Held) bool { return !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) } // by a repair
+	if len(s.damaged) == 0 || !overLimit || c.forCache || slices.ContainsFunc(s.damaged, isInUse) {
 		return nil
 	}
 	p, err := c.newPlan(s, before)

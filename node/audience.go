@@ -9,14 +9,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// unchosenNetworkFile exists if a data directory has joined its open network only because a setting was empty.
-const unchosenNetworkFile = "network.unchosen"
+// unchosenNetworkFile exists if an author has joined an open network only because a setting was empty. It is beside
+// the author's keys, so that backups include it.
+const unchosenNetworkFile = "author/network.unchosen"
 
-// markUnchosenNetwork writes that file into a data directory that has no network yet. A later invitation adds a
-// secondary network, so commands would otherwise still publish in the open one.
+// markUnchosenNetwork writes that file for a new author. A later invitation adds a secondary network, so commands would
+// otherwise still publish in the open one.
 func (n *Node) markUnchosenNetwork() error {
-	_, err := os.Stat(filepath.Join(n.cfg.Home, "network"))
-	if err == nil || n.cfg.EmptySetting == "" || n.private != nil || n.primary != nil {
+	if n.cfg.EmptySetting == "" || n.private != nil || n.primary != nil {
 		return nil
 	}
 	return durable.Write(filepath.Join(n.cfg.Home, unchosenNetworkFile), nil, 0o600)

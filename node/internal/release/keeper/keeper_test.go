@@ -98,7 +98,7 @@ func TestHello(t *testing.T) {
 	}
 	head, _ := l.Head(author)
 	fake := followed{author: author}
-	deps := &ServerDeps{Net: fake, Rules: fake, Limiter: fake, Ledger: l, Hints: func() (_, _ []string) { return }}
+	deps := &ServerDeps{Logs: silentPeers{}, Net: fake, Rules: fake, Limiter: fake, Ledger: l, Hints: func() (_, _ []string) { return }}
 	for name, c := range map[string]struct {
 		shown, signs ledger.Key
 		from, to     peer.ID

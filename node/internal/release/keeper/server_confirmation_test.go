@@ -56,6 +56,8 @@ func TestWhoConfirmsAShortenedLog(t *testing.T) {
 
 type silentPeers struct{ Logs }
 
+func (silentPeers) StoredBytes(ledger.AuthorID) int64 { return 0 }
+
 func (silentPeers) SeekNewest(ctx context.Context, _ ledger.AuthorID) { <-ctx.Done() }
 
 func TestFirstLeaseWaitsForABoundedSearch(t *testing.T) {

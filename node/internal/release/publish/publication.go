@@ -206,7 +206,7 @@ func (pub *publication) announce(ctx context.Context) {
 	}
 }
 
-// logSize returns how many entries the log has at least, after the commit.
+// logSize returns the least size of the log after the commit. Its bytes are 0 unless a keeper has told them.
 func (pub *publication) logSize() (size quota.Room) {
 	if signing.UsesProofs(pub.keeper) {
 		size = quota.Room{Entries: int64(pub.keeper.Head.Size), Bytes: pub.keeper.LogBytes}

@@ -42,10 +42,10 @@ func TestDamageCostsNoOtherReplacedFile(t *testing.T) {
 	})
 }
 
-func TestDamagedReleaseIsEvictedFirst(t *testing.T) {
+func TestDamagedReleaseGoesAfterTheCacheAndBeforeIntactOnes(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		const size, small = 200_000, 5000
-		x := newTeam(t, world.Quota(3*size+size/2))
+		x := newTeam(t, world.Quota(4*size+size/2))
 		intact := x.publish(x.laptop, "app:1", x.image(size)).Image
 		job := x.w.Job(x.laptop.CIKey())
 		damaged := x.publish(job, "app:1", x.w.Registry.Push("org/source:1", size, small)).Image
@@ -58,9 +58,22 @@ func TestDamagedReleaseIsEvictedFirst(t *testing.T) {
 		}
 		x.backUp() // finds the damage
 		time.Sleep(time.Hour)
-		got := x.publish(x.laptop, "app:2", x.image(size)).Displaced
+		cached := x.w.Registry.Push("org/other:1", size)
+		x.server.Pull(cached.Name).WantImage(cached)
+		time.Sleep(5 * time.Minute) // for completion
+		if !x.server.Has(cached) {
+			t.Fatal("nothing is cached")
+		}
+
+		if got := x.publish(x.laptop, "app:2", x.image(size)).Displaced; got != "" || x.server.Has(cached) {
+			t.Errorf("publish has displaced %q, and not only the cache", got)
+		}
+		got := x.publish(x.laptop, "app:3", x.image(size)).Displaced
 		if !x.server.Has(intact) || !strings.Contains(got, damaged.Root.Digest.String()) {
 			t.Errorf("publish has displaced %q, and not the damaged release", got)
+		}
+		if lines := x.server.Logged("evicted a damaged replaced release"); len(lines) != 1 {
+			t.Errorf("the keeper has logged %q", lines)
 		}
 	})
 }

@@ -23,14 +23,14 @@ func (n *Node) markUnchosenNetwork() error {
 }
 
 // isInvitedTooLate reports whether the node has a private network that would be its primary one, but for an empty
-// setting at the first start. Naming the open network, or signing something there, chooses it.
+// setting at the first start. Naming the open network, or publishing an image there, chooses it.
 func (n *Node) isInvitedTooLate() bool {
 	if _, err := os.Stat(filepath.Join(n.cfg.Home, unchosenNetworkFile)); err != nil || n.isNetworkNamed {
 		return false
 	}
 	private, _ := secondaryNames(n.cfg.Home) // openSecondaries reports the error
-	head, err := n.ledger.Head(n.me.ID)
-	return (n.cfg.Invitation != "" || len(private) > 0) && (err != nil || head.Size <= 1)
+	repos, err := n.ledger.Repos(n.me.ID, "", 1)
+	return (n.cfg.Invitation != "" || len(private) > 0) && (err != nil || len(repos) == 0)
 }
 
 // audienceRefusal returns why this network takes images only from requests that name it, or nil.

@@ -81,3 +81,27 @@ func TestOutdatedExcerptWarns(t *testing.T) {
 		}
 	})
 }
+
+// The index node's part of the log ends before latest is replaced and revoked. The laptop's ends after that.
+func TestRevokedLatestHidesNoRepository(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		net := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
+			cfg.FullIndex, cfg.Quota.Max = i == 1, quota.Room{Entries: []int64{100, 2, 4}[i], Bytes: 1 << 20}
+		}).Start().Connect().AwaitPeers(2)
+		alice := net.Node(0)
+		alice.PublishLayout("app:latest", smallImage(t, 6620))
+		bad := alice.PublishLayout("app:latest", smallImage(t, 6621))
+		time.Sleep(time.Minute)
+		if _, err := clientOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: bad.Digest, Reason: "broken"}); err != nil {
+			t.Fatal(err)
+		}
+		good := alice.PublishLayout("app:2", smallImage(t, 6622))
+		time.Sleep(10 * time.Minute)
+		for i := 1; i < 3; i++ {
+			found, _, err := clientOf(net.Node(i)).Search(t.Context(), api.SearchRequest{Query: "app", Group: true, Remote: true})
+			if len(found) != 1 || found[0].Digest != good.Digest || found[0].Behind != "" {
+				t.Errorf("node %d finds %+v, %v", i, found, err)
+			}
+		}
+	})
+}

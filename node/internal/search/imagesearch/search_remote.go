@@ -151,7 +151,7 @@ func (x Service) pageOf(ctx context.Context, q index.Query, cached []cachedHit, 
 	}
 	found, remote, err := x.newHits(ctx, q, m.hits, m.proven)
 	if err == nil && len(found) > 0 {
-		m.hits, err = remotesearch.Rank(ctx, x.deps.Index, q, slices.Concat(found, m.hits))
+		m.hits, err = remotesearch.Merge(ctx, x.deps.Index, q, m.hits, found)
 	}
 	if err != nil {
 		return SearchPage{}, err

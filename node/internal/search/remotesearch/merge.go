@@ -12,8 +12,36 @@ type ranker interface {
 	Rank(context.Context, index.Query, []index.Hit) ([]index.Hit, error)
 }
 
-// Rank drops the hits that do not match q, and orders the others by this node's trust.
-func Rank(ctx context.Context, local ranker, q index.Query, hits []index.Hit) ([]index.Hit, error) {
+// Merge ranks the hits of the stored logs together with those from newer versions of logs. In a grouped search, a
+// stored tag "latest" yields to a newer match in its repository: that would be "latest" too, unless it was revoked.
+func Merge(ctx context.Context, local ranker, q index.Query, stored, newer []index.Hit) ([]index.Hit, error) {
+	if !q.Group || !slices.ContainsFunc(stored, func(h index.Hit) bool { return successorOf(h, newer) >= 0 }) {
+		return rank(ctx, local, q, slices.Concat(newer, stored))
+	}
+	hits, err := rank(ctx, local, q, newer) // so that a result that does not match replaces nothing
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range stored {
+		if i := successorOf(h, hits); i >= 0 {
+			hits[i].OtherTags = max(hits[i].OtherTags, h.OtherTags)
+		} else {
+			hits = append(hits, h)
+		}
+	}
+	return rank(ctx, local, q, hits)
+}
+
+// successorOf returns the position of h's repository in newer, if h is a release tagged "latest", or else -1.
+func successorOf(h index.Hit, newer []index.Hit) int {
+	if h.Author == "" || h.Tag != "latest" {
+		return -1
+	}
+	return slices.IndexFunc(newer, func(n index.Hit) bool { return n.Author == h.Author && n.Repo == h.Repo })
+}
+
+// rank drops the hits that do not match q, and orders the others by this node's trust.
+func rank(ctx context.Context, local ranker, q index.Query, hits []index.Hit) ([]index.Hit, error) {
 	if q.Digest == "" && q.Infohash == "" {
 		return local.Rank(ctx, q, hits)
 	}
@@ -37,10 +65,11 @@ func (s *Server) withExcerpts(
 		return nil, nil, false, err
 	}
 	if len(excerpted) > 0 {
+		var newer []index.Hit
 		for _, r := range excerpted {
-			hits = append(hits, r.DescribedHit(excerpted))
+			newer = append(newer, r.DescribedHit(excerpted))
 		}
-		hits, err = Rank(ctx, s.deps.Index, q, hits)
+		hits, err = Merge(ctx, s.deps.Index, q, hits, newer)
 	}
 	return hits, excerpted, omitted > 0, err
 }

@@ -119,12 +119,26 @@ func (c *Client) Search(ctx context.Context, q index.Query) Outcome {
 			newest := c.newest.of(r.Entry.Author)
 			r.IsBehind = r.version.before(newest)
 			// Index nodes can prove the old releases of an oversized log only as of the part that they have.
-			if !r.IsBehind || newest.Size > r.maxEntries && newest.KeyChanges == r.version.KeyChanges {
+			isOversized := newest.Size > r.maxEntries || areAllExcerpted(answers, r.Entry.Author, newest)
+			if !r.IsBehind || isOversized && newest.KeyChanges == r.version.KeyChanges {
 				out.Results = append(out.Results, r)
 			}
 		}
 	}
 	return out
+}
+
+// areAllExcerpted reports whether every answer has results from both the newest version of author's log and an older
+// one. Then the log is beyond the index nodes' quotas, which may be smaller than this node's.
+func areAllExcerpted(answers map[peer.ID]answer, author ledger.AuthorID, newest version) bool {
+	isNew := func(r Result) bool { return r.Entry.Author == author && r.version == newest }
+	isOld := func(r Result) bool { return r.Entry.Author == author && r.version.before(newest) }
+	for _, a := range answers {
+		if !slices.ContainsFunc(a.results, isNew) || !slices.ContainsFunc(a.results, isOld) {
+			return false
+		}
+	}
+	return true
 }
 
 func (c *Client) collect(ctx context.Context, q index.Query) (answers map[peer.ID]answer, asked int) {

@@ -23,6 +23,7 @@
 //
 // A client accepts proofs that are newer than its own copy of a log. Results from the old part of an oversized log are
 // the exception to the rule below: it keeps them, marked as [Result.IsBehind], unless the keys have changed since.
+// It takes a log as oversized if it exceeds the client's own quota, or if every answer has results from both parts.
 //
 // # Trust
 //

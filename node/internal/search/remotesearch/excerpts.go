@@ -29,6 +29,9 @@ const (
 // maxExcerpts bounds the memory of their index.
 const maxExcerpts = 1024
 
+// maxSamples is how many releases are tried as the proof that a log has grown, because some may be revoked by then.
+const maxSamples = 8
+
 // ExcerptsDeps are the dependencies of [Excerpts].
 type ExcerptsDeps struct {
 	Client  *Client
@@ -57,7 +60,7 @@ type storedExcerpt struct {
 	excerptRequest
 	bytes   int64
 	updated time.Time
-	sample  uint64              // the index of any of its releases; 0 if it has none
+	samples []uint64            // the indexes of up to maxSamples of its releases
 	sources map[uint64][]uint64 // for each release, those from which it inherits a text
 }
 
@@ -204,7 +207,9 @@ func (x *Excerpts) addToIndex(v *verifiedExcerpt) (err error) {
 		h, release := r.DescribedHit(v.results), *r.Entry.Release
 		release.Title, release.Description = h.Title, h.Description
 		described = append(described, &ledger.Entry{Author: h.Author, Index: h.Index, Release: &release})
-		s.sample = h.Index
+		if len(s.samples) < maxSamples {
+			s.samples = append(s.samples, h.Index)
+		}
 		for _, source := range r.textSources(v.results) {
 			s.sources[h.Index] = append(s.sources[h.Index], source.Index)
 		}

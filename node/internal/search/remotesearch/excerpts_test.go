@@ -108,12 +108,29 @@ func TestOldPartOfOversizedLogIsMarked(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		l := newLaptop(map[peer.ID]fakePeer{"index": part.peer().answering(isSearch, res)})
-		l.wantEntries(t, 2)
-		l.quota = 2
 		if out := l.wantEntries(t, 2, 1); out.Results[0].IsBehind || !out.Results[1].IsBehind {
 			t.Errorf("found %+v", out.Results)
 		}
+		l = newLaptop(map[peer.ID]fakePeer{"index": l.nodes["index"], "whole": whole.peer()})
+		l.wantEntries(t, 2, 2) // the old entry could be a replay
+		l.quota = 2
+		l.wantEntries(t, 2, 1, 2)
 	})
+}
+
+func TestOldPartIsSentAfterARevocationInTheExcerpt(t *testing.T) {
+	t.Parallel()
+	first := release("1", 0)
+	part, whole := newLog(t, "public", first), newLog(t, "public", first, release("2", 1), release("3", 2))
+	for revoked := uint64(1); revoked <= 3; revoked++ {
+		s := part.server()
+		s.deps.Excerpts = newExcerpts(t, part, maxResponse, map[peer.ID]fakePeer{"author": whole.peer()})
+		s.deps.Excerpts.deps.Client.deps.Validator.(*laptop).revoked = revoked
+		p := prover{server: s, hasSent: map[ledger.AuthorID]bool{}}
+		if proofs := p.proofsOf(t.Context(), part.hits[0]); len(proofs) != 2 {
+			t.Errorf("without entry %d, there are %d proofs", revoked, len(proofs))
+		}
+	}
 }
 
 func TestRefreshesOfOneLogAreLimited(t *testing.T) {

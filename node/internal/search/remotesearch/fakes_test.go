@@ -117,6 +117,7 @@ type laptop struct {
 	nodes           map[peer.ID]fakePeer
 	dhtDelay        time.Duration
 	quota           uint64
+	revoked         uint64 // the index of an entry
 	blocked, frozen bool
 }
 
@@ -142,7 +143,7 @@ func (l *laptop) IsInUse(ledger.AuthorID) bool                      { return fal
 func (l *laptop) ExpectHead(ledger.AuthorID, notices.Version, time.Duration) {}
 
 func (l *laptop) VerdictOnCurrent(ctx context.Context, c ledger.Claim) ledger.Verdict {
-	if l.blocked {
+	if l.blocked || c.Proved.Index == l.revoked {
 		return ledger.Verdict{Reasons: []ledger.Reason{{Rule: "allowed"}}}
 	}
 	return l.deps.Ledger.Verdict(ctx, c)

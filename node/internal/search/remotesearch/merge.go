@@ -117,10 +117,11 @@ func (p *prover) proofsOf(ctx context.Context, h index.Hit) [][]byte {
 	if log, _ := storedVersion(p.server.deps.Ledger, h.Author); !log.before(x.version) {
 		return old
 	}
-	newer, ok := excerpts.result(ctx, h.Author, x.sample)
-	if !ok {
-		return nil
+	for _, entry := range x.samples {
+		if newer, ok := excerpts.result(ctx, h.Author, entry); ok {
+			p.hasSent[h.Author] = true
+			return append([][]byte{newer.proof}, old...)
+		}
 	}
-	p.hasSent[h.Author] = true
-	return append([][]byte{newer.proof}, old...)
+	return nil
 }

@@ -21,9 +21,9 @@ func (n *Node) openRegistry() error {
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
-	cfg.PublishRefusal = n.audienceRefusal()
-	if cfg.PublishRefusal != nil {
-		n.log.Warn("pushes will not be published", "err", cfg.PublishRefusal)
+	cfg.PublishRefusal = n.audienceRefusal
+	if err := n.audienceRefusal(); err != nil {
+		n.log.Warn("pushes will not be published", "err", err)
 	}
 	cfg.Observer = n.notify
 	cfg.Sockets = n.cfg.Sockets
@@ -124,7 +124,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Remover:      s.Collector,
 		Events:       n.notify.Handler(""), // the API's middleware checks the token
 	}
-	options.PublishRefusal = n.audienceRefusal()
+	options.PublishRefusal = n.audienceRefusal
 	if n.online {
 		options.Turn = n.awaitWebSeed
 		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast

@@ -112,3 +112,12 @@ func (g *global) emptySetting(cfg node.Config) string {
 	}
 	return g.emptyAudienceFlag
 }
+
+// emptySettingIfNew is emptySetting for a command that opens the data directory itself. The setting matters only if
+// the command creates the author, and so chooses the first network.
+func (g *global) emptySettingIfNew(cfg node.Config) string {
+	if cfg.HasAuthor() {
+		return ""
+	}
+	return g.emptySetting(cfg)
+}

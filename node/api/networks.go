@@ -98,8 +98,10 @@ const NetworkHeader = "Dockchain-Network"
 func (s *server) guardAudience(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s.PublishRefusal != nil && members.NormalizeName(r.Header.Get(NetworkHeader)) == "" {
-			writeError(w, s.PublishRefusal)
-			return
+			if err := s.PublishRefusal(); err != nil {
+				writeError(w, err)
+				return
+			}
 		}
 		next(w, r)
 	}

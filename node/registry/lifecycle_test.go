@@ -104,7 +104,7 @@ func TestEvents(t *testing.T) {
 // With publish-on-push, each push is published exactly once, despite failures and restarts.
 func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, func(c *Config) { c.PublishRefusal = errors.New("--invitation was empty") })
+	f := newFixture(t, func(c *Config) { c.PublishRefusal = func() error { return errors.New("--invitation was empty") } })
 	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: new(true)}); err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,10 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
-	p.awaited, p.refusal, p.byCosign = r.AwaitPublish, r.PublishRefusal, isCosign(x.req)
+	p.awaited, p.byCosign = r.AwaitPublish, isCosign(x.req)
+	if p.mine && r.PublishRefusal != nil {
+		p.refusal = r.PublishRefusal()
+	}
 	// Another client that pushes what it has read is restoring a copy, and not editing.
 	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok && (p.byCosign || read.digest != d) {
 		p.read = read.digest

@@ -75,8 +75,8 @@ type Config struct {
 	Observer  Observer // may be nil
 	// AwaitPublish makes a push that publishes succeed only once it is published.
 	AwaitPublish bool
-	// PublishRefusal, if not nil, is why every push that would be published is denied.
-	PublishRefusal error
+	// PublishRefusal returns why a push that would be published is denied now, or nil. It may be nil.
+	PublishRefusal func() error
 	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
 	// Challenger supplies the WWW-Authenticate header for a failed request. It may be nil.

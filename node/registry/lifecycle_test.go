@@ -101,7 +101,6 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// With publish-on-push, each push is published exactly once, despite failures and restarts.
 func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.PublishRefusal = func() error { return errors.New("--invitation was empty") } })
@@ -117,6 +116,7 @@ func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
 	}
 }
 
+// With publish-on-push, each push is published exactly once, despite failures and restarts.
 func TestPublishOnPush(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

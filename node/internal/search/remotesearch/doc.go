@@ -33,6 +33,7 @@
 // A proof holds as of one checkpoint, so an index node can replay one from before a revocation. The client therefore
 // asks each index node for newer heads of the logs in the others' answers, remembers the newest head of each log, and
 // drops results from older ones. That costs no reputation, because honest nodes lag too. A replay goes unnoticed if no
-// index node that answers in time has a newer head. Before a result is used, its log is fetched, also from the author's
-// nodes, and must reach [Client.MinLogSize].
+// index node that answers in time has a newer head. It is listed as behind if the log is oversized, or if all of them
+// pretend so. Before a result is used, its log is fetched, also from the author's nodes, and must reach
+// [Client.MinLogSize].
 package remotesearch

@@ -46,6 +46,10 @@ func Jitter(d time.Duration, lo, hi float64) time.Duration {
 
 // Sleep waits until d has passed or ctx is done, and reports whether ctx is still live.
 func Sleep(ctx context.Context, d time.Duration) bool {
+	if d <= 0 {
+		// Expired timers that are read concurrently under synctest crash the race detector: go.dev/issue/78156.
+		return ctx.Err() == nil
+	}
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):

@@ -66,3 +66,11 @@ func TestSleep(t *testing.T) {
 		})
 	}
 }
+
+func TestSleepWithoutDelayNeedsNoTimer(t *testing.T) {
+	for _, d := range []time.Duration{0, -time.Second} {
+		if n := testing.AllocsPerRun(100, func() { Sleep(t.Context(), d) }); n != 0 {
+			t.Errorf("Sleep(%v) allocates %v times", d, n)
+		}
+	}
+}

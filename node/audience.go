@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// unchosenNetworkFile exists if an author has joined an open network only because a setting was empty. It is beside
+// unchosenNetworkFile exists if an author has joined an open network only because of Config.EmptySetting. It is beside
 // the author's keys, so that backups include it.
 const unchosenNetworkFile = "author/network.unchosen"
 
@@ -41,7 +41,7 @@ func (n *Node) audienceRefusal() error {
 		return fmt.Errorf("%w: %s was empty when the node started, and anybody can join its network; "+
 			"start it with a value, or with --network %s", errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
 	case n.isInvitedTooLate():
-		return fmt.Errorf("%w: the node first started with an empty setting, so its first network is %s, "+
+		return fmt.Errorf("%w: the data directory was created without its invitation, so its first network is %s, "+
 			"which anybody can join; name the network, as in --as NETWORK/me/app:1, or start it with --network %[2]s",
 			errdefs.ErrBadRequest, n.cfg.Network)
 	}

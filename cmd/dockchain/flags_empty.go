@@ -114,10 +114,15 @@ func (g *global) emptySetting(cfg node.Config) string {
 }
 
 // emptySettingIfNew is emptySetting for a command that opens the data directory itself. The setting matters only if
-// the command creates the author, and so chooses the first network.
+// the command creates the author, and so chooses the first network. Offline commands leave the invitation out of cfg,
+// which has the same effect as an empty one.
 func (g *global) emptySettingIfNew(cfg node.Config) string {
 	if cfg.HasAuthor() {
 		return ""
+	}
+	_, isInEnv := g.env(invitationEnv)
+	if (isInEnv || g.file.Invitation != nil) && cfg.Invitation == "" && cfg.Network == "" && g.ciKey == "" {
+		return "the invitation"
 	}
 	return g.emptySetting(cfg)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 // unchosenNetworkFile exists if an author has joined an open network only because of Config.EmptySetting. It is beside
@@ -29,20 +30,36 @@ func (n *Node) isInvitedTooLate() bool {
 		return false
 	}
 	private, _ := secondaryNames(n.cfg.Home) // openSecondaries reports the error
-	repos, err := n.ledger.Repos(n.me.ID, "", 1)
-	return (n.cfg.Invitation != "" || len(private) > 0) && (err != nil || len(repos) == 0)
+	return (n.cfg.Invitation != "" || len(private) > 0) && !n.hasPublished()
 }
 
-// audienceRefusal returns why this network takes images only from requests that name it, or nil.
-func (n *Node) audienceRefusal() error {
+func (n *Node) hasPublished() bool {
+	repos, err := n.ledger.Repos(n.me.ID, "", 1)
+	return err == nil && len(repos) > 0
+}
+
+// pushRefusal is audienceRefusal for pushes, which cannot name an open network.
+func (n *Node) pushRefusal() error { return n.audienceRefusal(false) }
+
+// audienceRefusal returns why this network takes no image from a request, or nil. isNamed tells whether the request
+// names the network.
+func (n *Node) audienceRefusal(isNamed bool) error {
 	switch {
 	case n.private != nil:
+	case n.cfg.EmptySetting != "" && n.cfg.Network != datadir.DefaultNetwork: // it may be a private network's name
+		if !n.hasPublished() {
+			return fmt.Errorf("%w: %s was empty when the node started, so %s is an open network that anybody can join; "+
+				"start it with a value in a new data directory, or remove the empty value",
+				errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
+		}
+	case isNamed:
 	case n.cfg.EmptySetting != "":
 		return fmt.Errorf("%w: %s was empty when the node started, and anybody can join its network; "+
-			"start it with a value, or with --network %s", errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
+			"stop it, and start it with a value, or with --network %s",
+			errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
 	case n.isInvitedTooLate():
 		return fmt.Errorf("%w: the data directory was created without its invitation, so its first network is %s, "+
-			"which anybody can join; name the network, as in --as NETWORK/me/app:1, or start it with --network %[2]s",
+			"which anybody can join; choose with publish --network NAME, or stop the node and start it with --network %[2]s",
 			errdefs.ErrBadRequest, n.cfg.Network)
 	}
 	return nil

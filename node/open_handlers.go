@@ -21,8 +21,8 @@ func (n *Node) openRegistry() error {
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
-	cfg.PublishRefusal = n.audienceRefusal
-	if err := n.audienceRefusal(); err != nil {
+	cfg.PublishRefusal = n.pushRefusal
+	if err := n.pushRefusal(); err != nil {
 		n.log.Warn("pushes will not be published", "err", err)
 	}
 	cfg.Observer = n.notify

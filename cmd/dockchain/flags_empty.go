@@ -76,7 +76,8 @@ func (g *global) checkEmptyValues(a audience) error {
 		return nil
 	}
 	cause := g.emptyAudienceFlag // no setting overrides it, because a real value would outrank the setting
-	if c.offersImages && !g.isNamedBySetting(a.network) {
+	// The node guards other open networks.
+	if c.offersImages && a.network == publicNetwork && !g.isNamedBySetting(a.network) {
 		cause = cmp.Or(cause, g.emptyInvitation())
 	}
 	if cause != "" {
@@ -105,19 +106,27 @@ func (g *global) isNamedBySetting(network string) bool {
 // emptySetting returns node.Config.EmptySetting for a node that starts with cfg.
 func (g *global) emptySetting(cfg node.Config) string {
 	switch {
-	case cfg.Network != "" || g.ciKey != "":
+	case strings.EqualFold(cfg.Network, publicNetwork) || g.ciKey != "":
 		return ""
-	case cfg.Invitation == "":
-		return cmp.Or(g.emptyInvitation(), g.emptyAudienceFlag)
+	case cfg.Network != "" && g.emptyAudienceFlag != "--invitation":
+		return g.missingInvitation(cfg)
 	}
-	return g.emptyAudienceFlag
+	return cmp.Or(g.missingInvitation(cfg), g.emptyAudienceFlag)
+}
+
+// missingInvitation is emptyInvitation, unless a source that outranks it gave cfg an invitation.
+func (g *global) missingInvitation(cfg node.Config) string {
+	if cfg.Invitation != "" {
+		return ""
+	}
+	return g.emptyInvitation()
 }
 
 // emptySettingIfNew is emptySetting for a command that opens the data directory itself. The setting matters only if
-// the command creates the author, and so chooses the first network. Offline commands leave the invitation out of cfg,
-// which has the same effect as an empty one.
+// the command names a network, or creates the author and so chooses the first one. Offline commands leave the
+// invitation out of cfg, which has the same effect as an empty one.
 func (g *global) emptySettingIfNew(cfg node.Config) string {
-	if cfg.HasAuthor() {
+	if cfg.HasAuthor() && cfg.Network == "" {
 		return ""
 	}
 	_, isInEnv := g.env(invitationEnv)

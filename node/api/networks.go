@@ -97,8 +97,9 @@ const NetworkHeader = "Dockchain-Network"
 // guardAudience applies Options.PublishRefusal to a route that gives an image to the network.
 func (s *server) guardAudience(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if s.PublishRefusal != nil && members.NormalizeName(r.Header.Get(NetworkHeader)) == "" {
-			if err := s.PublishRefusal(); err != nil {
+		if s.PublishRefusal != nil {
+			isNamed := members.NormalizeName(r.Header.Get(NetworkHeader)) != ""
+			if err := s.PublishRefusal(isNamed); err != nil {
 				writeError(w, err)
 				return
 			}

@@ -179,7 +179,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 		return err
 	}
 	cfg.Network, cfg.WorkBits = network, work
-	cfg.EmptySetting = g.emptySettingIfNew(cfg)
+	cfg.EmptySetting = g.offlineEmptySetting(cfg)
 	if policy != "" {
 		cfg.Policy = policy
 	}

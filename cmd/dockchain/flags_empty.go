@@ -122,15 +122,24 @@ func (g *global) missingInvitation(cfg node.Config) string {
 	return g.emptyInvitation()
 }
 
-// emptySettingIfNew is emptySetting for a command that opens the data directory itself. The setting matters only if
-// the command names a network, or creates the author and so chooses the first one. Offline commands leave the
-// invitation out of cfg, which has the same effect as an empty one.
-func (g *global) emptySettingIfNew(cfg node.Config) string {
-	if cfg.HasAuthor() && cfg.Network == "" {
+// tempNodeEmptySetting returns node.Config.EmptySetting for a temporary node. In an existing data directory of the
+// public network it is empty, because checkEmptyValues covers that case.
+func (g *global) tempNodeEmptySetting(cfg node.Config) string {
+	networks, _ := node.NetworksIn(cfg.Home) // opening the node reports the error
+	if cfg.HasAuthor() && len(networks) > 0 && networks[0].Network == publicNetwork {
+		return ""
+	}
+	return g.emptySetting(cfg)
+}
+
+// offlineEmptySetting returns node.Config.EmptySetting for an offline command. It matters only if the command creates
+// the author, and so chooses the first network. Offline commands ignore the invitation, as if it were empty.
+func (g *global) offlineEmptySetting(cfg node.Config) string {
+	if cfg.HasAuthor() {
 		return ""
 	}
 	_, isInEnv := g.env(invitationEnv)
-	if (isInEnv || g.file.Invitation != nil) && cfg.Invitation == "" && cfg.Network == "" && g.ciKey == "" {
+	if (isInEnv || g.file.Invitation != nil) && cfg.Network == "" && g.ciKey == "" {
 		return "the invitation"
 	}
 	return g.emptySetting(cfg)

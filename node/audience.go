@@ -38,12 +38,12 @@ func (n *Node) hasPublished() bool {
 	return err == nil && len(repos) > 0
 }
 
-// pushRefusal is audienceRefusal for pushes, which cannot name an open network.
-func (n *Node) pushRefusal() error { return n.audienceRefusal(false) }
+// checkPushAudience calls checkAudience for a registry push, which cannot specify an open network.
+func (n *Node) checkPushAudience() error { return n.checkAudience(false) }
 
-// audienceRefusal returns why this network takes no image from a request, or nil. isNamed tells whether the request
-// names the network.
-func (n *Node) audienceRefusal(isNamed bool) error {
+// checkAudience returns an error if publishing could expose an image that was meant for a private network. isNamed is
+// true if the request specifies the network explicitly.
+func (n *Node) checkAudience(isNamed bool) error {
 	switch {
 	case n.private != nil:
 	case n.cfg.EmptySetting != "" && n.cfg.Network != datadir.DefaultNetwork: // it may be a private network's name

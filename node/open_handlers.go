@@ -21,8 +21,8 @@ func (n *Node) openRegistry() error {
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
-	cfg.PublishRefusal = n.pushRefusal
-	if err := n.pushRefusal(); err != nil {
+	cfg.PublishRefusal = n.checkPushAudience
+	if err := n.checkPushAudience(); err != nil {
 		n.log.Warn("pushes will not be published", "err", err)
 	}
 	cfg.Observer = n.notify
@@ -124,7 +124,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Remover:      s.Collector,
 		Events:       n.notify.Handler(""), // the API's middleware checks the token
 	}
-	options.PublishRefusal = n.audienceRefusal
+	options.PublishRefusal = n.checkAudience
 	if n.online {
 		options.Turn = n.awaitWebSeed
 		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast

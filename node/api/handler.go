@@ -43,8 +43,8 @@ type Options struct {
 	// MemberImages lists the images that could be lost if a member leaves a private network. If it is nil, its route
 	// returns 404.
 	MemberImages MemberImages
-	// PublishRefusal returns why a request to publish or share is denied now, or nil. isNamed tells whether the request
-	// names its network. It may be nil.
+	// PublishRefusal, if not nil, is called before each publish or share request. An error rejects the request. isNamed
+	// is true if the request sets NetworkHeader.
 	PublishRefusal func(isNamed bool) error
 	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)

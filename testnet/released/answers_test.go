@@ -125,6 +125,10 @@ var requests = map[string][]string{"8170be9/a": {
 	`POST /api/v1/author/sync {}`,
 }, "35ef913/c": {
 	`POST /api/v1/outage {"images":["registry.example/open/app:1","registry.example/open/app:9"],"platform":"linux/amd64"}`,
+}, "4ea78d7/a": {
+	`GET /api/v1/kept-releases`,
+	`GET /api/v1/lost-blobs`,
+	`GET /api/v1/unpublished`,
 }}
 
 // partners maps a data directory to another one of the same release and network.
@@ -134,8 +138,11 @@ var partners = map[string]string{"a": "b", "b": "a", "c": "a", "p": "q"}
 // day. Some fields appear only if there were pulls today, or in the last week.
 func onDayOfData(release string) func(*node.Config) {
 	day := time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC)
-	if release == "35ef913" {
+	switch release {
+	case "35ef913":
 		day = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	case "4ea78d7":
+		day = time.Date(2027, 1, 3, 20, 0, 0, 0, time.UTC)
 	}
 	age := time.Since(day)
 	return func(cfg *node.Config) { cfg.Now = func() time.Time { return time.Now().Add(-age) } }

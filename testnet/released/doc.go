@@ -1,6 +1,6 @@
 // Package released checks backward compatibility. Its tests, and those named Released in
 // other packages, fail when the program breaks a released API. Commits 8170be9, e6f5ef7,
-// 79119c3, 76728a5, 6e7a6d8, 35ef913 and 1d45a4f count as released.
+// 79119c3, 76728a5, 6e7a6d8, 35ef913, 1d45a4f and 4ea78d7 count as released.
 //
 //	testdata/names.txt       exported Go names with their types, see [Names]
 //	testdata/packages.txt    the public packages; any other must be below an internal directory

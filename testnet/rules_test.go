@@ -196,7 +196,8 @@ var groups = []struct {
 			node/chunks ~keeperstate
 			~gzipchunks ~gzipupdate`},
 		{"node/internal/author/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
-		{"internal/keepers", 0, "the setting keeper, and the key for CI", "typed"},
+		{"internal/audiencerule", 0, "decides from flags, variables, keys and invitations whether an image may go to an open network", ""},
+		{"internal/keepers", 0, "the setting keeper, and the key for CI", "ledger typed"},
 		{"node/internal/author/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/internal/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"strings"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -26,6 +27,9 @@ type CIKey struct {
 	Keeper     string `json:"keeper"`               // with its peer ID
 	Invitation string `json:"invitation,omitempty"` // to a private network
 }
+
+// Author returns the ID of the author as whom k signs.
+func (k CIKey) Author() string { return string(ledger.AuthorIDOf(k.FirstEntry)) }
 
 // Encode returns k as one line.
 func (k CIKey) Encode() string {

@@ -1,12 +1,14 @@
 package node
 
 import (
-	"fmt"
+	"context"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
@@ -23,14 +25,65 @@ func (n *Node) markUnchosenNetwork() error {
 	return durable.Write(filepath.Join(n.cfg.Home, unchosenNetworkFile), nil, 0o600)
 }
 
-// isInvitedTooLate reports whether the node has a private network that would be its primary one, but for an empty
-// setting at the first start. Naming the open network, or publishing an image there, chooses it.
-func (n *Node) isInvitedTooLate() bool {
-	if _, err := os.Stat(filepath.Join(n.cfg.Home, unchosenNetworkFile)); err != nil || n.isNetworkNamed {
-		return false
+// checkAudience applies the rule of package audiencerule to req and to the node's own signs.
+func (n *Node) checkAudience(ctx context.Context, req audiencerule.Offer) (audiencerule.Ruling, error) {
+	if n.private != nil {
+		return audiencerule.Ruling{}, nil
 	}
-	private, _ := secondaryNames(n.cfg.Home) // openSecondaries reports the error
-	return (n.cfg.Invitation != "" || len(private) > 0) && !n.hasPublished()
+	networks, _ := NetworksIn(n.cfg.Home) // openSecondaries reports the error
+	localNames := map[string]string{}
+	for _, other := range networks {
+		if other.Private {
+			localNames[other.Network] = other.Name
+		}
+	}
+	signs := slices.Concat(req.Signs, n.startSigns(len(localNames) > 0))
+	d, err := audiencerule.Decide(n.cfg.Network, signs, func() (string, error) { return n.newRepository(ctx, req) })
+	return d.Ruling(req.Caller, localNames), err
+}
+
+// checkPushAudience is checkAudience for a push to the repository name. It asks no keeper, so that no push waits.
+func (n *Node) checkPushAudience(ctx context.Context, name string) (audiencerule.Ruling, error) {
+	req := audiencerule.Offer{Releases: []string{name}, Caller: audiencerule.Push, Keeper: keepers.None}
+	return n.checkAudience(ctx, req)
+}
+
+// startSigns returns the signs of the node's start, and of the first start of its data directory.
+func (n *Node) startSigns(hasPrivateNetwork bool) []audiencerule.Sign {
+	signs := slices.Clone(n.cfg.AudienceSigns)
+	if n.requestedNetwork == n.cfg.Network {
+		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Named, Source: audiencerule.Setting, Network: n.cfg.Network})
+	}
+	if n.invitedTo != "" {
+		signs = append(signs, audiencerule.InvitationSign(audiencerule.Setting, "the node was started with", n.invitedTo))
+	}
+	if s, ok := audiencerule.RememberedRequest(n.cfg.Home); ok && n.online {
+		signs = append(signs, s)
+	}
+	empty := audiencerule.Sign{Kind: audiencerule.Empty, Text: n.cfg.EmptySetting + " was empty when the node started"}
+	switch {
+	case n.cfg.EmptySetting == "":
+		if hasPrivateNetwork && n.isNetworkUnchosen() {
+			empty.Text = "the data directory was created without its invitation"
+			signs = append(signs, empty)
+		}
+	case n.cfg.Network == datadir.DefaultNetwork:
+		signs = append(signs, empty)
+	case !n.hasPublished(): // the missing invitation may be for a private network of this name
+		empty.Network = n.cfg.Network
+		signs = append(signs, empty)
+	}
+	for i := range signs {
+		signs[i].AtStart = true
+	}
+	return signs
+}
+
+// isNetworkUnchosen reports whether unchosenNetworkFile still applies. Naming the open network at the start, or
+// publishing an image there, chooses it.
+func (n *Node) isNetworkUnchosen() bool {
+	_, err := os.Stat(filepath.Join(n.cfg.Home, unchosenNetworkFile))
+	return err == nil && n.requestedNetwork == "" && n.ciKey == nil && !n.hasPublished()
 }
 
 func (n *Node) hasPublished() bool {
@@ -38,29 +91,28 @@ func (n *Node) hasPublished() bool {
 	return err == nil && len(repos) > 0
 }
 
-// checkPushAudience calls checkAudience for a registry push, which cannot specify an open network.
-func (n *Node) checkPushAudience() error { return n.checkAudience(false) }
-
-// checkAudience returns an error if publishing could expose an image that was meant for a private network. isNamed is
-// true if the request specifies the network explicitly.
-func (n *Node) checkAudience(isNamed bool) error {
-	switch {
-	case n.private != nil:
-	case n.cfg.EmptySetting != "" && n.cfg.Network != datadir.DefaultNetwork: // it may be a private network's name
-		if !n.hasPublished() {
-			return fmt.Errorf("%w: %s was empty when the node started, so %s is an open network that anybody can join; "+
-				"start it with a value in a new data directory, or remove the empty value",
-				errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
+// newRepository returns the first name in req whose repository has no release or share in the author's log, or "".
+func (n *Node) newRepository(ctx context.Context, req audiencerule.Offer) (string, error) {
+	for _, name := range req.Releases {
+		repo, isReleased, err := n.services.Publisher.HasReleased(ctx, name, req.Keeper)
+		if err != nil || !isReleased {
+			return repo, err
 		}
-	case isNamed:
-	case n.cfg.EmptySetting != "":
-		return fmt.Errorf("%w: %s was empty when the node started, and anybody can join its network; "+
-			"stop it, and start it with a value, or with --network %s",
-			errdefs.ErrBadRequest, n.cfg.EmptySetting, n.cfg.Network)
-	case n.isInvitedTooLate():
-		return fmt.Errorf("%w: the data directory was created without its invitation, so its first network is %s, "+
-			"which anybody can join; choose with publish --network NAME, or stop the node and start it with --network %[2]s",
-			errdefs.ErrBadRequest, n.cfg.Network)
 	}
-	return nil
+	for _, name := range req.Shares {
+		repo, isShared, err := n.services.Sharer.HasShared(ctx, name)
+		if err != nil || !isShared {
+			return repo, err
+		}
+	}
+	return "", nil
+}
+
+// warnOfRefusedPushes logs at the start if no push would be published, whatever its repository.
+func (n *Node) warnOfRefusedPushes() {
+	req := audiencerule.Offer{Caller: audiencerule.Push}
+	v, _ := n.checkAudience(context.Background(), req) // it cannot fail without a name to look up
+	if v.Refused {
+		n.log.Warn("pushes will not be published", "err", v.String())
+	}
 }

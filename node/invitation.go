@@ -132,20 +132,21 @@ func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string,
 	return "", err
 }
 
-// joinInvited joins the network of the invitation in text. If the node has already used this invitation, it does
-// nothing, even if the node has since left the network.
+// joinInvited joins the network of the invitation in text, unless canSkipInvitation reports true.
 func (n *Node) joinInvited(ctx context.Context, text string) error {
 	if text == "" {
 		return nil
 	}
-	if used, err := n.hasUsedInvitation(text); used || err != nil {
+	if skip, err := n.canSkipInvitation(text); skip || err != nil {
 		return err
 	}
 	_, err := networksAPI{n.secondaries}.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
 	return err
 }
 
-func (n *Node) hasUsedInvitation(text string) (bool, error) {
+// canSkipInvitation reports whether the node has already used the invitation in text, even if it has since left the
+// network. It also reports true if the invitation has expired, and the node is a member by another one.
+func (n *Node) canSkipInvitation(text string) (bool, error) {
 	i, err := members.Parse(text)
 	if err != nil {
 		return false, err
@@ -154,7 +155,12 @@ func (n *Node) hasUsedInvitation(text string) (bool, error) {
 	all.changeMu.Lock()
 	defer all.changeMu.Unlock()
 	known := all.findByInvitation(i)
-	return known != nil && known.members.Invitation().IsSameKey(i), nil
+	if known == nil {
+		return false, nil
+	}
+	state := known.networkStatus().State
+	isMember := state == members.StateMember || state == members.StateWaiting
+	return known.members.Invitation().IsSameKey(i) || (isMember && i.IsExpired(n.safeNow())), nil
 }
 
 // InvitedBy returns the names of the people who have a valid invitation to the private network of the data directory

@@ -21,10 +21,8 @@ func (n *Node) openRegistry() error {
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
 	cfg.AwaitPublish = n.ciKey != nil
-	cfg.PublishRefusal = n.checkPushAudience
-	if err := n.checkPushAudience(); err != nil {
-		n.log.Warn("pushes will not be published", "err", err)
-	}
+	cfg.Audience = n.checkPushAudience
+	n.warnOfRefusedPushes()
 	cfg.Observer = n.notify
 	cfg.Sockets = n.cfg.Sockets
 	cfg.IsOwn = n.isRegistry
@@ -97,6 +95,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		MemberImages: networksAPI{n.secondaries},
 		Locator:      networksAPI{n.secondaries},
 		Further:      n.secondaries.handler,
+		Audience:     n.checkAudience,
 		WebSeed:      s.Seeder,
 		Trust:        b,
 		Images:       s.Verifier,
@@ -124,7 +123,6 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Remover:      s.Collector,
 		Events:       n.notify.Handler(""), // the API's middleware checks the token
 	}
-	options.PublishRefusal = n.checkAudience
 	if n.online {
 		options.Turn = n.awaitWebSeed
 		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast

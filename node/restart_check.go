@@ -147,7 +147,7 @@ func (n *Node) checkInvitation(ctx context.Context, setting string) error {
 	if err != nil {
 		return err
 	}
-	if used, err := n.hasUsedInvitation(text); used || err != nil {
+	if skip, err := n.canSkipInvitation(text); skip || err != nil {
 		return err
 	}
 	i, localName, err := invitationOf(api.NetworkRequest{Invitation: text})

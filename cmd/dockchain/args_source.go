@@ -150,35 +150,47 @@ func normalizeImageName(source string) (string, error) {
 // refFromSource derives the default me/REPO:TAG to publish source as. It drops the registry host and library/, and
 // uses the base name of a file. It returns "" if no name can be derived.
 func refFromSource(source string) string {
+	_, repo, tag := nameInSource(source)
+	if first, rest, _ := strings.Cut(repo, "/"); first != "me" && strings.HasPrefix(rest, "me/") {
+		return "" // NETWORK/me/NAME is private, and must not become a name in another network
+	}
+	repo = strings.TrimPrefix(strings.TrimPrefix(repo, "library/"), "me/")
+	return ownRef(repo, tag)
+}
+
+// nameInSource returns the parts of the image's name in source. A file that is given without one stands for its base
+// name. The parts that source lacks are "".
+func nameInSource(source string) (host, repo, tag string) {
 	source = strings.TrimSpace(source)
 	kind, path, ref, isPath := splitPath(source)
 	if strings.HasPrefix(ref, "@") || strings.HasPrefix(ref, "sha256:") { // an index or digest, not a name
 		ref = ""
 	}
 	switch {
-	case isPath && (strings.ContainsAny(ref, "/:") || kind == "docker-archive" && ref != ""):
+	case isPath && (strings.ContainsAny(ref, "/:") || (kind == "docker-archive" && ref != "")):
 		source = ref
 	case isPath && isStream(path):
-		return "" // /dev/fd/N yields no useful name
+		return "", "", "" // /dev/fd/N yields no useful name
 	case isPath:
-		return ownRef(withoutExtension(filepath.Base(path)), ref)
+		return "", withoutExtension(filepath.Base(path)), ref
 	case strings.HasPrefix(source, "blobs:"):
-		return ""
+		return "", "", ""
 	}
 	source = strings.TrimPrefix(strings.TrimPrefix(source, "docker-daemon:"), "docker://")
 	source, _, _ = strings.Cut(source, "@")
-	repo, tag := source, ""
-	if i := strings.LastIndexByte(source, ':'); i > strings.LastIndexByte(source, '/') {
-		repo, tag = source[:i], source[i+1:]
-	}
+	repo, tag = splitTag(source)
 	if host, rest, ok := strings.Cut(repo, "/"); ok && (strings.ContainsAny(host, ".:") || host == "localhost") {
-		repo = rest
+		return host, rest, tag
 	}
-	if first, rest, _ := strings.Cut(repo, "/"); first != "me" && strings.HasPrefix(rest, "me/") {
-		return "" // NETWORK/me/NAME is private, and must not become a name in another network
+	return "", repo, tag
+}
+
+// splitTag splits [HOST/]REPO[:TAG] before the tag.
+func splitTag(name string) (repo, tag string) {
+	if i := strings.LastIndexByte(name, ':'); i > strings.LastIndexByte(name, '/') {
+		return name[:i], name[i+1:]
 	}
-	repo = strings.TrimPrefix(strings.TrimPrefix(repo, "library/"), "me/")
-	return ownRef(repo, tag)
+	return name, ""
 }
 
 // ownRef returns me/repo:tag, with repo sanitized into a valid repository name, or "" if nothing is left of repo.

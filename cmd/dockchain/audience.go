@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -43,13 +44,21 @@ func newAudience(networks []api.Network, name string) (audience, error) {
 
 // String returns a noun phrase that says who can read the published data.
 func (a audience) String() string {
+	if a.private {
+		return "all members of the private network " + a.network
+	}
+	return audiencerule.Readers(a.network)
+}
+
+// describeNetwork returns the network's name and kind, such as "private network acme".
+func (a audience) describeNetwork() string {
 	switch {
 	case a.private:
-		return "all members of the private network " + a.network
+		return "private network " + a.network
 	case a.network == publicNetwork:
-		return "everybody in the public network"
+		return "public network"
 	}
-	return "anybody who joins the open network " + a.network
+	return "open network " + a.network
 }
 
 // subject says who can read the published data, worded as the start of a sentence.
@@ -58,10 +67,8 @@ func (a audience) subject() string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-// announceAudience prints on stderr who can read data published in the command's network, and returns that
-// description. Every command that appends to an author's log or offers an image to peers calls it first, mostly
-// through confirmAudience. So it also calls beforeSigning.
-func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience, error) {
+// findAudience describes who can read data published in the command's network.
+func (g *global) findAudience(ctx context.Context, c *api.Client) (audience, error) {
 	networks, err := c.Networks(ctx)
 	if err != nil { // nodes of early releases have one open network, and lack the route
 		s, statusErr := c.Status(ctx)
@@ -70,11 +77,18 @@ func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience,
 		}
 		networks = []api.Network{{Name: s.Network, First: true}}
 	}
-	a, err := newAudience(networks, g.network)
+	return newAudience(networks, g.network)
+}
+
+// announceAudience prints on stderr who can read data published in the command's network, and returns that
+// description. Every command that appends to an author's log calls it first, mostly through confirmAudience. So it also
+// calls beforeSigning. Commands that offer images call announceOffer instead.
+func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience, error) {
+	a, err := g.findAudience(ctx, c)
 	if err != nil {
 		return a, err
 	}
-	if err := g.checkEmptyValues(a); err != nil {
+	if err := g.checkStatement(a); err != nil {
 		return a, err
 	}
 	g.ui.noteAudience(a)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -151,6 +152,11 @@ func (g *global) newNode(ctx context.Context, cfg node.Config, log *slog.Logger)
 	defer cancel()
 	for {
 		n, err := node.New(cfg, log)
+		if err == nil && !g.isRestart {
+			if err := audiencerule.ForgetRequest(cfg.Home); err != nil {
+				return nil, errors.Join(err, n.Close())
+			}
+		}
 		if !errors.Is(err, node.ErrLocked) {
 			return n, err
 		}

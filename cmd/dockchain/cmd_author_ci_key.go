@@ -65,7 +65,7 @@ func runCIKey(ctx context.Context, g *global, c *api.Client) error {
 	return g.ui.print(view{value: value, names: []string{key}, lines: []string{key}, noWrap: true})
 }
 
-// readCIKey sets g.ciKey from the environment. No error quotes the value, which may be a part of a key.
+// readCIKey sets g.ciKey and g.givenKey from the environment. No error quotes the value, which may be a part of a key.
 func (g *global) readCIKey() (k keepers.CIKey, _ error) {
 	text, isSet := g.env(ciKeyEnv)
 	if !isSet {
@@ -87,7 +87,7 @@ func (g *global) readCIKey() (k keepers.CIKey, _ error) {
 	if err != nil {
 		return k, &usageError{err: fmt.Errorf("%s: %w", ciKeyEnv, err)}
 	}
-	g.ciKey = text
+	g.ciKey, g.givenKey = text, &k
 	return k, nil
 }
 
@@ -151,6 +151,38 @@ func (g *global) adoptCIKey(cmd *cobra.Command) error {
 		g.ciKey = ""
 	}
 	return nil
+}
+
+// checkKeyAuthor returns an error if the command has a key for CI, and the node of c signs as another author.
+func (g *global) checkKeyAuthor(ctx context.Context, c *api.Client) error {
+	if g.givenKey == nil {
+		return nil
+	}
+	s, err := c.Status(ctx)
+	if err != nil || s.Author == g.givenKey.Author() {
+		return err
+	}
+	const text = "%s is for an author in the network %s, but this node would sign pushes as another author, in %s"
+	return &nameError{
+		&usageError{err: fmt.Errorf(text, ciKeyEnv, g.givenKey.Network, s.Network)},
+		"to sign with the key, use dockchain publish, or give the job a node of its own with --home DIR and push to " +
+			"its port; to sign as this node's author, unset " + ciKeyEnv,
+	}
+}
+
+// checkKeyNetwork returns an error if the flag of "dockchain run" names another network than its key for CI.
+func (g *global) checkKeyNetwork() error {
+	k, named := g.givenKey, g.givenNetwork
+	if k == nil || named == "" {
+		return nil
+	}
+	if invitedTo, _ := api.InvitedTo(k.Invitation); named == k.Network || named == invitedTo {
+		return nil
+	}
+	return &nameError{
+		&usageError{err: fmt.Errorf("--network names %s, but %s is for the network %s", named, ciKeyEnv, k.Network)},
+		fmt.Sprintf("for %s, unset %s or use a key of that network; for %s, leave out --network", named, ciKeyEnv, k.Network),
+	}
 }
 
 // catchUpJob gives the node of a job the author's log, so that its first answers know the releases of earlier jobs.

@@ -86,6 +86,9 @@ sign, and dockchain ledger append starts the log.`,
 			if work.quota != "" && !cmd.Flags().Changed("work") {
 				work.bits = 0 // --quota overrides the setting
 			}
+			if err := g.checkNotPrivateTwin(network); err != nil {
+				return err
+			}
 			if asked, err := s.enabled(cmd); asked || err != nil {
 				return g.proposeAuthor(cmd.Context(), s, network, work, err)
 			}
@@ -97,6 +100,23 @@ sign, and dockchain ledger append starts the log.`,
 	cmd.Flags().StringVar(&network, "network", "", "`name`: network of the author (default: the data directory's, else public)")
 	bindSettings(cmd.Flags(), "network", "work")
 	return declare(cmd, onWholeNode, signsNothing, traits{spinner: true})
+}
+
+// checkNotPrivateTwin returns an error if a new data directory would join an open network that has the name of the
+// private one in the command's invitation.
+func (g *global) checkNotPrivateTwin(network string) error {
+	if err := g.useUserHome(); err != nil {
+		return err
+	}
+	s, ok := g.invitationSign()
+	if !ok || network == "" || s.Network != networkName(network) || !node.IsNew(g.home) {
+		return nil
+	}
+	return &nameError{
+		&usageError{err: fmt.Errorf("%s, but this author would be in an open network of that name", s.Text)},
+		"for the private network, use dockchain network join, which creates your author; " +
+			"for the open one, remove the invitation",
+	}
 }
 
 func runAuthorCreate(ctx context.Context, g *global, network string, work workOptions) error {

@@ -56,7 +56,9 @@ On the public network, everybody can see what you publish, for good. With --as N
 --network NETWORK or the setting default_network, only the members of that private network can.
 
 The command names its audience on standard error. On a terminal it asks before your first public
-release, and before every one if the node has a private network. --yes skips the question.
+release, and before every one if the node has a private network. --yes skips the question. It
+refuses an open network if a variable, a setting, an invitation or the image's name points to
+another one. --network NAME says which you mean.
 
 Only this node has the image until another one fetches it. A keeper is a node that follows you. With
 --keeper or that setting, the command needs no running node, and succeeds only once the keeper has
@@ -156,14 +158,18 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		res, err = c.Publish(ctx, req, show)
 		return err
 	}
-	return g.withNode(ctx, func(c *api.Client) error {
+	return g.withNode(ctx, func(c *api.Client) (err error) {
 		if req.Source, err = pushedSource(ctx, c, req.Source); err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
 		if pushed, _, _ := strings.Cut(source, ":"); strings.HasPrefix(source, "me/") && strings.HasPrefix(req.Source, "blobs:") {
 			req.Pushed = pushed // include the signatures pushed to that repository
 		}
-		if err = o.confirmPublish(ctx, g, c, allNames(req), req.Source); err != nil {
+		a, c, err := g.announceOffer(ctx, c, o.offer(ctx, g, req, source))
+		if err == nil {
+			err = o.confirmPublish(ctx, g, c, a, allNames(req), req.Source)
+		}
+		if err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
 		req.Keeper = g.signing.keeper // now with its peer id

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
@@ -29,14 +31,19 @@ func isFirstPublicRelease(ctx context.Context, c *api.Client, a audience) (bool,
 	return !released && err == nil, err
 }
 
-// confirmPublish prints who will be able to download the image about to be published. On a terminal, it asks for
-// confirmation before the user's first public release. If the node also has a private network, it asks before every
-// public release. name is the name to publish under, and source is where the image is read from.
-func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.Client, name, source string) error {
-	a, err := g.announceAudience(ctx, c)
-	if err != nil {
-		return err
+// offer describes req for announceOffer. source is the command's argument.
+func (o *publishOptions) offer(ctx context.Context, g *global, req api.PublishRequest, source string) audiencerule.Offer {
+	offer := audiencerule.Offer{Releases: append([]string{req.As}, req.AlsoAs...), Keeper: g.signing.keeper}
+	if len(o.as) == 0 {
+		offer.Signs = privateNameSigns(source, g.networks(ctx))
 	}
+	return offer
+}
+
+// confirmPublish warns before the user's first public release, and on a terminal asks for confirmation. If the node
+// also has a private network, it asks before every public release. name is the name to publish under, and source is
+// where the image is read from.
+func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.Client, a audience, name, source string) error {
 	first, err := isFirstPublicRelease(ctx, c, a)
 	if err != nil {
 		return err
@@ -58,9 +65,21 @@ func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.C
 // confirmPublishOnPush prints who will be able to download images pushed to the repository name, and asks for
 // confirmation if needed. It runs when --publish-on-push is turned on, because a later docker push cannot prompt.
 func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name string) error {
-	a, err := g.announceAudience(ctx, c)
+	if err := g.checkKeyAuthor(ctx, c); err != nil {
+		return err
+	}
+	// Pushes lack this command's signs, so no flag here helps if the node refuses them.
+	offer := audiencerule.Offer{Releases: []string{name}, Keeper: keepers.None, Caller: audiencerule.Push}
+	pushes, _ := c.CheckAudience(ctx, offer) // an older node cannot say, and announceOffer reports other errors
+	if !pushes.Refused {
+		offer.Caller = audiencerule.Command
+	}
+	a, _, err := g.announceOffer(ctx, c, offer)
 	if err != nil {
 		return err
+	}
+	if pushes.Refused {
+		g.warn("the node will refuse these pushes: %s", pushes)
 	}
 	first, err := isFirstPublicRelease(ctx, c, a)
 	if err != nil {

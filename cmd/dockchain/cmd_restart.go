@@ -29,7 +29,8 @@ could not start with them, it keeps running, and the command fails.
 
 The node stays in its terminal or container, and keeps its flags and environment, which override
 the file. To drop those, use dockchain stop and start it again. The service is restarted through
-systemd, which needs sudo.`,
+systemd, which needs sudo. A restart does not change the node's network, so --network must name its
+first one.`,
 		Example: `  dockchain config set mirror 127.0.0.1:5005
   dockchain restart`,
 		Args: cobra.NoArgs,
@@ -59,6 +60,9 @@ func runRestart(ctx context.Context, g *global) (err error) {
 		return err
 	}
 	defer unlock()
+	if err := g.checkRestartNetwork(ctx); err != nil {
+		return err
+	}
 	s := g.nodeSources(ctx)
 	if g.configSet && g.absPath(g.config) != s.File {
 		return &usageError{err: fmt.Errorf("--config: the node reads %s, and a restart keeps that", s.File), command: "dockchain restart"}
@@ -86,6 +90,25 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
 }
 
+// checkRestartNetwork returns an error if --network names another network than the node's first, which no restart
+// changes.
+func (g *global) checkRestartNetwork(ctx context.Context) error {
+	networks := g.networks(ctx)
+	if g.givenNetwork == "" || len(networks) == 0 {
+		return nil
+	}
+	first := networks[0]
+	isNew := first.Name == "" && !g.usesService() // the node will start in the named network
+	if isNew || g.givenNetwork == first.Name || g.givenNetwork == first.Network {
+		return nil
+	}
+	return &nameError{
+		&usageError{err: fmt.Errorf("--network %s: a restart does not change the node's network", g.givenNetwork)},
+		"to restart the node with all its networks, leave out --network; to make a further network the default: " +
+			"dockchain config set default_network " + g.givenNetwork,
+	}
+}
+
 // restartOrStart restarts the user's node. If none is running, it starts one and returns false.
 func (g *global) restartOrStart(ctx context.Context) (restarted bool, err error) {
 	_, err = callProcess(ctx, g.home, nodectl.Request{Op: nodectl.Restart})
@@ -102,6 +125,9 @@ func (g *global) restartOrStart(ctx context.Context) (restarted bool, err error)
 	args := []string{"run", "--home", g.home}
 	if g.configSet {
 		args = append(args, "--config", g.config)
+	}
+	if g.givenNetwork != "" {
+		args = append(args, "--network", g.givenNetwork)
 	}
 	_, err = startDetached(ctx, g, args)
 	return false, err

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/dockchains/dockchain/internal/keepers"
 )
 
 // global is the state that all commands share: global flags, environment and output.
@@ -22,8 +24,8 @@ type global struct {
 	yes     bool   // --yes was given
 	homeErr error  // set if the data directory cannot be determined
 	homeSet bool   // true if the user chose the data directory explicitly
-	// networkFlag is the value of network before arguments and the default changed it.
-	networkFlag string
+	// givenNetwork is the value of --network on the command line, also for the commands with a flag of their own.
+	givenNetwork string
 	// emptyAudienceFlag is a flag that chooses the audience and was given an empty value, such as "--home".
 	emptyAudienceFlag string
 	// service is the systemd service that the OS package installs. If useService is true, commands use that service's
@@ -46,14 +48,16 @@ type global struct {
 	configSet bool
 	file      fileConfig // the parsed configuration file, for settings without a flag
 	started   bool       // the command line was parsed, so later errors are not usage errors
+	isRestart bool       // this process is a node that has restarted itself
 
 	// commands has the declared commands. The root and those that cobra adds by itself get the zero value.
 	commands map[*cobra.Command]command
 	command  command // the one that runs
 
 	signing     signing
-	ciKey       string // the key for CI, if the command uses one
-	needsOwnLog bool   // with that key, the command names an image under me/
+	ciKey       string         // the key for CI, if the command uses one
+	givenKey    *keepers.CIKey // the key for CI, also if the command cannot use it; nil if it has read none
+	needsOwnLog bool           // with that key, the command names an image under me/
 	// isHomeTemporary and hasTempNode say what exists only for this command, until cleanups have run.
 	isHomeTemporary, hasTempNode bool
 	cleanups                     []func() error
@@ -93,7 +97,6 @@ for a whole team, and publish signed images. Every image is verified before it i
 			if err := g.checkNodeRevision(cmd, args); err != nil {
 				return err
 			}
-			g.networkFlag = g.network
 			if err := g.selectNetwork(cmd, args); err != nil {
 				return err
 			}
@@ -185,6 +188,7 @@ func (g *global) prepare(cmd *cobra.Command) error {
 	g.started = true
 	g.yes, _ = cmd.Flags().GetBool("yes") // false for commands without the flag
 	g.warnMissingUnits(flagsMissingUnits(cmd, g.args))
+	g.warnOfMisspeltVariables(os.Environ())
 	if g.commands[cmd].spinner {
 		g.ui.startSpinner("working")
 	}

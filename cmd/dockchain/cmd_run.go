@@ -83,6 +83,7 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 				return runDetached(cmd.Context(), g, o)
 			}
 			o.node.EmptySetting = g.emptySetting(o.node)
+			o.node.AudienceSigns = g.namingSigns()
 			return runRun(cmd.Context(), g, o)
 		},
 	}

@@ -40,7 +40,7 @@ type startReport struct {
 }
 
 // runDetached starts the node in the background and returns when it is ready. A node that is already running counts as
-// success.
+// success, if it can use the command's invitation.
 func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	if g.useService && g.service.running(ctx) {
 		return errServiceRunning
@@ -56,6 +56,11 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have started it first
 				return err
 			}
+		}
+	}
+	if runs {
+		if err := g.withNode(ctx, func(c *api.Client) error { return g.adoptRunningNode(ctx, c, o.node) }); err != nil {
+			return err
 		}
 	}
 	if err := g.ui.print(g.readyView(ctx, addresses)); err != nil {
@@ -81,7 +86,8 @@ func (g *global) warnIgnoredSettings(ctx context.Context) {
 	var names []string
 	for _, k := range n.keys {
 		by, v := wanted.override(k), wanted.value(g.file, k).Value
-		if by != "" && !k.isForCommands() && !slices.Equal(valueWords(v), valueWords(n.value(n.file, k).Value)) {
+		needsRestart := !k.isForCommands() && k.flagName() != "invitation"
+		if by != "" && needsRestart && !slices.Equal(valueWords(v), valueWords(n.value(n.file, k).Value)) {
 			changes, names = append(changes, configChange{k, v}), append(names, by)
 		}
 	}

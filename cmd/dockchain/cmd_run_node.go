@@ -25,7 +25,8 @@ import (
 
 // runRun runs the node until it is stopped. On a restart, it replaces the process and does not return.
 func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
-	waiter := nodectl.Inherited()
+	waiter, isRestart := nodectl.Inherited()
+	g.isRestart = isRestart
 	defer func() { waiter.Respond(newFailure("the node has stopped, and did not start again", err)) }()
 	detached := os.Getenv(readyPipeEnv) != ""
 	pipe, err := g.initDetached()

@@ -26,7 +26,11 @@ func (g *global) readyView(ctx context.Context, a api.Addresses) view {
 // readyTTYLines returns what a terminal shows once the node has started: a "ready" line and suggested next commands.
 // It omits most listen addresses, which "status --all" shows.
 func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
-	text := " · " + peersAtStart(ctx, a.Socket)
+	var text string
+	if first, err := newAudience(g.networks(ctx), ""); err == nil {
+		text = " · " + first.describeNetwork()
+	}
+	text += " · " + peersAtStart(ctx, a.Socket)
 	var cache []ttyLine
 	if a.Registry != "" {
 		text += " · registry " + localName(a.Registry)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -135,11 +136,15 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 	}
 	g.warnDroppedPlatforms(o.platform)
 	return g.withNode(ctx, func(c *api.Client) error {
-		if err := o.confirm(ctx, g, c, names); err != nil {
+		a, c, err := g.announceOffer(ctx, c, audiencerule.Offer{Shares: names})
+		if err != nil {
+			return err
+		}
+		if err := o.confirm(ctx, g, c, a, names); err != nil {
 			return err
 		}
 		shared := []api.SharedImage{}
-		err := g.forEach(names, "sharing", func(name string) error {
+		err = g.forEach(names, "sharing", func(name string) error {
 			show, stop := g.ui.progress()
 			s, err := c.Share(ctx, api.ShareRequest{
 				Name: name, Follow: o.follow, Platform: o.platform.value, AllPlatforms: o.allPlatforms,
@@ -163,10 +168,9 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 
 // confirm explains what "dockchain share" makes public, and asks the user to agree. It explains this the first time
 // that the user shares an image, and whenever an image comes from an internal registry.
-func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, names []string) error {
-	a, err := g.announceAudience(ctx, c)
-	if err != nil || o.yes {
-		return err
+func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, a audience, names []string) error {
+	if o.yes {
+		return nil
 	}
 	before, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool { return e.Type == "attest" && strings.HasPrefix(e.About, "shares ") })
 	inner := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !upstream.HasInnerName(name) })

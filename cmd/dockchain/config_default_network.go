@@ -4,19 +4,17 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // defaultNetwork returns the setting default_network, or "" if it is not set. It has no flag of its
 // own, because --network overrides it.
 func (g *global) defaultNetwork() string {
-	name, _ := g.env("DOCKCHAIN_DEFAULT_NETWORK")
-	return strings.ToLower(typed.Word(cmp.Or(name, g.file.DefaultNetwork)))
+	name, _ := g.env(defaultNetworkEnv)
+	return networkName(cmp.Or(name, g.file.DefaultNetwork))
 }
 
 // applyDefaultNetwork chooses the default network, unless --network or an argument has chosen one.

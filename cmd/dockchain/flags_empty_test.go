@@ -7,8 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"github.com/dockchains/dockchain/node"
 )
 
 // harmlessIfEmpty lists the flags that may be empty, as FLAG or as COMMAND --FLAG, by the reason.
@@ -56,7 +54,7 @@ func refusesEmpty(t *testing.T, c command, f *pflag.Flag) bool {
 	err := errors.Join(
 		c.Flags().Set(f.Name, ""),
 		g.readEmptyFlags(c.Command),
-		g.checkEmptyValues(audience{network: publicNetwork}),
+		g.checkStatement(audience{network: publicNetwork}),
 	)
 	return err != nil
 }
@@ -68,19 +66,4 @@ func isHarmlessIfEmpty(command, flag string) bool {
 		}
 	}
 	return false
-}
-
-func TestKeyForCIOverridesEmptyValues(t *testing.T) {
-	t.Parallel()
-	g := &global{
-		env:     func(name string) (string, bool) { return "", name == invitationEnv },
-		command: declaredCommands(t)["publish"],
-		ciKey:   "key",
-	}
-	if err := g.checkEmptyValues(audience{network: publicNetwork}); err != nil {
-		t.Errorf("the command refuses: %v", err)
-	}
-	if cause := g.emptySetting(node.Config{}); cause != "" {
-		t.Errorf("the node refuses because of %s", cause)
-	}
 }

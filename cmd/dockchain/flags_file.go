@@ -119,7 +119,7 @@ func (g *global) withImages(cmd *cobra.Command, args []string, files imageFiles,
 // resolveListed treats a name from a file as if it were the command's only argument. So each can be in its own network.
 func (g *global) resolveListed(cmd *cobra.Command, l imagelist.Image) (namedImage, error) {
 	defer func(network string) { g.network = network }(g.network)
-	g.network = g.networkFlag
+	g.network = g.givenNetwork
 	args := []string{l.Name}
 	if err := checkImageName(l.Name); err != nil {
 		return namedImage{}, err

@@ -53,8 +53,10 @@ func (g *global) prepareSigning(cmd *cobra.Command) (err error) {
 	s := signing{cmd: g.commands[cmd]}
 	switch {
 	case s.cmd.runsNode:
-		_, err := g.readCIKey()
-		return err
+		if _, err := g.readCIKey(); err != nil {
+			return err
+		}
+		return g.checkKeyNetwork()
 	case s.cmd.adoptsCIKey:
 		return g.adoptCIKey(cmd)
 	case !s.cmd.signs.takesKeeper(), s.cmd.signsOnlyWith != "" && !s.has(s.cmd.signsOnlyWith):

@@ -241,14 +241,14 @@ func TestFirstMinutes(t *testing.T) {
 			t.Errorf("%s shows\n%s\nwant %s", what, shown, pattern)
 		}
 	}
-	want("run", a.serve(t), `(?m)^ready · no peers yet · registry localhost:\d+\n`+
+	want("run", a.serve(t), `(?m)^ready · open network minutes-\w+ · no peers yet · registry localhost:\d+\n`+
 		`  to cache an image   docker pull localhost:\d+/docker.io/library/redis\n  to keep an image    dockchain pin IMAGE\n`+
 		`  to publish images   dockchain publish IMAGE\n  to find images      dockchain search WORD\nThe network \S+ is open: anybody who knows its name can\sjoin.\ndockchain web opens its page\n$`)
 	address := regexp.MustCompile(`(?m)^address +(/ip4/127\S+)`).FindStringSubmatch(a.output(t, "status"))
 	if address == nil {
 		t.Fatal("no address of the first node")
 	}
-	want("run", b.serve(t, "--bootstrap", address[1]), `^ready · 1 peer · `)
+	want("run", b.serve(t, "--bootstrap", address[1]), `^ready · open network minutes-\w+ · 1 peer · `)
 
 	a.output(t, "publish", "oci:"+filepath.Join(dir, "oci"), "--as", "me/first:1")
 	a.output(t, "fetch", "me/first:1", "--export", "docker-archive:"+archive)

@@ -21,6 +21,8 @@ const (
 	SeveralNames
 	// KeeperFirst gives the keeper the content of proposals and attached proofs before it appends them.
 	KeeperFirst
+	// AudienceRule refuses to give an image to an open network if there are signs that it is meant for another one.
+	AudienceRule
 
 	// Current is the revision of this program.
 	Current = iota - 1

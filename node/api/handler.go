@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -46,6 +47,8 @@ type Options struct {
 	// PublishRefusal, if not nil, is called before each publish or share request. An error rejects the request. isNamed
 	// is true if the request sets NetworkHeader.
 	PublishRefusal func(isNamed bool) error
+	// Audience serves /api/v1/audience, and is asked before each publish or share request. Other programs leave it nil.
+	Audience func(context.Context, audiencerule.Offer) (audiencerule.Ruling, error)
 	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)
 
@@ -144,7 +147,7 @@ func (s *server) router() *router {
 	mux.HandleFunc("PUT /api/v1/aliases/{name}", s.setAlias)
 	mux.HandleFunc("DELETE /api/v1/aliases/{name}", s.removeAlias)
 	mux.HandleFunc("POST /api/v1/connect", s.connect)
-	mux.HandleFunc("POST /api/v1/publish", s.guardAudience(s.publish))
+	mux.HandleFunc("POST /api/v1/publish", s.publish)
 	mux.HandleFunc("POST /api/v1/fetch", s.fetch)
 	mux.HandleFunc("POST /api/v1/engine/{id}", s.handleConnOffer)
 	mux.HandleFunc("POST /api/v1/files/{id}", s.handleConnOffer)
@@ -200,6 +203,7 @@ func (s *server) router() *router {
 	s.talkRoutes(mux)
 	s.compareRoutes(mux)
 	s.networksRoutes(mux)
+	s.audienceRoutes(mux)
 	s.locateRoutes(mux)
 	s.memberImagesRoutes(mux)
 	s.limitsRoutes(mux)
@@ -365,7 +369,13 @@ func (s *server) connect(w http.ResponseWriter, r *http.Request) {
 func (s *server) publish(w http.ResponseWriter, r *http.Request) {
 	r, done := s.withClientResources(r)
 	defer done()
-	stream(s, w, r, s.backend.Publish)
+	stream(s, w, r, func(ctx context.Context, req PublishRequest, progress func(Progress)) (Published, error) {
+		offer := audiencerule.Offer{Releases: append([]string{req.As}, req.AlsoAs...), Keeper: req.Keeper}
+		if err := s.guardAudience(w, r, offer); err != nil {
+			return Published{}, err
+		}
+		return s.backend.Publish(ctx, req, progress)
+	})
 }
 
 func (s *server) fetch(w http.ResponseWriter, r *http.Request) {

@@ -46,6 +46,16 @@ func NetworkOfLink(link string) string {
 	return m.Network
 }
 
+// InvitedTo returns the name and the founder of the private network that the invitation in text is for. Both are "" if
+// text has no whole invitation.
+func InvitedTo(text string) (network, founder string) {
+	i, err := members.Parse(text)
+	if err != nil {
+		return "", ""
+	}
+	return i.Network, string(i.Founder)
+}
+
 // NetworkRequest joins a private network, or creates one if there is no invitation.
 type NetworkRequest struct {
 	Name       string `json:"name,omitempty"`       // the network's name on this machine; default: the name in the invitation
@@ -93,20 +103,6 @@ type networkMembersResponse struct {
 
 // NetworkHeader selects the network that a request applies to. The default is the node's primary network.
 const NetworkHeader = "Dockchain-Network"
-
-// guardAudience applies Options.PublishRefusal to a route that gives an image to the network.
-func (s *server) guardAudience(next http.HandlerFunc) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if s.PublishRefusal != nil {
-			isNamed := members.NormalizeName(r.Header.Get(NetworkHeader)) != ""
-			if err := s.PublishRefusal(isNamed); err != nil {
-				writeError(w, err)
-				return
-			}
-		}
-		next(w, r)
-	}
-}
 
 // routeToNetwork returns a handler that dispatches each request to the network named in its NetworkHeader. Requests
 // without the header, and those that concern the whole process, go to first, the handler of the primary network.

@@ -1,5 +1,7 @@
 package api
 
+import "github.com/dockchains/dockchain/internal/audiencerule"
+
 func imageRouteDocs() []Route {
 	return []Route{
 		{
@@ -55,6 +57,13 @@ func imageRouteDocs() []Route {
 			Body:    PublishRequest{},
 			Answer:  Published{},
 			Stream:  true,
+		},
+		{
+			Pattern: "POST /api/v1/audience",
+			Does: "Says whether the node would refuse to give images to its open network, and changes nothing. " +
+				"Publishing and sharing apply the same rule, and return its warnings in the header `Warning`.",
+			Body:   audiencerule.Offer{},
+			Answer: audiencerule.Ruling{},
 		},
 		{
 			Pattern: "POST /api/v1/fetch",

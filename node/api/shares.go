@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/internal/cache/share"
 )
 
@@ -36,9 +37,14 @@ func (s *server) sharesRoutes(mux *router) {
 			return sharesResponse{orEmpty(list)}, err
 		})
 	})
-	mux.HandleFunc("POST /api/v1/shares", s.guardAudience(func(w http.ResponseWriter, r *http.Request) {
-		stream(s, w, r, s.Shares.Share)
-	}))
+	mux.HandleFunc("POST /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
+		stream(s, w, r, func(ctx context.Context, req ShareRequest, progress func(Progress)) (SharedImage, error) {
+			if err := s.guardAudience(w, r, audiencerule.Offer{Shares: []string{req.Name}}); err != nil {
+				return SharedImage{}, err
+			}
+			return s.Shares.Share(ctx, req, progress)
+		})
+	})
 	mux.HandleFunc("DELETE /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
 		respondEmpty(w, s.Shares.Unshare(r.Context(), r.URL.Query().Get("name")))
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
@@ -113,6 +114,24 @@ func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
 	f.want(f.do("PUT", "/v2/me/app/manifests/1", img.manifest, "Content-Type", img.mediaType), 403)
 	if w := f.waiting(); len(w) != 0 {
 		t.Errorf("waiting: %+v", w)
+	}
+}
+
+func TestPushGetsWarningOfAudience(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, func(c *Config) {
+		c.Audience = func(_ context.Context, name string) (audiencerule.Ruling, error) {
+			return audiencerule.Ruling{Reason: name + " may be private", Hint: "choose"}, nil
+		}
+	})
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	img := makeImage(t, "layer")
+	f.push("me/app", img.digest.String(), img)
+	a := f.want(f.do("PUT", "/v2/me/app/manifests/1", img.manifest, "Content-Type", img.mediaType), 201)
+	if got, want := a.header.Values("Warning"), `299 - "me/app may be private; choose"`; !slices.Contains(got, want) {
+		t.Errorf("the warnings are %q, want %q among them", got, want)
 	}
 }
 

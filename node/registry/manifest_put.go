@@ -45,8 +45,9 @@ func (r *Registry) putManifest(x *requestState) error {
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
 	p.awaited, p.byCosign = r.AwaitPublish, isCosign(x.req)
-	if p.mine && r.PublishRefusal != nil {
-		p.refusal = r.PublishRefusal()
+	var warning string
+	if p.mine {
+		warning, p.refusal = r.checkAudience(ctx, p.name)
 	}
 	// Another client that pushes what it has read is restoring a copy, and not editing.
 	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok && (p.byCosign || read.digest != d) {
@@ -73,7 +74,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	r.tagReads.Delete(tagClientOf(x, ref.tag))
 	if queued {
 		r.wake()
-		r.setAudienceWarning(x.w)
+		r.warnOfAudience(x.w, p.name, warning)
 	}
 	if queued && p.awaited {
 		if isPublished, err := r.awaitPublish(x, p); !isPublished {

@@ -17,7 +17,7 @@ type push struct {
 	name     string
 	mine     bool
 	awaited  bool  // see Config.AwaitPublish
-	refusal  error // see Config.PublishRefusal
+	refusal  error // why it must not be published; see Registry.checkAudience
 	byCosign bool
 	digest   digest.Digest
 	size     int64

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -36,14 +37,34 @@ func (r *Registry) setPrivateHeader(w http.ResponseWriter) {
 	}
 }
 
-// setAudienceWarning adds a warning header that says who will be able to see the pushed image once it is published.
-// The OCI distribution specification asks clients to show such warnings.
-func (r *Registry) setAudienceWarning(w http.ResponseWriter) {
+// warnOfAudience adds a warning header that says who will be able to see the pushed image once it is published.
+// The OCI distribution specification asks clients to show such warnings. Some hide them, so a further warning, which
+// says that the image may be meant for fewer people, also goes to the log.
+func (r *Registry) warnOfAudience(w http.ResponseWriter, name, warning string) {
 	audience := "everybody"
 	if r.Prefix != "" {
 		audience = "all members of the private network " + r.Prefix
 	}
 	w.Header().Add("Warning", fmt.Sprintf("299 - %q", "this push will be published to "+audience))
+	if warning != "" {
+		w.Header().Add("Warning", fmt.Sprintf("299 - %q", warning))
+		r.log.Warn("publishing a push that may be meant for a private network", "repository", name, "reason", warning)
+	}
+}
+
+// checkAudience returns why a push to the repository name must not be published, or else a warning, which may be "".
+func (r *Registry) checkAudience(ctx context.Context, name string) (warning string, refusal error) {
+	if r.PublishRefusal != nil {
+		refusal = r.PublishRefusal()
+	}
+	if refusal != nil || r.Audience == nil {
+		return "", refusal
+	}
+	v, err := r.Audience(ctx, name)
+	if v.Refused {
+		return "", errors.New(v.String())
+	}
+	return v.String(), err
 }
 
 // withoutPrefix strips the name of this registry's network from the start of a repository name.

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -77,6 +78,8 @@ type Config struct {
 	AwaitPublish bool
 	// PublishRefusal returns why a push that would be published is denied now, or nil. It may be nil.
 	PublishRefusal func() error
+	// Audience decides whether a push to the named repository may be published. Other programs leave it nil.
+	Audience func(ctx context.Context, name string) (audiencerule.Ruling, error)
 	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
 	// Challenger supplies the WWW-Authenticate header for a failed request. It may be nil.

@@ -19,7 +19,7 @@ const (
 	requestTimeout = 10 * time.Second
 	maxRequest     = 1 << 20 // bytes
 
-	// waiterEnv passes the descriptor of a Waiter's connection to the new program.
+	// waiterEnv passes the descriptor of a Waiter's connection to the new program, or "none".
 	waiterEnv = "DOCKCHAIN_RESTART_FD"
 )
 
@@ -67,7 +67,7 @@ type Waiter struct{ conn *os.File }
 // nil if no client asked for the restart.
 func (w *Waiter) Exec(program string, args, env []string) error {
 	if w == nil {
-		return fmt.Errorf("executing %s: %w", program, syscall.Exec(program, args, env))
+		return fmt.Errorf("executing %s: %w", program, syscall.Exec(program, args, append(slices.Clip(env), waiterEnv+"=none")))
 	}
 	fd, err := syscall.Dup(int(w.conn.Fd())) // the copy is not closed on exec
 	if err == nil {
@@ -77,15 +77,17 @@ func (w *Waiter) Exec(program string, args, env []string) error {
 	return fmt.Errorf("executing %s: %w", program, err)
 }
 
-// Inherited returns the client whose request started this program, or nil. It hides the client from subprocesses.
-func Inherited() *Waiter {
-	fd, err := strconv.Atoi(os.Getenv(waiterEnv))
-	if err != nil {
-		return nil
-	}
+// Inherited reports whether a restart has started this program, and returns the client that asked for it, or nil. It
+// hides the client from subprocesses.
+func Inherited() (w *Waiter, isRestart bool) {
+	value, isRestart := os.LookupEnv(waiterEnv)
 	_ = os.Unsetenv(waiterEnv)
+	fd, err := strconv.Atoi(value)
+	if err != nil {
+		return nil, isRestart
+	}
 	syscall.CloseOnExec(fd)
-	return &Waiter{os.NewFile(uintptr(fd), "restart request")}
+	return &Waiter{os.NewFile(uintptr(fd), "restart request")}, true
 }
 
 // Respond reports the result of the restart; a nil f means success. It does nothing if w is nil or has its response.

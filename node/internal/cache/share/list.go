@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -96,4 +98,27 @@ func (s *Sharer) Unshare(ctx context.Context, name string) error {
 		return fmt.Errorf("saving that it is no longer shared: %w", err)
 	}
 	return s.stopSeeding(ctx, images)
+}
+
+// HasShared reports whether the author's log shares any tag in the repository of name, and returns that repository as
+// HOST/REPO. Shares are indexed only by tag and digest, so it reads the log, beginning with the newest entry.
+func (s *Sharer) HasShared(ctx context.Context, name string) (repo string, has bool, _ error) {
+	ref, err := s.parseTag(name)
+	if err != nil {
+		return "", false, err
+	}
+	head, err := s.deps.Ledger.Head(s.deps.Me.ID)
+	if err != nil {
+		return "", false, err
+	}
+	for end := head.Size; end > 0 && ctx.Err() == nil; end-- {
+		e, _, err := authorlog.ReadEntry(s.deps.Ledger, store.EntryAt{Author: s.deps.Me.ID, Index: end - 1})
+		if err != nil {
+			return "", false, err
+		}
+		if e.Share != nil && e.Share.Registry+"/"+e.Share.Repo == ref.Name() {
+			return ref.Name(), true, nil
+		}
+	}
+	return ref.Name(), false, ctx.Err()
 }

@@ -103,6 +103,9 @@ func (i Invitation) IsSameNetwork(other Invitation) bool {
 // IsSameKey reports whether both invitations have the same member key.
 func (i Invitation) IsSameKey(other Invitation) bool { return i.key.Equal(other.key) }
 
+// IsExpired reports whether the invitation has ended by now.
+func (i Invitation) IsExpired(now time.Time) bool { return isExpired(i.Until, now) }
+
 // WireName is the network's name in protocols, multicast DNS and BitTorrent's DHT. Nobody can guess it.
 func (i Invitation) WireName() string {
 	return i.Network + "-" + hex.EncodeToString(i.derive("network", 10))

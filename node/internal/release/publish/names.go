@@ -9,8 +9,10 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -70,6 +72,28 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	}
 	ref.Author = authorlog.SelfAuthor
 	return ref, nil
+}
+
+// HasReleased reports whether the author has released anything in the repository of name, and returns that repository
+// as me/REPO. The local log may lack a job's releases, so before it reports false it asks the keeper at address. That
+// is "" for the node's own keeper, or [keepers.None].
+func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo string, has bool, _ error) {
+	ref, err := p.ownRef(name)
+	if err != nil {
+		return "", false, err
+	}
+	repo = authorlog.SelfAuthor + "/" + ref.Repo
+	tags, err := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1)
+	if err != nil || len(tags) > 0 || address == keepers.None {
+		return repo, len(tags) > 0, err
+	}
+	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{Keeper: address}, nil)
+	if err != nil {
+		return repo, false, err
+	}
+	defer pub.close()
+	has, err = pub.hasRepository(ctx, ref.Repo)
+	return repo, has, err
 }
 
 // revokedWarning returns a warning if a release of the image root by this author is revoked, or "". A name that is

@@ -93,7 +93,7 @@ func (pub *publication) provedEntry(l *ledger.Ledger, index uint64) (*ledger.Ent
 	return e, nil
 }
 
-// hasRepository reports whether the author has released anything in repo. It is only for advice.
+// hasRepository reports whether the author has released anything in repo.
 func (pub *publication) hasRepository(ctx context.Context, repo string) (has bool, _ error) {
 	deps := &pub.publisher.deps
 	isSettled, err := pub.readProofs(ctx, func(l *ledger.Ledger) error {

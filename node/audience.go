@@ -57,8 +57,8 @@ func (n *Node) startSigns(hasPrivateNetwork bool) []audiencerule.Sign {
 	if n.invitedTo != "" {
 		signs = append(signs, audiencerule.InvitationSign(audiencerule.Setting, "the node was started with", n.invitedTo))
 	}
-	if s, ok := audiencerule.RememberedRequest(n.cfg.Home); ok && n.online {
-		signs = append(signs, s)
+	if n.online {
+		signs = append(signs, audiencerule.RememberedRequest(n.cfg.Home)...)
 	}
 	empty := audiencerule.Sign{Kind: audiencerule.Empty, Text: n.cfg.EmptySetting + " was empty when the node started"}
 	switch {

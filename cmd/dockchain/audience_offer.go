@@ -45,7 +45,8 @@ func (g *global) checkOffer(ctx context.Context, c *api.Client, network string, 
 		c = c.In(network)
 	case isUnsupported(err): // an older node checks only its own empty values, when the offer arrives
 		var d audiencerule.Decision
-		d, err = audiencerule.Decide(network, req.Signs, func() (string, error) { return newRepositoryInLog(ctx, c, req) })
+		signs := slices.Concat(req.Signs, audiencerule.RememberedRequest(g.home))
+		d, err = audiencerule.Decide(network, signs, func() (string, error) { return newRepositoryInLog(ctx, c, req) })
 		v = d.Ruling(req.Caller, localNames(g.networks(ctx)))
 	}
 	if err != nil {

@@ -84,12 +84,12 @@ func (g *global) invitationSign() (audiencerule.Sign, bool) {
 	source, where := audiencerule.Variable, invitationEnv
 	value, _ := g.env(invitationEnv)
 	if value == "" && g.file.Invitation != nil {
-		source, where, value = audiencerule.Setting, "the setting invitation", *g.file.Invitation
+		source, where, value = audiencerule.Setting, "the configuration file", *g.file.Invitation
 	}
 	if isEmptyValue(value) {
 		return audiencerule.Sign{}, false
 	}
-	return audiencerule.InvitationSign(source, where+" has", g.invitedNetwork(value)), true
+	return audiencerule.InvitationSign(source, where+" gives", g.invitedNetwork(value)), true
 }
 
 // invitedNetwork returns the network of an invitation, or "" if it cannot be read. It reads no pipe, because that
@@ -99,8 +99,7 @@ func (g *global) invitedNetwork(fileOrLine string) string {
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		fileOrLine, _ = node.ReadInvitation(path) // it is a sign all the same
 	}
-	network, _ := api.InvitedTo(fileOrLine)
-	return network
+	return api.InvitedTo(fileOrLine).Network
 }
 
 // privateNameSigns returns a sign if the image that source names belongs to one of the private networks, as

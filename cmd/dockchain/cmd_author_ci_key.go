@@ -165,8 +165,8 @@ func (g *global) checkKeyAuthor(ctx context.Context, c *api.Client) error {
 	const text = "%s is for an author in the network %s, but this node would sign pushes as another author, in %s"
 	return &nameError{
 		&usageError{err: fmt.Errorf(text, ciKeyEnv, g.givenKey.Network, s.Network)},
-		"to sign with the key, use dockchain publish, or give the job a node of its own with --home DIR and push to " +
-			"its port; to sign as this node's author, unset " + ciKeyEnv,
+		"to sign with the key, use dockchain publish in place of the push, or give the job a node of its own with " +
+			"--home DIR and push to its port; to sign as this node's author, unset " + ciKeyEnv,
 	}
 }
 
@@ -176,7 +176,7 @@ func (g *global) checkKeyNetwork() error {
 	if k == nil || named == "" {
 		return nil
 	}
-	if invitedTo, _ := api.InvitedTo(k.Invitation); named == k.Network || named == invitedTo {
+	if named == k.Network || named == api.InvitedTo(k.Invitation).Network {
 		return nil
 	}
 	return &nameError{

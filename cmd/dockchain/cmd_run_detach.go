@@ -74,7 +74,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 		g.warnCertificates(g.runSources(), g.file)
 		g.ui.note("The node runs in the background. Log: %s", logPath(g.home))
 	}
-	g.warnOpenNetwork()
+	g.noteNetwork()
 	g.ui.note("To stop it: %s", g.stopCommand())
 	return g.printWebHint()
 }
@@ -86,7 +86,8 @@ func (g *global) warnIgnoredSettings(ctx context.Context) {
 	var names []string
 	for _, k := range n.keys {
 		by, v := wanted.override(k), wanted.value(g.file, k).Value
-		needsRestart := !k.isForCommands() && k.flagName() != "invitation"
+		isAdopted := k.flagName() == "invitation" || k.flagName() == "network" // see adoptRunningNode
+		needsRestart := !k.isForCommands() && !isAdopted
 		if by != "" && needsRestart && !slices.Equal(valueWords(v), valueWords(n.value(n.file, k).Value)) {
 			changes, names = append(changes, configChange{k, v}), append(names, by)
 		}

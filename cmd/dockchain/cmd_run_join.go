@@ -1,11 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/revision"
@@ -16,7 +14,7 @@ import (
 // adoptRunningNode tells a node that is already running which network this command is meant for, and has it join the
 // invitation of cfg. The node then guards its open network as if it had been started with that invitation.
 func (g *global) adoptRunningNode(ctx context.Context, c *api.Client, cfg node.Config) error {
-	if cfg.Invitation == "" && cfg.Network == "" && g.givenKey == nil {
+	if cfg.Invitation == "" && cfg.Network == "" && g.defaultNetwork() == "" && g.givenKey == nil {
 		return nil
 	}
 	if err := g.checkKeyAuthor(ctx, c); err != nil { // the job may only pull, or use dockchain publish
@@ -33,42 +31,66 @@ func (g *global) adoptRunningNode(ctx context.Context, c *api.Client, cfg node.C
 	return g.joinUnlessMember(ctx, c, text)
 }
 
-// rememberRequest leaves a sign with the running node if the invitation, the key for CI or cfg.Network is for another
-// network than the node's open one. It does nothing if the command also names the open one.
+// rememberRequest leaves this command's signs with the running node, if its first network is open. invitation is the
+// text of cfg.Invitation.
 func (g *global) rememberRequest(ctx context.Context, c *api.Client, cfg node.Config, invitation string) error {
 	first, err := newAudience(g.networks(ctx), "")
-	if err != nil || first.private || cfg.Network == first.network || g.defaultNetwork() == first.network {
+	if err != nil {
 		return err
 	}
-	requested, _ := api.InvitedTo(invitation)
-	if k := g.givenKey; k != nil && k.Network != first.network {
-		requested = cmp.Or(requested, k.Network)
+	isOther := cfg.Network != "" && cfg.Network != first.network
+	if isOther {
+		g.warn("the running node stays in the network %s; a node in %s needs its own data directory", first.network, cfg.Network)
 	}
-	requested = cmp.Or(requested, cfg.Network)
-	if requested == "" && cfg.Invitation == "" {
+	if first.private {
 		return nil
 	}
-	if err := audiencerule.RememberRequest(g.home, requested); err != nil {
-		return fmt.Errorf("recording the requested network: %w", err)
+	var signs []audiencerule.Sign
+	request := func(what, network string) {
+		text := fmt.Sprintf("run --detach gave this node %s the network %s", what, network)
+		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Request, Network: network, Text: text})
 	}
-	if errors.Is(requireRevision(ctx, c, revision.AudienceRule), errOlderNode) {
+	if k := g.givenKey; k != nil && k.Network != first.network {
+		request("a key for CI of", k.Network)
+	}
+	if isOther {
+		request("the name of", cfg.Network)
+	}
+	if cfg.Invitation != "" {
+		network := api.InvitedTo(invitation).Network
+		signs = append(signs, audiencerule.InvitationSign(audiencerule.Setting, "run --detach gave this node", network))
+	}
+	if cfg.Network == first.network || g.defaultNetwork() == first.network {
+		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Named, Network: first.network})
+	} else if signs != nil && errors.Is(requireRevision(ctx, c, revision.AudienceRule), errOlderNode) {
 		g.warn("%v, and still publishes pushes to %s; restart it: dockchain restart", errOlderNode, first)
+	}
+	if signs == nil {
+		return nil
+	}
+	if err := audiencerule.RememberRequest(g.home, signs); err != nil {
+		return fmt.Errorf("recording the requested network: %w", err)
 	}
 	return nil
 }
 
-// joinUnlessMember has the node join the network of the invitation in text. A member keeps its own invitation, which
-// may allow more than a job's.
+// joinUnlessMember has the node join the network of the invitation in text. A member that may publish keeps its own
+// invitation, because a job's may allow less.
 func (g *global) joinUnlessMember(ctx context.Context, c *api.Client, text string) error {
 	networks, err := c.Networks(ctx)
 	if err != nil {
 		return fmt.Errorf("listing the networks: %w", err)
 	}
-	var state string // "" if the node lacks the network
-	if i := slices.IndexFunc(networks, func(n api.Network) bool { return isInvitationTo(n, text) }); i >= 0 {
-		state = networks[i].State
+	var own api.Network // zero if the node lacks the network
+	invited := api.InvitedTo(text)
+	for _, n := range networks {
+		if n.Private && n.Network == invited.Network && n.Founder == invited.Founder {
+			own = n
+		}
 	}
-	if state == "member" || state == "waiting" {
+	isMember := own.State == "member" || own.State == "waiting"
+	mayAllowMore := own.May == "read" && own.Member != invited.Member
+	if isMember && !mayAllowMore {
 		return nil
 	}
 	g.ui.startSpinner("asking a member")
@@ -76,16 +98,10 @@ func (g *global) joinUnlessMember(ctx context.Context, c *api.Client, text strin
 	switch {
 	case err == nil:
 		g.ui.note("The node has joined %s as %s.", joined.Name, joined.Member)
-	case state != "" && state != "left": // a node also starts with its own invitation after that has ended
+	case own.State != "" && own.State != "left": // a node also starts with its own invitation after that has ended
 		g.warn("%s", oneLine(err.Error()))
 	default:
 		return fmt.Errorf("joining a network: %w", err)
 	}
 	return nil
-}
-
-// isInvitationTo reports whether text has an invitation to n, and not to another network of that name.
-func isInvitationTo(n api.Network, text string) bool {
-	network, founder := api.InvitedTo(text)
-	return n.Private && n.Network == network && n.Founder == founder
 }

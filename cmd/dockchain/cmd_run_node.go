@@ -178,7 +178,7 @@ func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile s
 			return err
 		}
 		g.noteMovedPorts()
-		g.warnOpenNetwork()
+		g.noteNetwork()
 		return g.printWebHint()
 	})
 	return tasks.Wait()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/ports"
 	"github.com/dockchains/dockchain/node"
 )
@@ -65,11 +66,18 @@ func (p portPolicy) plan(ctx context.Context, c node.Config, file fileConfig, he
 			planner.Fixed = append(planner.Fixed, l.Setting)
 		}
 	}
-	networks, _ := node.NetworksIn(c.Home) // the start reports the error
-	if len(networks) > 0 && networks[0].Private || c.Invitation != "" && node.IsNew(c.Home) {
+	if startsPrivate(c) {
 		planner.Fixed = append(planner.Fixed, "bittorrent") // a private network turns it off, and rejects other ports
 	}
 	return planner.Plan(ctx)
+}
+
+// startsPrivate reports whether the first network of a node that starts with c is private.
+func startsPrivate(c node.Config) bool {
+	networks, _ := node.NetworksIn(c.Home) // the start reports these errors
+	key, _ := keepers.ParseCIKey(c.CIKey)
+	isInvited := c.Invitation != "" || key.Invitation != ""
+	return (len(networks) > 0 && networks[0].Private) || (isInvited && node.IsNew(c.Home))
 }
 
 // mapListeners returns c with each listen address replaced by the result of replace.

@@ -1,6 +1,11 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node"
+)
 
 func TestIsSecondNode(t *testing.T) {
 	t.Parallel()
@@ -32,6 +37,17 @@ func TestPullAddress(t *testing.T) {
 	} {
 		if got := pullAddress(address); got != want {
 			t.Errorf("%s: got %s, want %s", address, got, want)
+		}
+	}
+}
+
+// A second node must not move the BitTorrent port of a private network, which would then refuse to start.
+func TestStartsPrivate(t *testing.T) {
+	t.Parallel()
+	for invitation, want := range map[string]bool{"": false, "dockchain:acme?member=ci": true} {
+		cfg := node.Config{Home: t.TempDir(), CIKey: keepers.CIKey{Invitation: invitation}.Encode()}
+		if got := startsPrivate(cfg); got != want {
+			t.Errorf("with a key whose invitation is %q: %t, want %t", invitation, got, want)
 		}
 	}
 }

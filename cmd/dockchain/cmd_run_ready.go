@@ -43,6 +43,14 @@ func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	})
 }
 
+// noteNetwork names the node's network in logs of scripts and services, which lack the terminal's line "ready".
+func (g *global) noteNetwork() {
+	if first, err := newAudience(g.networks(context.Background()), ""); err == nil && !g.ui.isTTY() {
+		g.ui.note("The node is ready in the %s.", first.describeNetwork())
+	}
+	g.warnOpenNetwork()
+}
+
 func nextStep(purpose, command string) ttyLine {
 	return ttyLine{tonePlain, fmt.Sprintf("  %-20s%s", purpose, command), ""}
 }

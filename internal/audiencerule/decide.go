@@ -42,8 +42,8 @@ func Decide(network string, signs []Sign, newRepository func() (string, error)) 
 	if s, ok := r.find(r.isUnansweredEmpty); ok {
 		return refuse(s, "so this"), nil
 	}
-	s, ok := r.find(suggestsPrivate)
-	if !ok || r.has(r.isExplicitChoice) {
+	s, ok := r.find(r.isUnansweredDoubt)
+	if !ok {
 		return Decision{}, nil
 	}
 	// A pipeline may carry an invitation only to pull its base image. Its public repositories must go on.
@@ -117,7 +117,13 @@ func (r rule) isUnansweredEmpty(s Sign) bool {
 	})
 }
 
-func suggestsPrivate(s Sign) bool { return s.Kind == Invitation || s.Kind == PrivateName }
-
-// isExplicitChoice reports whether the user has written the open network's name in s. A key for CI does not show it.
-func (r rule) isExplicitChoice(s Sign) bool { return s.Kind != Key && s.names(r.network) }
+// isUnansweredDoubt reports whether s suggests another network, and the user has not written the open one's name. A key
+// for CI does not show that name. A request came after the node's start, so only the command can answer it.
+func (r rule) isUnansweredDoubt(s Sign) bool {
+	isDoubt := s.Kind == Invitation || s.Kind == PrivateName || s.Kind == Request
+	answers := func(other Sign) bool {
+		isOutdated := s.Kind == Request && other.AtStart
+		return other.names(r.network) && other.Kind != Key && !isOutdated
+	}
+	return isDoubt && !r.has(answers)
+}

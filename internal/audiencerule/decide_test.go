@@ -61,6 +61,8 @@ func TestDecide(t *testing.T) {
 		{"public", "variable:invitation:acme variable:network:public", "allow", "allow"},
 		{"public", "variable:invitation:acme setting:default:public", "allow", "allow"},
 		{"public", "flag:name:acme start-flag:network:public", "allow", "allow"},
+		{"public", "start-setting:request:acme start-flag:network:public", "refuse", "warn"},
+		{"public", "start-setting:request:acme variable:network:public", "allow", "allow"},
 
 		{"public", "flag:empty variable:network:public", "refuse", "refuse"},
 		{"public", "flag:empty variable:key:public", "allow", "allow"},
@@ -109,7 +111,8 @@ func TestRuling(t *testing.T) {
 		{"variable:invitation:acme", Command, "members of acme, add --network work;", "add --network public"},
 		{"variable:invitation:beta", Command, "dockchain network join, and then add --network beta;", "add --network public"},
 		{"variable:network:lab", Command, "for lab, use a data directory", "add --network public"},
-		{"start-setting:invitation:acme", Push, "write work/me/ instead of me/", "start it with --network public"},
+		{"start-setting:invitation:acme", Push, "write work/me/ instead of me/", "repeat run --detach with --network public"},
+		{"start-flag:empty", Push, "NETWORK/me/", "start it with --network public"},
 		{"start-setting:invitation:acme", API, "Dockchain-Network to work;", "set it to public"},
 		{"start-flag:empty", Command, "join it and add --network NETWORK;", "add --network public"},
 		{"variable:empty", Command, "give it a value", "--network public"},

@@ -60,7 +60,10 @@ func (d Decision) hint(caller Caller, localNames map[string]string) string {
 		private, open = "add --network "+name, "add --network "+d.network
 	case Push:
 		private = fmt.Sprintf("write %s/me/ instead of me/, in repo set and in the push", name)
-		open = "stop the node and start it with --network " + d.network
+		open = "repeat run --detach with --network " + d.network
+		if s.Kind != Invitation && s.Kind != Request { // only a new start removes the others
+			open = "stop the node and start it with --network " + d.network
+		}
 	default:
 		private, open = "set the header Dockchain-Network to "+name, "set it to "+d.network
 	}

@@ -2,7 +2,7 @@ package audiencerule
 
 // A Sign shows which network a user means.
 type Sign struct {
-	Kind    Kind   `json:"kind"`              // "network", "default", "key", "invitation", "name" or "empty"
+	Kind    Kind   `json:"kind"`              // "network", "default", "key", "invitation", "name", "request" or "empty"
 	Source  Source `json:"source"`            // 0 for a flag, 1 for a variable or a key for CI, 2 for a setting
 	Network string `json:"network,omitempty"` // the network that the sign points to, if that is known
 	Text    string `json:"text"`              // a clause for messages, such as "--as is empty"
@@ -25,6 +25,9 @@ const (
 	Invitation Kind = "invitation"
 	// PrivateName is an image whose own name begins with a private network of the node.
 	PrivateName Kind = "name"
+	// Request is a later "run --detach" whose flag, variable or key is for another network than the running node's.
+	// The node may have other users, so it stops only new repositories, as an invitation does.
+	Request Kind = "request"
 	// Empty is an empty value where a real one could have chosen a private network.
 	Empty Kind = "empty"
 )

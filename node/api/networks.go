@@ -46,14 +46,14 @@ func NetworkOfLink(link string) string {
 	return m.Network
 }
 
-// InvitedTo returns the name and the founder of the private network that the invitation in text is for. Both are "" if
-// text has no whole invitation.
-func InvitedTo(text string) (network, founder string) {
+// InvitedTo describes the private network that the invitation in text is for. Only Network, Founder and Member are set,
+// and they are "" if text has no whole invitation.
+func InvitedTo(text string) Network {
 	i, err := members.Parse(text)
 	if err != nil {
-		return "", ""
+		return Network{}
 	}
-	return i.Network, string(i.Founder)
+	return Network{Network: i.Network, Founder: string(i.Founder), Member: i.Member}
 }
 
 // NetworkRequest joins a private network, or creates one if there is no invitation.

@@ -78,6 +78,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		RelaysLogins:   n.cfg.RegistryCA != "",
 		ClientRole:     n.cfg.clientRole(),
 		OpenInOutage:   n.cfg.OpenInOutage,
+		ServesMachines: len(n.cfg.Serve) > 0,
 		ServesOthers:   len(n.cfg.Serve) > 0 || len(n.cfg.Guests.Show) > 0,
 		FullIndex:      n.cfg.FullIndex,
 		NoRemoteSearch: n.cfg.NoRemoteSearch,

@@ -20,6 +20,7 @@ func (s *Services) OnConnect(p peer.ID) {
 	s.Syncer.OnConnect(p)
 	s.Witnesses.OnConnect(p)
 	s.Site.Connected(p)
+	s.Puller.Connected(p)
 	s.Fetches.Connected()
 }
 

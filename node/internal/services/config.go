@@ -65,6 +65,8 @@ type Config struct {
 	WasStrict bool
 	// ServesOthers means that guests or machines without a node pull from the cache.
 	ServesOthers bool
+	// ServesMachines means that machines without a node do. Unlike guests, they may pull every public image.
+	ServesMachines bool
 	// OpenInOutage has the patterns of [tags.Waivers].
 	OpenInOutage []string
 	// RelaysLogins means that clients can bring their own logins.

@@ -116,7 +116,9 @@ func (m *Member) TryStart() error {
 			return user, secret
 		}
 	}
+	undo := m.w.asUser(cfg)
 	n, err := node.New(cfg, m.w.logger(m.name))
+	undo()
 	if err != nil {
 		return err
 	}

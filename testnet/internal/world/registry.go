@@ -62,10 +62,13 @@ type repository struct {
 func registryLink() simnet.Link { return simnet.Link{Latency: 10 * time.Millisecond, Bandwidth: 125e6} }
 
 // AddRegistry starts an empty registry. Its name must end in .example.com.
-func (w *World) AddRegistry(name, ip string) *Registry {
+func (w *World) AddRegistry(name, ip string) *Registry { return w.addRegistry(name, name, ip, nil) }
+
+// addRegistry starts the registry name at a host. Without certificates, it has that of httptest.
+func (w *World) addRegistry(name, host, ip string, certificates []tls.Certificate) *Registry {
 	r := &Registry{
 		Name:   name,
-		Host:   w.t.Network.AddHost(ip, registryLink(), name, storagePrefix+name),
+		Host:   w.t.Network.AddHost(ip, registryLink(), host, storagePrefix+name),
 		w:      w,
 		repos:  map[string]*repository{},
 		tokens: map[string]token{},
@@ -82,10 +85,11 @@ func (w *World) AddRegistry(name, ip string) *Registry {
 		ErrorLog: slog.NewLogLogger(w.logger(strings.TrimSuffix(name, domain)).Handler(), slog.LevelDebug),
 	}
 	s := &httptest.Server{Listener: l, Config: r.server, TLS: &tls.Config{ClientAuth: tls.RequestClientCert}}
+	s.TLS.Certificates = certificates
 	s.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return r.withProtocols(s.TLS), nil }
 	s.StartTLS()
 	r.certificate = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
-	dir := filepath.Join(r.certDir(), name)
+	dir := filepath.Join(r.certDir(), host)
 	w.must(os.MkdirAll(dir, 0o700))
 	w.must(os.WriteFile(filepath.Join(dir, "ca.crt"), r.certificate, 0o600))
 	w.registries = append(w.registries, r)
@@ -139,7 +143,7 @@ func (r *Registry) update(name string, f func(repo *repository, tag string)) {
 
 // hostOf returns the registry in an image's name, or "".
 func hostOf(name string) string {
-	if host, _, _ := strings.Cut(name, "/"); strings.HasSuffix(host, domain) {
+	if host, _, _ := strings.Cut(name, "/"); strings.HasSuffix(host, domain) || host == hubName {
 		return host
 	}
 	return ""

@@ -19,6 +19,9 @@
 // Otherwise the repository counts as private for an hour. A permit needs the manifest and one byte of each layer from
 // the registry. A refusal of either withdraws it, by tag and by digest.
 //
+// A mirror that "dockchain setup" has passed on may hold a login of its own. proof_mirrored.go checks its bytes for
+// outsiders, and hub_mirror.go lets them use a mirror of Docker Hub.
+//
 // Layers that containerd had before the node came may be private, so they need a sample. None can be taken in an
 // outage, or of an uncompressed layer. The manifests and configs of such images come from the registry.
 package mirror

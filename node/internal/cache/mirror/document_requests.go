@@ -29,7 +29,8 @@ func (doc fetchedDocument) isFromNamedRepository() bool {
 
 // requestDocument downloads a manifest or index from ref's registry on behalf of who.
 func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (fetchedDocument, error) {
-	if !who.Identity().Node && !p.deps.Client.IsKnownPrivate(ref) && p.deps.Client.HasLogin(ref) {
+	mayBePublic := !who.Identity().Node && !p.deps.Client.IsKnownPrivate(ref)
+	if mayBePublic && (p.deps.Client.HasLogin(ref) || p.mayUseHubMirror(ctx, who, ref)) {
 		doc, err := p.requestPublicDocument(ctx, who.Identity(), ref)
 		if err == nil {
 			return doc, nil
@@ -51,9 +52,9 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 	return doc, nil
 }
 
-// requestPublicDocument lets the node's login pay for a document that anybody may read. An anonymous HEAD, which
-// registries do not count, names the digest, and the login fetches exactly that. Unless the registry is down, every
-// error is errNotShownPublic, so the requester learns nothing that was said to the login.
+// requestPublicDocument lets the node's login, or a mirror of Docker Hub, pay for a document that anybody may read. An
+// anonymous HEAD, which registries do not count, names the digest, and the node fetches exactly that. Unless the
+// registry is down, every error is errNotShownPublic, so the requester learns nothing that was said to the login.
 func (p *Puller) requestPublicDocument(
 	ctx context.Context, id login.Identity, ref upstream.Ref,
 ) (fetchedDocument, error) {
@@ -66,13 +67,18 @@ func (p *Puller) requestPublicDocument(
 		return fetchedDocument{}, errNotShownPublic
 	}
 	ref.Tag, ref.Digest = "", d
-	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{{Node: true, SkipMirrors: id.SkipMirrors}}, ref)
+	payer := login.Identity{Node: p.deps.Client.HasLogin(ref), SkipMirrors: id.SkipMirrors && !isHub(ref)}
+	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{payer}, ref)
+	if err == nil && id.SkipMirrors && doc.sent&login.ViaPassedOnMirror != 0 { // the answer is Hub's, whoever sent the bytes
+		doc.origin, doc.sent = access.OriginOf(ctx, p.deps.Registries, ref, head.Sent()), head.Sent()
+		return doc, nil
+	}
 	doc.sent |= head.Sent()
 	if doc.origin.IsFromMirror() { // it took no login
 		return doc, nil
 	}
 	// A mirror may hold a private document whose digest another host has named. Docker Hub's users cannot do that.
-	isFromOtherHost := doc.sent&login.SentToMirror != 0 && access.HostOf(ref) != "docker.io"
+	isFromOtherHost := doc.sent&login.SentToMirror != 0 && !isHub(ref)
 	if err != nil || !doc.isFromNamedRepository() || isFromOtherHost {
 		return fetchedDocument{}, errNotShownPublic
 	}

@@ -55,6 +55,7 @@ type layerDownload struct {
 	why      notes
 	// background is set while no client waits for the blob. The download then yields to client pulls.
 	background atomic.Bool
+	usedMirror bool // see registryBlob.usedMirror
 }
 
 // beginTransfer starts the statistics of a download.
@@ -80,6 +81,9 @@ func (l *layerDownload) run(ctx context.Context) (err error) {
 	}()
 	if err := l.downloadOnce(ctx); err != nil {
 		return err
+	}
+	if l.usedMirror {
+		x.noteMirrorDownload()
 	}
 	x.proveLater(l.who, l.ref, l.desc)
 	x.holdIfReleased(ctx, name, l.desc.Digest)
@@ -187,6 +191,7 @@ func (l *layerDownload) download(ctx context.Context, want *site.Want) error {
 		_ = file.Close() // at worst, a later download resumes earlier
 		return err
 	}
+	l.usedMirror = sources.registry.blob.Load().usedMirror.Load()
 	return file.Commit()
 }
 

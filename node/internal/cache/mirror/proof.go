@@ -64,7 +64,7 @@ func (p *Puller) proveLayer(
 		p.log.Debug("a registry does not prove a stored blob", "ref", ref, "err", err)
 	}
 	if err != nil && !access.IsRefusal(err) && p.HasLayer(blob) {
-		p.addOrigin(blob.Digest, p.deps.Site.OriginAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
+		p.adoptMembersOrigin(ctx, who, ref, blob)
 	}
 	return p.approveStored(ctx, who, ref, access.ReadBlob)
 }
@@ -140,6 +140,11 @@ func (p *Puller) proveBySample(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, site.SampleTimeout)
 	defer cancel()
+	if who.IsOutsider() && isHub(ref) && p.isFromMirror(blob.Digest) && p.HasLayer(blob) { // one byte is enough
+		origin, err := p.checkAtHub(ctx, ref)
+		p.addOrigin(blob.Digest, origin)
+		return err
+	}
 	if blob.Size < site.MinSampledSize {
 		return p.proveByDownload(ctx, who, ref, blob)
 	}
@@ -191,7 +196,7 @@ func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref 
 // only from a repository that has sent the document, or from Docker Hub, whose users cannot make up answers.
 func (p *Puller) confirmOpen(ctx context.Context, who access.Requester, ref upstream.Ref) error {
 	hasSent := func(o access.Origin) bool { return o.IsConfirmed() && o.Repository == ref.Repository() }
-	if access.HostOf(ref) != "docker.io" && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
+	if !isHub(ref) && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {
 		return errNoSample
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), site.SampleTimeout)

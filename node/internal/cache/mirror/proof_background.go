@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -39,8 +40,12 @@ func (p *Puller) Run(ctx context.Context) {
 	var pruned time.Time
 	// The first round assumes a neighbour, because none has connected yet.
 	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.HasMereNeighbours()) {
+		p.wasAlone.Store(p.isAlone())
 		p.unchecked.Store(new(p.proveHearsay(ctx, audience)))
-		if !retry.Sleep(ctx, upkeepInterval) {
+		if p.deps.ServesOthers || p.deps.Site.HasMembers(site.AllNeighbours) { // mere neighbours get no tags
+			p.deps.Tags.ConfirmMirrored(ctx)
+		}
+		if !p.awaitRound(ctx) {
 			return
 		}
 		p.prunePermits()
@@ -66,24 +71,30 @@ func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
 // registries that have not answered.
 func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (silent []string) {
 	repositories := map[string]access.Requester{} // for whom to prove each
-	for _, origins := range p.origins.All() {
+	withheld, isAlone := map[digest.Digest]bool{}, p.isAlone()
+	for d, origins := range p.origins.All() {
 		for _, o := range origins {
 			who, isKnown := repositories[o.Repository]
-			if o.Source == access.FromOldMark {
+			switch {
+			case o.IsFromMirror() && !isAlone && p.checkPauses[o.Host()].isOver():
+				who = access.As(access.Guest) // a member may serve anybody
+			case o.Source == access.FromOldMark:
 				who = p.audience(true) // users get it already, but the mark may be false
-			} else if !isKnown {
+			case o.Source > access.FromOldMark && o.Source != access.FromNeighbour:
+				continue
+			case !isKnown:
 				who = audience
 			}
-			isHearsay := o.Source <= access.FromOldMark || o.Source == access.FromNeighbour ||
-				(o.IsFromMirror() && p.deps.ServesOthers)
-			if isHearsay && access.Decide(who, o.Repository, origins...) != access.Allow {
-				repositories[o.Repository] = who
+			if access.Decide(who, o.Repository, origins...) != access.Allow {
+				repositories[o.Repository], withheld[d] = who, true
 			}
 		}
 	}
 	if len(repositories) == 0 {
 		return nil
 	}
+	hasAnswered := map[string]bool{} // by registry, for the checks that only other nodes need
+	defer p.pauseChecks(hasAnswered)
 	all, _ := p.deps.Pulled.Images() // the next round tries again
 	for _, a := range all {
 		ref, err := upstream.ParseRef(a.Name)
@@ -91,9 +102,19 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 		if err != nil || !ok || p.deps.Client.IsKnownPrivate(ref) || p.isPrivateToMirror(who, ref, a.Root.Digest) {
 			continue
 		}
-		if err := p.proveAll(ctx, who, ref, a.Root); err != nil && !access.IsRefusal(err) {
+		isWithheld := func(blob image.Descriptor) bool { return withheld[blob.Digest] }
+		if !isWithheld(a.Root) && !slices.ContainsFunc(p.deps.Pulled.ListedBy(a.Root), isWithheld) {
+			continue
+		}
+		err = p.proveAll(ctx, who, ref, a.Root)
+		host, isSilent := access.HostOf(ref), err != nil && !access.IsRefusal(err)
+		if isSilent {
 			delete(repositories, ref.Repository())
-			silent = append(silent, access.HostOf(ref))
+		}
+		if who.Role == access.Guest && !p.deps.ServesOthers {
+			hasAnswered[host] = hasAnswered[host] || !isSilent
+		} else if isSilent {
+			silent = append(silent, host)
 		}
 		if !retry.Sleep(ctx, proofPause) {
 			return nil
@@ -196,18 +217,26 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 func (p *Puller) proveWithRegistry(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) error {
+	if who.IsOutsider() && p.isFromMirror(blob.Digest) {
+		return p.proveMirrored(ctx, who, ref, blob)
+	}
 	if pulled.IsDocument(blob) {
-		if err := p.confirmOpen(ctx, who, ref); !errors.Is(err, errNoSample) {
-			return err
-		}
-		doc, err := p.requestDocument(upstream.Promptly(ctx), who, ref)
-		p.addOrigin(blob.Digest, doc.origin)
-		return err
+		return p.proveDocument(ctx, who, ref)
 	}
 	err := p.shareProof(ctx, who, ref, func(ctx context.Context) error { return p.proveBySample(ctx, who, ref, blob) })
 	if errors.Is(err, errNoSample) {
 		return p.proveByDownload(ctx, who, ref, blob)
 	}
+	return err
+}
+
+// proveDocument adds an origin for the stored manifest or index ref.Digest. It downloads that only if it must.
+func (p *Puller) proveDocument(ctx context.Context, who access.Requester, ref upstream.Ref) error {
+	if err := p.confirmOpen(ctx, who, ref); !errors.Is(err, errNoSample) {
+		return err
+	}
+	doc, err := p.requestDocument(upstream.Promptly(ctx), who, ref)
+	p.addOrigin(ref.Digest, doc.origin)
 	return err
 }
 

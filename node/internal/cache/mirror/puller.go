@@ -106,6 +106,11 @@ type Puller struct {
 	proofs       *transfers.Tasks[any]
 	unchecked    atomic.Pointer[[]string]
 	failedProofs *cache.LRU[string, time.Time] // by blob and identity
+	checkPauses  map[string]checkPause         // by registry; only Run uses it
+	hasUnchecked chan struct{}                 // starts a round of Run early
+	wasAlone     atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
+
+	mirrorFailures transfers.Cooldown // blobs that outsiders get from Docker Hub, and not from its mirror
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -129,6 +134,8 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		origins:      deps.Transfers.Origins,
 		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),
 		failedProofs: cache.New[string, time.Time](maxHints),
+		checkPauses:  map[string]checkPause{},
+		hasUnchecked: make(chan struct{}, 1),
 		probes:       transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
 		arrivals:     make(chan image.Descriptor, maxArrivals),
 	}

@@ -56,8 +56,14 @@ func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref ups
 		}
 	}
 	doc, err := p.downloadDocument(ctx, who, ref)
-	if err != nil || doc.origin.Source == access.FromRegistry || doc.origin.Source == access.FromRedirect {
+	// A member may send what its mirror has sent, which is no answer to this outsider.
+	isOwnAnswer := doc.origin.Source == access.FromRegistry ||
+		(doc.origin.Source == access.FromRedirect && !(who.IsOutsider() && doc.origin.IsFromMirror()))
+	if err != nil || isOwnAnswer {
 		return doc.Descriptor, err
+	}
+	if doc.origin.IsFromMirror() { // another member may have checked it
+		p.adoptMembersOrigin(ctx, who, ref, doc.Descriptor)
 	}
 	if _, ok := p.confirmDocument(ctx, who, ref); ok {
 		return doc.Descriptor, nil
@@ -123,6 +129,9 @@ func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 	p.addOrigin(doc.Digest, doc.origin) // first, so that no request finds the document without it
 	err := p.deps.Content.CacheDocument(ctx, doc.Digest, doc.data)
 	p.addOrigin(doc.Digest, doc.origin) // it may have been pruned in between
+	if doc.sent&login.ViaPassedOnMirror != 0 {
+		p.noteMirrorDownload()
+	}
 	if errdefs.IsFull(err) {
 		p.log.Warn("passing on a blob without saving it", "digest", doc.Digest, "err", err)
 		return nil

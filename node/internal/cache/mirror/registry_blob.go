@@ -25,7 +25,9 @@ type registryBlob struct {
 	who      access.Requester
 	download upstream.Download
 
-	lastWorked atomic.Bool // the last request succeeded
+	lastWorked atomic.Bool                   // the last request succeeded
+	usedMirror atomic.Bool                   // a passed-on mirror has sent bytes that are not known to be public
+	hubOrigin  atomic.Pointer[access.Origin] // nil until Docker Hub has shown that the blob is public; see askHubMirror
 
 	mu         sync.Mutex
 	ids        []login.Identity // the identity that worked, and those that come after it; nil if none is known
@@ -49,10 +51,20 @@ type blobResponse struct {
 func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blobResponse, err error) {
 	began := time.Now()
 	p, ref := b.puller, b.download.Ref
-	sent, err := b.ask(ctx, func(ctx context.Context, r access.Registry) (err error) {
+	send := func(ctx context.Context, r access.Registry) (err error) {
 		res.body, res.isWhole, err = r.BlobRange(ctx, &b.download, want.From, want.To)
 		return err
-	})
+	}
+	res.origin, err = b.askHubMirror(ctx, send)
+	switch {
+	case err == nil:
+		res.body = mirrorBody{res.body, func(began time.Time) { b.noteMirrorError(ctx, began) }}
+		res.took = time.Since(began)
+		return res, nil
+	case !errors.Is(err, errNotFromMirror):
+		return res, err
+	}
+	sent, err := b.ask(ctx, send)
 	if worked := b.lastWorked.Swap(err == nil); !worked || err != nil { // it may write to disk
 		p.noteBlobAnswer(b.who, ref, ref.Digest, err)
 	}
@@ -60,6 +72,9 @@ func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blob
 		return res, err
 	}
 	origin := access.OriginOf(ctx, p.deps.Registries, ref, sent)
+	if origin.IsFromMirror() {
+		b.usedMirror.Store(true)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.isIntranet = b.isIntranet || origin.Scope == access.Intranet; b.isIntranet && origin.Scope == access.Public {

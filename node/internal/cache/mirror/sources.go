@@ -23,8 +23,9 @@ import (
 type blobSources struct {
 	blobRequest
 	transfers.SourceHooks
-	neighbours *site.Finder // nil if they are not asked
-	swarm      *swarmFinder // nil if it is not asked
+	registry   *registrySource // set by run
+	neighbours *site.Finder    // nil if they are not asked
+	swarm      *swarmFinder    // nil if it is not asked
 
 	// These are set if bytes cannot wait for the digest.
 	lastResort *site.Finder
@@ -46,7 +47,8 @@ type blobRequest struct {
 func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	p := s.puller
 	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.Note
-	job.Registry = newRegistrySource(s)
+	s.registry = newRegistrySource(s)
+	job.Registry = s.registry
 	job.LoginExpires = s.who.Login.IsFor(s.ref.Repository()) || p.deps.Client.expectsLogin(s.who, s.ref, s.desc.Digest)
 	job.Queued = func() func() { return s.Stats.StartPhase(transfers.PhaseQueue) }
 	pull := s.ref.Name()
@@ -62,6 +64,7 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	err := blobfetch.Run(ctx, job, policy)
 	switch _, isRegistry := errors.AsType[*blobfetch.SourceError](err); {
 	case errors.Is(err, blobfetch.ErrMismatch):
+		s.registry.blob.Load().avoidHubMirror()
 		return fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarmdefs.ErrWrongContent, blobs.ErrDigestMismatch)
 	case errors.Is(err, blobfetch.ErrStalled):
 		return errdefs.UpstreamError(fmt.Errorf("%w: %w", upstream.ErrUnreachable, err))

@@ -34,7 +34,7 @@ type TagRecord struct {
 	Waived bool `json:"waived,omitempty"`
 	// Alias is the result of upstream.Client.Alias at that time, or "" if the registry itself has answered.
 	Alias string `json:"alias,omitempty"`
-	// FromMirror means that a passed-on mirror has answered this node.
+	// FromMirror means that a passed-on mirror has answered this node, or the member.
 	FromMirror bool `json:"from_mirror,omitempty"`
 	// Unverified means that the answer may have come over plain HTTP, or with an unchecked certificate.
 	Unverified bool `json:"unverified,omitempty"`
@@ -80,4 +80,13 @@ func DeleteTagIf(tx kv.Txn, tag string, matches func(TagRecord) bool) error {
 // Confirms reports whether rec names the same image as last, for the same audience.
 func (rec TagRecord) Confirms(last TagRecord) bool {
 	return rec.Root.Digest == last.Root.Digest && rec.Anonymous == last.Anonymous && rec.Waived == last.Waived
+}
+
+// Outranks reports whether outsiders should get rec in place of other, which may be nil. A mirror may lag, so any answer
+// of the registry outranks any of a mirror. Otherwise the newer one does.
+func (rec TagRecord) Outranks(other *TagRecord) bool {
+	if other != nil && rec.FromMirror != other.FromMirror {
+		return other.FromMirror
+	}
+	return other == nil || rec.Checked.After(other.Checked)
 }

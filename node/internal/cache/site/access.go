@@ -133,8 +133,9 @@ func (s *Site) relaysStranger(via peer.ID, o access.Origin) bool {
 	return via != "" && !s.IsMember(via) && (o.Source == access.FromNeighbour || o.Source == access.FromSwarm)
 }
 
-// OriginAtMembers returns the origin that a stored blob would get if a member sent it now, or the zero Origin.
-func (s *Site) OriginAtMembers(ctx context.Context, blob image.Descriptor, t Terms) access.Origin {
+// OriginAtMembers returns the origin that a stored blob would get if a member sent it now, or the zero Origin. It
+// settles for that of a passed-on mirror only if no other holder has a better one.
+func (s *Site) OriginAtMembers(ctx context.Context, blob image.Descriptor, t Terms) (o access.Origin) {
 	w, empty := s.newWant(blob, t, nil), blobfetch.Range{From: blob.Size, To: blob.Size}
 	w.AskAll()
 	if !w.authorize(ctx) {
@@ -144,11 +145,14 @@ func (s *Site) OriginAtMembers(ctx context.Context, blob image.Descriptor, t Ter
 		if part, _, _ := w.openFrom(ctx, p, empty, false); part != nil {
 			_ = part.Close()
 			if part.via == "" && part.Origin.Source != access.FromNeighbour {
-				return part.Origin
+				o = part.Origin
 			}
 		}
+		if o != (access.Origin{}) && !o.IsFromMirror() {
+			break
+		}
 	}
-	return access.Origin{}
+	return o
 }
 
 // HasMereNeighbours reports whether a neighbour is not a member.

@@ -98,7 +98,7 @@ func (ts *Resolver) rememberImage(who access.Requester, ref upstream.Ref, rec pu
 
 func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest bool) {
 	rec.Anonymous = ts.IsOpen(ref, rec) // the origins that show it go with the image
-	ts.memory.change(canonicalTag(ref), func(a *answer) {
+	ts.changeImage(ref, func(a *answer) {
 		// A new public image shows that the tag exists again. The same one may have been hidden behind a login.
 		isNew := a.Image == nil || a.Image.Root.Digest != rec.Root.Digest
 		isNewest = a.mergeImage(rec, ts.deps.Clock.Now())

@@ -1,6 +1,10 @@
 package tags
 
-import "time"
+import (
+	"time"
+
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+)
 
 // A step back of the wall clock moves the times of answers with it. A step forward may be a correction, or the end of
 // a virtual machine's pause. So it moves no time, and adds slack: an answer may be that much newer than its time says.
@@ -70,9 +74,11 @@ func (a answer) afterStep(step time.Duration) answer {
 
 // withTimes returns a copy of a whose times follow has changed.
 func (a answer) withTimes(follow func(at *time.Time, slack *time.Duration)) answer {
-	if a.Image != nil {
-		a.Image = new(*a.Image)
-		follow(&a.Image.Checked, &a.Image.Slack)
+	for _, rec := range []**pulled.TagRecord{&a.Image, &a.History.Before} {
+		if *rec != nil {
+			*rec = new(**rec)
+			follow(&(*rec).Checked, &(*rec).Slack)
+		}
 	}
 	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard, &a.Ban} {
 		if *r != nil {

@@ -19,7 +19,8 @@
 // local network who can delay the registry could choose which image runs. Tags of private repositories are
 // revealed only under a waiver. A member gets no answer about a registry on another machine's loopback. It gets one from
 // an unverified connection only if it asks with "insecure":true. Members with different mirrors share only the
-// answers of the registry itself, which have "direct":true.
+// answers of the registry itself, which have "direct":true. The answer of a passed-on mirror has "mirror":true, and
+// comes with a second one, "outsiders":{…}, for machines that may not use such mirrors (outsiders.go).
 //
 // Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than

@@ -31,12 +31,22 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 		return nil, errdefs.ErrNotFound
 	}
 	ref, _ := upstream.ParseRef(q.Ref) // validated
-	if !ts.mayTell(from, ref, q.Insecure) {
-		return peers.Encode(answerResponse{}), nil
+	var a answerResponse
+	switch {
+	case !ts.mayTell(from, ref, q.Insecure):
+	case q.List != "":
+		a.Tags = ts.listForMember(ref, q)
+	default:
+		a = ts.newestResponse(ctx, ref, q)
 	}
-	if q.List != "" {
-		return peers.Encode(answerResponse{Tags: ts.listForMember(ref, q)}), nil
+	if q.List == "" && ts.isShared(from, ref) { // the registry's answer may be verified although the mirror's is not
+		a.Outsiders = ts.outsidersResponse(ref, q.Insecure)
 	}
+	return peers.Encode(a), nil
+}
+
+// newestResponse returns the newest answer for tag ref that the member who sent q may know.
+func (ts *Resolver) newestResponse(ctx context.Context, ref upstream.Ref, q answerRequest) answerResponse {
 	a := ts.answerForMember(ctx, ref, q.Refresh)
 	if q.Waive && a.Root == nil {
 		if private := ts.waivedAnswer(ref); private.isKnown() {
@@ -52,7 +62,7 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 		a = answerResponse{}
 	}
 	a.Renamed = ts.Renamed(ref)
-	return peers.Encode(a), nil
+	return a
 }
 
 // HandleTag is HandleAnswer for earlier releases, which know no refusals, and expect this node to have the manifest.
@@ -107,6 +117,7 @@ func (ts *Resolver) responseOf(rec *pulled.TagRecord, r *refusal) answerResponse
 		a, at, slack = answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason}, r.At, r.Slack
 	} else if rec != nil {
 		a.Root = &image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
+		a.Mirror = rec.FromMirror
 		at, slack = rec.Checked, rec.Slack
 	}
 	age := min(ts.deps.Clock.Now().Sub(at), MaxAge)

@@ -125,6 +125,9 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 				if a.Waived || ts.mayQueryMembers(ref) {
 					ts.hear(p, ref, a, sentAt)
 				}
+				if a.Outsiders != nil && ts.mayQueryMembers(ref) {
+					ts.hearForOutsiders(p, ref, *a.Outsiders, sentAt)
+				}
 				if took < memberTimeout || !a.isKnown() {
 					break
 				}
@@ -149,12 +152,13 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
 	slack := time.Duration(said.Slack) * time.Millisecond
-	isUnverified := !said.Verified && !ts.verifies(ref) // or the member would not have sent such an answer
-	isNews := ts.memory.change(canonicalTag(ref), func(a *answer) {
+	var rec pulled.TagRecord
+	if said.Root != nil {
+		rec = ts.heardRecord(p, ref, said, sentAt, alias)
+	}
+	isNews := ts.changeImage(ref, func(a *answer) {
 		switch {
 		case said.Root != nil:
-			rec := pulled.TagRecord{Root: *said.Root, Checked: at, Slack: slack, FromMember: p.String(), Alias: alias}
-			rec.Anonymous, rec.Waived, rec.Unverified = !said.Waived, said.Waived, isUnverified
 			a.hearImage(rec, now)
 		case !said.isKnown():
 		case !said.Waived:
@@ -166,6 +170,39 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 	})
 	if isNews {
 		ts.memory.save()
+	}
+}
+
+// hearForOutsiders is hear for [answerResponse.Outsiders], whose image is public even if it is a mirror's.
+func (ts *Resolver) hearForOutsiders(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
+	alias, isSameTag := ts.aliasOfHeard(ref, said.Renamed, said.Direct)
+	if !isSameTag || !ts.isShared(p, ref) {
+		return
+	}
+	rec, now := ts.heardRecord(p, ref, said, sentAt, alias), ts.deps.Clock.Now()
+	isNews := ts.changeImage(ref, func(a *answer) {
+		a.hearImage(rec, now)
+		a.keepForOutsiders(&rec)
+	})
+	if isNews {
+		ts.memory.save()
+	}
+}
+
+// heardRecord returns the record for the image that member p has named to a request of sentAt.
+func (ts *Resolver) heardRecord(
+	p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time, alias string,
+) pulled.TagRecord {
+	return pulled.TagRecord{
+		Root:       *said.Root,
+		Checked:    ts.deps.Clock.At(sentAt).Add(-said.age()),
+		Slack:      time.Duration(said.Slack) * time.Millisecond,
+		FromMember: p.String(),
+		FromMirror: said.Mirror,
+		Alias:      alias,
+		Anonymous:  !said.Waived,
+		Waived:     said.Waived,
+		Unverified: !said.Verified && !ts.verifies(ref), // or the member would not have sent such an answer
 	}
 }
 

@@ -126,19 +126,27 @@ func (a answer) mayRevertTo(last answer, name string) bool {
 }
 
 // mergeImage makes rec the image of a, unless that would move the tag back, and reports whether it did.
-func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) bool {
+func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) (isNewest bool) {
 	switch last := a.Image; {
 	case last == nil, rec.Checked.After(last.Checked.Add(last.Slack)):
+		isNewest = true
 	case rec.FromMember != "":
-		return false
 	case !isBetween(rec.Checked, last.Checked, now):
+		isNewest = true
 	case rec.Root.Digest == last.Root.Digest:
-		rec.Checked = last.Checked
-	default:
-		return false
+		isNewest, rec.Checked = true, last.Checked
 	}
-	a.Image, a.History = &rec, a.historyAfter(rec)
-	return true
+	if isNewest {
+		before := a.registryAnswer()
+		if a.refusalFor(false) != nil {
+			before = nil // the registry has withdrawn it
+		}
+		a.Image, a.History = &rec, tagHistory{}
+		a.keepForOutsiders(before)
+	} else if !rec.FromMirror {
+		a.keepForOutsiders(&rec)
+	}
+	return isNewest
 }
 
 // isBetween reports whether t is after a request was sent. A time in the future stems from a wrong clock, and must

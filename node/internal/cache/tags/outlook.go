@@ -2,6 +2,7 @@ package tags
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -33,6 +34,30 @@ type Offer struct {
 	Unverified bool          `json:"unverified,omitempty"`
 	Alias      string        `json:"alias,omitempty"`
 	Direct     bool          `json:"direct,omitempty"` // the registry itself has answered, despite Alias
+	// Mirror means that Digest is the answer of a passed-on mirror. ForOutsiders is then the offer for served machines,
+	// or nil.
+	Mirror       bool   `json:"mirror,omitempty"`
+	ForOutsiders *Offer `json:"outsiders,omitempty"`
+}
+
+// BestForOutsiders returns the image that served machines would get after these offers, or "".
+func BestForOutsiders(offers []Offer) digest.Digest {
+	var best *pulled.TagRecord
+	for _, o := range offers {
+		if o.ForOutsiders != nil {
+			o = *o.ForOutsiders
+		} else if o.Mirror {
+			continue
+		}
+		rec := pulled.TagRecord{Root: image.Descriptor{Digest: o.Digest}, Checked: time.Time{}.Add(-o.Age), FromMirror: o.Mirror}
+		if o.Digest != "" && !o.Waived && rec.Outranks(best) {
+			best = &rec
+		}
+	}
+	if best == nil {
+		return ""
+	}
+	return best.Root.Digest
 }
 
 // Whole says for which platforms somebody could get all blobs of an image. An artifact has the platform "".
@@ -46,6 +71,8 @@ type Outlook struct {
 	Obstacle  Obstacle `json:"obstacle,omitempty"` // for its clients, if other members would send the image
 	// NoWaivers means that its clients get nothing under a waiver.
 	NoWaivers bool `json:"no_waivers,omitempty"`
+	// Withheld are those of ToMembers that it does not know to be public, so that served machines cannot get them.
+	Withheld Whole `json:"withheld,omitempty"`
 }
 
 // storedImages knows which platforms of an image the cache has completely.
@@ -76,8 +103,12 @@ func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
 	if a.Root != nil {
 		o.Digest, o.Alias = a.Root.Digest, f.tags.alias(ref)
 		o.Direct = o.Alias != "" && f.tags.isDirect(ref, f.tags.answerFor(ref).Image)
+		o.Mirror = a.Mirror
 	} else if a.isKnown() {
 		o.Refusal = obstacleOf(&refusal{Missing: a.Missing})
+	}
+	if public := f.tags.outsidersResponse(ref, true); public != nil {
+		o.ForOutsiders = &Offer{Digest: public.Root.Digest, Age: public.age(), Mirror: public.Mirror}
 	}
 	return o
 }
@@ -101,6 +132,10 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	if o.ToMembers = f.cache.WholePlatforms(access.As(access.Member), "", d); o.ToMembers == nil && isCovered {
 		o.ToMembers = f.cache.WholePlatforms(access.Requester{Role: access.Member, Waived: true}, ref.Repository(), d)
 		o.Waived = o.ToMembers != nil
+	}
+	if o.ToMembers != nil && !o.Waived {
+		public := f.cache.WholePlatforms(access.As(access.Served), ref.Repository(), d)
+		o.Withheld = slices.DeleteFunc(slices.Clone(o.ToMembers), func(p string) bool { return slices.Contains(public, p) })
 	}
 
 	who := access.Requester{Role: f.clients, Waived: !o.NoWaivers && (isCovered || offer.Waived)}

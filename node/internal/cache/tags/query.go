@@ -245,11 +245,8 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	switch q.result.outcome {
 	case answered:
 		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
-			rec := pulled.TagRecord{Root: q.root, Checked: sentAt, Anonymous: q.isOpen}
-			rec.Unverified, rec.FromMirror = q.via&login.ViaUnverified != 0, q.via&login.ViaPassedOnMirror != 0
-			if q.via&login.ViaOtherHost != 0 {
-				rec.Alias = ts.alias(q.ref)
-			}
+			rec := ts.recordOf(q.ref, q.root, sentAt, q.via)
+			rec.Anonymous = q.isOpen
 			ts.rememberImage(q.who, q.ref, rec)
 			if !ts.IsOpen(q.ref, rec) {
 				ts.RecordPrivateRead(q.who, access.WithDigest(q.ref, q.root.Digest))

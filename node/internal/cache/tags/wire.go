@@ -63,11 +63,22 @@ type answerResponse struct {
 	Renamed  string            `json:"renamed,omitempty"`  // see Resolver.Renamed
 	Direct   bool              `json:"direct,omitempty"`   // see Resolver.isDirect
 	Verified bool              `json:"verified,omitempty"` // see Resolver.isUnverified
+	Mirror   bool              `json:"mirror,omitempty"`   // Root is the answer of a passed-on mirror
+	// Outsiders is the image for outsiders, if the member's newest answer is a mirror's. See outsiders.go.
+	Outsiders *answerResponse `json:"outsiders,omitempty"`
 }
 
 func (a answerResponse) Validate() error {
 	if a.Age < 0 || a.Age > MaxAge.Milliseconds() || a.Slack < 0 || a.Slack > a.Age {
 		return fmt.Errorf("invalid age of %d ms", a.Age)
+	}
+	if o := a.Outsiders; o != nil {
+		if o.Root == nil || o.Outsiders != nil || o.Waived {
+			return errors.New("invalid answer for outsiders")
+		}
+		if err := o.Validate(); err != nil {
+			return err
+		}
 	}
 	if a.Root != nil {
 		return image.CheckDescriptor(*a.Root)

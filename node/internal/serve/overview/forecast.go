@@ -103,6 +103,10 @@ func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, wi
 	if err := cmp.Or(g.Wait(), err); err != nil {
 		return fmt.Errorf("looking for the holders of images: %w", err)
 	}
+	served, err := r.askForServed(ctx, questions, offers, outlooks, withSite)
+	if err != nil {
+		return fmt.Errorf("looking for the images of served machines: %w", err)
+	}
 	f.Missed = max(f.Missed, missed)
 	for i, u := range used {
 		held := slices.DeleteFunc(holders.Of[i], func(h listing.Holder) bool { return !withSite && !h.Self })
@@ -111,6 +115,10 @@ func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, wi
 		if u.id().Repository == "" && r.deps.IsRevoked(ctx, u.Name) {
 			img.Fails, img.Reason = true, "its author has revoked it"
 			img.Fix = "use another release, and run dockchain rm " + u.Name
+		}
+		if !img.Fails && e.failsForServed(served[i]) {
+			img.Fails, img.Reason = true, "served machines would not get it, because its registry has not shown that it is public"
+			img.Fix = "pull it on one of those machines while the registry answers"
 		}
 		if member := e.onlyOneWithTag(offers[i]); img.Reason == "" && missed == 0 && member != "" {
 			img.Reason, img.Fix = "only "+member+" knows the tag", copyFix+u.Name

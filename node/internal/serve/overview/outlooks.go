@@ -41,6 +41,10 @@ type (
 		// HasRule means that the image needs signatures on that member, and Unsigned that it stores too few.
 		HasRule  bool `json:"rule,omitempty"`
 		Unsigned bool `json:"unsigned,omitempty"`
+		// Serves means that the member serves machines without a node. Private means that it knows that the registry
+		// refuses them this image.
+		Serves  bool `json:"serves,omitempty"`
+		Private bool `json:"private,omitempty"`
 
 		member site.Member // without a Peer for this node
 	}
@@ -60,12 +64,17 @@ func decodeOutlookRequest(b []byte) (q outlookRequest, err error) {
 // decodeOutlookResponse decodes the response to n questions.
 func decodeOutlookResponse(b []byte, n int) (a outlookResponse, err error) {
 	isValid := func(o *outlook) bool {
-		return isOptionalDigest(o.Offer.Digest) && o.Offer.Age >= 0 && isObstacle(o.Obstacle) && isObstacle(o.Offer.Refusal)
+		public := o.Offer.ForOutsiders
+		return isOffer(o.Offer) && (public == nil || isOffer(*public)) && isObstacle(o.Obstacle)
 	}
 	if json.Unmarshal(b, &a) != nil || len(a.Images) != n || !checkAll(a.Images, n, isValid) {
 		return outlookResponse{}, fmt.Errorf("%w: a member sent invalid outlooks", errdefs.ErrMalformed)
 	}
 	return a, nil
+}
+
+func isOffer(o tags.Offer) bool {
+	return isOptionalDigest(o.Digest) && o.Age >= 0 && isObstacle(o.Refusal)
 }
 
 func isOptionalDigest(d digest.Digest) bool { return d == "" || image.CheckDigest(d) == nil }
@@ -92,6 +101,7 @@ func (r *Reader) outlook(ctx context.Context, q question) (o outlook) {
 	default:
 		o.Outlook = r.deps.Forecaster.Outlook(ref, q.Digest, q.Offer)
 		o.HasRule, o.Unsigned = r.deps.CheckRules(ctx, q.Name, q.Digest)
+		o.Serves, o.Private = r.deps.ServesMachines, r.deps.IsPrivate(ref, q.Digest)
 	}
 	return o
 }

@@ -38,13 +38,15 @@ type Deps struct {
 	Records    kv.Bucket // store.Upstream
 	Status     func(context.Context) (views.Status, error)
 	// Certificates returns those that the node's listeners serve, by the name of their setting.
-	Certificates  func() map[string]*x509.Certificate
-	PolicyError   func() error    // why trust.toml cannot be loaded
-	IsFull        func() bool     // whether images did not fit lately
-	Unchecked     func() []string // see mirror.Puller.Unchecked
-	IsPinned      func(digest.Digest) bool
-	Names         func() []transfers.RecentImage // the record of names in use
-	IsThisMachine func(context.Context, upstream.Ref) bool
+	Certificates   func() map[string]*x509.Certificate
+	PolicyError    func() error                           // why trust.toml cannot be loaded
+	IsFull         func() bool                            // whether images did not fit lately
+	Unchecked      func() []string                        // see mirror.Puller.Unchecked
+	IsPrivate      func(upstream.Ref, digest.Digest) bool // see mirror.Puller.IsPrivate
+	ServesMachines bool                                   // machines without a node pull from the cache
+	IsPinned       func(digest.Digest) bool
+	Names          func() []transfers.RecentImage // the record of names in use
+	IsThisMachine  func(context.Context, upstream.Ref) bool
 	// GlobalName replaces "me", an alias or a domain in an image's name by the author's id. It returns "" if it cannot.
 	GlobalName func(name string) string
 	// Released returns the digest that the name of a published image means, or "".

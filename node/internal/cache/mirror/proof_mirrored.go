@@ -1,0 +1,123 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A passed-on mirror may hold a login, so outsiders get its bytes only after the registry has shown that they are
+// public. A member may be the one that serves those outsiders, and in an outage it is too late to ask. So a node checks
+// such bytes in the background, unless it is alone.
+//
+// The node that downloaded them from the mirror checks them at once. Members that got them from that node wait for
+// their next round of upkeep, and then find its result.
+
+// checkDelay is how long a check waits for more of an image to arrive, or for a new neighbour to prove its membership.
+const checkDelay = time.Second
+
+// checkSoon starts the next round of [Puller.Run] early.
+func (p *Puller) checkSoon() {
+	select {
+	case p.hasUnchecked <- struct{}{}:
+	default: // it is already due
+	}
+}
+
+// Connected tells p of a new peer. The first neighbour starts the checks that a node leaves out while it is alone.
+func (p *Puller) Connected(id peer.ID) {
+	if p.wasAlone.Load() && p.deps.Site.IsNeighbour(id) {
+		p.checkSoon()
+	}
+}
+
+// noteMirrorDownload schedules the check of a blob that a passed-on mirror has just sent to this node.
+func (p *Puller) noteMirrorDownload() {
+	if !p.isAlone() {
+		p.checkSoon()
+	}
+}
+
+func (p *Puller) isAlone() bool { return !p.deps.ServesOthers && !p.deps.Site.HasNeighbours() }
+
+// A checkPause keeps a node from asking a registry that has not answered its checks. A firewall may let it reach only
+// the mirror, for good. A node that serves outsiders itself never pauses, and reports the problem.
+type checkPause struct {
+	length time.Duration
+	until  time.Time
+}
+
+func (c checkPause) isOver() bool { return !time.Now().Before(c.until) }
+
+// pauseChecks doubles the pause of each registry that has not answered in a round, and ends that of the others.
+func (p *Puller) pauseChecks(hasAnswered map[string]bool) {
+	for host, ok := range hasAnswered {
+		if ok {
+			delete(p.checkPauses, host)
+			continue
+		}
+		length := min(max(2*p.checkPauses[host].length, upkeepInterval/2), proofRetry)
+		p.checkPauses[host] = checkPause{length, time.Now().Add(length)}
+	}
+}
+
+// awaitRound waits for the next round of upkeep, and reports whether ctx is still alive.
+func (p *Puller) awaitRound(ctx context.Context) bool {
+	timer := time.NewTimer(upkeepInterval)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-timer.C:
+		return true
+	case <-p.hasUnchecked:
+	}
+	isAlive := retry.Sleep(ctx, checkDelay)
+	select {
+	case <-p.hasUnchecked: // this round covers it
+	default:
+	}
+	return isAlive
+}
+
+// isFromMirror reports whether a passed-on mirror has sent blob d, to this node or to a member.
+func (p *Puller) isFromMirror(d digest.Digest) bool {
+	return slices.ContainsFunc(p.origins.Of(d), access.Origin.IsFromMirror)
+}
+
+// proveMirrored adds an origin for a stored blob that a passed-on mirror has sent. It asks the members first, and never
+// downloads a whole layer.
+func (p *Puller) proveMirrored(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) error {
+	p.adoptMembersOrigin(ctx, who, ref, blob)
+	if p.MayRead(ctx, who, ref, blob.Digest) {
+		return nil
+	}
+	if pulled.IsDocument(blob) {
+		return p.proveDocument(ctx, who, ref)
+	}
+	err := p.shareProof(ctx, who, ref, func(ctx context.Context) error { return p.proveBySample(ctx, who, ref, blob) })
+	if errors.Is(err, errNoSample) {
+		return nil // an outsider's own pull downloads it
+	}
+	return err
+}
+
+// adoptMembersOrigin gives a stored blob the best origin that it has at the members.
+func (p *Puller) adoptMembersOrigin(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) {
+	p.addOrigin(blob.Digest, p.deps.Site.OriginAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
+}
+
+// IsPrivate reports whether the registry is known to refuse the manifest or index d of ref's repository to outsiders.
+func (p *Puller) IsPrivate(ref upstream.Ref, d digest.Digest) bool {
+	return p.deps.Client.IsKnownPrivate(ref) || p.isPrivateToMirror(access.As(access.Guest), ref, d)
+}

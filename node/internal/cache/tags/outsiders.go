@@ -1,0 +1,156 @@
+package tags
+
+import (
+	"context"
+	"time"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// The node's clients may get a tag from a passed-on mirror, while outsiders get it only from the registry. The mirror
+// may lag, or hold a private image. So its answer must neither move the outsiders' tag back, nor take it away.
+//
+// While a tag's newest answer is a mirror's, the node therefore also keeps the registry's last answer, and outsiders
+// get that. In the background it asks the registry whether it agrees with the mirror. If the registry has never
+// answered, outsiders get the mirror's last image that is known to be public.
+
+// tagHistory is what outsiders get for a tag whose newest answer is a mirror's.
+type tagHistory struct {
+	Before *pulled.TagRecord `json:"before,omitempty"`
+}
+
+// registryAnswer returns the registry's last image for the tag of a, or else a mirror's that is known to be public,
+// or nil.
+func (a answer) registryAnswer() *pulled.TagRecord {
+	if a.Image != nil && !a.Image.FromMirror {
+		return a.Image
+	}
+	return a.History.Before
+}
+
+// keepForOutsiders records rec as an image that outsiders may get, unless a has a better one. rec may be nil.
+func (a *answer) keepForOutsiders(rec *pulled.TagRecord) {
+	switch {
+	case a.Image == nil || !a.Image.FromMirror:
+		a.History.Before = nil
+	case rec != nil && rec.Outranks(a.History.Before):
+		a.History.Before = rec
+	}
+}
+
+// imageForOutsiders returns the image of a, the answer for tag ref, that outsiders may know, or nil.
+func (ts *Resolver) imageForOutsiders(ref upstream.Ref, a answer) *pulled.TagRecord {
+	if a.Image == nil || !a.Image.FromMirror {
+		return a.Image
+	}
+	before := a.History.Before
+	if before != nil && before.Alias != "" && before.Alias != ts.alias(ref) {
+		before = nil
+	}
+	if a.Image.Outranks(before) && ts.isPublic(ref, *a.Image) {
+		return a.Image
+	}
+	return before
+}
+
+// isPublic reports whether outsiders may read the stored manifest of rec.
+func (ts *Resolver) isPublic(ref upstream.Ref, rec pulled.TagRecord) bool {
+	return ts.deps.Documents().MayRead(context.Background(), access.As(access.Served), ref, rec.Root.Digest) &&
+		!ts.deps.Source.IsOnlyFromMirror(ref, rec.Root.Digest)
+}
+
+// changeImage is [Answers.change] for a function that may replace the image of tag ref. It first sets aside what
+// outsiders get now, because only the Resolver can tell whether a mirror's image is public.
+func (ts *Resolver) changeImage(ref upstream.Ref, f func(*answer)) bool {
+	current := ts.imageForOutsiders(ref, ts.memory.get(canonicalTag(ref)))
+	return ts.memory.change(canonicalTag(ref), func(a *answer) {
+		a.keepForOutsiders(current)
+		f(a)
+	})
+}
+
+// confirmTimeout limits each question of [Resolver.ConfirmMirrored].
+const confirmTimeout = 10 * time.Second
+
+// ConfirmMirrored asks the registries whether they agree with the public images that passed-on mirrors have named to
+// this node. It asks once for each image of a tag, with a HEAD request, and records only an agreement: another image
+// would be one that nobody has, and would take the tag from outsiders in an outage.
+func (ts *Resolver) ConfirmMirrored(ctx context.Context) {
+	who, isDown := access.As(access.Guest), map[string]bool{}
+	for ref, rec := range ts.memory.unconfirmed() {
+		host, key := access.HostOf(ref), canonicalTag(ref)+"@"+rec.Root.Digest.String()
+		_, wasAsked := ts.askedTags.Get(key)
+		if wasAsked || isDown[host] || !ts.deps.Documents().MayRead(ctx, who, ref, rec.Root.Digest) || ts.IsUnreachable(ref) {
+			continue
+		}
+		asking, cancel := context.WithTimeout(upstream.Promptly(ctx), confirmTimeout)
+		sentAt := ts.deps.Clock.Now()
+		d, sent, err := ts.deps.Source.Head(asking, who, ref)
+		cancel()
+		if err != nil && !access.IsRefusal(err) {
+			isDown[host] = true // the next round asks again
+			continue
+		}
+		ts.askedTags.Set(key, struct{}{})
+		if err == nil && d == rec.Root.Digest {
+			ts.rememberImage(who, ref, ts.recordOf(ref, rec.Root, sentAt, sent))
+		}
+	}
+}
+
+// recordOf returns the record for root, which a request for tag ref has returned. via says which endpoint answered.
+func (ts *Resolver) recordOf(ref upstream.Ref, root image.Descriptor, sentAt time.Time, via login.Sent) pulled.TagRecord {
+	rec := pulled.TagRecord{
+		Root:       root,
+		Checked:    sentAt,
+		Anonymous:  via.IsAnonymous(),
+		Unverified: via&login.ViaUnverified != 0,
+		FromMirror: via&login.ViaPassedOnMirror != 0,
+	}
+	if via&login.ViaOtherHost != 0 {
+		rec.Alias = ts.alias(ref)
+	}
+	return rec
+}
+
+// unconfirmed returns the tags for which a mirror has named an image to this node that the registry has not named.
+func (m *Answers) unconfirmed() map[upstream.Ref]pulled.TagRecord {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	all := map[upstream.Ref]pulled.TagRecord{}
+	for name, a := range m.byName {
+		if a.Image == nil || !a.Image.FromMirror || a.Image.FromMember != "" || a.refusalFor(false) != nil {
+			continue
+		}
+		before := a.History.Before
+		isConfirmed := before != nil && !before.FromMirror && before.Root.Digest == a.Image.Root.Digest
+		if ref, err := upstream.ParseRef(name); err == nil && canonicalTag(ref) == name && !isConfirmed {
+			all[ref] = *a.Image
+		}
+	}
+	return all
+}
+
+// outsidersResponse returns what a member's outsiders may get for tag ref, or nil unless this node's newest answer is a
+// mirror's. isInsecure means that the member verifies no certificate of the registry.
+func (ts *Resolver) outsidersResponse(ref upstream.Ref, isInsecure bool) *answerResponse {
+	last := ts.answerFor(ref).Image
+	if last == nil || !last.FromMirror || ts.deps.Source.IsKnownPrivate(ref) {
+		return nil
+	}
+	rec, r := ts.recall(access.As(access.Served), ref)
+	if rec == nil || r != nil {
+		return nil
+	}
+	a := ts.responseOf(rec, nil)
+	a.Renamed, a.Direct = ts.Renamed(ref), ts.isDirect(ref, rec)
+	a.Verified = !rec.Unverified && ts.route(ref).VerifiesServer
+	if !a.isKnown() || (!a.Verified && !isInsecure) {
+		return nil
+	}
+	return &a
+}

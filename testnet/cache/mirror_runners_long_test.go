@@ -1,0 +1,171 @@
+//go:build long
+
+package cache
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+func newHubOffice(t *sim.T) *office {
+	t.SetTimeout(3 * time.Hour)
+	w := world.New(t)
+	return newOffice(t, w, w.AddHub(), 0, 1)
+}
+
+func TestRunnerUsesMirrorWhenLimitIsUsedUp(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o := newHubOffice(t)
+		o.registry.Refuse("pulls", http.StatusTooManyRequests, func(req *http.Request) bool {
+			return req.Method == http.MethodGet && strings.Contains(req.URL.Path, "/manifests/")
+		})
+		for i, client := range []world.Client{o.runner, o.w.Machine().Skopeo().Through(o.site[0])} {
+			img := o.push(fmt.Sprint("library/app:", i))
+			client.Pull(img.Name).WantImage(img).WantWithin(time.Second)
+		}
+		// Hub has this manifest, but not the layers that it lists. The mirror would send them.
+		names := o.registry.List("thief/copy", o.private)
+		o.mirror.List("thief/copy", o.private)
+		o.mirror.Tag("thief/copy:layers", o.private)
+		o.runner.WantNoPartOf(o.private, names...)
+		if sent := o.mirror.BytesSent(o.private); sent != 0 {
+			t.Errorf("the mirror was asked for %d bytes of the private image", sent)
+		}
+	})
+}
+
+func TestRunnerGetsImageFromHubIfMirrorFails(t *testing.T) {
+	onBlobs := func(f world.Interceptor) func(*world.Registry) func() {
+		return func(r *world.Registry) func() {
+			return r.Intercept("fails to send blobs", func(w http.ResponseWriter, req *http.Request) bool {
+				return strings.Contains(req.URL.Path, "/blobs/") && f(w, req)
+			})
+		}
+	}
+	begin := func(w http.ResponseWriter) {
+		_, _ = w.Write(nil)
+		_ = http.NewResponseController(w).Flush()
+	}
+	sim.Run(t, func(t *sim.T) {
+		o := newHubOffice(t)
+		for _, c := range []struct {
+			name   string
+			fail   func(*world.Registry) (undo func())
+			within time.Duration
+		}{
+			{"error", func(r *world.Registry) func() { return r.Fail(http.StatusBadGateway) }, time.Second},
+			{"refusal", func(r *world.Registry) func() { return r.Fail(http.StatusForbidden) }, time.Second},
+			{"silence", (*world.Registry).Silence, 5 * time.Second},
+			{"cut", onBlobs(func(w http.ResponseWriter, _ *http.Request) bool {
+				begin(w)
+				panic(http.ErrAbortHandler)
+			}), 5 * time.Second},
+			{"stall", onBlobs(func(w http.ResponseWriter, req *http.Request) bool {
+				begin(w)
+				<-req.Context().Done()
+				return true
+			}), time.Minute},
+		} {
+			img := o.push("library/" + c.name + ":1")
+			undo := c.fail(o.mirror)
+			o.runner.Pull(img.Name).WantImage(img).WantWithin(c.within)
+			undo()
+			time.Sleep(2 * time.Minute)
+		}
+	})
+}
+
+// Whatever a colleague gets from a mirror, the runner keeps a public image for the tag in an outage. It never gets an
+// earlier one than the registry has given it, and the forecast knows.
+func TestColleagueTakesNoTagFromRunner(t *testing.T) {
+	for name, c := range map[string]struct {
+		isHub    bool
+		mirrored []int
+	}{
+		"hub":                    {true, []int{0, 1}},
+		"only colleague has one": {true, []int{1}},
+		"another registry":       {false, []int{0, 1, 2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				t.SetTimeout(3 * time.Hour)
+				w := world.New(t)
+				registry := w.Registry
+				if c.isHub {
+					registry = w.AddHub()
+				}
+				checkTagsOfRunner(newOffice(t, w, registry, c.mirrored...))
+			})
+		})
+	}
+}
+
+func checkTagsOfRunner(o *office) {
+	want := func(img *world.Image) {
+		o.t.Helper()
+		time.Sleep(3 * time.Second)
+		o.wantForecast(img)[0].WantImage(img)
+		time.Sleep(5 * time.Minute)
+	}
+	o.pullOnRunner(o.push("library/newer:1"))
+	newer := o.push("library/newer:1")
+	o.pullOnColleague(newer)
+	want(newer)
+
+	lagging := o.push("library/lagging:1")
+	var latest *world.Image
+	for range 5 {
+		latest = o.registry.PushOfficial(lagging.Name)
+		o.pullOnRunner(latest)
+	}
+	o.pullOnColleague(lagging)
+	want(latest)
+
+	// The registry is down, so nobody can check what the mirror has.
+	checked := o.push("library/unchecked:1")
+	o.pullOnColleague(checked)
+	time.Sleep(3 * time.Second)
+	repair := o.registry.Fail(http.StatusServiceUnavailable)
+	for range 2 {
+		o.pullOnColleague(o.push(checked.Name))
+	}
+	want(checked)
+	unknown := o.push("library/unknown:1")
+	o.pullOnColleague(unknown)
+	o.pullPrivate(nil)
+	o.wantForecast(unknown)[0].WantNothing()
+	repair()
+	time.Sleep(5 * time.Minute)
+	want(unknown)
+}
+
+// Members behind a firewall reach only the mirror. Nobody needs their checks, so those cost little, and alarm nobody.
+func TestMembersThatReachOnlyTheMirror(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		t.SetTimeout(3 * time.Hour)
+		w := world.New(t)
+		hub, mirror := w.AddHub(), w.AddRegistry("mirror.example.com", "203.0.113.78")
+		app := mirror.Tag("library/app:1", hub.PushOfficial("library/app:1"))
+		app.Name = "docker.io/library/app:1"
+		hub.Fail(http.StatusBadGateway)
+		site := w.Site(2, w.PassedOn(hub, mirror))
+		for _, m := range site {
+			pullImage(t, m, app)
+		}
+		time.Sleep(time.Hour)
+		before := hub.Requests("")
+		time.Sleep(time.Hour)
+		if n := hub.Requests("") - before; n > 8 {
+			t.Errorf("two members sent %d requests to the registry in the second hour", n)
+		}
+		if s, err := site[0].API().Status(t.Context()); err != nil || len(s.Problems) > 0 {
+			t.Errorf("the problems are %+v, %v", s.Problems, err)
+		}
+	})
+}

@@ -28,17 +28,14 @@ func DockerCredentials(host string) (user, password string) {
 	return left[0].User, left[0].Password
 }
 
-// tokenError converts a token server's error to the equivalent registry error. Only a rejected login means ErrDenied.
+// tokenError converts a token server's error to the equivalent registry error. Only a refusal means ErrDenied.
 // Other failures, including 404, mean that the server is unavailable.
 func (s *hostClient) tokenError(err error) error {
 	var te *login.TokenError
 	if !errors.As(err, &te) {
 		return err
 	}
-	if r := errorFromResponse(te.Response); r != nil && !errors.Is(r, ErrNotFound) {
-		if e, ok := errors.AsType[*response.Error](r); ok {
-			e.FromTokenServer = true
-		}
+	if r := errorFromAnswer(te.Answer, te.Response.Status); !errors.Is(r, ErrNotFound) {
 		return fmt.Errorf("asking its token server: %w", r)
 	}
 	return &response.Error{Status: te.Response.StatusCode, Err: fmt.Errorf("%w: %w", ErrUnreachable, err)}

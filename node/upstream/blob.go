@@ -85,7 +85,7 @@ func (c *Client) requestBlob(
 	call.header = rangeHeader(from, to)
 	res, err := c.doCall(ctx, ref, call)
 	var statusErr *response.Error
-	if errors.As(err, &statusErr) {
+	if errors.As(err, &statusErr) && !statusErr.IsRefusal() {
 		switch statusErr.Status {
 		case http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable, http.StatusNotImplemented:
 			call.header = http.Header{}

@@ -73,7 +73,7 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 	}
 	res, err := c.do(ctx, http.MethodGet, ref, "referrers", what, http.Header{"Accept": {ocispec.MediaTypeImageIndex}})
 	var statusErr *response.Error
-	if errors.As(err, &statusErr) && slices.Contains(noReferrersStatuses, statusErr.Status) {
+	if errors.As(err, &statusErr) && !statusErr.IsRefusal() && slices.Contains(noReferrersStatuses, statusErr.Status) {
 		return nil, nil, fmt.Errorf("%w, or no list of referrers: %w", ErrNotFound, err)
 	}
 	if err != nil {

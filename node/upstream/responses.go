@@ -13,22 +13,25 @@ import (
 
 // errorFromResponse converts an error status to one of this package's errors. It returns nil for success.
 func errorFromResponse(res *http.Response) error {
-	switch {
-	case res.StatusCode < http.StatusMultipleChoices:
+	if res.StatusCode < http.StatusMultipleChoices {
 		return nil
-	case res.StatusCode == http.StatusTooManyRequests:
-		return ErrRateLimited
 	}
-	e := response.Read(res)
+	return errorFromAnswer(response.Read(res), res.Status)
+}
+
+// errorFromAnswer is errorFromResponse for a response that was read already. status is its status line.
+func errorFromAnswer(e response.Error, status string) error {
 	switch {
-	case e.Status == http.StatusNotFound:
-		e.Err = ErrNotFound
-	case e.Status == http.StatusUnauthorized:
+	case e.Status == http.StatusTooManyRequests:
+		return ErrRateLimited
+	case e.Refusal() == response.Unauthorized:
 		e.Err = fmt.Errorf("%w: it requires other credentials than those that docker login saved", ErrDenied)
 	case e.Forbids():
 		e.Err = ErrDenied
+	case e.Status == http.StatusNotFound:
+		e.Err = ErrNotFound
 	default:
-		e.Err = fmt.Errorf("%w: it answers %s", ErrUnreachable, res.Status)
+		e.Err = fmt.Errorf("%w: it answers %s", ErrUnreachable, status)
 	}
 	if e.Reason != "" && errors.Is(e.Err, ErrDenied) {
 		e.Err = fmt.Errorf("%w (%s)", e.Err, e.Reason)

@@ -12,7 +12,7 @@
 // [Config.AllowHTTP] permits plain HTTP.
 //
 // Each login for an origin is tried in turn, followed by anonymous access, so that an expired login does not block
-// public images.
+// public images. A token that the registry refuses is renewed in the same way.
 package login
 
 import (
@@ -26,23 +26,24 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 // ErrDenied means that a registry requires credentials that are unavailable, or that cannot be sent safely.
 var ErrDenied = errors.New("the registry denies access to this node")
 
-// TokenError holds an error response from a token server. The response body is already closed.
-type TokenError struct{ Response *http.Response }
+// TokenError holds an error response from a token server.
+type TokenError struct {
+	Response *http.Response // its body is already closed
+	Answer   response.Error // what it said; Err is not set
+}
 
 func (e *TokenError) Error() string { return "its token server answers " + e.Response.Status }
 
-// isRefusal reports whether the token server rejected the credentials, so that another login might succeed.
-func (e *TokenError) isRefusal() bool {
-	switch e.Response.StatusCode {
-	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		return true
-	}
-	return false
+// mayAcceptOthers reports whether other credentials might get a token. OAuth answers a plain 400 to an expired identity
+// token (RFC 6749, section 5.2).
+func (e *TokenError) mayAcceptOthers() bool {
+	return e.Answer.IsRefusal() || e.Answer.Status == http.StatusBadRequest
 }
 
 // Secret holds the credentials that docker login saved for a registry. The zero value means anonymous access.
@@ -151,7 +152,7 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Res
 	}
 	found := &candidates{lookUp: func() ([]Secret, error) { return k.Logins(req.URL) }}
 	found.refresh()
-	if !shouldTryNextLogin(res.StatusCode, sent, found.logins) {
+	if !shouldTryNextLogin(res, sent, found.logins) {
 		return res, false, nil
 	}
 	offered, err := challengesOf(req, res, send)
@@ -183,19 +184,27 @@ func (k *Authorizer) DoFresh(req *http.Request, scope string, send Send) (_ *htt
 	return fresh.Do(req, scope, send)
 }
 
-// shouldTryNextLogin reports whether other credentials might change a response with the given status code. Registries
-// hide private images behind 401, 403 or 404, and rate-limit anonymous clients. sent is the token that the request
-// carried, and logins are the credentials available now.
-func shouldTryNextLogin(code int, sent token, logins []Secret) bool {
-	switch code {
-	case http.StatusUnauthorized:
+// shouldTryNextLogin reports whether other credentials might change the response res. Registries hide private images
+// behind a refusal or 404, and rate-limit anonymous clients. sent is the token that the request carried, and logins are
+// the credentials available now.
+func shouldTryNextLogin(res *http.Response, sent token, logins []Secret) bool {
+	switch refusal := refusalOf(res); {
+	case refusal == response.Unauthorized:
 		return true
-	case http.StatusForbidden:
+	case refusal == response.Denied:
 		return sent.header != "" || len(logins) > 0
-	case http.StatusNotFound, http.StatusTooManyRequests:
+	case res.StatusCode == http.StatusNotFound, res.StatusCode == http.StatusTooManyRequests:
 		return !slices.Equal(sent.logins, logins) // there are new or untried credentials
 	}
 	return false
+}
+
+// refusalOf returns how res refuses its request. It waits for the body only if res may be a refusal.
+func refusalOf(res *http.Response) response.Refusal {
+	if res.StatusCode/100 != 4 {
+		return response.NotRefused
+	}
+	return response.Read(res).Refusal()
 }
 
 // logIn retries req, which carried the token sent and was refused with res. It answers the offered challenges with
@@ -205,7 +214,7 @@ func (k *Authorizer) logIn(
 ) (_ *http.Response, loggedIn bool, _ error) {
 	var first error
 	tried := []string{"", sent.header}
-	asks := res.StatusCode == http.StatusUnauthorized
+	asks := refusalOf(res) == response.Unauthorized
 	fail := func(err error) (*http.Response, bool, error) {
 		if !asks {
 			return res, false, nil // the registry's response is more informative than err
@@ -217,7 +226,7 @@ func (k *Authorizer) logIn(
 		t, err := k.authorizeUnlessLockedOut(req, u, offered, secret, send)
 		var te *TokenError
 		switch {
-		case errors.As(err, &te) && te.isRefusal():
+		case errors.As(err, &te) && te.mayAcceptOthers():
 			if first == nil && len(tried) == 2 {
 				first = err
 			}
@@ -231,7 +240,7 @@ func (k *Authorizer) logIn(
 		if err != nil {
 			return fail(err)
 		}
-		if next.StatusCode != http.StatusUnauthorized && next.StatusCode != http.StatusForbidden {
+		if refusal := refusalOf(next); refusal != response.Unauthorized && refusal != response.Denied {
 			discard(res)
 			t.challenges, t.secret, t.logins = offered, secret, found.logins
 			t.expires = k.expiryOf(u, t)

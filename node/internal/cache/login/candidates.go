@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 // candidates are the credentials that one request may try.
@@ -46,8 +48,8 @@ func (c *candidates) untilAccepted(yield func(Secret) bool) {
 // explain returns an error if the request ended with a demand for a login, and a source of logins could not be read.
 func (c *candidates) explain(res *http.Response, err error) error {
 	tokenErr, isTokenErr := errors.AsType[*TokenError](err)
-	isUnauthorized := err == nil && res.StatusCode == http.StatusUnauthorized
-	needsLogin := isUnauthorized || isTokenErr && tokenErr.isRefusal()
+	isUnauthorized := err == nil && refusalOf(res) == response.Unauthorized
+	needsLogin := isUnauthorized || (isTokenErr && tokenErr.mayAcceptOthers())
 	switch {
 	case needsLogin && len(c.logins) == 0 && errors.Is(c.err, errHelper):
 		return helperFailure{c.err}

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 // Credentials that a token server rejects are not sent for a while, because repeated failures could lock the account.
@@ -38,10 +40,10 @@ func (k *Authorizer) authorizeUnlessLockedOut(
 	switch {
 	case err == nil:
 		k.lockouts.Delete(key)
-	case isTokenErr && tokenErr.Response.StatusCode == http.StatusUnauthorized && secret.isSet():
+	case isTokenErr && tokenErr.Answer.Refusal() == response.Unauthorized && secret.isSet():
 		length := min(max(lockoutGrowth*last.length, minLockout), maxLockout)
 		k.lockouts.Set(key, lockout{err, length, k.cfg.Now().Add(length)})
-	case isTokenErr && tokenErr.isRefusal() && secret.isSet():
+	case isTokenErr && tokenErr.mayAcceptOthers() && secret.isSet():
 		k.lockouts.Set(key, last) // recorded for WasRejected, but not locked out
 	}
 	return t, err

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
 
 const (
@@ -48,7 +50,7 @@ func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[stri
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusOK {
-		return token{}, &TokenError{res}
+		return token{}, newTokenError(res, secret)
 	}
 	b, err := io.ReadAll(io.LimitReader(res.Body, maxToken+1))
 	if err != nil {
@@ -59,6 +61,16 @@ func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[stri
 		return token{}, err
 	}
 	return token{header: "Bearer " + text, expires: k.cfg.Now().Add(ttl)}, nil
+}
+
+// newTokenError reads res, the error response to a request for a token with secret.
+func newTokenError(res *http.Response, secret Secret) *TokenError {
+	answer := response.Read(res)
+	answer.FromTokenServer = true
+	if secret.Identity != "" { // Read hides only the Authorization header
+		answer.Reason = strings.ReplaceAll(answer.Reason, secret.Identity, "…")
+	}
+	return &TokenError{Response: res, Answer: answer}
 }
 
 // Upgrade reports whether the http URL u should be switched to https. That is so if u came in a response from the

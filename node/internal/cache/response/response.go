@@ -3,6 +3,8 @@
 // A registry describes an error in JSON (OCI distribution specification, "Error Codes"):
 //
 //	{"errors":[{"code":"DENIED","message":"the image has critical vulnerabilities"}]}
+//
+// [Error.Refusal] decides from the status and that code whether a response is a refusal.
 package response
 
 import (
@@ -48,6 +50,9 @@ type Error struct {
 	SkippedMirrors bool
 	// LoginRejected marks a 404 after the node's logins were rejected. It may hide a private image.
 	LoginRejected bool
+
+	code   string // that of the first error in the body; may be empty
+	isPost bool
 }
 
 func (e *Error) Error() string { return e.Err.Error() }
@@ -61,15 +66,21 @@ func Of(err error) Error {
 	return Error{}
 }
 
-// Read describes res, and consumes the beginning of its body. The caller sets Err.
+// Read describes res, whose body can still be read afterwards. The caller sets Err.
 func Read(res *http.Response) Error {
+	e := Error{Status: res.StatusCode}
 	var scheme, credentials string
 	if res.Request != nil {
 		scheme, credentials, _ = strings.Cut(res.Request.Header.Get("Authorization"), " ")
+		e.HadToken = strings.EqualFold(scheme, "Bearer")
+		e.isPost = res.Request.Method == http.MethodPost
 	}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, maxBody)) // status and headers are enough
-	e := Error{Status: res.StatusCode, HadToken: strings.EqualFold(scheme, "Bearer")}
-	e.Form, e.Reason = parseBody(res.Header.Get("Content-Type"), body)
+	res.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(body), res.Body), res.Body}
+	e.Form, e.code, e.Reason = parseBody(res.Header.Get("Content-Type"), body)
 	if e.Form == Page && res.Header.Get("WWW-Authenticate") != "" {
 		e.Form = Text // a proxy that checks logins is part of the registry
 	}
@@ -80,7 +91,7 @@ func Read(res *http.Response) Error {
 	return e
 }
 
-func parseBody(contentType string, body []byte) (_ Form, reason string) {
+func parseBody(contentType string, body []byte) (_ Form, code, reason string) {
 	contentType, body = strings.ToLower(contentType), bytes.TrimSpace(body)
 	var doc struct {
 		Errors []struct{ Code, Message string }
@@ -88,13 +99,13 @@ func parseBody(contentType string, body []byte) (_ Form, reason string) {
 	_ = json.Unmarshal(body, &doc) // keeps the fields that have the right type
 	switch {
 	case len(doc.Errors) > 0:
-		return JSON, cmp.Or(doc.Errors[0].Message, doc.Errors[0].Code)
+		return JSON, doc.Errors[0].Code, cmp.Or(doc.Errors[0].Message, doc.Errors[0].Code)
 	case len(body) == 0:
-		return Empty, ""
+		return Empty, "", ""
 	case strings.HasPrefix(contentType, "text/html"), strings.HasPrefix(http.DetectContentType(body), "text/html"):
-		return Page, ""
+		return Page, "", ""
 	}
-	return Text, ""
+	return Text, "", ""
 }
 
 // OneLine shortens a stranger's text, and replaces its control characters with spaces.
@@ -102,19 +113,3 @@ func OneLine(text string) string {
 	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
 	return fmt.Sprintf("%.*s", maxReason, strings.ToValidUTF8(strings.Join(words, " "), "?"))
 }
-
-// Forbids reports whether the status forbids the request, whatever its credentials are worth. Harbor's policies
-// answer 412, and Quay answers 410 for an expired tag.
-func (e Error) Forbids() bool {
-	switch e.Status {
-	case http.StatusForbidden, http.StatusPreconditionFailed:
-		return true
-	case http.StatusPaymentRequired, http.StatusConflict, http.StatusGone, http.StatusLocked,
-		http.StatusUnavailableForLegalReasons:
-		return e.Form == JSON
-	}
-	return false
-}
-
-// RejectsToken reports whether the registry answered 401 although the request had a token.
-func (e Error) RejectsToken() bool { return e.Status == http.StatusUnauthorized && e.HadToken }

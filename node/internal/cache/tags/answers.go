@@ -3,7 +3,6 @@ package tags
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -149,7 +148,7 @@ func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sent
 		return // its own upstream may be down
 	case r.Missing && last != nil && last.Anonymous && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
 		return // the tag was pushed again
-	case res.Status == http.StatusUnauthorized, res.FromTokenServer:
+	case res.Refusal() == response.Unauthorized, res.FromTokenServer:
 		names = append(names, ref.Repository())
 	case last != nil && !last.Anonymous && !hasLogin && (last.Waived || ts.deps.Restricted.Has(ref)):
 		last = nil // a private image is hidden from requests without a login

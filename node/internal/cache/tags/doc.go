@@ -35,7 +35,9 @@
 //
 //   - 401 to the registry's own fresh token is an outage for up to 24 hours, if two more public repositories get it too
 //     and none is served. A client with its own login gets its chance first.
-//   - The registry's own 403, and Harbor's 412, are always refusals. The node then refuses the image's digest too.
+//   - The registry's own 403, another 4xx with the code DENIED, and Harbor's 412 are always refusals (see
+//     [response.Error.Refusal]). The node then refuses the image's digest too. A token server's refusal covers the
+//     repository's tags.
 //   - 404 is a deletion if it has a registry's error or no body, and /v2/ answers as a registry. A mirror's 404 is
 //     none, because it may stand for an outage of the registry behind it.
 //

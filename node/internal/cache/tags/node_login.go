@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -74,7 +73,7 @@ func (ts *Resolver) isRejection(ref upstream.Ref, err error) bool {
 	case missing:
 		return res.LoginRejected
 	case refused:
-		return (!res.Forbids() || res.Status == http.StatusForbidden) && !ts.memory.IsPartOfOutage(ref, err)
+		return res.Refusal() != response.Withheld && !ts.memory.IsPartOfOutage(ref, err)
 	}
 	return false
 }

@@ -29,22 +29,70 @@ func certDirs() []string {
 func tlsConfigs(dirs []string, host string, extra machine.TLS) (own, others *tls.Config, err error) {
 	own = &tls.Config{}
 	var errs []error
-	for _, dir := range dirs {
-		for _, name := range []string{host, strings.TrimSuffix(host, ":443"), host + ":443"} {
-			dir := filepath.Join(dir, name)
-			entries, _ := os.ReadDir(dir) // ignore missing or unreadable directories
-			for _, e := range entries {
-				errs = append(errs, addCert(own, filepath.Join(dir, e.Name())))
-			}
-		}
+	for _, file := range certFiles(dirs, host) {
+		errs = append(errs, addCert(own, file))
 	}
 	for _, file := range extra.CAs {
 		errs = append(errs, addCA(own, file))
+	}
+	for _, cert := range extra.CopiedCAs {
+		errs = append(errs, addPEM(own, []byte(cert), "a CA file that dockchain setup has copied"))
 	}
 	for _, pair := range extra.Clients {
 		errs = append(errs, addClientCert(own, pair.Cert, pair.Key))
 	}
 	return own, &tls.Config{RootCAs: own.RootCAs, InsecureSkipVerify: extra.SkipVerify}, errors.Join(errs...)
+}
+
+// certFiles returns the files in DIR/HOST[:PORT].
+func certFiles(dirs []string, host string) (files []string) {
+	for _, dir := range dirs {
+		for _, name := range []string{host, strings.TrimSuffix(host, ":443"), host + ":443"} {
+			dir := filepath.Join(dir, name)
+			entries, _ := os.ReadDir(dir) // ignore missing or unreadable directories
+			for _, e := range entries {
+				files = append(files, filepath.Join(dir, e.Name()))
+			}
+		}
+	}
+	return files
+}
+
+// caVersions describes the CA files in DIR/HOST[:PORT] at one time, by path.
+type caVersions map[string]string
+
+func caVersionsOf(dirs []string, host string) caVersions {
+	versions := caVersions{}
+	for _, file := range certFiles(dirs, host) {
+		if filepath.Ext(file) == ".crt" {
+			versions[file] = readableVersion(file)
+		}
+	}
+	return versions
+}
+
+// isOutdated reports whether one of the files is readable, and was rewritten.
+func (versions caVersions) isOutdated() bool {
+	for file, was := range versions {
+		if now := readableVersion(file); now != "" && now != was {
+			return true
+		}
+	}
+	return false
+}
+
+// readableVersion returns a string that changes when the file is rewritten, or "" if the file is unreadable.
+func readableVersion(file string) string {
+	f, err := os.Open(file)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprint(info.Size(), info.ModTime().UnixNano())
 }
 
 func addCert(c *tls.Config, path string) error {
@@ -62,13 +110,19 @@ func addCA(c *tls.Config, path string) error {
 	if err != nil {
 		return err
 	}
+	return addPEM(c, pem, path)
+}
+
+// addPEM adds the CAs in pem to c. source names them in errors.
+func addPEM(c *tls.Config, pem []byte, source string) error {
 	if c.RootCAs == nil {
+		var err error
 		if c.RootCAs, err = x509.SystemCertPool(); err != nil {
 			c.RootCAs = x509.NewCertPool()
 		}
 	}
 	if !c.RootCAs.AppendCertsFromPEM(pem) {
-		return fmt.Errorf("%s contains no PEM certificate", path)
+		return fmt.Errorf("%s contains no PEM certificate", source)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
 )
 
 // serveTLS is serve with a certificate that nobody vouches for.
@@ -124,4 +125,32 @@ func TestCertificates(t *testing.T) {
 			t.Errorf("with a certificate of this node, shown to itself: %t: %d, %v", own, code, err)
 		}
 	}
+}
+
+// A running client notices that a CA file no longer holds the registry's CA. A removed file changes nothing.
+func TestRewrittenCAFileEndsTrust(t *testing.T) {
+	t.Parallel()
+	s := httptest.NewTLSServer(nil)
+	defer s.Close()
+	cert := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
+	dir := machinetest.Write(t, t.TempDir(), map[string]string{"example.com/ca.crt": cert})
+	c := newClient(t, Config{CertDirs: []string{dir}})
+	wantTrust := func(step string, p endpoint, want bool) {
+		t.Helper()
+		roots := c.hostClient(p).direct.shared.TLSClientConfig.RootCAs
+		if _, err := s.Certificate().Verify(x509.VerifyOptions{Roots: roots}); (err == nil) != want {
+			t.Errorf("%s: got %v, want trust to be %t", step, err, want)
+		}
+	}
+	registry := endpoint{host: "example.com"}
+	wantTrust("at first", registry, true)
+	if err := os.Remove(filepath.Join(dir, "example.com/ca.crt")); err != nil {
+		t.Fatal(err)
+	}
+	wantTrust("without the file", registry, true)
+	machinetest.Write(t, dir, map[string]string{"example.com/ca.crt": "# withdrawn\n"})
+	wantTrust("after the rewrite", registry, false)
+
+	registry.entry = &machine.Host{TLS: machine.TLS{CopiedCAs: []string{cert}}}
+	wantTrust("with a copied CA", registry, true)
 }

@@ -32,7 +32,8 @@ type hostClient struct {
 	// direct is the pool for the registry itself. redirected is for the hosts that it redirects to, and insecure
 	// for those of them whose TLS certificates need not be verified.
 	direct, redirected, insecure *connPool
-	certErr                      error // error from loading the certificate files
+	certErr                      error      // error from loading the certificate files
+	cas                          caVersions // those of the CA files that were loaded
 	transfers                    chan struct{}
 	keys                         *login.Authorizer
 	guard                        *addressGuard
@@ -55,6 +56,7 @@ func newHostClient(c *Client, scheme, host string, settings machine.Host) *hostC
 		transfers:   make(chan struct{}, c.cfg.PerHost),
 	}
 	s.keys = c.credentials(host, scheme == "http" || settings.TryTLS)
+	s.cas = caVersionsOf(c.cfg.CertDirs, host) // first, so that a change while loading is noticed
 	own, others, err := tlsConfigs(c.cfg.CertDirs, host, settings.TLS)
 	s.certErr = err
 	if c.anonymous {

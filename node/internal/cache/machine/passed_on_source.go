@@ -63,7 +63,7 @@ func (s source) limit(copied []Host) (hosts []Host) {
 			h = h.noLaxerThan(used)
 		}
 		written := sameEndpoints(own, h, s.registry)
-		h.TLS.CAs = s.currentCAs(h.TLS.CAs, written)
+		h.TLS.CAs, h.TLS.CopiedCAs = s.currentCAs(h.TLS.CAs, written)
 		h.IsDeclared = slices.ContainsFunc(written, func(other Host) bool { return other.URL != nil })
 		hosts = append(hosts, h)
 	}
@@ -114,8 +114,9 @@ func (h Host) noLaxerThan(others []Host) Host {
 }
 
 // currentCAs returns the CA files that hosts name, so that a renewal applies at once. The copied ones stand in for a
-// file that the node cannot read, or that other users could choose.
-func (s source) currentCAs(copied []string, hosts []Host) (cas []string) {
+// file that the node cannot read. A file that other users could choose can end trust, but not add any. For such a file,
+// certs has the copied certificates that it still holds.
+func (s source) currentCAs(copied []string, hosts []Host) (cas, certs []string) {
 	isWritable := slices.ContainsFunc(s.folders, func(dir string) bool {
 		file := filepath.Join(dir, "hosts.toml")
 		return !isProtected(dir) || (hasContent(file) && !isProtected(file))
@@ -131,9 +132,13 @@ func (s source) currentCAs(copied []string, hosts []Host) (cas []string) {
 			case isInProtectedDir && err == nil && isProtected(file) && !isWritable:
 				cas = append(cas, file)
 			default:
-				cas = append(cas, copied...)
+				if held, isReadable := readCertificates(file); isReadable {
+					certs = append(certs, copiesAmong(copied, held)...)
+				} else {
+					cas = append(cas, copied...)
+				}
 			}
 		}
 	}
-	return cas
+	return cas, certs
 }

@@ -10,6 +10,7 @@ import (
 // TLS holds the TLS settings for one host.
 type TLS struct {
 	CAs        []string // PEM files with additional CAs
+	CopiedCAs  []string // further CAs, each as PEM text
 	Clients    []KeyPair
 	SkipVerify bool
 }

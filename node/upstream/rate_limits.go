@@ -232,6 +232,7 @@ func (v *request) updateLimits(res *http.Response, sentAt time.Time) (isLimited 
 	if x, ok := parseRateLimit(res, now); ok {
 		if !x.Busy {
 			v.c.rateLimited.Add(1)
+			v.c.limitedAt.Set(v.host, now)
 		}
 		logins := v.logins()
 		v.limitsOf(logins).record(v.limitKey, rateLimit{RateError: x, logins: logins, since: now}, sentAt)
@@ -243,6 +244,17 @@ func (v *request) updateLimits(res *http.Response, sentAt time.Time) (isLimited 
 		}
 	}
 	return false
+}
+
+// WasLimited reports whether ref's registry has answered 429 within the given time. That includes responses which a
+// retry has hidden from the caller, but not those to a client's own login for a manifest.
+func (c *Client) WasLimited(ref Ref, within time.Duration) bool {
+	r, err := c.routeOf(ref)
+	if err != nil {
+		return false
+	}
+	at, ok := c.limitedAt.Get(r.server.host)
+	return ok && c.cfg.Now().Sub(at).Abs() < within
 }
 
 // awaitRateLimit waits for the request's rate limit to end. It returns a RateError if the limit lasts beyond deadline.

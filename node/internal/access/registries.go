@@ -5,6 +5,7 @@ import (
 	"io"
 	"iter"
 	"net/url"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -20,6 +21,7 @@ type Registries interface {
 	As(id login.Identity, trace *login.Trace) Registry
 	// The other methods are those of [upstream.Client].
 	Allowances() []upstream.Allowance
+	WasLimited(ref upstream.Ref, within time.Duration) bool
 	HasLogin(ref upstream.Ref) bool
 	IsInner(ctx context.Context, ref upstream.Ref) bool
 	IsPrivate(ref upstream.Ref) bool

@@ -1,6 +1,8 @@
 package services
 
 import (
+	"slices"
+
 	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/cache/copies"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
@@ -31,7 +33,7 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		Names:       s.namesInUse,
 	}, s.Log)
 	s.Metadata = completion.NewMetadataKeeper(completion.MetadataKeeperDeps{
-		IsOffline:       deps.Registries == nil,
+		Registries:      deps.Registries,
 		Pulled:          s.Pulled,
 		Tags:            s.Tags,
 		Puller:          s.Puller,
@@ -59,7 +61,7 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 }
 
 func (s *Services) cacheJobs(makeSpace completion.MakeSpace) []completion.Job {
-	return append(s.Completer.Jobs(makeSpace), s.SiteCopier.Jobs(makeSpace)...)
+	return slices.Concat(s.Completer.Jobs(makeSpace), s.SiteCopier.Jobs(makeSpace), s.Metadata.Jobs())
 }
 
 // namesInUse returns the record of names in use, with the pins.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"iter"
 	"net/url"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -45,6 +46,13 @@ func (c foreignClient) Allowances() []upstream.Allowance {
 		return u.Allowances()
 	}
 	return nil
+}
+
+func (c foreignClient) WasLimited(ref upstream.Ref, within time.Duration) bool {
+	u, ok := c.client.(interface {
+		WasLimited(upstream.Ref, time.Duration) bool
+	})
+	return ok && u.WasLimited(ref, within)
 }
 
 func (c foreignClient) HasLogin(ref upstream.Ref) bool {

@@ -3,7 +3,9 @@ package completion
 import (
 	"context"
 	"errors"
+	"iter"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -33,7 +35,7 @@ const (
 
 // MetadataKeeperDeps are the dependencies of [MetadataKeeper].
 type MetadataKeeperDeps struct {
-	IsOffline  bool
+	Registries access.Registries // nil if the node is offline
 	Pulled     *pulled.Index
 	Tags       *tags.Resolver
 	Puller     Puller
@@ -46,23 +48,27 @@ type MetadataKeeperDeps struct {
 
 // A MetadataKeeper stores what clients need besides the platform of an image that the node keeps on purpose: its
 // signatures, and the manifests and configs of all platforms, which ctr reads. Each of these can count as a pull. So
-// where pulls are limited, it stores only the signatures that a rule needs. Failures are logged and retried, because
-// the image is of use without its metadata.
+// where a limit is announced, it stores only the signatures that a rule needs. After a 429 from another registry, it
+// postpones the other platforms. Failures are logged and retried, because the image is of use without its metadata.
 type MetadataKeeper struct {
 	deps MetadataKeeperDeps
 	log  *slog.Logger
 	// Both are keyed by HOST/REPO@DIGEST.
 	renewAt *cache.LRU[string, time.Time] // when to look for signatures again
 	retryAt *cache.LRU[string, time.Time] // when to repeat a failed Keep
+
+	postponed backlog
+	loadOnce  sync.Once
 }
 
 // NewMetadataKeeper returns a MetadataKeeper.
 func NewMetadataKeeper(deps MetadataKeeperDeps, log *slog.Logger) *MetadataKeeper {
 	return &MetadataKeeper{
-		deps:    deps,
-		log:     log,
-		renewAt: cache.New[string, time.Time](maxRenewed),
-		retryAt: cache.New[string, time.Time](maxRenewed),
+		deps:      deps,
+		log:       log,
+		renewAt:   cache.New[string, time.Time](maxRenewed),
+		retryAt:   cache.New[string, time.Time](maxRenewed),
+		postponed: backlog{byHost: map[string]*hostBacklog{}},
 	}
 }
 
@@ -87,11 +93,12 @@ func (k *MetadataKeeper) Renew(ctx context.Context, name string, d digest.Digest
 func (k *MetadataKeeper) Keep(ctx context.Context, name string, d digest.Digest) {
 	key := name + "@" + d.String()
 	ref, err := upstream.ParseRef(key)
-	if err != nil || k.deps.IsOffline || !k.deps.Pulled.IsRecorded(name, d) {
+	if err != nil || k.deps.Registries == nil || !k.deps.Pulled.IsRecorded(name, d) {
 		return
 	}
 	if k.deps.Tags.IsUnreachable(ref) {
 		k.deps.Signatures.CopyFromMembers(ctx, ref.Repository(), d)
+		k.postponeAfterLimit(ref)
 		k.retryAt.Set(key, time.Now())
 		return
 	}
@@ -103,6 +110,9 @@ func (k *MetadataKeeper) Keep(ctx context.Context, name string, d digest.Digest)
 	}
 	if isFree {
 		err = errors.Join(err, k.keepPlatforms(ctx, ref))
+	}
+	if !isLimited {
+		k.postponeAfterLimit(ref)
 	}
 	if err != nil {
 		k.log.Info("cannot keep an image's signatures or other manifests", "ref", ref, "err", err)
@@ -119,21 +129,43 @@ func (k *MetadataKeeper) keepSignatures(ctx context.Context, ref upstream.Ref) e
 	return err
 }
 
+// keepPlatforms stores the manifests and configs of all platforms. It stops at the first sign of a limit.
 func (k *MetadataKeeper) keepPlatforms(ctx context.Context, ref upstream.Ref) error {
 	ctx, cancel := context.WithTimeout(transfers.WithBackground(ctx), metadataTimeout)
 	defer cancel()
-	root, _ := k.deps.Pulled.Find(ref.Name(), ref.Digest)
-	for blob := range k.deps.Parts.MetadataOf(root) {
-		if k.deps.Parts.MissingOf(ref, []image.Descriptor{blob}) == nil {
-			continue
+	for blob := range k.missingMetadata(ref) {
+		if k.deps.Registries.WasLimited(ref, postponeFor) {
+			return nil
 		}
 		if isLimited, err := k.deps.Limits.IsLimited(ctx, ref); isLimited || err != nil {
 			return err // a registry may announce its limit only for some repositories
 		}
-		err := k.deps.Puller.Obtain(ctx, access.As(access.Local), ref.Name(), blob, func(int64) {})
-		if err != nil && !errdefs.IsNotFound(err) { // some registries have only a few platforms of an index
+		if err := k.obtain(ctx, ref, blob); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// missingMetadata yields those results of [Parts.MetadataOf] for the image ref that are not stored.
+func (k *MetadataKeeper) missingMetadata(ref upstream.Ref) iter.Seq[image.Descriptor] {
+	return func(yield func(image.Descriptor) bool) {
+		root, _ := k.deps.Pulled.Find(ref.Name(), ref.Digest)
+		for blob := range k.deps.Parts.MetadataOf(root) {
+			if k.deps.Parts.MissingOf(ref, []image.Descriptor{blob}) == nil {
+				continue
+			}
+			if !yield(blob) {
+				return
+			}
+		}
+	}
+}
+
+func (k *MetadataKeeper) obtain(ctx context.Context, ref upstream.Ref, blob image.Descriptor) error {
+	err := k.deps.Puller.Obtain(ctx, access.As(access.Local), ref.Name(), blob, func(int64) {})
+	if errdefs.IsNotFound(err) {
+		return nil // some registries have only a few platforms of an index
+	}
+	return err
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -28,6 +30,26 @@ func (g *Index) Images() (all []Image, err error) {
 		return tx.Err()
 	})
 	return all, err
+}
+
+// SetPostponed sets [TagRecord.Postponed] for the image root of repository name, if that has a record.
+func (g *Index) SetPostponed(name string, root digest.Digest, isPostponed bool) error {
+	key := ImageKey + name + "@" + root.String()
+	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
+		b, err := tx.Get(key)
+		if errors.Is(err, kv.ErrNotFound) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		rec, err := DecodeTagRecord(b)
+		if err != nil || rec.Postponed == isPostponed {
+			return err
+		}
+		rec.Postponed = isPostponed
+		return tx.Set(key, peers.Encode(rec))
+	})
 }
 
 // Rewrite saves the given records, except those that were deleted meanwhile.

@@ -15,7 +15,8 @@ import (
 // cacheJobsInterval is how often the cache is asked for its jobs. Pulls do not say when they end.
 const cacheJobsInterval = time.Second
 
-// A CacheJobs returns the downloads that the pull-through cache wants now: missing layers, and copies for the site.
+// A CacheJobs returns the downloads that the pull-through cache wants now: missing layers, postponed
+// manifests, and copies for the site.
 type CacheJobs func(completion.MakeSpace) []completion.Job
 
 // runCacheJobs hands the jobs of the cache to the queue, until ctx is done.

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -53,6 +54,8 @@ type Index struct {
 	log  *slog.Logger
 	// removed has the blobs of the latest images that lost their records, for clients that are still pulling them.
 	removed *cache.LRU[repoBlob, seed.Part]
+	// newSubjects counts the records of referrers that were added since the start.
+	newSubjects atomic.Int64
 
 	mu    sync.Mutex // never held during I/O, or while waiting for a repoIndex
 	names map[string]*repoIndex

@@ -35,12 +35,12 @@ func (x TagIndex) Of(name string, d digest.Digest) []string {
 	return tags
 }
 
-// DeleteImage deletes the record of image d under name, and those of its tags that have not moved since the snapshot.
+// DeleteImage deletes the records of image d under name, and those of its tags that have not moved since the snapshot.
 func (x TagIndex) DeleteImage(tx kv.Txn, name string, d digest.Digest) error {
 	for _, tag := range x.Of(name, d) {
 		if err := DeleteTagIf(tx, tag, func(rec TagRecord) bool { return rec.Root.Digest == d }); err != nil {
 			return err
 		}
 	}
-	return tx.Delete(ImageKey + name + "@" + d.String())
+	return DeleteImageRecord(tx, name, d)
 }

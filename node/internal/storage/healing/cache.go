@@ -38,7 +38,8 @@ func (m *Mender) closeCache() error {
 				changes[originsKey+d] = append([]byte(nil), bytes.Join(kept, []byte("\n"))...)
 			}
 		}
-		for prefix, isPermit := range map[string]bool{"tag/": false, "image/": false, "permit/": true, "consent/": true} {
+		prefixes := map[string]bool{"tag/": false, "image/": false, "referrers/": false, "permit/": true, "consent/": true}
+		for prefix, isPermit := range prefixes {
 			for name := range kv.Keys(tx, prefix, "") {
 				ref, err := upstream.ParseRef(name)
 				repo := ref.Repository()

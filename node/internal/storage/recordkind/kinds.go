@@ -136,6 +136,7 @@ var kinds = []Kind{
 	{"storage/false-claim/", "false claims of peers about layers", 0},
 
 	// The cache of other registries.
+	{"upstream/referrers/", "lists of referrers of cached images", Disposable},
 	{"upstream/consent/", "consents to the download of mounted layers", Disposable},
 	{"upstream/partial/", "origins of partial files", Disposable},
 	{"upstream/unproven/", "partial files with neighbours' bytes", Disposable},

@@ -181,7 +181,7 @@ func (r *removal) untag(context.Context) error {
 				errs = append(errs, tx.Delete(pulled.TagKey+tag))
 			}
 			if len(p.otherTags) == 0 {
-				errs = append(errs, tx.Delete(pulled.ImageKey+p.name+"@"+p.root.String()))
+				errs = append(errs, pulled.DeleteImageRecord(tx, p.name, p.root))
 			}
 		}
 		return errors.Join(errs...)

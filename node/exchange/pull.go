@@ -65,7 +65,8 @@ func (x *Exchange) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, e
 
 // Referrers lists the OCI referrers of a digest in a repository, apart from the ones pushed to the local registry.
 func (x *Exchange) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
-	return x.services().Puller.Referrers(ctx, access.As(access.Local), req)
+	got, err := x.services().Puller.Referrers(ctx, access.As(access.Local), req)
+	return got.Manifests, err
 }
 
 // Transfers lists the running fetches, oldest first.

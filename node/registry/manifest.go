@@ -150,10 +150,15 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	if err := r.prepareLazyPull(x, got.Root); err != nil {
 		return manifestInfo{}, err
 	}
-	if old := got.Old(); old != "" {
-		x.w.Header().Set("Warning", fmt.Sprintf("299 - %q", old))
-	}
+	x.warnOfOldAnswer(got.Old())
 	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
+}
+
+// warnOfOldAnswer adds a Warning header to the response, unless text is empty.
+func (x *requestState) warnOfOldAnswer(text string) {
+	if text != "" {
+		x.w.Header().Set("Warning", fmt.Sprintf("299 - %q", text))
+	}
 }
 
 // mayBeReleased is isReleasedHere for this node's own images, about which peers need not be queried, except by a job

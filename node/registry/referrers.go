@@ -102,7 +102,7 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 		return nil, noManifest("the referrers of " + subject.String())
 	}
 	x.w.clearDeadlines()
-	list, err := r.Requesters.Referrers(x.req.Context(), x.who, mirror.ReferrersRequest{
+	got, err := r.Requesters.Referrers(x.req.Context(), x.who, mirror.ReferrersRequest{
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
 	switch {
@@ -111,9 +111,10 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 	case err != nil:
 		return nil, fmt.Errorf("asking for the referrers of %s: %w", subject, err)
 	case mine:
-		return r.repositories.remaining(x.repo.name, list)
+		return r.repositories.remaining(x.repo.name, got.Manifests)
 	}
-	return list, nil
+	x.warnOfOldAnswer(got.Old)
+	return got.Manifests, nil
 }
 
 // mergePage returns page p of an image's referrers, and reports whether more pages follow. pushed is that page of the

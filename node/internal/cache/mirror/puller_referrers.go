@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // ReferrersRequest is a query for the OCI referrers of a digest, such as signatures, SBOMs and attestations.
@@ -25,23 +24,27 @@ type ReferrersRequest struct {
 	Peek         bool   // only list the referrers; the client is not pulling them yet
 }
 
+// A ReferrersResult is the answer to a [ReferrersRequest].
+type ReferrersResult struct {
+	Manifests []image.Descriptor
+	Old       string // a warning if the registry is down, and this is its last answer
+}
+
 // Referrers lists the OCI referrers of a digest, such as signatures and SBOMs, except those pushed to the local
-// registry. For an image of another registry, it queries that registry. For a dockchain author's image, it reads the
-// index of referrers that the author published as a separate release (see package publish). That release is verified
-// and fetched like any other.
+// registry. For an image of another registry, it queries that registry, and falls back to its last answer in an outage.
+// For a dockchain author's image, it reads the index of referrers that the author published as a separate release (see
+// package publish). That release is verified and fetched like any other.
 //
 // If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the
 // author's log is stored and has no such release, the list is empty.
-func (p *Puller) Referrers(
-	ctx context.Context, who access.Requester, req ReferrersRequest,
-) ([]image.Descriptor, error) {
+func (p *Puller) Referrers(ctx context.Context, who access.Requester, req ReferrersRequest) (ReferrersResult, error) {
 	if p.IsThirdParty(req.Name) {
 		return p.upstreamReferrers(ctx, who, req)
 	}
 	for overtaken := 0; ; overtaken++ {
 		list, err := p.releasedReferrers(ctx, who, req)
 		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
-			return list, err
+			return ReferrersResult{Manifests: list}, err
 		}
 	}
 }
@@ -119,23 +122,4 @@ func filterByArtifactType(list []image.Descriptor, artifactType string) (out []i
 		}
 	}
 	return out
-}
-
-func (p *Puller) upstreamReferrers(
-	ctx context.Context, who access.Requester, req ReferrersRequest,
-) ([]image.Descriptor, error) {
-	ref, err := upstream.ParseRef(req.Name + "@" + req.Subject.String())
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
-	}
-	if p.deps.Registries == nil {
-		return nil, fmt.Errorf("%w: this node asks no other registries", errdefs.ErrNotFound)
-	}
-	ctx, cancel := context.WithTimeout(ctx, p.deps.Transfers.PullConfig.Patience)
-	defer cancel()
-	list, err := p.deps.Registries.As(who.Identity(), nil).Referrers(ctx, ref, req.ArtifactType)
-	if err != nil {
-		return nil, errdefs.UpstreamError(err)
-	}
-	return list, nil
 }

@@ -62,7 +62,7 @@ func (p *Puller) pullUpstream(
 			return got, nil
 		}
 	}
-	got, err := p.deps.Tags.Resolve(ctx, who, ref)
+	got, err := p.resolveTag(ctx, who, ref)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}

@@ -110,7 +110,9 @@ func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, use
 	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
 	if useNetwork {
 		req := mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true}
-		list, err = c.deps.Puller.Referrers(ctx, access.As(access.Local), req)
+		var got mirror.ReferrersResult
+		got, err = c.deps.Puller.Referrers(ctx, access.As(access.Local), req)
+		list = got.Manifests
 		img.open = c.openReferrers(img)
 	}
 	if err != nil {

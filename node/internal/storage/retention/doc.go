@@ -44,8 +44,8 @@
 // Eviction sorts images by evictionClass, and then by their last use. Every read is a use, also a neighbour's, so the
 // last copy among neighbours goes last. Reads by guests, BitTorrent clients and other strangers count as a week old, so
 // that they cannot push out the user's images. A fetch or a preheat takes an image out of donated space; an upload does
-// not. An index and its platforms are one image. Reading a common layer counts only for the most recently used image
-// that has it.
+// not. An index, its platforms and up to 32 MiB of their cached signatures are one image. Reading a common layer counts
+// only for the most recently used image that has it.
 //
 // Files in use stay until their command, push or early start ends, or the node stops. A pull protects its image until
 // the client has all layers, or has sent no request for 30 seconds. Against a removal by the user, that is one second;

@@ -48,6 +48,49 @@ func linkIndexes(byRoot map[digest.Digest]*storedImage) {
 	}
 }
 
+// maxAttachedBytes limits the signatures and other artifacts that stay with one image. Its registry can attach anything.
+const maxAttachedBytes = 32 << 20
+
+// linkAttachments makes the cached artifacts that are attached to an image its children, the smallest first. They then
+// stay as long as it does, and are evicted with it. attached holds their digests, by the image's.
+func linkAttachments(byRoot map[digest.Digest]*storedImage, attached map[digest.Digest][]digest.Digest) {
+	for _, root := range slices.Sorted(maps.Keys(attached)) {
+		subject := byRoot[root]
+		if subject == nil {
+			continue
+		}
+		above := subject.withAncestors() // images that keep each other could never be evicted
+		var artifacts []*storedImage
+		for _, d := range slices.Compact(slices.Sorted(slices.Values(attached[root]))) {
+			if u := byRoot[d]; u != nil && !above[u] {
+				artifacts = append(artifacts, u)
+			}
+		}
+		slices.SortStableFunc(artifacts, func(a, b *storedImage) int { return cmp.Compare(a.size, b.size) })
+		var total int64
+		for _, u := range artifacts {
+			total += u.size
+			if total > maxAttachedBytes {
+				break
+			}
+			subject.children = append(subject.children, u)
+			u.parents = append(u.parents, subject)
+		}
+	}
+}
+
+// withAncestors returns u, its parents, their parents, and so on.
+func (u *storedImage) withAncestors() map[*storedImage]bool {
+	all := map[*storedImage]bool{}
+	for next := []*storedImage{u}; len(next) > 0; next = next[1:] {
+		if v := next[0]; !all[v] {
+			all[v] = true
+			next = append(next, v.parents...)
+		}
+	}
+	return all
+}
+
 // creditReads counts each read as a use of one image: the most recently used of those that have the blob. So a base
 // layer stays while it is read, but does not keep every old build. An index and its manifests age together.
 func creditReads(all []*storedImage, reads map[digest.Digest]time.Time) {

@@ -48,7 +48,8 @@ type storedImage struct {
 	linked   int64                // the part of size that only containerd stores
 	holderInfo
 
-	parents, children []*storedImage // the cached indexes above an upstream image, and the manifests below it
+	// The parents of an upstream image are the cached indexes that list it, and the images to which it is attached.
+	parents, children []*storedImage
 }
 
 // holderInfo is the number of other nodes that have an image, and whether they were counted.
@@ -327,7 +328,9 @@ func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root d
 // markUpstreamImages adds the images pulled from other registries to s, the set of files in use.
 func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	byRoot := map[digest.Digest]*storedImage{}
+	var attached map[digest.Digest][]digest.Digest
 	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
+		var names []string
 		for key, b := range tx.Each(pulled.ImageKey, "") {
 			a, err := pulled.DecodeTagRecord(b)
 			if err != nil {
@@ -345,7 +348,9 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 				byRoot[a.Root.Digest] = u
 			}
 			u.names = append(u.names, name)
+			names = append(names, name)
 		}
+		attached = pulled.ReadAttachments(tx, slices.Compact(names))
 		return tx.Err()
 	})
 	if err != nil {
@@ -370,6 +375,7 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 		s.images = append(s.images, u)
 	}
 	linkIndexes(byRoot)
+	linkAttachments(byRoot, attached)
 	return nil
 }
 

@@ -11,7 +11,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -21,7 +24,7 @@ type removal struct {
 	selection
 	digest      digest.Digest
 	removed     []store.Held  // images to delete, because they will have no name left
-	children    []pulledImage // platform manifests of the removed indexes
+	children    []pulledImage // platform manifests of the removed indexes, and the images' signatures
 	names       []string      // the names to remove
 	seederNames []string      // the names to remove, as seed.Seeder stores them
 	otherNames  []string      // the image's remaining names
@@ -150,6 +153,9 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 			r.children = append(r.children, parts...)
 		}
 	}
+	if err := r.addAttachments(all); err != nil {
+		return err
+	}
 	for _, p := range all {
 		i := slices.IndexFunc(r.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root })
 		switch {
@@ -169,6 +175,41 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 	}
 	r.otherNames = compacted(r.otherNames)
 	return err
+}
+
+// addAttachments adds the signatures and other artifacts of the removed images to the plan. They are the elements of
+// all that are attached to one, are in its repository, and have no ordinary tag.
+func (r *removal) addAttachments(all []pulledImage) error {
+	var names []string
+	for _, p := range r.pulled {
+		names = append(names, p.name)
+	}
+	var attached map[digest.Digest][]digest.Digest
+	err := r.gc.deps.Upstream.View(func(tx kv.Txn) error {
+		attached = pulled.ReadAttachments(tx, names)
+		return tx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	isOrdinary := func(name string) bool { return !image.IsBesideTag(name[strings.LastIndexByte(name, ':')+1:]) }
+	for _, subject := range slices.Concat(r.pulled, r.children) {
+		if len(subject.otherTags) > 0 {
+			continue
+		}
+		for _, p := range all {
+			isAttached := p.name == subject.name && slices.Contains(attached[subject.root], p.root)
+			if !isAttached || slices.ContainsFunc(p.otherTags, isOrdinary) {
+				continue
+			}
+			listed, err := r.gc.childManifests(p, all) // the index under a fallback tag lists the referrers
+			if err != nil {
+				return err
+			}
+			r.children = append(append(r.children, p.withAllTags()), listed...)
+		}
+	}
+	return nil
 }
 
 // removedRoots returns the digests of the images that will have no name left after the removal.

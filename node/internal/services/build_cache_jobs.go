@@ -39,6 +39,7 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		Puller:          s.Puller,
 		Parts:           parts,
 		Signatures:      s.SignatureFinder,
+		Cache:           s.Puller,
 		Limits:          mirror.NewPullLimits(s.RegistryClient),
 		NeedsSignatures: s.Approver.NeedsCosign,
 	}, s.Log)

@@ -41,9 +41,15 @@ type MetadataKeeperDeps struct {
 	Puller     Puller
 	Parts      *Parts
 	Signatures *signatures.Finder
+	Cache      signatureCache
 	Limits     *mirror.PullLimits
 	// NeedsSignatures reports whether a rule for the image accepts cosign's signatures.
 	NeedsSignatures func(target string) bool
+}
+
+// A signatureCache serves signatures to clients such as cosign. [mirror.Puller] implements it.
+type signatureCache interface {
+	CacheSignatures(ctx context.Context, subject upstream.Ref, r pulled.SignatureResponses) error
 }
 
 // A MetadataKeeper stores what clients need besides the platform of an image that the node keeps on purpose: its
@@ -122,10 +128,18 @@ func (k *MetadataKeeper) Keep(ctx context.Context, name string, d digest.Digest)
 	k.retryAt.Delete(key)
 }
 
+// keepSignatures looks up the signatures of image ref. If a rule needs them, it also caches them for clients. They are
+// then renewed daily, so that an outage does not bring back one that was deleted long ago.
 func (k *MetadataKeeper) keepSignatures(ctx context.Context, ref upstream.Ref) error {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	_, err := k.deps.Signatures.CosignSignatures(ctx, access.As(access.Local), ref.Repository(), ref.Digest)
+	if !k.NeedsSignatures(ref.Name(), ref.Digest) {
+		return err
+	}
+	if responses, ok := k.deps.Signatures.Responses(ref); ok {
+		err = errors.Join(err, k.deps.Cache.CacheSignatures(ctx, ref, responses))
+	}
 	return err
 }
 

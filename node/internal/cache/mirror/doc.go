@@ -13,6 +13,13 @@
 // Neighbours follow a download through memory with the same messages as any other (package relay). The node links a
 // verified layer at once, so it counts as stored from the moment that containerd commits it.
 //
+// # Signatures in an outage
+//
+// The last answer of the referrers API is remembered for each image, with the tags that cosign has found missing
+// (referrers_upstream.go). It is served only in an outage, and only to those who can pull the image. A list has an
+// origin, as a blob has. The signatures themselves are ordinary cached images. [Puller.CacheSignatures] adds those of
+// pins, from the responses that package signatures has saved.
+//
 // # Logins
 //
 // A node with a login also requests each new manifest without it. If that works, it downloads the layers anonymously.

@@ -23,7 +23,7 @@ import (
 
 // Signatures of upstream images are cached in the bucket store.Upstream, as gzipped JSON:
 //
-//	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]}}
+//	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]},"responses":{…}}
 const (
 	signatureKey = "signed/"
 	// maxSignatureRecords bounds the images whose signatures are remembered although they are not cached.
@@ -37,7 +37,10 @@ type signatureRecord struct {
 	ByManifest map[digest.Digest][]cosign.Signature `json:"from"`
 	// Public is set if the image needs no login, so that its signatures may be sent to neighbours.
 	Public bool `json:"open,omitempty"`
-	size   int  // bytes of signature data found so far
+	// Responses holds what the registry has sent. It is nil if that is too large, or if an earlier release has asked.
+	Responses *pulled.SignatureResponses `json:"responses,omitempty"`
+
+	size int // bytes of signature data found so far
 }
 
 func newSignatureRecord() signatureRecord {
@@ -106,11 +109,16 @@ func decodeSignatureRecord(b []byte) (signatureRecord, error) {
 func (s *Finder) mergeRecord(ref upstream.Ref, last, a signatureRecord) {
 	if a.Checked.IsZero() {
 		a = signatureRecord{Checked: last.Checked, ByManifest: maps.Clone(a.ByManifest), Public: last.Public}
+		a.Responses = last.Responses
 		for d, all := range last.ByManifest {
 			a.ByManifest[d] = all
 		}
 	}
 	err := s.putRecord(ref, a)
+	if errors.Is(err, image.ErrTooLarge) { // the rules need only the signatures
+		a.Responses = nil
+		err = s.putRecord(ref, a)
+	}
 	if err != nil {
 		s.log.Warn("cannot cache an image's signatures", "ref", ref, "err", err)
 	}

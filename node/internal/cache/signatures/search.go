@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -43,9 +44,10 @@ type signatureSearch struct {
 	slots        chan struct{}
 	wg           sync.WaitGroup
 
-	mu    sync.Mutex
-	found signatureRecord
-	err   error // the first error
+	mu        sync.Mutex
+	found     signatureRecord
+	responses pulled.SignatureResponses // without the documents that the last search has downloaded
+	err       error                     // the first error
 }
 
 func newSignatureSearch(
@@ -53,6 +55,11 @@ func newSignatureSearch(
 ) *signatureSearch {
 	s := &signatureSearch{finder: x, ref: ref, last: last, slots: make(chan struct{}, maxDocuments), found: newSignatureRecord()}
 	s.registry = x.deps.Registries.As(who.Identity(), &s.trace)
+	s.responses = pulled.SignatureResponses{
+		Tags:           map[string]digest.Digest{},
+		Blobs:          map[digest.Digest]pulled.SignatureBlob{},
+		MayHideContent: !who.Identity().Node || who.Login.IsFor(ref.Repository()),
+	}
 	s.touch()
 	return s
 }
@@ -90,6 +97,7 @@ func (s *signatureSearch) run(ctx context.Context) error {
 	defer s.mu.Unlock()
 	if s.err == nil {
 		s.found.Checked, s.found.Public = at, s.isPublic()
+		s.found.Responses = s.completeResponses(ctx, at)
 		s.finder.cooldown.Set(s.ref.Host, time.Time{})
 	}
 	s.finder.mergeRecord(s.ref, s.last, s.found)
@@ -129,6 +137,7 @@ func (s *signatureSearch) readLegacyTag(ctx context.Context) {
 		d, err := s.registry.Head(ctx, ref)
 		s.touch()
 		if err == nil && s.last.ByManifest[d] != nil && s.reuseCached(d) {
+			s.noteTag(ref.Tag, d, nil)
 			return
 		}
 	}
@@ -140,6 +149,7 @@ func (s *signatureSearch) readReferrers(ctx context.Context) {
 	for page, err := range s.registry.ReferrerPages(ctx, s.ref, "") {
 		s.touch()
 		s.recordError(err)
+		s.noteReferrers(page, err)
 		s.readCandidates(ctx, page)
 	}
 }
@@ -151,6 +161,7 @@ func (s *signatureSearch) readReferrersTag(ctx context.Context) {
 	ref.Digest, ref.Tag = "", image.ReferrersTag(s.ref.Digest)
 	d, b, err := s.registry.Manifest(ctx, ref)
 	s.touch()
+	s.noteManifest(ref, d, b, err)
 	if err != nil || !image.IsIndex(d.MediaType) {
 		s.recordError(err)
 		return
@@ -196,6 +207,7 @@ func (s *signatureSearch) readManifest(ctx context.Context, ref upstream.Ref) {
 		d, b, err = s.registry.Manifest(ctx, ref)
 		return err
 	})
+	s.noteManifest(ref, d, b, err)
 	if err != nil {
 		s.recordError(err)
 		return
@@ -211,6 +223,7 @@ func (s *signatureSearch) readManifest(ctx context.Context, ref upstream.Ref) {
 	}
 	all, size := []cosign.Signature{}, 0
 	for _, l := range doc.Layers {
+		s.noteBlob(l.Digest, of[l.Digest])
 		more, err := signaturesIn(l, of[l.Digest])
 		if err != nil {
 			s.finder.log.Debug("cannot parse a signature", "ref", s.ref, "layer", l.Digest, "err", err)

@@ -1,0 +1,121 @@
+package mirror
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// CacheSignatures stores the signatures of the image subject as if a client had verified it through this node. It sends
+// no request.
+func (p *Puller) CacheSignatures(ctx context.Context, subject upstream.Ref, r pulled.SignatureResponses) error {
+	stored := map[digest.Digest]image.Descriptor{}
+	for d, blob := range r.Blobs {
+		if blob.MediaType == "" {
+			continue
+		}
+		root := image.Descriptor{MediaType: blob.MediaType, Digest: d, Size: int64(len(blob.Data))}
+		if err := p.cacheSignature(ctx, subject, root, r.Blobs); err != nil {
+			return fmt.Errorf("caching the signature %s: %w", d, err)
+		}
+		stored[d] = root
+	}
+	for tag, d := range r.Tags {
+		if root, ok := stored[d]; ok {
+			ref := upstream.Ref{Host: subject.Host, Repo: subject.Repo, Tag: tag}
+			p.deps.Tags.RememberTag(ref, pulled.TagRecord{
+				Root:       root,
+				Checked:    r.Checked,
+				Alias:      r.Alias,
+				FromMirror: r.FromMirror,
+				Unverified: r.Unverified,
+			})
+		}
+	}
+	p.deps.Pulled.UpdateReferrers(subject, func(rec *pulled.ReferrersRecord) { applyResponses(rec, r) })
+	return nil
+}
+
+// applyResponses updates rec with r, unless a client's request has brought newer ones.
+func applyResponses(rec *pulled.ReferrersRecord, r pulled.SignatureResponses) {
+	answer := referrersAnswer{isNotFound: r.Referrers == nil, concernsNode: true}
+	if r.Referrers != nil {
+		answer.list = &pulled.ReferrerList{Manifests: r.Referrers, Origin: r.Origin, Checked: r.Checked}
+	}
+	isDoubtful := answer.isNotFound && r.MayHideContent
+	if rec.List == nil || (!rec.List.Checked.After(r.Checked) && !isDoubtful) {
+		answer.applyTo(rec)
+	}
+	for tag, d := range r.Tags {
+		switch {
+		case rec.AbsentTags[tag].After(r.Checked):
+		case d == "":
+			rec.SetAbsent(tag, r.Checked, !r.MayHideContent)
+		default:
+			delete(rec.AbsentTags, tag)
+		}
+	}
+}
+
+// cacheSignature stores the manifest or index root as a cached image, with those of its blobs that are in blobs.
+func (p *Puller) cacheSignature(
+	ctx context.Context, subject upstream.Ref, root image.Descriptor, blobs map[digest.Digest]pulled.SignatureBlob,
+) error {
+	manifest := blobs[root.Digest]
+	doc, err := image.Parse(root.MediaType, manifest.Data)
+	if err != nil {
+		return err
+	}
+	parts := map[digest.Digest]pulled.SignatureBlob{root.Digest: manifest}
+	for _, layer := range doc.Layers {
+		if blob, ok := blobs[layer.Digest]; ok {
+			parts[layer.Digest] = blob
+		}
+	}
+	if config, ok := deriveConfig(doc); ok {
+		parts[doc.Config.Digest] = pulled.SignatureBlob{Data: config, Origin: manifest.Origin}
+	}
+	defer p.deps.Blobs.NewLease().AddImage(root.Digest).Release() // until it has its record
+	for d, blob := range parts {
+		part := fetchedDocument{Descriptor: image.Descriptor{Digest: d}, data: blob.Data}
+		part.origin = access.ParseOrigin(blob.Origin)
+		if err := p.storeDocument(ctx, part); err != nil {
+			return err
+		}
+	}
+	return p.deps.Pulled.Add(subject.Name(), root)
+}
+
+// deriveConfig returns the config of a signature's manifest. The search for signatures does not download it, but the
+// node serves only whole images in an outage. cosign's configs follow from their manifests, and the digest confirms
+// them: a bundle has the empty one, and a .sig tag has one that lists its payloads.
+func deriveConfig(doc *image.Document) (config []byte, ok bool) {
+	if doc.Config == nil || image.CheckDigest(doc.Config.Digest) != nil {
+		return nil, false
+	}
+	const zeroTime = `"created":"0001-01-01T00:00:00Z"`
+	var payloads []string
+	for _, layer := range doc.Layers {
+		payloads = append(payloads, strconv.Quote(layer.Digest.String()))
+	}
+	history := slices.Repeat([]string{"{" + zeroTime + "}"}, len(payloads))
+	listing := fmt.Appendf(nil,
+		`{"architecture":"",%s,"history":[%s],"os":"","rootfs":{"type":"layers","diff_ids":[%s]},"config":{}}`,
+		zeroTime, strings.Join(history, ","), strings.Join(payloads, ","))
+	for _, config := range [][]byte{ocispec.DescriptorEmptyJSON.Data, listing} {
+		if doc.Config.Digest.Algorithm().FromBytes(config) == doc.Config.Digest {
+			return config, true
+		}
+	}
+	return nil, false
+}

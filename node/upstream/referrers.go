@@ -80,6 +80,9 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 		return nil, nil, err
 	}
 	defer discard(res)
+	if err := response.CheckCurrent(ctx, res); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
 	if t := typeOf(res); t != ocispec.MediaTypeImageIndex {
 		return nil, nil, fmt.Errorf("%w, or no list of referrers: it answers with %.100q", ErrNotFound, t) // some registries send HTML
 	}

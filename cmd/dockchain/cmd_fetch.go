@@ -137,6 +137,9 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 			return fmt.Errorf("fetching %s: %w", shorten(target, 80), err)
 		}
 		g.ui.warnBehind(res.Behind)
+		if res.Old != "" {
+			g.ui.note("warning: %s: %s", res.Ref, res.Old)
+		}
 		v := fetchedView(g.ui, res)
 		v.tty = fetchedTTYLines(res)
 		return g.ui.print(v)

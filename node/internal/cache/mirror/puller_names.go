@@ -17,13 +17,15 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// digestLookupTimeout limits how long DigestOf waits for a registry.
+// digestLookupTimeout limits how long a command waits for the digest of a tag.
 const digestLookupTimeout = 20 * time.Second
+
+var errNoAnswer = fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream)
 
 // DigestOf resolves ref to its current digest in the registry. Unlike a pull, it never falls back to a stale result,
 // because the user may be about to sign the digest.
 func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream))
+	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, errNoAnswer)
 	defer cancel()
 	if ref.Digest != "" || p.deps.Registries == nil {
 		got, err := p.pullUpstream(ctx, access.As(access.Local), transfers.PullRequest{Target: ref.String()})
@@ -38,6 +40,21 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 		err = fmt.Errorf("%w; the last time, it was %s; name the digest to sign that", err, last.Root.Digest)
 	}
 	return "", wrapTimeout(ctx, err)
+}
+
+// ResolveTag resolves tag ref as a pull does, so the result may be an old answer, which nobody may sign. It waits for the
+// registry as long as patience says, or longer if this node or a member may have such an answer.
+func (p *Puller) ResolveTag(ctx context.Context, ref upstream.Ref, patience time.Duration) (transfers.Pulled, error) {
+	if _, isCached := p.CachedTag(ref); isCached || len(p.deps.Site.Members()) > 0 {
+		patience = max(patience, digestLookupTimeout)
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, patience, errNoAnswer)
+	defer cancel()
+	got, err := p.deps.Tags.Resolve(ctx, access.As(access.Local), ref)
+	if err != nil {
+		return got, wrapTimeout(ctx, err)
+	}
+	return got, p.deps.Pulled.Add(ref.Name(), got.Root)
 }
 
 // wrapTimeout replaces a non-nil err with the cause of ctx if ctx has ended.

@@ -26,8 +26,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// sharedTagTimeout is how long to wait for a registry to resolve a tag. After that, the node uses the digest signed by
-// the authors who share the image.
+// sharedTagTimeout is how long to wait for a registry to resolve a tag that has no old answer. After that, the node
+// uses the digest signed by the authors who share the image.
 const sharedTagTimeout = 8 * time.Second
 
 // maxTagStatements limits the log entries examined for one image. In each such entry, an author states that they share
@@ -73,11 +73,21 @@ func (s *Sharer) FetchShared(
 	ref := name.ref
 	report = transfers.Reporter(report)
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, registryUp, err := s.resolve(ctx, ref, name.sharers, name.more)
+	tag, err := s.resolve(ctx, ref, name.sharers, name.more)
 	if err != nil {
 		return got, err
 	}
+	root, registryUp := tag.root, tag.registryUp
 	shared, err := s.findShared(ref, root, req.Platform)
+	if tag.old != "" { // this node or a member probably has the image, and the sharers may be offline
+		isShared := err == nil
+		got, err = s.FetchUpstream(ctx, ref, root, req, approve, report)
+		if isShared && errors.Is(err, errdefs.ErrUpstream) {
+			got, err = s.fromSharers(ctx, shared, false, req, approve, report)
+		}
+		got.Old = tag.old
+		return got, err
+	}
 	switch {
 	case err == nil:
 		got, err = s.fromSharers(ctx, shared, registryUp, req, approve, report)
@@ -90,46 +100,68 @@ func (s *Sharer) FetchShared(
 	return s.FetchUpstream(ctx, ref, root, req, approve, report)
 }
 
-// resolve returns the digest for ref. It uses the registry's result or, if the registry is unavailable, the digest on
-// which all trusted authors in sharers agree. more counts the sharing authors left out of that list, for error
-// messages. registryUp reports whether the registry is available.
-func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, registryUp bool, err error) {
+// A resolution says which image a fetch gets.
+type resolution struct {
+	root       digest.Digest
+	registryUp bool
+	old        string // a warning if root is an earlier answer of the registry
+}
+
+// resolve returns the image for ref. If the registry is unavailable, that is its last answer or the digest on which all
+// trusted authors in sharers agree, whichever is newer. more counts the sharing authors left out of that list, for
+// error messages.
+func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (resolution, error) {
 	if ref.Digest != "" {
-		return ref.Digest, s.deps.Registries != nil, nil
+		return resolution{root: ref.Digest, registryUp: s.deps.Registries != nil}, nil
 	}
-	why := errdefs.ErrOffline
+	got, why := transfers.Pulled{}, errdefs.ErrOffline
 	if s.deps.Registries != nil {
-		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", errdefs.ErrUpstream))
-		root, why = s.deps.Puller.DigestOf(asking, ref)
-		cancel()
+		got, why = s.deps.Puller.ResolveTag(ctx, ref, sharedTagTimeout)
 	}
 	switch {
+	case why == nil && got.Stale.IsZero():
+		return resolution{root: got.Root.Digest, registryUp: true}, nil
 	case why == nil:
-		return root, true, nil
+		agreed, since, err := trustedDigest(ref, sharers, more)
+		isOutdated := err == nil && agreed != got.Root.Digest && since.After(got.Stale) && !got.Deleted
+		if isOutdated {
+			return resolution{root: agreed}, nil
+		}
+		return resolution{root: got.Root.Digest, old: got.Old()}, nil
 	case ctx.Err() != nil:
-		return "", false, context.Cause(ctx)
+		return resolution{}, context.Cause(ctx)
 	case len(sharers) == 0:
-		return "", false, fmt.Errorf("%w; and nobody known to this node shares %s", why, ref)
+		return resolution{}, fmt.Errorf("%w; and nobody known to this node shares %s", why, ref)
 	case errors.Is(why, errdefs.ErrNotFound):
-		return "", true, fmt.Errorf("%w; it was %s", why, authorlog.Choices(ref, sharers, more))
+		return resolution{}, fmt.Errorf("%w; it was %s", why, authorlog.Choices(ref, sharers, more))
 	}
 	s.log.Debug("cannot resolve a tag with its registry", "ref", ref, "err", why)
-	agreed, trusted := digest.Digest(""), 0
+	agreed, _, err := trustedDigest(ref, sharers, more)
+	return resolution{root: agreed}, err
+}
+
+// trustedDigest returns the digest on which all trusted authors in sharers agree, and when the last of them stated it.
+func trustedDigest(
+	ref upstream.Ref, sharers []authorlog.Sharer, more int,
+) (agreed digest.Digest, since time.Time, err error) {
 	for _, share := range sharers {
 		if !share.Trusted {
 			continue
 		}
-		if trusted++; agreed != "" && agreed != share.Root().Digest {
-			return "", false, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s",
+		if agreed != "" && agreed != share.Root().Digest {
+			return "", since, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s",
 				errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 		}
 		agreed = share.Root().Digest
+		if share.Created.After(since) {
+			since = share.Created
+		}
 	}
-	if trusted == 0 {
-		return "", false, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; "+
+	if agreed == "" {
+		return "", since, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; "+
 			"strangers say that it was %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 	}
-	return agreed, false, nil
+	return agreed, since, nil
 }
 
 // fromSharers fetches an image from the peers that share it. The image may be shared in several variants, such as one

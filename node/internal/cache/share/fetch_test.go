@@ -60,9 +60,9 @@ func TestResolveByTrustedSharers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, _, err := x.resolve(t.Context(), ref, sharers, more)
-		if string(got) != want || (err == nil) != (want != "") {
-			t.Errorf("%s: %q, %v", when, got, err)
+		got, err := x.resolve(t.Context(), ref, sharers, more)
+		if string(got.root) != want || (err == nil) != (want != "") {
+			t.Errorf("%s: %q, %v", when, got.root, err)
 		}
 		for _, text := range says {
 			if err == nil || !strings.Contains(err.Error(), text) {
@@ -83,7 +83,7 @@ func TestResolveByTrustedSharers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, errdefs.ErrUndecided) {
+	if _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, errdefs.ErrUndecided) {
 		t.Errorf("got %v", err)
 	}
 }

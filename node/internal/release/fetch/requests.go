@@ -103,6 +103,8 @@ type Fetched struct {
 	Moved    []authorlog.Move `json:"moved,omitempty"`   // repository transfers that led to the current author
 	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
 	Behind string `json:"behind,omitempty"`
+	// Old is a warning if the image's registry is down or has deleted the tag, and this is its last answer.
+	Old string `json:"old,omitempty"`
 	// Foreign is the number of non-distributable layers, which were left out.
 	Foreign int `json:"foreign,omitempty"`
 	// Loaded is the name in the Docker Engine, or the id of an image without a name.

@@ -60,6 +60,8 @@ type Preheated struct {
 	Seconds float64 `json:"seconds"`
 	Code    string  `json:"code,omitempty"` // error code
 	Why     string  `json:"why,omitempty"`
+	// Old is a warning if the image's registry is down or has deleted the tag, and the node used its last answer.
+	Old string `json:"old,omitempty"`
 }
 
 // Preheat asks nodes of this node's site to fetch images, and waits until each has succeeded or failed.
@@ -210,6 +212,7 @@ func (m *memberPreheat) poll(ctx context.Context) error {
 			continue
 		}
 		p.State, p.Digest, p.Size, p.Seconds, p.Code, p.Why = a.State, a.Digest, a.Total, a.Took, a.Code, a.Why
+		p.Old = a.Old
 		p.Reason = "" // it may have missed only the first fan-out
 		m.pending = slices.Delete(m.pending, i, i+1)
 	}

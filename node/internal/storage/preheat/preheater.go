@@ -222,5 +222,6 @@ func (pt *download) response(t *transfers.Task[*download]) response {
 		Total:  pt.result.Size,
 		Digest: pt.result.Digest,
 		Took:   pt.took.Seconds(),
+		Old:    pt.result.Old,
 	}
 }

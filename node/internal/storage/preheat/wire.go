@@ -48,6 +48,7 @@ type response struct {
 	Took   float64 `json:"seconds,omitempty"`
 	Code   string  `json:"code,omitempty"`
 	Why    string  `json:"why,omitempty"`
+	Old    string  `json:"old,omitempty"`
 }
 
 func decodeQuery(b []byte) (q query, err error) {
@@ -69,7 +70,7 @@ func decodeResponse(b []byte) (a response, err error) {
 		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
 		return a, fmt.Errorf("%w: invalid preheat response", errdefs.ErrMalformed)
 	}
-	for _, s := range []*string{&a.Code, &a.Why} {
+	for _, s := range []*string{&a.Code, &a.Why, &a.Old} {
 		*s = strings.Map(func(r rune) rune {
 			if !unicode.IsPrint(r) {
 				return -1

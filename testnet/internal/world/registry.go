@@ -50,6 +50,8 @@ type Registry struct {
 	downloads       map[digest.Digest]Downloads
 	downloadLimit   int     // for each blob; 0 is unlimited
 	origin          *origin // nil: the registry stores blobs itself
+
+	referrers sync.Map // the digest of the index that lists the referrers of each image
 }
 
 type repository struct {

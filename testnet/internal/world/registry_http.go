@@ -70,6 +70,8 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 	case req.URL.Path == "/v2/", r.needsToken && !valid,
 		repo.private && !(valid && slices.Contains(repo.users, token.user)):
 		return errorHandler(http.StatusUnauthorized)
+	case kind == "referrers":
+		return r.referrersHandler(d)
 	case kind == "tags" && repo.tags != nil:
 		return jsonHandler(map[string]any{"name": name, "tags": slices.Sorted(maps.Keys(repo.tags))})
 	case kind == "blobs" && exists && r.addressLifetime > 0 && req.Method == http.MethodGet:

@@ -1,0 +1,64 @@
+package cache
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+func TestFetchOfPinnedTagInOutage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site, app := w.Site(2), w.Registry.Push("org/app:1", 1000)
+		c := site[0].API()
+		pinAll(t, site[0], app)
+		wantFetched := func(warning string) {
+			t.Helper()
+			got, err := c.Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
+			isWarned := strings.Contains(got.Old, warning) && (got.Old == "") == (warning == "")
+			if err != nil || got.Digest != app.Root.Digest.String() || !isWarned {
+				t.Errorf("Fetch = %s, %q, %v; want %s, %q", got.Digest, got.Old, err, app.Root.Digest, warning)
+			}
+		}
+		wantFetched("")
+		for _, fail := range []func() func(){
+			w.Registry.Silence,
+			func() func() { return w.Registry.Fail(http.StatusServiceUnavailable) },
+		} {
+			undo := fail()
+			wantFetched("does not answer")
+			all, err := c.Preheat(t.Context(), api.PreheatRequest{Images: []string{app.Name}, Site: true}, nil)
+			if err != nil || len(all) != len(site) {
+				t.Fatalf("Preheat = %+v, %v", all, err)
+			}
+			for _, p := range all {
+				if p.State != api.FetchDone || p.Old == "" {
+					t.Errorf("preheated %+v, want done with a warning", p)
+				}
+			}
+			if _, err := c.Share(t.Context(), api.ShareRequest{Name: app.Name}, nil); err == nil {
+				t.Error("share has signed an old answer")
+			}
+			if _, err := c.Endorse(t.Context(), api.EndorseRequest{Target: app.Name}); err == nil {
+				t.Error("endorse has signed an old answer")
+			}
+			for _, source := range []string{app.Name, "127.0.0.1:5000/" + app.Name} {
+				req := api.PublishRequest{Source: "docker://" + source, As: "me/copy:1"}
+				if _, err := c.Publish(t.Context(), req, nil); err == nil {
+					t.Errorf("publishing %s has signed an old answer", source)
+				}
+			}
+			undo()
+		}
+		w.Registry.DeleteTag(app.Name)
+		wantFetched("no longer has this tag")
+		w.Registry.Fail(http.StatusForbidden)
+		if _, err := c.Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil); err == nil {
+			t.Error("fetch has taken a refusal for an outage")
+		}
+	})
+}

@@ -113,8 +113,7 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~fetch ~share`},
 		{"node/internal/release/publish", 3, "imports images, and signs and announces their releases", base + `
-			node/internal/cache/response
-			node/chunks ~authorlog ~delta ~documents ~fetch ~keeper ~seed ~signing`},
+			node/chunks ~authorlog ~delta ~documents ~fetch ~keeper ~response ~seed ~signing`},
 		{"node/internal/release/fetch", 3, "finds releases, and downloads, verifies, exports and loads their images", base + `
 			~authorlog ~blobfetch ~delta ~docfetch ~documents ~remotesearch ~seed`},
 		{"node/internal/release/delta", 3, "fills a download with the chunks that local layers already have", base + `
@@ -140,8 +139,7 @@ var groups = []struct {
 		{"node/internal/cache/listing", 3, "lists and searches the cached images of a node and its site", base + `
 			~authorlog ~contentstore ~pulled ~seed ~site`},
 		{"node/internal/cache/signatures", 3, "finds and caches cosign's signatures", base + `
-			node/internal/cache/response
-			~login ~pulled`},
+			~login ~pulled ~response`},
 		{"node/internal/cache/share", 3, "makes another registry's image public, and fetches those that others share", base + `
 			~authorlog ~contentstore ~fetch ~mirror ~publish ~pulled ~seed ~signing`},
 		{"node/internal/cache/seeders", 3, "finds the seeders of a layer that was released or shared", base + `
@@ -372,8 +370,7 @@ var groups = []struct {
 		{"testnet/internal/sim", 6, "runs a scenario in virtual time", "testnet/internal/simnet"},
 		{"testnet/internal/simnet", 6, "TCP in memory, with latency, bandwidth and partitions", ""},
 		{"testnet/internal/world", 6, "simulated sites, a registry and clients, with their faults", `
-			node/image
-			ledger node node/api node/engine testnet/harness testnet/internal testnet/internal/sim
+			ledger node node/api node/engine node/image testnet/harness testnet/internal testnet/internal/sim
 			testnet/internal/simnet`},
 		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
 		{"node/internal/cache/registrytest", 3, "a small upstream registry for unit tests", "node/image"},

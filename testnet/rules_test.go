@@ -113,7 +113,7 @@ var groups = []struct {
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~fetch ~share`},
 		{"node/internal/release/publish", 3, "imports images, and signs and announces their releases", base + `
-			node/chunks ~authorlog ~delta ~documents ~fetch ~keeper ~response ~seed ~signing`},
+			node/chunks ~authorlog ~delta ~documents ~fetch ~keeper ~seed ~signing`},
 		{"node/internal/release/fetch", 3, "finds releases, and downloads, verifies, exports and loads their images", base + `
 			~authorlog ~blobfetch ~delta ~docfetch ~documents ~remotesearch ~seed`},
 		{"node/internal/release/delta", 3, "fills a download with the chunks that local layers already have", base + `
@@ -160,7 +160,7 @@ var groups = []struct {
 		{"node/internal/cache/response", 0, "reads the error responses of registries and of their proxies", ""},
 		{"node/internal/cache/machine", 0, "a machine's name servers, CAs and containerd mirrors, from a pod or from `setup`", ""},
 		{"node/internal/cache/login", 0, "answers login requests of registries: passwords and tokens by host", `
-			typed`},
+			typed ~response`},
 		{"node/internal/release/gzipchunks", 0, "rebuilds a gzip layer from the chunks of an earlier one; pure", `
 			node/chunks`},
 		{"node/internal/release/gzipupdate", 0, "measures whether a link is slow enough for that, and encodes ranges", `
@@ -181,7 +181,7 @@ var groups = []struct {
 			node/transport`},
 		{"node/internal/release/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
 			node/api node/blobs node/engine node/image node/lent node/transport node/upstream ~authorlog ~errdefs ~fetch
-			~publish ~seed ~trustpolicy`},
+			~login ~publish ~seed ~trustpolicy`},
 		{"node/internal/release/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", base + `
 			node/transport ~authorlog ~fetch ~fsdiff ~mirror ~publish ~pull ~pulled ~seed ~trustpolicy`},
 		{"node/internal/release/fsdiff", 0, "compares what two lists of layers unpack to; pure", ""},

@@ -80,7 +80,7 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 		return nil, nil, err
 	}
 	defer discard(res)
-	if err := response.CheckCurrent(ctx, res); err != nil {
+	if err := response.CheckCurrent(res); err != nil && c.identity.Signs {
 		return nil, nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	if t := typeOf(res); t != ocispec.MediaTypeImageIndex {

@@ -10,6 +10,8 @@ type Identity struct {
 	Fresh bool
 	// SkipMirrors leaves out the mirrors that "dockchain setup" has passed on, which may hold logins of their own.
 	SkipMirrors bool
+	// Signs rejects the old answers of a registry that is itself a node, because the caller signs what it reads.
+	Signs bool
 }
 
 // Key is equal for identities that send the same credentials. It does not reveal them.

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
@@ -87,6 +88,9 @@ func (im importer) fromRegistry(
 	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
+	if req.As != "" && im.registries != nil {
+		opts.Upstream = im.registries.As(login.Identity{Node: true, Signs: true}, nil)
+	}
 	return transport.ReadRegistry(ctx, ref, opts, im.newStore(lease), report)
 }
 

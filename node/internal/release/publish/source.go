@@ -12,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -56,7 +55,7 @@ func (p *Publisher) readSource(ctx context.Context, pub *publication, req Publis
 func (p *Publisher) findSource(
 	ctx context.Context, pub *publication, req PublishRequest,
 ) (image.Descriptor, *ledger.Entry, error) {
-	root, importErr := p.importImage(response.RequireCurrent(ctx), pub.lease, req, pub.report)
+	root, importErr := p.importImage(ctx, pub.lease, req, pub.report)
 	_, name := splitSource(req.Source, p.deps.Importers)
 	if importErr == nil {
 		return root, nil, importErr

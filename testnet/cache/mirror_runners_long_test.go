@@ -5,10 +5,12 @@ package cache
 import (
 	"fmt"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -143,6 +145,62 @@ func checkTagsOfRunner(o *office) {
 	repair()
 	time.Sleep(5 * time.Minute)
 	want(unknown)
+}
+
+// A lagging mirror still has what the registry has withdrawn. Whoever asks that mirror, runners do not get it.
+func TestMirrorRevivesNoWithdrawnTag(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		t.SetTimeout(3 * time.Hour)
+		w := world.New(t)
+		o := newOffice(t, w, w.AddHub(), 0, 1, 2)
+		other := w.Machine().Containerd().On(runtime.GOARCH).Through(o.site.Add(world.Serve))
+		for i, pull := range []func(*world.Image){func(*world.Image) {}, o.pullOnServer, o.pullOnColleague} {
+			name := fmt.Sprint("library/gone", i, ":1")
+			img := o.push(name)
+			o.pullOnRunner(img)
+			other.Pull(img.Name).WantImage(img)
+			time.Sleep(time.Second)
+			o.registry.DeleteTag(name)
+			o.runner.Pull(img.Name).WantNothing()
+			time.Sleep(time.Second)
+			pull(img)
+			time.Sleep(3 * time.Second)
+			o.wantForecast(img)[0].WantNothing()
+			time.Sleep(5 * time.Minute)
+
+			repair := o.registry.Fail(http.StatusServiceUnavailable)
+			for _, runner := range []world.Client{o.runner, o.runner, other} {
+				runner.Pull(img.Name).WantNothing()
+			}
+			repair()
+			time.Sleep(5 * time.Minute)
+
+			img = o.push(name)
+			o.pullOnColleague(img)
+			time.Sleep(3 * time.Second)
+			o.wantForecast(img)[0].WantImage(img)
+			time.Sleep(5 * time.Minute)
+		}
+	})
+}
+
+func TestLaggingMirrorsTagIsNotSigned(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o := newHubOffice(t)
+		o.push("library/app:1")
+		current := o.registry.PushOfficial("library/app:1")
+		shared, err := o.site[1].API().Share(t.Context(), api.ShareRequest{Name: current.Name}, nil)
+		if err != nil || !strings.HasSuffix(current.ByDigest(), "@"+shared.Digest) {
+			t.Errorf("shared %+v, %v; want %s", shared, err, current.ByDigest())
+		}
+
+		o.pullOnRunner(current)
+		o.registry.Fail(http.StatusServiceUnavailable)
+		_, err = o.site[0].API().Endorse(t.Context(), api.EndorseRequest{Target: current.Name})
+		if err == nil || !strings.Contains(err.Error(), "your mirror has") {
+			t.Errorf("endorsing the tag in an outage: %v", err)
+		}
+	})
 }
 
 // Members behind a firewall reach only the mirror. Nobody needs their checks, so those cost little, and alarm nobody.

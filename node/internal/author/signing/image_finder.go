@@ -32,8 +32,8 @@ func SourcesOf(r Registries, pushed any) Sources {
 
 // Registries looks up images in upstream registries.
 type Registries interface {
-	// DigestOf asks the registry to resolve ref's tag, or to confirm that ref's digest exists.
-	DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
+	// DigestToSign asks the registry to resolve ref's tag, or to confirm that ref's digest exists.
+	DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	// NamesOf are the names, HOST/REPO, by which an image was pulled.
 	NamesOf(d digest.Digest) ([]string, error)
 }
@@ -113,7 +113,7 @@ func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, 
 	if err != nil {
 		return signTarget{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	d, err := r.DigestOf(ctx, ref)
+	d, err := r.DigestToSign(ctx, ref)
 	if err != nil && (ref.Digest == "" || ctx.Err() != nil || errors.Is(err, errdefs.ErrNotFound)) {
 		return signTarget{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}

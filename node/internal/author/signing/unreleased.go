@@ -22,7 +22,7 @@ func (signer *Signer) Unreleased(ctx context.Context, name string, pushed LocalR
 // noRegistries is a stub of [Registries] that finds no image.
 type noRegistries struct{}
 
-func (noRegistries) DigestOf(context.Context, upstream.Ref) (digest.Digest, error) {
+func (noRegistries) DigestToSign(context.Context, upstream.Ref) (digest.Digest, error) {
 	return "", errdefs.ErrNotFound
 }
 

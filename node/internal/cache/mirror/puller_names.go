@@ -42,6 +42,19 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 	return "", wrapTimeout(ctx, err)
 }
 
+// DigestToSign is [Puller.DigestOf], but prefers the registry's answer to that of a mirror, which may lag.
+func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+	d, err := p.DigestOf(ctx, ref)
+	if err != nil || ref.Digest != "" {
+		return d, err
+	}
+	current, err := p.deps.Tags.DigestBehindMirror(ctx, ref, d)
+	if err != nil || current == d {
+		return current, err
+	}
+	return p.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: current})
+}
+
 // ResolveTag resolves tag ref as a pull does, so the result may be an old answer, which nobody may sign. It waits for the
 // registry as long as patience says, or longer if this node or a member may have such an answer.
 func (p *Puller) ResolveTag(ctx context.Context, ref upstream.Ref, patience time.Duration) (transfers.Pulled, error) {

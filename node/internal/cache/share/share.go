@@ -130,7 +130,7 @@ func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Des
 	if s.deps.Net == nil {
 		return root, errdefs.ErrOffline
 	}
-	ref.Digest, err = s.deps.Puller.DigestOf(ctx, ref)
+	ref.Digest, err = s.deps.Puller.DigestToSign(ctx, ref)
 	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub also denies access to unknown names
 		return root, fmt.Errorf("%w, or does not exist: %v", errdefs.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -44,6 +45,9 @@ func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagR
 }
 
 func (ts *Resolver) refusalIn(who access.Requester, ref upstream.Ref, a answer) *refusal {
+	if who.IsOutsider() {
+		return cmp.Or(a.refusalFor(false), a.Withdrawn)
+	}
 	if a.refusalFor(false) == nil {
 		return nil // spares the lookup of logins
 	}
@@ -60,19 +64,20 @@ func (ts *Resolver) storedImage(who access.Requester, ref upstream.Ref) (pulled.
 	return pulled.TagRecord{}, false
 }
 
-// lift removes the refusals that the registry's consent to who's request of sentAt has outdated.
-func (ts *Resolver) lift(who access.Requester, ref upstream.Ref, sentAt time.Time, wasAnonymous bool, names ...string) {
-	if who.Login.IsFor(ref.Repository()) && !wasAnonymous {
+// lift removes the refusals that rec, the answer to who's request, has outdated.
+func (ts *Resolver) lift(who access.Requester, ref upstream.Ref, rec pulled.TagRecord, names ...string) {
+	if who.Login.IsFor(ref.Repository()) && !rec.Anonymous {
 		return
 	}
-	wasAnonymous = wasAnonymous || !ts.usesLogin(who, ref)
+	rec.Anonymous = rec.Anonymous || !ts.usesLogin(who, ref)
 	for _, name := range names {
 		ts.memory.change(name, func(a *answer) {
+			a.updateWithdrawn(rec, ts.deps.Clock.Now())
 			a.Node = nil
-			if a.Heard != nil && !isBetween(sentAt, a.Heard.At, ts.deps.Clock.Now()) {
+			if a.Heard != nil && !isBetween(rec.Checked, a.Heard.At, ts.deps.Clock.Now()) {
 				a.Heard = nil
 			}
-			if wasAnonymous {
+			if rec.Anonymous {
 				a.Anonymous = nil
 			}
 		})
@@ -85,7 +90,7 @@ func (ts *Resolver) rememberImage(who access.Requester, ref upstream.Ref, rec pu
 		return
 	}
 	ts.recordBan(who, access.WithDigest(ref, rec.Root.Digest), nil)
-	ts.lift(who, ref, rec.Checked, rec.Anonymous, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
+	ts.lift(who, ref, rec, canonicalTag(ref), ref.Repository(), imageName(ref, rec.Root.Digest))
 	isNodeLogin := access.IsNode(who, ref) && ts.deps.Source.HasLogin(ref)
 	ts.saveTag(ref, rec, func(tx kv.Txn) error {
 		if !isNodeLogin {
@@ -186,14 +191,15 @@ func (ts *Resolver) CheckForbidden(ctx context.Context, who access.Requester, re
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), ts.pullConfig.Patience)
 	defer cancel()
-	switch err := ts.checkManifest(ctx, who, ref); {
+	_, sent, err := ts.deps.Source.Check(ctx, who.Identity(), ref, access.ReadManifest)
+	switch {
 	case access.IsRefusal(err):
 		return errdefs.UpstreamError(err)
 	case err != nil:
 		return r.err()
 	}
 	ts.recordBan(who, ref, nil)
-	ts.lift(who, ref, ts.deps.Clock.Now(), false, name)
+	ts.lift(who, ref, pulled.TagRecord{Checked: ts.deps.Clock.Now(), FromMirror: sent&login.ViaPassedOnMirror != 0}, name)
 	ts.memory.save()
 	return nil
 }

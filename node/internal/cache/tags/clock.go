@@ -80,7 +80,7 @@ func (a answer) withTimes(follow func(at *time.Time, slack *time.Duration)) answ
 			follow(&(*rec).Checked, &(*rec).Slack)
 		}
 	}
-	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard, &a.Ban} {
+	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard, &a.Ban, &a.Withdrawn} {
 		if *r != nil {
 			*r = new(**r)
 			follow(&(*r).At, &(*r).Slack)

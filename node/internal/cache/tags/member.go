@@ -179,10 +179,20 @@ func (ts *Resolver) hearForOutsiders(p peer.ID, ref upstream.Ref, said answerRes
 	if !isSameTag || !ts.isShared(p, ref) {
 		return
 	}
-	rec, now := ts.heardRecord(p, ref, said, sentAt, alias), ts.deps.Clock.Now()
+	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()
+	var rec pulled.TagRecord
+	if said.Root != nil {
+		rec = ts.heardRecord(p, ref, said, sentAt, alias)
+	}
 	isNews := ts.changeImage(ref, func(a *answer) {
-		a.hearImage(rec, now)
-		a.keepForOutsiders(&rec)
+		switch last := a.registryAnswer(); {
+		case said.Root != nil:
+			a.hearImage(rec, now)
+			a.keepForOutsiders(&rec)
+		case a.Withdrawn != nil && !at.After(a.Withdrawn.At):
+		case last == nil || last.FromMirror || at.After(last.Checked.Add(last.Slack)):
+			a.Withdrawn = &refusal{At: at, Missing: said.Missing, Reason: response.OneLine(said.Reason), Shared: true}
+		}
 	})
 	if isNews {
 		ts.memory.save()

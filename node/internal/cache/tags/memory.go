@@ -65,6 +65,7 @@ type answer struct {
 	Anonymous *refusal          `json:"anonymous,omitempty"` // to this node without a login
 	Heard     *refusal          `json:"heard,omitempty"`     // to a member
 	Ban       *refusal          `json:"ban,omitempty"`       // see bans.go
+	Withdrawn *refusal          `json:"withdrawn,omitempty"` // to outsiders; see outsiders.go
 	History   tagHistory        `json:"history,omitzero"`
 	PublicTag string            `json:"public_tag,omitempty"`
 	Rejecting time.Time         `json:"rejecting,omitzero"`
@@ -127,6 +128,7 @@ func (a answer) mayRevertTo(last answer, name string) bool {
 
 // mergeImage makes rec the image of a, unless that would move the tag back, and reports whether it did.
 func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) (isNewest bool) {
+	a.updateWithdrawn(rec, now)
 	switch last := a.Image; {
 	case last == nil, rec.Checked.After(last.Checked.Add(last.Slack)):
 		isNewest = true

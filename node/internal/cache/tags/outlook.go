@@ -50,8 +50,8 @@ func BestForOutsiders(offers []Offer) digest.Digest {
 			continue
 		}
 		rec := pulled.TagRecord{Root: image.Descriptor{Digest: o.Digest}, Checked: time.Time{}.Add(-o.Age), FromMirror: o.Mirror}
-		if o.Digest != "" && !o.Waived && rec.Outranks(best) {
-			best = &rec
+		if (o.Digest != "" || o.Refusal != "") && !o.Waived && rec.Outranks(best) {
+			best = &rec // a refusal has no digest
 		}
 	}
 	if best == nil {
@@ -108,7 +108,12 @@ func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
 		o.Refusal = obstacleOf(&refusal{Missing: a.Missing})
 	}
 	if public := f.tags.outsidersResponse(ref, true); public != nil {
-		o.ForOutsiders = &Offer{Digest: public.Root.Digest, Age: public.age(), Mirror: public.Mirror}
+		o.ForOutsiders = &Offer{Age: public.age(), Mirror: public.Mirror}
+		if public.Root != nil {
+			o.ForOutsiders.Digest = public.Root.Digest
+		} else {
+			o.ForOutsiders.Refusal = obstacleOf(&refusal{Missing: public.Missing})
+		}
 	}
 	return o
 }

@@ -1,13 +1,18 @@
 package tags
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -16,7 +21,8 @@ import (
 //
 // While a tag's newest answer is a mirror's, the node therefore also keeps the registry's last answer, and outsiders
 // get that. In the background it asks the registry whether it agrees with the mirror. If the registry has never
-// answered, outsiders get the mirror's last image that is known to be public.
+// answered, outsiders get the mirror's last image that is known to be public. If its last answer was a refusal or a
+// deletion, that stands for outsiders, whatever a mirror says.
 
 // tagHistory is what outsiders get for a tag whose newest answer is a mirror's.
 type tagHistory struct {
@@ -39,6 +45,16 @@ func (a *answer) keepForOutsiders(rec *pulled.TagRecord) {
 		a.History.Before = nil
 	case rec != nil && rec.Outranks(a.History.Before):
 		a.History.Before = rec
+	}
+}
+
+// updateWithdrawn is called before rec ends the refusals in a. It keeps them for outsiders if rec is a mirror's answer.
+func (a *answer) updateWithdrawn(rec pulled.TagRecord, now time.Time) {
+	switch {
+	case rec.FromMirror:
+		a.Withdrawn = cmp.Or(a.refusalFor(false), a.Withdrawn)
+	case rec.Anonymous && a.Withdrawn != nil && !isBetween(rec.Checked, a.Withdrawn.At, now):
+		a.Withdrawn = nil
 	}
 }
 
@@ -102,6 +118,25 @@ func (ts *Resolver) ConfirmMirrored(ctx context.Context) {
 	}
 }
 
+// DigestBehindMirror returns the image that tag ref means at the registry itself, where d may be a passed-on mirror's
+// answer. If the registry names none, d stands, because a node may reach only the mirror. But it fails if the registry
+// is down, and has last named another image.
+func (ts *Resolver) DigestBehindMirror(ctx context.Context, ref upstream.Ref, d digest.Digest) (digest.Digest, error) {
+	a := ts.answerFor(ref)
+	if a.Image == nil || !a.Image.FromMirror {
+		return d, nil
+	}
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), ts.pullConfig.Soon)
+	defer cancel()
+	current, _, err := ts.deps.Source.Head(ctx, access.As(access.Guest), ref)
+	last, isDown := a.History.Before, current == "" && !access.IsRefusal(err)
+	if isDown && last != nil && !last.FromMirror && last.Root.Digest != d {
+		return "", fmt.Errorf("%w: it has last named %s, but your mirror has %s; name the digest to sign one of them",
+			errdefs.ErrUpstream, last.Root.Digest, d)
+	}
+	return cmp.Or(current, d), nil
+}
+
 // recordOf returns the record for root, which a request for tag ref has returned. via says which endpoint answered.
 func (ts *Resolver) recordOf(ref upstream.Ref, root image.Descriptor, sentAt time.Time, via login.Sent) pulled.TagRecord {
 	rec := pulled.TagRecord{
@@ -143,12 +178,12 @@ func (ts *Resolver) outsidersResponse(ref upstream.Ref, isInsecure bool) *answer
 		return nil
 	}
 	rec, r := ts.recall(access.As(access.Served), ref)
-	if rec == nil || r != nil {
+	if r != nil && !r.Shared {
 		return nil
 	}
-	a := ts.responseOf(rec, nil)
-	a.Renamed, a.Direct = ts.Renamed(ref), ts.isDirect(ref, rec)
-	a.Verified = !rec.Unverified && ts.route(ref).VerifiesServer
+	a := ts.responseOf(rec, r)
+	a.Renamed, a.Direct = ts.Renamed(ref), r != nil || rec != nil && ts.isDirect(ref, rec)
+	a.Verified = (rec == nil || !rec.Unverified) && ts.route(ref).VerifiesServer
 	if !a.isKnown() || (!a.Verified && !isInsecure) {
 		return nil
 	}

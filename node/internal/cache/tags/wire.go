@@ -64,7 +64,7 @@ type answerResponse struct {
 	Direct   bool              `json:"direct,omitempty"`   // see Resolver.isDirect
 	Verified bool              `json:"verified,omitempty"` // see Resolver.isUnverified
 	Mirror   bool              `json:"mirror,omitempty"`   // Root is the answer of a passed-on mirror
-	// Outsiders is the image for outsiders, if the member's newest answer is a mirror's. See outsiders.go.
+	// Outsiders is the answer for outsiders, if the member's newest answer is a mirror's. See outsiders.go.
 	Outsiders *answerResponse `json:"outsiders,omitempty"`
 }
 
@@ -73,7 +73,7 @@ func (a answerResponse) Validate() error {
 		return fmt.Errorf("invalid age of %d ms", a.Age)
 	}
 	if o := a.Outsiders; o != nil {
-		if o.Root == nil || o.Outsiders != nil || o.Waived {
+		if !o.isKnown() || o.Outsiders != nil || o.Waived {
 			return errors.New("invalid answer for outsiders")
 		}
 		if err := o.Validate(); err != nil {

@@ -20,6 +20,7 @@ func (n *Node) openRegistry() error {
 	cfg.TagsWarning = n.services.Catalog.TagsWarning
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
+	cfg.ReferrersOrOld = n.services.Puller.Referrers
 	cfg.AwaitPublish = n.ciKey != nil
 	cfg.Audience = n.checkPushAudience
 	n.warnOfRefusedPushes()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -102,7 +103,7 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 		return nil, noManifest("the referrers of " + subject.String())
 	}
 	x.w.clearDeadlines()
-	got, err := r.Requesters.Referrers(x.req.Context(), x.who, mirror.ReferrersRequest{
+	got, err := r.referrersOrOld(x.req.Context(), x.who, mirror.ReferrersRequest{
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
 	switch {
@@ -115,6 +116,16 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 	}
 	x.warnOfOldAnswer(got.Old)
 	return got.Manifests, nil
+}
+
+func (r *Registry) referrersOrOld(
+	ctx context.Context, who access.Requester, req mirror.ReferrersRequest,
+) (mirror.ReferrersResult, error) {
+	if r.ReferrersOrOld != nil {
+		return r.ReferrersOrOld(ctx, who, req)
+	}
+	list, err := r.Requesters.Referrers(ctx, who, req)
+	return mirror.ReferrersResult{Manifests: list}, err
 }
 
 // mergePage returns page p of an image's referrers, and reports whether more pages follow. pushed is that page of the

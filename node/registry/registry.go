@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -73,7 +74,9 @@ type Config struct {
 	TagsWarning func(name string) string
 	// Referrers supplies released and upstream referrers. If it is nil, only pushed referrers are listed.
 	Referrers Referrers
-	Observer  Observer // may be nil
+	// ReferrersOrOld takes over from Requesters.Referrers, which cannot say that a list is old. Other programs leave it nil.
+	ReferrersOrOld func(context.Context, access.Requester, mirror.ReferrersRequest) (mirror.ReferrersResult, error)
+	Observer       Observer // may be nil
 	// AwaitPublish makes a push that publishes succeed only once it is published.
 	AwaitPublish bool
 	// PublishRefusal returns why a push that would be published is denied now, or nil. It may be nil.

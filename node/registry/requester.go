@@ -19,7 +19,7 @@ type requesterService interface {
 	// Challenge returns the WWW-Authenticate header for a request that failed with err, or "" if no login would help.
 	Challenge(ctx context.Context, who access.Requester, err error) string
 	ListTags(ctx context.Context, who access.Requester, name string, query url.Values) ([]string, url.Values, error)
-	Referrers(ctx context.Context, who access.Requester, req mirror.ReferrersRequest) (mirror.ReferrersResult, error)
+	Referrers(ctx context.Context, who access.Requester, req mirror.ReferrersRequest) ([]image.Descriptor, error)
 	// Prepare is [Starter.Prepare].
 	Prepare(ctx context.Context, who access.Requester, name string, manifest image.Descriptor) error
 }
@@ -65,9 +65,8 @@ func (s configService) ListTags(
 
 func (s configService) Referrers(
 	ctx context.Context, _ access.Requester, req mirror.ReferrersRequest,
-) (mirror.ReferrersResult, error) {
-	list, err := s.cfg.Referrers.Referrers(ctx, req)
-	return mirror.ReferrersResult{Manifests: list}, err
+) ([]image.Descriptor, error) {
+	return s.cfg.Referrers.Referrers(ctx, req)
 }
 
 func (s configService) Prepare(ctx context.Context, _ access.Requester, name string, manifest image.Descriptor) error {

@@ -182,7 +182,7 @@ func (ts *Resolver) outsidersResponse(ref upstream.Ref, isInsecure bool) *answer
 		return nil
 	}
 	a := ts.responseOf(rec, r)
-	a.Renamed, a.Direct = ts.Renamed(ref), r != nil || rec != nil && ts.isDirect(ref, rec)
+	a.Renamed, a.Direct = ts.Renamed(ref), r != nil || (rec != nil && ts.isDirect(ref, rec))
 	a.Verified = (rec == nil || !rec.Unverified) && ts.route(ref).VerifiesServer
 	if !a.isKnown() || (!a.Verified && !isInsecure) {
 		return nil

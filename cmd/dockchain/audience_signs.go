@@ -24,7 +24,8 @@ const (
 // namingSigns returns the flag, variables, key and settings of this process that name a network.
 func (g *global) namingSigns() (signs []audiencerule.Sign) {
 	add := func(kind audiencerule.Kind, source audiencerule.Source, where, network string) {
-		if network = networkName(network); network != "" {
+		network = networkName(network)
+		if network != "" {
 			text := fmt.Sprintf("%s names the network %.64s", where, network)
 			signs = append(signs, audiencerule.Sign{Kind: kind, Source: source, Network: network, Text: text})
 		}

@@ -13,11 +13,13 @@ const (
 
 // container is a container's cached state, built from recorded events and inspections.
 type container struct {
-	lastSeen  int64  // value of the cache's lookup counter when this container was last accessed
 	name      string // current name
 	imageName string // image that the container was created from
 	status    string
 	health    string
+	// ranAt is the time of the last event that started or ended the container, and changedAt that of the last one that
+	// changed its status or name. Both are Unix nanoseconds, and 0 if events may have been lost since.
+	ranAt, changedAt int64
 	// healthAt is the time of the container's last health status event, in Unix nanoseconds. Older health events,
 	// which Docker replays after a reconnect, are ignored.
 	healthAt int64
@@ -56,30 +58,53 @@ func (c *container) learnLabels(s *engineEvent) {
 // a label overwrites the attribute in Docker's events, so its value cannot be trusted.
 func (c *container) hasLabel(a attributes) bool { return c.knownLabels&a != a || c.labels&a != 0 }
 
+// exists reports whether the journal knows the container, and not its removal.
+func (c *container) exists() bool { return c.status != "" && c.status != gone }
+
+func (c *container) differsFrom(l listedContainer) bool {
+	return c.status != l.status || c.name != l.name
+}
+
+// describe returns an event with the container's names and digests.
+func (c *container) describe(id string) runs.Event {
+	return runs.Event{ID: id, Name: c.name, Image: c.imageName, Config: c.config, Digest: c.digest, Privileged: c.privileged}
+}
+
 // containerCache holds the state of the most recently seen containers.
 type containerCache struct {
-	byID  *cache.LRU[string, *container]
-	count int64 // number of lookups so far; serves as a logical clock
+	byID *cache.LRU[string, *container]
 }
 
 func newContainerCache() containerCache {
 	return containerCache{byID: cache.New[string, *container](maxContainers)}
 }
 
-// get returns the state of a container, adding it if it is new, and marks it as seen.
+// get returns the state of a container, adding it if it is new.
 func (cs *containerCache) get(id string) *container {
-	cs.count++
 	c, ok := cs.byID.Get(id)
 	if !ok {
 		c = &container{}
 		cs.byID.Set(id, c)
 	}
-	c.lastSeen = cs.count
 	return c
+}
+
+// dropTombstones forgets the containers that were removed up to a time.
+func (cs *containerCache) dropTombstones(until int64) {
+	for id, c := range cs.byID.All() {
+		if c.status == gone && c.changedAt <= until {
+			cs.byID.Delete(id)
+		}
+	}
 }
 
 // apply updates the cached container state from a journal event.
 func (cs *containerCache) apply(e *runs.Event) {
+	if e.Action == runs.Gap { // Docker's next list outranks all earlier events, however recent
+		for _, c := range cs.byID.All() {
+			c.ranAt, c.changedAt = 0, 0
+		}
+	}
 	if e.Kind == runs.Watch && e.Action != runs.Found || e.Kind == runs.Image || e.ID == "" {
 		return
 	}
@@ -87,10 +112,15 @@ func (cs *containerCache) apply(e *runs.Event) {
 		cs.byID.Delete(e.ID)
 		return
 	}
-	c := cs.get(e.ID)
-	if e.Action == runs.Destroy { // keep a tombstone: an older listing may still include it
-		*c = container{lastSeen: c.lastSeen, status: gone}
+	c, at := cs.get(e.ID), e.At.UnixNano()
+	switch e.Action {
+	case runs.Destroy: // keep a tombstone: an older listing may still include it
+		*c = container{status: gone, ranAt: at, changedAt: at}
 		return
+	case runs.Start, runs.Die:
+		c.ranAt, c.changedAt = at, at
+	case runs.Create, runs.Pause, runs.Unpause, runs.Rename:
+		c.changedAt = at
 	}
 	if e.Config != "" || e.Digest != "" {
 		c.config, c.digest = e.Config, e.Digest
@@ -105,7 +135,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 	case runs.Die:
 		c.status = exited
 	case runs.Stop: // podman sends stop before die, Docker after
-		c.killed = c.killed || c.status == running || c.status == paused
+		c.killed = c.killed || isUp(c.status)
 	case runs.Pause:
 		c.status = paused
 	case runs.Unpause:
@@ -117,7 +147,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 	case runs.OOM:
 		c.oom = true
 	case runs.Health:
-		c.health, c.healthAt = e.Health, e.At.UnixNano()
+		c.health, c.healthAt = e.Health, at
 	case runs.Found:
 		c.status = e.Why
 	}
@@ -132,13 +162,16 @@ const (
 	gone    = "gone"
 )
 
+// isUp reports whether a container with this status belongs in a day's list.
+func isUp(status string) bool { return status == running || status == paused }
+
 // statusOf maps Docker's and podman's less common container statuses, such as "restarting" or "dead", to created,
 // running or exited. It returns any other text unchanged.
 func statusOf(text string) string {
 	switch text {
-	case "restarting", "stopping":
+	case "stopping":
 		return running
-	case "stopped", "dead", "removing":
+	case "restarting", "stopped", "dead", "removing": // a restarting container has ended, and waits for its next start
 		return exited
 	case "configured", "initialized":
 		return created

@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -26,10 +25,19 @@ const (
 	clockSlack = int64(2 * time.Second)
 )
 
+// errBacklog ends a connection on which Docker may have dropped events. The next one recovers them, or finds the gap.
+var errBacklog = errors.New("many events were read late")
+
+// position is how far the event stream has been read.
+type position struct {
+	at      int64 // Unix nanoseconds; 0 before the first connection
+	isEvent bool  // false if the Engine has sent no event yet, and at is only a time when the watcher was connected
+}
+
 // eventStream reads an Engine's events across reconnects.
 type eventStream struct {
 	*Watcher
-	last int64 // time of the last event read from Docker, in Unix nanoseconds; 0 if none yet
+	last position
 }
 
 // run streams events until ctx is done, and reconnects with backoff.
@@ -39,10 +47,15 @@ func (r *eventStream) run(ctx context.Context) {
 	for {
 		began := time.Now()
 		err := r.connect(ctx)
+		wasListening := r.listening.Swap(false)
 		if ctx.Err() != nil {
 			return
 		}
-		if r.listening.Swap(false) {
+		if errors.Is(err, errBacklog) {
+			r.log.Debug("reconnecting to the Docker Engine", "err", err)
+			continue
+		}
+		if wasListening {
 			r.log.Info("the Docker Engine closed the connection", "err", err)
 			warned = false
 		} else if !warned {
@@ -71,29 +84,36 @@ func (r *eventStream) connect(ctx context.Context) error {
 		return err
 	}
 	a.connected = newClockReading(time.Unix(0, now))
-	since, expected := r.last-overlap, r.last
+	since, expected := r.last.at-overlap, r.last.at
+	skipUntil := int64(0)
 	var missing *gap
 	switch {
-	case r.last == 0:
+	case r.last.at == 0:
 		since = now - initialLookback
-	case r.last > now+clockSlack: // the clock went back; start over and rely on deduplication
+	case r.last.at > now+clockSlack: // the clock went back; start over and rely on deduplication
 		since, expected = now-initialLookback, 0
-		missing = &gap{r.last, now, reasonClock}
+		missing = &gap{r.last.at, now, reasonClock}
+	case !r.last.isEvent: // ask for the whole history, since any older event shows that nothing was forgotten
+		since, skipUntil = int64(time.Second), since
 	}
 	r.expected.Store(expected)
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
 	resp, err := a.get(ctx, "/events", url.Values{"since": {formatTimestamp(since)}})
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	r.last = cmp.Or(r.last, now) // without any event, a reconnect cannot rule out a gap
+	if r.last.at == 0 {
+		r.last.at = now
+	}
+	r.listening.Store(true)
 	r.queue.push(item{client: a})
 	if missing != nil {
 		r.queue.push(item{gap: missing})
 	}
-	r.listening.Store(true)
 	r.log.Info("watching the Docker Engine")
-	return r.listen(newEventDecoder(resp.Body, r.seed), now)
+	return r.listen(newEventDecoder(resp.Body, r.seed), a.connected, skipUntil, hangUp)
 }
 
 // clock returns the Engine's time in Unix nanoseconds, which also checks that it responds.
@@ -105,20 +125,36 @@ func (r *eventStream) clock(ctx context.Context, a *engineClient) (int64, error)
 }
 
 // listen decodes, filters and queues Docker's events. It must do nothing slow, because a stalled reader slows Docker
-// for all its clients. Events older than past, a time in Unix nanoseconds, are marked as replayed from history.
-func (r *eventStream) listen(h *eventDecoder, past int64) error {
+// for all its clients. Events before skipUntil, in Unix nanoseconds, only show how far back Docker's history goes.
+//
+// After a risky backlog, listen returns errBacklog at the first event that may have followed a loss. If none comes, it
+// calls hangUp to interrupt the read.
+func (r *eventStream) listen(h *eventDecoder, connected clockReading, skipUntil int64, hangUp func()) error {
+	late := newBacklog(connected)
 	for {
 		s, err := h.decode()
 		if isSkippable(err) {
 			r.stats.broken.Add(1)
 			continue
 		}
+		if late.isRisky() && (err != nil || !late.includes(s.at)) {
+			return errBacklog
+		}
 		if err != nil {
 			return err
 		}
 		r.checkResume(s.at)
-		r.last = s.at
-		s.replayed = s.at < past
+		if s.at < skipUntil {
+			continue
+		}
+		r.last = position{at: s.at, isEvent: true}
+		if s.replayed = s.at < connected.engine.UnixNano(); !s.replayed {
+			late.add(s.at)
+		}
+		if late.isRisky() && r.listening.Load() {
+			r.listening.Store(false) // no list may be compared until the reconnect has shown what was lost
+			time.AfterFunc(backlogReadTime, hangUp)
+		}
 		if !isRelevant(s) {
 			r.stats.passed.Add(1)
 			s = &engineEvent{at: s.at} // keep only the time, as the read position
@@ -128,12 +164,12 @@ func (r *eventStream) listen(h *eventDecoder, past int64) error {
 }
 
 // checkResume detects events lost during a reconnect. at is the time of an event that has just arrived. The Engine
-// should replay the last event of the previous connection. If a later event comes first, the Engine has lost history,
-// and checkResume queues a record of the gap. recorder.reconcile handles the case where no event arrives.
+// should replay the last event of the previous connection, or an older one. If a later event comes first, the Engine
+// has lost history, and checkResume queues a record of the gap. recorder.reconcile handles the case where none arrives.
 func (r *eventStream) checkResume(at int64) {
 	switch last := r.expected.Load(); {
 	case last == 0:
-	case at == last:
+	case at <= last:
 		r.expected.Store(0)
 	case at > last+reorderTolerance && r.expected.CompareAndSwap(last, 0):
 		r.queue.push(item{gap: &gap{last, at, reasonForgotten}})

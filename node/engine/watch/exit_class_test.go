@@ -54,7 +54,7 @@ func TestDeliberateExits(t *testing.T) {
 func TestRemovedAfterItWasListed(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
-	at := time.Now().Add(-time.Minute)
+	at := time.Now()
 	m.list = `[{"Id":"a","Names":["/a"],"State":"running"},{"Id":"b","Names":["/b"],"State":"running"}]`
 	m.say(life(at, "a", 0)[:2]...)
 	start(t, m, j)

@@ -151,7 +151,15 @@ type mock struct {
 	list       string
 	hung       chan struct{} // closed when it hangs up
 	asked      []string
+
+	stalled  bool         // its listener does not read
+	buffered int          // events that wait for the stalled listener
+	dropped  map[int]bool // the events that did not fit into that buffer
+	noList   bool         // it refuses to list containers
 }
+
+// dockerBuffer is how many events Docker keeps for a listener that does not read.
+const dockerBuffer = 1024
 
 func newMock(t testing.TB) *mock {
 	m := &mock{memory: 256, more: make(chan struct{}), hung: make(chan struct{}), containers: map[string]string{}, list: "[]"}
@@ -165,10 +173,30 @@ func newMock(t testing.TB) *mock {
 func (m *mock) say(lines ...string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.events = append(m.events, lines...)
+	for _, line := range lines {
+		if m.stalled {
+			m.buffered++
+			m.dropped[len(m.events)] = m.buffered > dockerBuffer
+		}
+		m.events = append(m.events, line)
+	}
 	m.first = max(m.first, len(m.events)-m.memory)
 	close(m.more)
 	m.more = make(chan struct{})
+}
+
+// whileStalled keeps the listener from reading while f runs.
+func (m *mock) whileStalled(f func()) {
+	m.set(func() { m.stalled, m.buffered, m.dropped = true, 0, map[int]bool{} })
+	f()
+	m.set(func() { m.stalled = false })
+	m.say()
+}
+
+func (m *mock) set(change func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change()
 }
 
 // hangUp ends all connections to streams.
@@ -188,7 +216,7 @@ func (m *mock) dial() (func(context.Context) (net.Conn, error), error) {
 func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.mu.Lock()
 	m.asked = append(m.asked, r.Method+" "+r.URL.Path)
-	now, list := m.now, m.list
+	now, list, noList := m.now, m.list, m.noList
 	m.mu.Unlock()
 	w.Header().Set("Server", m.server)
 	if !now.IsZero() {
@@ -203,6 +231,8 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		m.stream(w, r)
 	case path == "/images/json":
 		fmt.Fprint(w, m.imageList)
+	case path == "/containers/json" && noList:
+		http.Error(w, "busy", http.StatusInternalServerError)
 	case path == "/containers/json":
 		fmt.Fprint(w, list)
 	case strings.HasPrefix(path, "/containers/"):
@@ -240,14 +270,17 @@ func (m *mock) stream(w http.ResponseWriter, r *http.Request) {
 	out := bufio.NewWriter(w)
 	for {
 		m.mu.Lock()
-		next = max(next, m.first)
-		events, more := m.events[next:], m.more
-		m.mu.Unlock()
-		for _, line := range events {
-			if at := atOf(line); next >= begun && until == 0 || at >= since && (until == 0 || at <= until) {
-				_, _ = out.WriteString(line + "\n")
+		var lines []string
+		for ; next < len(m.events) && !m.stalled; next++ {
+			at, isLive := atOf(m.events[next]), next >= begun && until == 0
+			if (isLive && !m.dropped[next]) || (!isLive && at >= since && (until == 0 || at <= until)) {
+				lines = append(lines, m.events[next])
 			}
-			next++
+		}
+		more := m.more
+		m.mu.Unlock()
+		for _, line := range lines {
+			_, _ = out.WriteString(line + "\n")
 		}
 		if out.Flush() != nil || until != 0 {
 			return

@@ -277,6 +277,8 @@ func digestOf(text string) string {
 // listedContainer is a container in the answer to GET /containers/json.
 type listedContainer struct{ id, name, image, status string }
 
+// readList returns the first limit containers, and up to as many further ones that are running. Docker lists the newest
+// first, so old services come after all the jobs that nobody removed.
 func readList(s *scanner, limit int) (all []listedContainer, err error) {
 	err = s.list(func() error {
 		var l listedContainer
@@ -287,7 +289,7 @@ func readList(s *scanner, limit int) (all []listedContainer, err error) {
 			case "Names":
 				err = s.list(func() error {
 					name, err := s.stringValue(runs.MaxText)
-					if l.name == "" {
+					if l.name == "" || strings.Contains(l.name, "/") { // a link adds a name such as /web/db
 						l.name = strings.TrimPrefix(name, "/")
 					}
 					return err
@@ -301,7 +303,7 @@ func readList(s *scanner, limit int) (all []listedContainer, err error) {
 			}
 			return err
 		})
-		if len(all) < limit {
+		if len(all) < limit || (isUp(statusOf(l.status)) && len(all) < 2*limit) {
 			all = append(all, l)
 		}
 		return err

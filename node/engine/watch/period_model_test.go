@@ -70,6 +70,9 @@ type machine struct {
 
 	began time.Time
 	ran   []*interval
+	// restarting is a container that has ended and waits for its restart policy. Docker lists it meanwhile.
+	restarting string
+
 	read  int         // how many events the Engine had sent when the node stopped
 	lost  []time.Time // the events that the Engine forgot before the node read them
 	found []time.Time // when the node started, and so saw what was running
@@ -121,6 +124,7 @@ func newMachine(t *testing.T, seed uint64) *machine {
 			Log:     slog.New(slog.DiscardHandler),
 		},
 	}
+	m.engine.containers = map[string]string{"service": `{"Config":{"Healthcheck":{"Test":["CMD","true"]}},"State":{"Running":true}}`}
 	server := &http.Server{Handler: m.engine}
 	go func() { _ = server.Serve(m.conns) }()
 	t.Cleanup(func() { _ = server.Close() })
@@ -135,6 +139,8 @@ func (m *machine) simulate(length time.Duration) {
 	m.began = time.Now()
 	m.ran = []*interval{{id: "service", from: m.began.Add(-daylist.Day)}}
 	m.updateList()
+	m.probe()
+	m.commit()
 	m.startNode()
 	for time.Since(m.began) < length {
 		time.Sleep(time.Second + m.duration(90*time.Minute))
@@ -147,6 +153,12 @@ func (m *machine) simulate(length time.Duration) {
 			m.stop()
 		case n < 20 && m.stop == nil:
 			m.startNode()
+		case n < 24:
+			m.probe()
+		case n < 26:
+			m.commit()
+		case n < 28:
+			m.crashLoop()
 		default:
 			m.toggle(fmt.Sprint("job-", m.random.IntN(1+m.random.IntN(24))))
 		}
@@ -222,12 +234,42 @@ func (m *machine) toggle(id string) {
 	synctest.Wait()
 }
 
+// probe runs the service's health check, which causes events but no entry.
+func (m *machine) probe() { m.emit("service", "exec_start: true ", "exec_die") }
+
+// commit makes an image of the service, which Docker pauses for that.
+func (m *machine) commit() { m.emit("service", runs.Pause, "commit", runs.Unpause) }
+
+func (m *machine) emit(id string, actions ...string) {
+	for _, action := range actions {
+		m.engine.say(event(time.Now(), id, action, nil))
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+// crashLoop runs a container twice, as its restart policy does. In between, it is listed as restarting.
+func (m *machine) crashLoop() {
+	for range 2 {
+		m.restarting = ""
+		m.toggle("loop")
+		time.Sleep(time.Second)
+		m.restarting = "loop"
+		m.toggle("loop")
+		time.Sleep(time.Minute)
+	}
+	m.restarting = ""
+	m.updateList()
+}
+
 func (m *machine) updateList() {
 	var list []string
 	for _, r := range m.ran {
 		if r.to.IsZero() {
 			list = append(list, fmt.Sprintf(`{"Id":%q,"Names":["/c-%[1]s"],"Image":"box:1","State":"running"}`, r.id))
 		}
+	}
+	if m.restarting != "" {
+		list = append(list, fmt.Sprintf(`{"Id":%q,"Names":["/c-%[1]s"],"Image":"box:1","State":"restarting"}`, m.restarting))
 	}
 	m.engine.mu.Lock()
 	defer m.engine.mu.Unlock()

@@ -24,6 +24,9 @@ const (
 	reasonForgotten = "the Engine no longer remembered what came after that"
 	reasonClock     = "the Engine's clock was set back"
 	reasonFull      = "more events came than could be saved"
+	// The Engine's list of containers contradicted the journal, or could not be compared with it at a midnight.
+	reasonDiffers     = "the Engine listed other running containers than its events explain"
+	reasonNotCompared = "the running containers could not be compared with the Engine's list"
 )
 
 // queue decouples the event reader, which must never block, from the recorder. Its size is limited in bytes. On

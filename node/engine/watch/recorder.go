@@ -22,9 +22,6 @@ const (
 	// markInterval is how long, in nanoseconds, the Engine may send only events that are not worth recording before
 	// the watcher saves its position in the event stream to the journal. A restart resumes from that position.
 	markInterval = int64(10 * time.Minute)
-	// listDelay is how long the watcher waits before it compares Docker's container list with the journal, so that
-	// events from before the list can arrive first.
-	listDelay = time.Second
 	// gapGrace is a duration in nanoseconds. If a container exits within this time after a period of lost events, it
 	// may have been stopped on purpose: the kill event could be among those lost.
 	gapGrace = int64(30 * time.Second)
@@ -39,6 +36,7 @@ type recorder struct {
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
 	days       dayState
+	awaited    *listing                       // the latest list of containers, until it is compared
 	stored     storedImages                   // the images that podman has, to tell real pulls from no-op ones
 	unstarted  *cache.LRU[string, *startPoll] // containers that have never started, by ID
 
@@ -52,6 +50,7 @@ type recorder struct {
 	inspections map[string]*inspection // container details fetched for the current batch of events, by ID
 	slow        bool                   // an image inspection failed; inspect no more images for this batch of events
 	out         []runs.Event           // journal events of the current batch, not yet written
+	held        []runs.Event           // journal events from a midnight on, which wait for a comparison
 	warned      bool
 }
 
@@ -68,14 +67,14 @@ func newRecorder(w *Watcher) *recorder {
 	}
 }
 
-// replay rebuilds the recorder's state from the journal. last is the time from which to resume Docker's event stream,
-// in Unix nanoseconds, or 0 if unknown. ok is false if ctx is done.
-func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
+// replay rebuilds the recorder's state from the journal, and returns where to resume Docker's event stream. ok is false
+// if ctx is done.
+func (k *recorder) replay(ctx context.Context) (resume position, ok bool) {
 	backoff := retry.Backoff{Min: k.cfg.Pause, Max: maxBackoff}
 	for pause := backoff.Min; ; pause = backoff.Next(pause) {
 		from := k.journal.Size()
 		from -= min(from, maxReplayed)
-		var watched int64 // stands in for the last event if the Engine never sent one
+		var last, watched int64 // watched stands in for the last event if the Engine never sent one
 		err := k.journal.Read(ctx, from, func(_ uint64, e runs.Event) error {
 			k.days.apply(&e)
 			if e.Action == runs.Found || e.Action == runs.Gap || e.Action == daylist.Begin {
@@ -98,13 +97,13 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 		})
 		if err == nil {
 			k.warned = false
-			last = cmp.Or(last, watched)
-			k.lastRead, k.lastRecorded = last, last
-			return last, true
+			resume = position{at: cmp.Or(last, watched), isEvent: last != 0}
+			k.lastRead, k.lastRecorded = resume.at, resume.at
+			return resume, true
 		}
 		k.warnOnce("cannot read the journal", err)
 		if !retry.Sleep(ctx, pause) {
-			return 0, false
+			return position{}, false
 		}
 	}
 }
@@ -121,14 +120,28 @@ func (k *recorder) warnOnce(message string, err error) {
 	k.warned = true
 }
 
-// run records queued events until ctx is done, then drains the queue for at most cfg.Patience.
+// run records queued events until ctx is done. If a midnight is then waiting for its comparison, run goes on for at
+// most cfg.Patience, so that stopping the node does not cost two days their completeness.
 func (k *recorder) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		k.record(ctx, k.queue.pop(ctx, k.idleTime(), maxBatch))
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.cfg.Patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.cfg.Patience)
 	defer cancel()
-	for k.write(last) {
+	for len(k.held) > 0 && k.listening.Load() && ctx.Err() == nil {
+		k.record(ctx, k.queue.pop(ctx, listDelay, maxBatch))
+	}
+}
+
+// drain records what is left in the queue after the event stream has ended, for at most cfg.Patience.
+func (k *recorder) drain(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.cfg.Patience)
+	defer cancel()
+	for {
+		k.releaseInDoubt(reasonNotCompared)
+		if !k.write(ctx) {
+			return
+		}
 		items := k.queue.tryPop(maxBatch)
 		if len(items) == 0 {
 			if k.lastRead == k.lastRecorded {
@@ -136,7 +149,7 @@ func (k *recorder) run(ctx context.Context) {
 			}
 			k.mark()
 		}
-		k.record(last, items)
+		k.record(ctx, items)
 	}
 }
 
@@ -150,14 +163,14 @@ func (k *recorder) record(ctx context.Context, items []item) {
 			k.days.connect(i.client.connected)
 			k.checkStepBack(i.client.connected.engine)
 			k.listPodmanImages(ctx)
-			k.listLater(ctx)
+			k.requestList(ctx, 0)
 		case i.listed != nil:
 			k.reconcile(ctx, i.listed)
 		case i.gap != nil:
 			k.recordGap(i.gap)
 			if i.gap.reason == reasonFull {
 				k.listPodmanImages(ctx)
-				k.listLater(ctx)
+				k.requestList(ctx, 0)
 			}
 		case i.event.kind == "":
 			k.advanceTo(ctx, i.event)
@@ -167,17 +180,29 @@ func (k *recorder) record(ctx context.Context, items []item) {
 		}
 	}
 	k.pollUnstarted(ctx)
-	if k.lastRead-k.lastRecorded > markInterval && len(k.out) == 0 {
+	if k.lastRead-k.lastRecorded > markInterval && len(k.out)+len(k.held) == 0 {
 		k.mark()
 	}
-	k.advanceIdleDay(ctx)
+	if len(k.held) > 0 && k.awaited == nil {
+		k.requestList(ctx, 0)
+	}
+	k.checkIdleDay(ctx)
 	k.write(ctx)
+}
+
+// add appends e to the events that wait to be written, behind any held ones.
+func (k *recorder) add(e runs.Event) {
+	if len(k.held) > 0 {
+		k.held = append(k.held, e)
+	} else {
+		k.out = append(k.out, e)
+	}
 }
 
 // mark adds a journal event that records how far the Docker Engine's event stream has been read, so that a restart can
 // resume there.
 func (k *recorder) mark() {
-	k.out = append(k.out, runs.Event{At: time.Unix(0, k.lastRead).UTC(), Kind: runs.Watch, Action: runs.Seen})
+	k.add(runs.Event{At: time.Unix(0, k.lastRead).UTC(), Kind: runs.Watch, Action: runs.Seen})
 }
 
 func (k *recorder) recordGap(g *gap) {
@@ -195,9 +220,12 @@ func (k *recorder) recordGap(g *gap) {
 	} else {
 		k.days.today, k.days.watched = time.Time{}, 0
 	}
+	k.releaseInDoubt(reasonNotCompared) // the midnights before the gap
 	k.days.apply(&e)
+	k.containers.apply(&e)
 	k.advanceDay(e.At, &e)
-	k.out = append(k.out, e)
+	k.releaseInDoubt(g.reason) // those within it
+	k.add(e)
 }
 
 // emit adds e to the events waiting to be written to the journal, unless it was already recorded.
@@ -208,8 +236,11 @@ func (k *recorder) emit(e runs.Event) {
 	k.containers.apply(&e)
 	k.stored.apply(&e)
 	k.trackUnstarted(&e)
+	if !k.days.confirmed && k.days.contradicts(&e) { // a gap hid this container's state at the held midnights
+		k.releaseInDoubt(reasonDiffers)
+	}
 	k.days.apply(&e)
-	k.out = append(k.out, e)
+	k.add(e)
 }
 
 // write appends the current batch to the journal, retrying on errors. It returns false if ctx is done. Later events

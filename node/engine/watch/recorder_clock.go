@@ -51,7 +51,7 @@ func (k *recorder) recordStep(from, to time.Time) {
 	e := runs.Event{At: to.UTC(), Kind: runs.Watch, Action: daylist.ClockStep, Since: &from}
 	k.days.apply(&e)
 	k.days.clock = newClockReading(to)
-	k.out = append(k.out, e)
+	k.add(e)
 }
 
 // advanceTo moves the read position and the day to the time of e.

@@ -24,6 +24,7 @@ type dayState struct {
 	// running holds the running containers by ID. The container cache would evict a quiet one on a busy machine.
 	running   map[string]runs.Event
 	confirmed bool      // running was compared with the Engine's list, and no event was lost since
+	compared  time.Time // when that comparison was
 	watched   int64     // the latest midnight that was not within a gap, in Unix nanoseconds
 	nextCheck time.Time // when, by the local clock, to look again whether the day has ended
 
@@ -50,7 +51,8 @@ func (d *dayState) skipTo(at time.Time) {
 func (d *dayState) apply(e *runs.Event) {
 	switch {
 	case e.Action == daylist.Begin:
-		d.today, d.confirmed = e.At, e.Why != daylist.Unconfirmed
+		d.today, d.compared, d.confirmed = e.At, e.At, e.Why != daylist.Unconfirmed
+		clear(d.running) // the day's list follows
 	case e.Action == daylist.End && e.Since == nil:
 		d.watched = e.At.UnixNano() + 1
 	case e.Action == daylist.ClockStep:
@@ -69,6 +71,18 @@ func (d *dayState) apply(e *runs.Event) {
 	}
 }
 
+// contradicts reports whether e shows that the running set was wrong before it.
+func (d *dayState) contradicts(e *runs.Event) bool {
+	_, isRunning := d.running[e.ID]
+	switch e.Action {
+	case runs.Start, runs.Destroy:
+		return isRunning
+	case runs.Die:
+		return !isRunning
+	}
+	return false
+}
+
 // list returns the entries with which the day begins.
 func (d *dayState) list(confirmed bool) []runs.Event {
 	out := []runs.Event{{At: d.today, Kind: runs.Watch, Action: daylist.Begin, ID: strconv.Itoa(len(d.running))}}
@@ -84,7 +98,7 @@ func (d *dayState) list(confirmed bool) []runs.Event {
 }
 
 // advanceDay ends each day before that of at, and begins the next. All earlier events must have been emitted. lost is
-// the gap that lasts until at, or nil.
+// the gap that lasts until at, or nil. The entries are held until they are released.
 func (k *recorder) advanceDay(at time.Time, lost *runs.Event) {
 	k.checkStepForward(at)
 	d, last := &k.days, at.UTC().Truncate(daylist.Day)
@@ -103,12 +117,37 @@ func (k *recorder) advanceDay(at time.Time, lost *runs.Event) {
 		}
 		// If the node was off all day and the Engine has no event of it, a wrong clock may have skipped the day.
 		isWitnessed := d.today.Equal(last) || d.today.Add(daylist.Day).After(d.started)
-		k.out = append(append(k.out, end), d.list(d.confirmed && isWitnessed)...)
+		k.held = append(append(k.held, end), d.list(isWitnessed)...)
 	}
 }
 
-// advanceIdleDay begins a new day when no event does. It asks the Engine for the time once the local date has changed.
-func (k *recorder) advanceIdleDay(ctx context.Context) {
+// release lets the held entries go to the journal.
+func (k *recorder) release() {
+	k.out, k.held = append(k.out, k.held...), nil
+}
+
+// releaseInDoubt releases the held entries, and marks the days on both sides of their midnights as incomplete.
+func (k *recorder) releaseInDoubt(reason string) {
+	if len(k.held) == 0 {
+		return
+	}
+	d := &k.days
+	for i := range k.held {
+		switch e := &k.held[i]; {
+		case e.Action == daylist.Begin:
+			e.Why = daylist.Unconfirmed
+		case e.Action == daylist.End && d.confirmed: // otherwise the day has a gap or an unconfirmed list already
+			since := time.Unix(0, min(d.compared.UnixNano(), e.At.UnixNano())).UTC()
+			e.Since, e.Why, d.watched = &since, reason, 0
+		}
+	}
+	d.confirmed = false
+	k.release()
+}
+
+// checkIdleDay asks for the Engine's list when a day has ended without an event; reconcile then begins the new day. It
+// asks the Engine for the time only once the local date has changed.
+func (k *recorder) checkIdleDay(ctx context.Context) {
 	d, local := &k.days, time.Now()
 	if local.Before(d.nextCheck) || local.Add(-dayDelay).Truncate(daylist.Day).Equal(d.today) || !k.isCaughtUp() {
 		return
@@ -120,14 +159,14 @@ func (k *recorder) advanceIdleDay(ctx context.Context) {
 	if err != nil || !k.isCaughtUp() {
 		return
 	}
-	if !d.confirmed { // the Engine did not answer the last request for its list
-		k.listLater(ctx)
-	}
 	k.checkStepBack(now)
-	k.advanceDay(now.Add(-dayDelay), nil)
+	k.checkStepForward(now)
+	if now.Sub(d.today) >= daylist.Day {
+		k.requestList(ctx, 0)
+	}
 }
 
-// isCaughtUp reports whether the event stream is connected, and all its events and gaps have been processed.
+// isCaughtUp reports whether the event stream is connected, and all its events, gaps and lists have been processed.
 func (k *recorder) isCaughtUp() bool {
-	return k.engine != nil && k.listening.Load() && k.expected.Load() == 0 && k.queue.isEmpty()
+	return k.engine != nil && k.listening.Load() && k.expected.Load() == 0 && k.queue.isEmpty() && k.awaited == nil
 }

@@ -2,98 +2,162 @@ package watch
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-const maxList = 1 << 30 // maximum bytes read of Docker's container list; labels are not kept
+const (
+	maxList = 1 << 30 // maximum bytes read of Docker's container list; labels are not kept
+	// listDelay is how long the watcher waits before it compares Docker's container list with the journal, so that
+	// events from before the list can arrive first.
+	listDelay = time.Second
+	// listLag is how long after a container's event Docker's list may still show the earlier state.
+	listLag = 2 * time.Second
+	// maxListAttempts limits the requests for one comparison. Their delays double, and add up to half a minute.
+	maxListAttempts = 5
+)
 
 // listing is a snapshot of the Engine's containers.
 type listing struct {
 	containers []listedContainer
-	at         time.Time
-	// count is the container cache's logical time when the list was requested. The list may be outdated for containers
-	// that were seen after that.
-	count int64
-	late  bool // whether the list was already postponed once, so that Docker could finish replaying events
+	at         time.Time // the Engine's time of its answer; zero if it gave none
+	// covers is the time, in Unix nanoseconds, up to which the snapshot reflects all events. It says nothing about a
+	// container with a later event.
+	covers    int64
+	attempt   int  // how many earlier requests for this comparison have failed
+	postponed bool // whether the comparison has already waited once more for late events
 }
 
-// listLater fetches Docker's container list now, and queues it after listDelay to be compared with the journal. The
-// delay lets events from before the list be processed first.
-func (k *recorder) listLater(ctx context.Context) {
-	if k.engine == nil {
-		return
+// requestList fetches Docker's container list now, and queues it after a delay to be compared with the journal. It
+// replaces any earlier list that is still waiting.
+func (k *recorder) requestList(ctx context.Context, attempt int) {
+	l := k.fetchList(ctx)
+	l.attempt, k.awaited = attempt, l
+	k.queueLater(l, listDelay<<attempt)
+}
+
+// fetchList returns the Engine's containers, or an empty listing if it does not answer.
+func (k *recorder) fetchList(ctx context.Context) *listing {
+	if !k.listening.Load() {
+		return &listing{}
 	}
-	l := &listing{count: k.containers.count}
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
 	defer cancel()
-	var err error
-	if l.containers, l.at, err = k.engine.list(ctx); err != nil {
+	began := time.Now()
+	containers, at, err := k.engine.list(ctx)
+	if err != nil {
 		k.log.Debug("the containers cannot be listed", "err", err)
-		return
+		return &listing{}
 	}
-	time.AfterFunc(listDelay, func() { k.queue.push(item{listed: l}) })
+	k.checkStepBack(at)
+	return &listing{containers: containers, at: at, covers: at.Add(-time.Since(began) - listLag).UnixNano()}
 }
 
-// reconcile records the containers whose listed status differs from the journal's.
+// reconcile compares a list with the journal. It releases the midnights that waited for this, and records the
+// containers that differ.
 func (k *recorder) reconcile(ctx context.Context, l *listing) {
-	if last := k.expected.Load(); last != 0 {
-		if !l.late {
-			l.late = true
-			time.AfterFunc(k.cfg.Patience, func() { k.queue.push(item{listed: l}) })
-			return
-		}
-		if k.expected.CompareAndSwap(last, 0) { // the Engine restarted, and has sent no event since
-			k.recordGap(&gap{last, max(last, l.at.UnixNano()), reasonForgotten})
-		}
+	if l != k.awaited {
+		return
 	}
-	there := map[string]bool{}
-	var changed []listedContainer
-	for _, c := range l.containers {
-		there[c.id] = true
-		c.status = statusOf(c.status)
-		if known, ok := k.containers.byID.Peek(c.id); !ok || known.lastSeen <= l.count && known.status != c.status {
-			changed = append(changed, c)
-		}
+	if l.at.IsZero() || l.at.Before(k.days.today) || !k.listening.Load() {
+		k.retryList(ctx, l)
+		return
 	}
-	at := l.at
-	if read := time.Unix(0, k.lastRead).UTC(); read.After(at) {
-		at = read
+
+	// An event may still be on its way. Wait once more before concluding that it was lost.
+	diff := k.compare(l)
+	isUnexplained := diff.affectsRunning && k.days.confirmed
+	if (isUnexplained || k.expected.Load() != 0) && !l.postponed {
+		l.postponed = true
+		k.queueLater(l, k.cfg.Patience)
+		return
+	}
+	k.awaited = nil
+
+	at := time.Unix(0, max(l.at.UnixNano(), k.lastRead)).UTC()
+	if last := k.expected.Swap(0); last != 0 { // the Engine restarted, and has sent no event since
+		k.recordGap(&gap{last, max(last, l.at.UnixNano()), reasonForgotten})
+		diff, isUnexplained = k.compare(l), false
 	}
 	k.advanceDay(at, nil)
-	for id := range k.days.running {
-		if _, cached := k.containers.byID.Peek(id); !cached && !there[id] {
-			delete(k.days.running, id)
+	if diff.affectsRunning {
+		k.releaseInDoubt(reasonDiffers)
+	}
+	k.release()
+	if isUnexplained {
+		k.recordGap(&gap{min(k.days.compared.UnixNano(), at.UnixNano()), at.UnixNano(), reasonDiffers})
+	}
+
+	for _, e := range diff.gone {
+		e.At, e.Kind, e.Action, e.Why = at, runs.Watch, runs.Found, gone
+		k.emit(e)
+	}
+	for part := range slices.Chunk(diff.changed, 8*maxConcurrentInspects) {
+		if ctx.Err() != nil {
+			return
+		}
+		k.recordFound(ctx, part, at)
+	}
+	k.containers.dropTombstones(l.covers)
+	k.days.confirmed, k.days.compared = true, l.at
+}
+
+// retryList replaces a list that cannot be compared: it is missing, a later midnight has passed, or the event stream
+// is down. In the end it gives up, so that held entries reach the journal.
+func (k *recorder) retryList(ctx context.Context, l *listing) {
+	if l.attempt+1 < maxListAttempts {
+		k.requestList(ctx, l.attempt+1)
+		return
+	}
+	k.awaited = nil
+	k.releaseInDoubt(reasonNotCompared)
+}
+
+func (k *recorder) queueLater(l *listing, delay time.Duration) {
+	time.AfterFunc(delay, func() { k.queue.push(item{listed: l}) })
+}
+
+// difference is what a list shows and the journal does not.
+type difference struct {
+	changed        []listedContainer // new, or with another status or name
+	gone           []runs.Event      // no longer listed; the events only describe them
+	affectsRunning bool              // whether the journal is wrong about which containers run
+}
+
+// compare returns how a list differs from the journal. It skips what an event has changed since the list was made.
+func (k *recorder) compare(l *listing) difference {
+	var diff difference
+	listed := map[string]bool{}
+	for _, c := range l.containers {
+		listed[c.id] = true
+		c.status = statusOf(c.status)
+		_, inRunningSet := k.days.running[c.id]
+		known, cached := k.containers.byID.Peek(c.id)
+		switch {
+		case cached && known.ranAt > l.covers:
+		case isUp(c.status) != inRunningSet:
+			diff.changed, diff.affectsRunning = append(diff.changed, c), true
+		case !cached && k.days.confirmed: // a busy machine has evicted it from the cache
+		case !cached, known.differsFrom(c) && known.changedAt <= l.covers:
+			diff.changed = append(diff.changed, c)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(k.days.running)) {
+		known, cached := k.containers.byID.Peek(id)
+		if isNewer := cached && known.ranAt > l.covers; !listed[id] && !isNewer {
+			diff.gone, diff.affectsRunning = append(diff.gone, k.days.running[id]), true
 		}
 	}
 	for id, c := range k.containers.byID.All() {
-		if there[id] || c.lastSeen > l.count {
-			continue
+		_, inRunningSet := k.days.running[id]
+		if !listed[id] && !inRunningSet && c.exists() && c.changedAt <= l.covers {
+			diff.gone = append(diff.gone, c.describe(id))
 		}
-		if c.status == "" || c.status == gone {
-			k.containers.byID.Delete(id)
-			continue
-		}
-		k.emit(runs.Event{
-			At:         at,
-			Kind:       runs.Watch,
-			Action:     runs.Found,
-			ID:         id,
-			Name:       c.name,
-			Image:      c.imageName,
-			Config:     c.config,
-			Digest:     c.digest,
-			Privileged: c.privileged,
-			Why:        gone,
-		})
 	}
-	for len(changed) > 0 && ctx.Err() == nil {
-		part := changed[:min(len(changed), 8*maxConcurrentInspects)]
-		changed = changed[len(part):]
-		k.recordFound(ctx, part, at)
-	}
-	k.days.confirmed = len(changed) == 0
+	return diff
 }
 
 // recordFound adds a runs.Found journal event for each container in part, to record a status that was learned from
@@ -110,7 +174,7 @@ func (k *recorder) recordFound(ctx context.Context, part []listedContainer, at t
 		c := k.containers.get(f.id)
 		e := runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: f.id, Name: f.name, Image: f.image, Privileged: c.privileged, Why: f.status}
 		k.describe(ctx, c, &e)
-		if i := k.inspections[f.id]; i != nil && f.status == exited && (c.status == running || c.status == paused) && !i.running {
+		if i := k.inspections[f.id]; i != nil && f.status == exited && isUp(c.status) && !i.running {
 			// The exit event was missed, so it is unknown whether the stop was deliberate.
 			e.Exit, e.Class = &i.exit, exitInfo{exit: &i.exit, unclear: true}.class()
 		}

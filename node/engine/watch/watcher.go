@@ -23,10 +23,18 @@
 // it warns, holds about 40,000 events in memory, and then records a gap. Without access to the Engine, it warns once
 // and retries. Health checks are recorded only when their result changes.
 //
+// Docker also drops events for a listener that stalls, and does not say so. After a long backlog, the watcher therefore
+// reconnects, which either recovers the dropped events or shows the gap.
+//
 // # Days
 //
 // The watcher ends each UTC day and lists the running containers (package daylist) before it records anything of the
 // next day. If it is connected and idle, it does so shortly after midnight.
+//
+// The running set is the containers that run according to the journal. A comparison checks it against the Engine's own
+// list, at each connection and after each midnight. The journal cannot be amended, so all entries from a midnight on are
+// held in memory until that comparison, normally for a second. If the comparison fails, finds a difference, or a gap
+// comes first, the days on both sides of that midnight are incomplete. A difference that no gap explains becomes a gap.
 //
 // # Failed starts and podman
 //
@@ -125,10 +133,13 @@ func (w *Watcher) Run(ctx context.Context) {
 	if !ok {
 		return
 	}
-	var tasks sync.WaitGroup
-	defer tasks.Wait()
-	tasks.Go(func() { (&eventStream{Watcher: w, last: last}).run(ctx) })
+	streamCtx, stopStream := context.WithCancel(context.WithoutCancel(ctx))
+	var stream sync.WaitGroup
+	stream.Go(func() { (&eventStream{Watcher: w, last: last}).run(streamCtx) })
 	k.run(ctx)
+	stopStream()
+	stream.Wait()
+	k.drain(ctx)
 }
 
 // Stats holds a Watcher's counters since its creation.

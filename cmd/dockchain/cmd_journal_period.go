@@ -56,6 +56,26 @@ func noteProvedPeriod(u *ui, proof api.ProvedStretch) {
 		u.note("%s: %s", period, verdict)
 	}
 	notePeriod(u, "", &p.Period)
+	noteWholeDays(u, p.Since, p.Until)
+}
+
+// noteWholeDays says how to ask for whole UTC days, if a period of about a day or more does not consist of them. Dates
+// on the command line are local, so that is the usual case outside UTC.
+func noteWholeDays(u *ui, since, until time.Time) {
+	const day = 24 * time.Hour
+	isWhole := since.Truncate(day).Equal(since) && until.Truncate(day).Equal(until)
+	if isWhole || since.IsZero() || until.Sub(since) < day-time.Hour {
+		return
+	}
+	zone := u.now().Location()
+	date := func(t time.Time) string { // as the user typed it, or else the nearest one
+		if local := t.In(zone); local.Format(time.TimeOnly) == "00:00:00" {
+			return local.Format(time.DateOnly)
+		}
+		return t.Round(day).UTC().Format(time.DateOnly)
+	}
+	u.note("only whole UTC days can be complete; to prove those: TZ=UTC dockchain journal prove --since %s --until %s",
+		date(since), date(until))
 }
 
 // noteCut says that a list has more than the number of entries that it shows.

@@ -30,6 +30,7 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 		for _, p := range proved {
 			noteGaps(g.ui, "", p.Period.Gaps)
 		}
+		noteWholeDays(g.ui, times.Since, times.Until)
 		for _, s := range res.Sealed {
 			g.ui.note("%s stays sealed in the proof; people to whom it is disclosed can read it there", s)
 		}

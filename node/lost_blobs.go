@@ -4,13 +4,22 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/storage/healing"
 	"github.com/dockchains/dockchain/node/registry"
+)
+
+const (
+	firstLossCheck      = 5 * time.Second // lets the node start first
+	lossCheckInterval   = 10 * time.Minute
+	lossRecheckInterval = 30 * time.Second // while blobs are lost, so that the problem ends soon after they return
+	lossCheckIdleFactor = 500              // limits the checks to 0.2 % of the time
 )
 
 // keptBlobs maps the matching blobs of own, kept and pushed images to the name of an image.
@@ -40,8 +49,29 @@ func (f lossFinder) LostBlobs(ctx context.Context, damaged map[digest.Digest]boo
 	return health.NewLostBlobs(lost), err
 }
 
+// missingBlobs looks for the kept blobs, and caches the result for the node's list of problems.
 func (n *Node) missingBlobs(ctx context.Context) (health.LostBlobs, error) {
-	return lossFinder{n}.LostBlobs(ctx, nil)
+	lost, err := lossFinder{n}.LostBlobs(ctx, nil)
+	if err == nil {
+		n.lostBlobs.Store(&lost)
+	}
+	return lost, err
+}
+
+// watchForLostBlobs keeps the result of missingBlobs current. On a large store it waits longer between passes.
+func (n *Node) watchForLostBlobs(ctx context.Context) {
+	for pause := firstLossCheck; retry.Sleep(ctx, pause); {
+		began := time.Now()
+		lost, err := n.missingBlobs(ctx)
+		if err != nil && ctx.Err() == nil {
+			n.log.Warn("cannot look for lost files of images", "err", err)
+		}
+		pause = lossCheckInterval
+		if lost.Count > 0 {
+			pause = lossRecheckInterval
+		}
+		pause = max(pause, lossCheckIdleFactor*time.Since(began))
+	}
 }
 
 func (n *Node) refillDeps() healing.RefillDeps {

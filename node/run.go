@@ -52,6 +52,7 @@ func (n *Node) tasks() []services.Task {
 		loop(n.saveHints),
 		loop(n.tally.Run),
 		loop(n.pruneJournal),
+		loop(n.watchForLostBlobs),
 		loop(n.services.Config.JournalCopies.Keeper.Run),
 		loop(func(ctx context.Context) { n.services.Witnesses.RunJournalCosigning(ctx, n.journal) }),
 		func(ctx context.Context) error { return n.services.Copier.Bring(ctx, n.journal, n.cfg.JournalCopy) },

@@ -22,6 +22,7 @@ func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (v
 		s.Problems = n.services.Overview.Problems(s)
 	}
 	s.Problems = health.Append(s.Problems, "own keeper", views.KeeperProblem(publishing))
+	s.Problems = health.Append(s.Problems, health.LostBlobsCheck, n.lostBlobProblems()...)
 	networks, inNetworks := n.secondaries.states(ctx)
 	s.Problems = health.Append(s.Problems, "networks", inNetworks...)
 	if s.Private != nil {
@@ -71,6 +72,22 @@ func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (views.S
 	s.ChangedNames, s.JournalEndpoints = n.services.Names.Changed(), n.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = r.JournalCopies(n.journal.Size())
 	return s, err
+}
+
+// lostBlobProblems returns the cached losses of this network, and of the open secondary ones.
+func (n *Node) lostBlobProblems() []*health.Problem {
+	problems := []*health.Problem{health.LostBlobsProblem(n.lostBlobs.Load())}
+	for _, name := range n.secondaries.names() {
+		known := n.secondaries.find(name)
+		if known == nil || known.node == nil {
+			continue
+		}
+		if p := health.LostBlobsProblem(known.node.lostBlobs.Load()); p != nil {
+			p.Text = name + ": " + p.Text
+			problems = append(problems, p)
+		}
+	}
+	return problems
 }
 
 // states returns the state of each secondary network that the node has tried to open, and the problems of the open ones.

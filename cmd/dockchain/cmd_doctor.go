@@ -105,7 +105,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 			lost = g.checkAsOwner(ctx, p, home, network)
 		}
 		p.Bypasses, p.Registries = g.bypasses(ctx, c), g.usedRegistries(ctx, c)
-		lines = append(append(lines, doctor.Examine(ctx, p)...), lost...)
+		lines = append(lines, withLostBlobs(doctor.Examine(ctx, p), lost)...)
 		if c == nil && g.isForeignData() && !g.useService && !g.actsAsOwner() {
 			lines = append(lines, doctor.Line{
 				Check: "store",

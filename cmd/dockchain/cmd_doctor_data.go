@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"slices"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -20,16 +22,17 @@ func checkLostBlobs(ctx context.Context, c *api.Client, home, network string) []
 }
 
 func lostBlobLines(lost *api.LostBlobs, fix string) []doctor.Line {
-	if lost == nil {
+	p := health.LostBlobsProblem(lost)
+	if p == nil {
 		return nil
 	}
-	return []doctor.Line{{
-		Check: "blobs",
-		State: doctor.Fail,
-		Text:  "own, kept or pushed images have lost " + plural(lost.Count, "file"),
-		Cause: "damaged or missing: " + lost.Names(),
-		Mend:  fix,
-	}}
+	return []doctor.Line{{Check: health.LostBlobsCheck, State: doctor.Fail, Text: p.Text, Cause: p.Cause, Mend: fix}}
+}
+
+// withLostBlobs replaces the node's cached report of lost blobs by the result of checkLostBlobs.
+func withLostBlobs(lines, lost []doctor.Line) []doctor.Line {
+	isCached := func(l doctor.Line) bool { return l.Check == health.LostBlobsCheck }
+	return append(slices.DeleteFunc(lines, isCached), lost...)
 }
 
 // checkAsOwner lets root check the database and the blobs of another user's stopped node. The other checks follow as

@@ -86,8 +86,11 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		return runRefill(cmd.Context(), g, o, from, nil)
 	}
 	if err := node.MayRestore(g.home); err != nil {
-		if errors.Is(err, node.ErrHasData) && !o.nobodyElse && !dirtree.IsEmpty(filepath.Join(g.home, "db", "records")) {
-			return runRefill(cmd.Context(), g, o, from, err)
+		if errors.Is(err, node.ErrHasData) && !dirtree.IsEmpty(filepath.Join(g.home, "db", "records")) {
+			if !o.nobodyElse {
+				return runRefill(cmd.Context(), g, o, from, err)
+			}
+			g.warnOfOwnReleases(g.authorOfData(cmd.Context()))
 		}
 		return fmt.Errorf("restoring a backup: %w", err)
 	}

@@ -182,7 +182,6 @@ func hints() []errorHint {
 		{node.ErrOtherNetwork, "leave out --network, or choose another directory with --home DIR"},
 		{node.ErrNewerData, "run the newer program that wrote it, or restore an older copy of the directory; nothing was changed"},
 		{node.ErrHasData, "move it away (mv DIR DIR-old) if nothing uses it, or restore to another directory with --home DIR. " +
-			"To bring back lost files of images, stop the node first. " +
 			"If its database is damaged, run dockchain repair first. The backup of a further network needs --network NAME"},
 		{node.ErrHalfRestored, "dockchain restore FILE removes the incomplete data and starts again"},
 		{backup.ErrPassphrase, "check capital letters; without the right passphrase, nobody can open the file. Nothing was changed"},

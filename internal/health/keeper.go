@@ -30,6 +30,7 @@ func KeptLogs(unconfirmed int) *Problem {
 		Cause: "a restore or repair may have shortened them; dockchain status names their authors",
 		Fix: "check that dockchain ledger log AUTHOR shows the last entry that was signed, " +
 			"then run dockchain restore --nobody-else here or on the author's machine",
+		Failed: true,
 	}
 }
 

@@ -37,6 +37,26 @@ func NewLostBlobs(images map[digest.Digest]string) LostBlobs {
 	return l
 }
 
+// LostBlobsCheck is the name of the check that [LostBlobsProblem] makes.
+const LostBlobsCheck = "blobs"
+
+// LostBlobsProblem describes the loss, or returns nil if l is nil or empty.
+func LostBlobsProblem(l *LostBlobs) *Problem {
+	if l == nil || l.Count == 0 {
+		return nil
+	}
+	files := fmt.Sprint(l.Count, " files")
+	if l.Count == 1 {
+		files = "1 file"
+	}
+	return &Problem{
+		Text:   "own, kept or pushed images have lost " + files,
+		Cause:  "damaged or missing: " + l.Names(),
+		Fix:    "dockchain doctor shows how to get them back",
+		Failed: true,
+	}
+}
+
 // Names lists the first few images, each with one of its lost blobs.
 func (l LostBlobs) Names() string {
 	var names []string

@@ -60,17 +60,21 @@ func (n *Node) missingBlobs(ctx context.Context) (health.LostBlobs, error) {
 
 // watchForLostBlobs keeps the result of missingBlobs current. On a large store it waits longer between passes.
 func (n *Node) watchForLostBlobs(ctx context.Context) {
-	for pause := firstLossCheck; retry.Sleep(ctx, pause); {
-		began := time.Now()
-		lost, err := n.missingBlobs(ctx)
-		if err != nil && ctx.Err() == nil {
+	var checked time.Time
+	var took time.Duration
+	for pause := firstLossCheck; retry.Sleep(ctx, pause); pause = lossRecheckInterval {
+		interval := lossCheckInterval
+		if last := n.lostBlobs.Load(); last != nil && last.Count > 0 { // also if doctor has found them
+			interval = 0
+		}
+		if time.Since(checked) < max(interval, lossCheckIdleFactor*took) {
+			continue
+		}
+		checked = time.Now()
+		if _, err := n.missingBlobs(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("cannot look for lost files of images", "err", err)
 		}
-		pause = lossCheckInterval
-		if lost.Count > 0 {
-			pause = lossRecheckInterval
-		}
-		pause = max(pause, lossCheckIdleFactor*time.Since(began))
+		took = time.Since(checked)
 	}
 }
 

@@ -16,7 +16,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
 )
 
@@ -165,7 +164,7 @@ func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader
 	}
 	r, summary, err := g.refill(ctx, o, from)
 	if refusal != nil && len(r.Returned) == 0 {
-		err = g.explainRefusal(ctx, refusal, err, summary.Author)
+		err = g.explainRefusal(ctx, refusal, err, summary.About)
 	}
 	if err != nil {
 		err = fmt.Errorf("restoring a backup: %w", err)
@@ -176,43 +175,6 @@ func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader
 	result := refillResult{restoreResult{Home: g.home, Asks: refusal == nil, Summary: summary}, []node.RepairLine{}}
 	result.Returned = append(result.Returned, r.Returned...)
 	return errors.Join(g.ui.print(refillView(result, r)), err)
-}
-
-// explainRefusal adds to refusal why a backup gave nothing to a directory with data. cause is nil if the directory
-// lacks nothing. author is the backup's, if that much could be read.
-//
-// The refusal's own hint is to move the directory away. That gives up its data, so it is only for a sound backup.
-func (g *global) explainRefusal(ctx context.Context, refusal, cause error, author string) error {
-	err := fmt.Errorf("%w: %v", refusal, cmp.Or(cause, errors.New("the backup has no file that this node has lost")))
-	if text := hint(cause); text != "" {
-		return &nameError{err, text}
-	}
-	own := g.authorOfData(ctx)
-	if isForeign := author != "" && own.Author != "" && author != own.Author; cause != nil && !isForeign {
-		return &nameError{err, "check the backup and the free space, and repeat the command"}
-	}
-	g.warnOfOwnReleases(own)
-	return err
-}
-
-// authorOfData returns the author of the data directory, or the zero value if that cannot be read.
-func (g *global) authorOfData(ctx context.Context) (a api.AuthorStatus) {
-	read := func(c *api.Client) (err error) {
-		a, err = c.Author(ctx, "me")
-		return err
-	}
-	if err := g.offline("", 0, read); errors.Is(err, node.ErrLocked) {
-		_ = g.withData(ctx, read) // the result only adds to an error message
-	}
-	return a
-}
-
-// warnOfOwnReleases precedes the hint to move the data directory away. A log's first entry only names its keys.
-func (g *global) warnOfOwnReleases(a api.AuthorStatus) {
-	if a.Size > 1 {
-		g.warn("%s has releases of its own or other signed entries, and their keys. If you move it away, this node no "+
-			"longer serves or updates them; run dockchain backup --images first, and do not delete it", g.home)
-	}
 }
 
 // refill reads the backup as often as needed: a lost manifest may come after the lost layers that it names.

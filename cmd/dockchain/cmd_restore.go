@@ -14,7 +14,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
@@ -86,11 +85,11 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		return runRefill(cmd.Context(), g, o, from, nil)
 	}
 	if err := node.MayRestore(g.home); err != nil {
-		if errors.Is(err, node.ErrHasData) && !dirtree.IsEmpty(filepath.Join(g.home, "db", "records")) {
-			if !o.nobodyElse {
-				return runRefill(cmd.Context(), g, o, from, err)
-			}
-			g.warnOfOwnReleases(g.authorOfData(cmd.Context()))
+		if errors.Is(err, node.ErrHasData) && hasRecords(g.home) && !o.nobodyElse {
+			return runRefill(cmd.Context(), g, o, from, err)
+		}
+		if errors.Is(err, node.ErrHasData) {
+			g.warnBeforeMove(g.contentsOfHome(cmd.Context()))
 		}
 		return fmt.Errorf("restoring a backup: %w", err)
 	}

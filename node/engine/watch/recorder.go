@@ -233,12 +233,10 @@ func (k *recorder) emit(e runs.Event) {
 	if !k.seen.add(keyOf(&e)) {
 		return
 	}
+	k.checkRunningSet(&e)
 	k.containers.apply(&e)
 	k.stored.apply(&e)
 	k.trackUnstarted(&e)
-	if !k.days.confirmed && k.days.contradicts(&e) { // a gap hid this container's state at the held midnights
-		k.releaseInDoubt(reasonDiffers)
-	}
 	k.days.apply(&e)
 	k.add(e)
 }

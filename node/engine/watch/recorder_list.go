@@ -80,16 +80,13 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	at := time.Unix(0, max(l.at.UnixNano(), k.lastRead)).UTC()
 	if last := k.expected.Swap(0); last != 0 { // the Engine restarted, and has sent no event since
 		k.recordGap(&gap{last, max(last, l.at.UnixNano()), reasonForgotten})
-		diff, isUnexplained = k.compare(l), false
+		diff = k.compare(l)
 	}
 	k.advanceDay(at, nil)
 	if diff.affectsRunning {
-		k.releaseInDoubt(reasonDiffers)
+		k.recordDifference(at)
 	}
 	k.release()
-	if isUnexplained {
-		k.recordGap(&gap{min(k.days.compared.UnixNano(), at.UnixNano()), at.UnixNano(), reasonDiffers})
-	}
 
 	for _, e := range diff.gone {
 		e.At, e.Kind, e.Action, e.Why = at, runs.Watch, runs.Found, gone
@@ -105,6 +102,29 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	k.days.confirmed, k.days.compared = true, l.at
 }
 
+// checkRunningSet notices from an event that the running set was wrong. The container may be gone by the next list.
+//
+// Docker can repeat an exit, or report one without a start if that has failed. So unless a gap has made the set
+// doubtful anyway, only the exit of a container that has neither ended nor just been created counts.
+func (k *recorder) checkRunningSet(e *runs.Event) {
+	if !k.days.contradicts(e) {
+		return
+	}
+	status := k.containers.get(e.ID).status
+	if isOmitted := e.Action == runs.Die && (status == "" || isUp(status)); isOmitted || !k.days.confirmed {
+		k.recordDifference(e.At)
+	}
+}
+
+// recordDifference records that the running set was wrong until at. That is a gap, unless one explains it already.
+func (k *recorder) recordDifference(at time.Time) {
+	isUnexplained := k.days.confirmed
+	k.releaseInDoubt(reasonDiffers)
+	if isUnexplained {
+		k.recordGap(&gap{min(k.days.compared.UnixNano(), at.UnixNano()), at.UnixNano(), reasonDiffers})
+	}
+}
+
 // retryList replaces a list that cannot be compared: it is missing, a later midnight has passed, or the event stream
 // is down. In the end it gives up, so that held entries reach the journal.
 func (k *recorder) retryList(ctx context.Context, l *listing) {
@@ -113,6 +133,9 @@ func (k *recorder) retryList(ctx context.Context, l *listing) {
 		return
 	}
 	k.awaited = nil
+	if len(k.held) > 0 {
+		k.log.Warn("the Docker Engine did not list its containers after midnight; the journal's day is not complete")
+	}
 	k.releaseInDoubt(reasonNotCompared)
 }
 

@@ -57,6 +57,13 @@ func TestCompleteDaysWereCompared(t *testing.T) {
 			m.startSilently("hidden")
 			m.startNode()
 		}},
+		"an omitted container ends while the node is off": {"--+", func(m *machine) {
+			m.stop()
+			m.startSilently("hidden")
+			m.sleepUntilMidnight(time.Hour)
+			m.toggle("hidden")
+			m.startNode()
+		}},
 		"a probed service starts in a gap": {"-++", func(m *machine) {
 			m.stop()
 			m.toggle("deployed")
@@ -207,6 +214,26 @@ func TestRenameInGapIsFound(t *testing.T) {
 		m.startNode()
 		if entries := must(m.journal.Last(t.Context(), journal.Filter{Container: "renamed"}, 0, 100)); len(entries) == 0 {
 			t.Error("no entry has the new name")
+		}
+	})
+}
+
+// After a restart, the replayed health checks of a removed container are not taken for a user's commands.
+func TestProbesOfRemovedContainer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t, 2)
+		m.simulate(0)
+		m.probe()
+		m.engine.set(func() { clear(m.engine.containers) })
+		m.toggle("service")
+		m.emit("service", runs.Destroy)
+		m.stop()
+		m.startNode()
+		for _, e := range must(m.journal.Last(t.Context(), journal.Filter{}, 0, 100)) {
+			if e.Action == runs.Exec {
+				t.Errorf("recorded %+v", e)
+			}
 		}
 	})
 }

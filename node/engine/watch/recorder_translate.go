@@ -60,7 +60,8 @@ func (k *recorder) container(ctx context.Context, s *engineEvent) {
 		}
 		e.Health = s.health
 	case runs.Exec:
-		if c.probe != 0 && c.probe == s.command {
+		isProbe := c.probe != 0 && c.probe == s.command
+		if isProbe || c.status == gone { // after the removal, Docker can only be replaying it
 			k.stats.passed.Add(1)
 			return
 		}

@@ -37,8 +37,8 @@ apt_get() { DEBIAN_FRONTEND=noninteractive apt-get -qq -o Acquire::Retries=3 -o 
 install_packages() {
 	local packages=(
 		age aria2 bsdutils bzip2 ca-certificates chromium e2fsprogs eslint gcc git gnupg iproute2 libc6-dev mmdebstrap
-		jq nftables node-typescript openssl podman procps python3-opentimestamps shellcheck strace
-		util-linux xz-utils zstd "$@"
+		jq nftables node-typescript openssl podman procps python3-libtorrent python3-opentimestamps
+		shellcheck strace util-linux xz-utils zstd "$@"
 	)
 	apt_get update || return # sandboxes find their mirror in apt's lists
 	dpkg -s "${packages[@]}" >/dev/null 2>&1 || apt_get install -y --no-install-recommends "${packages[@]}" >/dev/null ||

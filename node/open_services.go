@@ -135,7 +135,7 @@ func (n *Node) servicesDeps() services.Deps {
 		deps.Clock.Tracker = n.clock
 	}
 	if n.online {
-		deps.Net = networkAdapter{n.host, n}
+		deps.Net, deps.Seeker = networkAdapter{n.host, n}, seeker{n.host, n.meetingOff()}
 		deps.Router, deps.Reannounce = noticeRouter{n.host, n.expectsOutside()}, n.cfg.Reannounce
 		deps.Swarm, deps.KeeperNet = n.swarm, keeperNetwork{n.host, n.swarm}
 		deps.LayerOpener = n.streamLayer

@@ -35,6 +35,7 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 func (n *Node) briefStatus() (views.Status, error) {
 	s, err := n.services.StatusReader.Brief()
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
+	s.MeetingOff = n.meetingOff()
 	if n.members != nil {
 		s.Private = new(n.networkStatus())
 	}

@@ -61,6 +61,7 @@ func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (views.S
 	}
 	s.Home, s.RateLimits, s.Pod, s.Guests = n.cfg.Home, n.rateLimits(), n.podReport(), n.services.Guests.Status()
 	s.Lost, s.Unclaimed = n.healing().Report(), n.healing().UnclaimedFile()
+	s.DHTSearch, s.MeetingOff = n.dhtSearch(), n.meetingOff()
 	s.IncompleteLogs = n.services.Validator.IncompleteLogs()
 	if s.Storage != nil {
 		s.Storage.Fault = n.diskFault()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/meeting"
 	"github.com/dockchains/dockchain/node/bandwidth"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
@@ -27,6 +28,7 @@ type bitTorrent interface {
 	OpenLayer(ctx context.Context, peer string, ih swarm.Infohash, d digest.Digest, size int64) (*swarm.LayerReader, error)
 	AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error
 	AnnounceMainline(ctx context.Context, key [20]byte, port4, port6 uint16) error
+	MeetingDHT(ctx context.Context, conn net.PacketConn) (meeting.DHT, error)
 
 	Paused() bool
 	Meter(peer string, c net.Conn) (_ net.Conn, release func())

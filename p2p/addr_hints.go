@@ -2,7 +2,6 @@ package p2p
 
 import (
 	"cmp"
-	"context"
 	"net"
 	"path/filepath"
 	"slices"
@@ -19,7 +18,7 @@ import (
 func (h *Host) Hints(n int) []string {
 	all := h.addrs()
 	open := slices.DeleteFunc(filterAddrs(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isUnreachable)
-	direct := mostReachable(open, outboundAddr(h.cfg.Sockets), sockets.SystemOnly(h.cfg.Sockets, bridgeAddrs)())
+	direct := mostReachable(open, sockets.OutboundIP(h.cfg.Sockets), sockets.SystemOnly(h.cfg.Sockets, bridgeAddrs)())
 	relayed := filterAddrs(all, isRelayed)
 	if len(relayed) == 0 {
 		relayed = h.expectedRelayAddrs()
@@ -104,21 +103,6 @@ func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Mult
 	}
 	slices.SortStableFunc(found, func(a, b ma.Multiaddr) int { return first(a) - first(b) })
 	return found
-}
-
-// outboundAddr returns the source IP of the default route, or nil if there is no route. It sends no packet.
-func outboundAddr(stack sockets.Stack) net.IP {
-	const internet = "198.51.100.1:9" // reserved for documentation (RFC 5737)
-	c, err := sockets.OrSystem(stack).Dial(context.Background(), net.Dialer{}, "udp4", internet)
-	if err != nil {
-		return nil
-	}
-	defer c.Close()
-	to, _ := c.LocalAddr().(*net.UDPAddr)
-	if to == nil {
-		return nil
-	}
-	return to.IP
 }
 
 // bridgeAddrs returns this machine's IPs on bridge interfaces such as docker0. It finds them on Linux only.

@@ -204,6 +204,7 @@ func (h *Host) Provide(ctx context.Context, key []byte) error {
 	if err != nil {
 		return fmt.Errorf("announcing provider: %w", err)
 	}
+	h.meetings.checkSoon() // this may be the node's first image
 	return h.announceOnce(ctx, a)
 }
 

@@ -31,6 +31,8 @@
 // A reachable node relays. AutoNAT needs a second public node, so until it has a verdict, a member that dials in from
 // the internet counts as proof. Such members also tell a server behind 1:1 NAT its address (reachability.go).
 //
+// If there is no relay at all, the node of a magnet link and its reader meet through BitTorrent's DHT (meeting.go).
+//
 // Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces the default congestion control to
 // a few per cent of a link's capacity.
 //

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -10,6 +11,9 @@ import (
 	basichost "github.com/libp2p/go-libp2p/p2p/host/basic"
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"github.com/dockchains/dockchain/internal/sockets"
+	"github.com/dockchains/dockchain/p2p/lan"
 )
 
 // portMapper maps one extra port on the router, by presenting it to libp2p's NAT manager as another listen address.
@@ -26,8 +30,18 @@ type portMapper struct {
 func (p *portMapper) open(n network.Network) basichost.NATManager {
 	p.listen = n
 	more := extraPortNetwork{n, p}
-	p.router = newNATPMP(basichost.NewNATManager(more), more)
+	search := func() basichost.NATManager { return basichost.NewNATManager(more) }
+	p.router = newNATPMP(newUPnP(search, currentGateway), more)
 	return p.router
+}
+
+// currentGateway identifies the machine's way to the internet. It is empty if there is none.
+func currentGateway() string {
+	own := sockets.OutboundIP(nil)
+	if own == nil {
+		return ""
+	}
+	return fmt.Sprint(own, lan.Gateways())
 }
 
 // extraPortNetwork is a network.Network that adds portMapper's extra port to its listen addresses.
@@ -51,6 +65,13 @@ func (m extraPortNetwork) Notify(f network.Notifiee) {
 	m.ports.notifiees = append(m.ports.notifiees, f)
 	m.ports.mu.Unlock()
 	m.Network.Notify(f)
+}
+
+func (m extraPortNetwork) StopNotify(f network.Notifiee) {
+	m.ports.mu.Lock()
+	m.ports.notifiees = slices.DeleteFunc(m.ports.notifiees, func(other network.Notifiee) bool { return other == f })
+	m.ports.mu.Unlock()
+	m.Network.StopNotify(f)
 }
 
 // Forward asks the router to forward one extra TCP port until the host is closed. It has no effect without

@@ -100,7 +100,7 @@ func (r *reachability) missingAddr(own []ma.Multiaddr) (best ma.Multiaddr) {
 func (h *Host) isUnaided(c network.Conn) bool {
 	id := c.RemotePeer()
 	// The relayed connection is still open when hole punching reports its result.
-	return isPublicDirect(c.RemoteMultiaddr()) && h.isMember(id) && !h.relays.isPunched(id) &&
+	return isPublicDirect(c.RemoteMultiaddr()) && h.isMember(id) && !h.relays.isPunched(id) && !h.mayBeMeeting(c) &&
 		!slices.ContainsFunc(h.base.Network().ConnsToPeer(id), func(c network.Conn) bool { return c.Stat().Limited })
 }
 

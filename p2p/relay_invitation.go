@@ -67,6 +67,9 @@ func (h *Host) connectedVersions() ipVersions {
 // only if the peer has no public address, because a link may name a relay at which a reachable peer has no slot.
 func missingVersion(own ipVersions, addrs []ma.Multiaddr) ipVersions {
 	theirs := cmp.Or(publicVersions(addrs), versionsOf(filterAddrs(addrs, isPublic)...))
+	if own == ipV6 && publicVersions(addrs) == ipV4|ipV6 { // many homes forward a port for IPv4, and block IPv6
+		return ipV4
+	}
 	if own == 0 || own.overlaps(theirs) {
 		return 0
 	}

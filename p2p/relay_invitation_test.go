@@ -24,6 +24,7 @@ func TestMissingVersion(t *testing.T) {
 		{ipV6, lan + testRelay, ipV4},
 		{ipV4, lan + testRelay, 0},
 		{ipV4, v4 + v6, 0},
+		{ipV6, v4 + v6, ipV4},
 		{ipV4 | ipV6, v6, 0},
 		{ipV6, lan, 0},
 		{0, v6, 0},

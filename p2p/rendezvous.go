@@ -64,6 +64,10 @@ type memberFinder struct {
 	isSelfOrConnected func(netip.AddrPort) bool // whether an address is this node's or a connected peer's
 	dial              func(context.Context, ma.Multiaddr) error
 
+	state     *searchState
+	isWaiting func() bool // whether the node listens for callers, because it has no server
+	searched  func()      // is called after each search
+
 	probes probeHistory
 }
 
@@ -77,26 +81,28 @@ func (h *Host) findMembers(ctx context.Context) error {
 		advertise: h.cfg.Advertise, ports: h.publicPorts,
 		census: h.census, outages: h.rejoin.outages.Load, seeksStrangers: h.seeksStrangers(),
 		knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
+		state: &h.search, isWaiting: h.meetings.isWaiting, searched: h.meetings.checkSoon,
 		dial: func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.run(ctx) })
 	g.Go(func() error { return s.announce(ctx) })
+	g.Go(func() error { return h.seekPeersAfterMoves(ctx) })
 	return g.Wait()
 }
 
 // A lookupBackoff is the exponential backoff between searches for this network's nodes in the BitTorrent DHT.
 type lookupBackoff struct {
-	delay     time.Duration
-	next      time.Time
-	lastReset time.Time
-	attempts  int // including those left to neighbours
+	delay      time.Duration
+	last, next time.Time
+	lastReset  time.Time
+	attempts   int // including those left to neighbours
 }
 
 func (p *lookupBackoff) increase(now time.Time) {
 	p.attempts++
 	p.delay = retry.Backoff{Min: minLookupInterval, Max: maxLookupInterval}.Next(p.delay)
-	p.next = now.Add(p.delay)
+	p.last, p.next = now, now.Add(p.delay)
 }
 
 // reset clears the backoff, at most once per backoffResetInterval, so that a flapping peer cannot cause constant
@@ -108,16 +114,17 @@ func (p *lookupBackoff) reset(now time.Time) {
 }
 
 func (s *memberFinder) wantsPeers(c census) bool {
-	return c.hasFew() || s.seeksStrangers && c.isIsolated()
+	return c.hasFew() || (s.seeksStrangers && c.isIsolated()) || s.isWaiting()
 }
 
 // run searches the BitTorrent DHT for other nodes of this network whenever few are connected, or only neighbours.
 func (s *memberFinder) run(ctx context.Context) error {
 	var p lookupBackoff
-	var few time.Time // since when the node wants peers
+	var few time.Time      // since when the node wants peers
+	var prompted time.Time // when the latest prompted search began
 	var outages int64
 	for {
-		lost, now := s.lost(), time.Now()
+		lost, woken, now := s.lost(), s.state.wake.wait(), time.Now()
 		if n := s.outages(); n != outages {
 			outages = n
 			p.reset(now)
@@ -125,16 +132,28 @@ func (s *memberFinder) run(ctx context.Context) error {
 		wait := maxLookupInterval
 		if c := s.census(); !s.wantsPeers(c) {
 			few = time.Time{}
+			s.state.isPrompted.Store(false)
 		} else {
 			if few.IsZero() {
 				few = now
 			}
-			if wait = max(few.Add(s.initialDelay()).Sub(now), p.next.Sub(now)); wait <= 0 {
-				if c.hasTurn(p.attempts) {
+			wait = max(few.Add(s.initialDelay()).Sub(now), p.next.Sub(now))
+			if s.isWaiting() {
+				wait = min(wait, p.last.Add(maxWaitingInterval).Sub(now))
+			}
+			if wait <= 0 {
+				if c.hasTurn(p.attempts) || s.isWaiting() {
 					s.lookup(ctx)
 				}
 				p.increase(time.Now())
 				continue
+			}
+			if s.state.isPrompted.Load() {
+				if wait = min(wait, prompted.Add(promptInterval).Sub(now)); wait <= 0 {
+					prompted = now
+					s.lookup(ctx)
+					continue
+				}
 			}
 		}
 		timer := time.NewTimer(wait)
@@ -142,6 +161,7 @@ func (s *memberFinder) run(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-timer.C:
 		case <-lost:
+		case <-woken:
 		}
 		timer.Stop()
 		if ctx.Err() != nil {
@@ -166,6 +186,7 @@ func (h *Host) knowsPeers() bool {
 func (s *memberFinder) lookup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+	s.state.isPrompted.Store(false)
 	s.probes.expire()
 	c := s.census()
 	found := newLookupResults(
@@ -189,6 +210,8 @@ func (s *memberFinder) lookup(ctx context.Context) {
 	err := s.find(ctx, RendezvousOf(s.network, time.Now()), 0, found.add)
 	found.end()
 	wg.Wait()
+	s.state.answered.Store(new(err == nil))
+	s.searched()
 	s.log.Debug("rendezvous lookup finished", "heard", len(found.votes), "dialled", found.taken, "err", err)
 }
 

@@ -11,6 +11,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 // firstServerDelay is how long a node must have run without finding a server before it assumes that it is the first.
@@ -69,7 +70,7 @@ func (h *Host) publicPorts(uptime time.Duration) publicPorts {
 		listen:        slices.DeleteFunc(h.base.Network().ListenAddresses(), manet.IsIPLoopback),
 		unrefuted:     unrefuted,
 		confirmed:     filterAddrs(unrefuted, isConfirmed),
-		routesIPv4:    outboundAddr(h.cfg.Sockets) != nil,
+		routesIPv4:    sockets.OutboundIP(h.cfg.Sockets) != nil,
 		isFirstServer: uptime >= firstServerDelay && len(h.serverConns()) == 0,
 	}.ports()
 }

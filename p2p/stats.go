@@ -86,7 +86,7 @@ func (h *Host) transportStats() (roads map[Road]RoadStats, punched int) {
 		s := roads[road]
 		s.Peers++
 		roads[road] = s
-		if h.isPunched(id, c.RemoteMultiaddr()) {
+		if h.isPunched(c) {
 			punched++
 		}
 	}

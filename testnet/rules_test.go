@@ -258,6 +258,7 @@ var groups = []struct {
 		{"internal/swarmdefs", 0, "the swarm's jobs, events, limits and statistics, without the BitTorrent client", `
 			p2p/swarm/metainfo`},
 		{"internal/peeraddr", 0, "parses the addresses of peers, without the libp2p host", ""},
+		{"internal/meeting", 0, "how two nodes behind NAT meet through BitTorrent's DHT", ""},
 		{"p2p/lan", 0, "which addresses are on the local network", ""},
 		{"p2p/mdns", 0, "multicast DNS that follows the network interfaces", `
 			p2p/lan`},

@@ -147,7 +147,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.Lookup("remote-search").NoOptDefVal = "true"
 	f.BoolVar(&c.EncryptLAN, "encrypt-lan", false, "also encrypt traffic on the local network, at two thirds of the speed")
 
-	f.Var(mainlineValue{c}, "mainline-dht", "announce images in BitTorrent's DHT (default: in new data directories of the public network)")
+	f.Var(mainlineValue{c}, "mainline-dht", "announce images in BitTorrent's DHT, and meet nodes behind routers there (default: in new data directories of the public network)")
 	f.Lookup("mainline-dht").NoOptDefVal = "true"
 	f.StringVar(&c.MainlineListen, "mainline-listen", "", "`address`: UDP listener for BitTorrent's DHT (default: any port)")
 	f.StringArrayVar(&c.MainlineBootstrap, "mainline-bootstrap", nil, "`address`: bootstrap node for BitTorrent's DHT, instead of the defaults; repeatable")

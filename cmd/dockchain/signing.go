@@ -13,9 +13,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // keyChangePatience is how long a change of keys waits for a keeper, before and after.
@@ -233,6 +235,27 @@ func (g *global) noteCopies(ctx context.Context, c *api.Client, p api.Published)
 	if synced, err := c.Sync(ctx, api.SyncRequest{Keeper: keepers.None, Image: p.Digest}); err == nil && !synced.Copied {
 		g.ui.note("No other node has this image yet. Keep your node running, or publish with --keeper.")
 	}
+	g.warnOfClosedLink(ctx, c, p.Magnet)
+}
+
+// warnOfClosedLink warns if strangers in the public network may be unable to reach the node of a new magnet link.
+func (g *global) warnOfClosedLink(ctx context.Context, c *api.Client, magnet string) {
+	link, err := metainfo.ParseMagnet(magnet)
+	if err != nil || peeraddr.ScopeOf(link.Addrs) == peeraddr.Open {
+		return
+	}
+	s, err := c.BriefStatus(ctx)
+	if err != nil || s.Network != "public" || s.Private != nil {
+		return
+	}
+	if s.MeetingOff != "" {
+		g.warn("strangers may be unable to use this link: it has no address that they can dial, and they cannot find "+
+			"your node through BitTorrent's DHT, because %s. Change that setting, or publish with --keeper", s.MeetingOff)
+		return
+	}
+	g.warn("strangers may be unable to use this link: it has no address that they can dial. They can meet your running " +
+		"node through BitTorrent's DHT, but some routers prevent that. To be sure, forward TCP and UDP port 4747 to this " +
+		"machine, or publish with --keeper")
 }
 
 // logSize returns the number of entries in the user's log, or 0 if it cannot be read.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -22,7 +23,7 @@ func noPeersHint(u *ui, s api.Status) []string {
 	return []string{
 		"no peers: the node started " + u.elapsedAgo(s.Started) + " and has not found any yet",
 		u.advice("dockchain doctor shows why. To connect to a node that you know, use dockchain peers --connect ADDRESS, " +
-			"or dockchain run --bootstrap ADDRESS for every start. Fetching a magnet link also connects you"),
+			"or dockchain run --bootstrap ADDRESS for every start. A magnet link connects you too, if its author can be reached"),
 	}
 }
 
@@ -80,6 +81,9 @@ func (e *noPeersError) Unwrap() error { return e.error }
 // wrapNoPeers adds advice on finding peers to a not-found or timeout error if the node has no peers.
 func (g *global) wrapNoPeers(ctx context.Context, c *api.Client, target string, err error) error {
 	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isOwnName(target) {
+		return err
+	}
+	if errors.Is(err, sentinel.ErrNotMet) { // its own hint says more
 		return err
 	}
 	s, serr := c.BriefStatus(ctx)

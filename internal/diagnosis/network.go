@@ -11,8 +11,18 @@ import (
 const expiryWarning = 7 * 24 * time.Hour
 
 // NoPeersCause says why a node outside of Kubernetes has no peers.
-const NoPeersCause = "no node was found on the local network or through BitTorrent's DHT (--find-peers), " +
-	"and no --bootstrap address answers"
+func NoPeersCause(s api.Status) string {
+	const others = "no node was found on the local network, and no --bootstrap address answers"
+	switch s.DHTSearch {
+	case "answered":
+		return "BitTorrent's DHT answers, but lists no reachable node of this network, so you may be among its first users; " + others
+	case "silent":
+		return "BitTorrent's DHT does not answer, as in an air gap or behind a firewall that blocks UDP; " + others
+	case "off":
+		return "the node does not search BitTorrent's DHT (--find-peers); " + others
+	}
+	return "no node was found on the local network or through BitTorrent's DHT (--find-peers), and no --bootstrap address answers"
+}
 
 // noPeers warns if the node is alone although its work needs others. A cache without a site needs none.
 func noPeers(f Facts) found {
@@ -21,12 +31,15 @@ func noPeers(f Facts) found {
 	if !f.Running || s.Peers > 0 || !needsPeers {
 		return nil
 	}
-	cause := NoPeersCause
+	cause, fix := NoPeersCause(s), ""
+	if s.DHTSearch == "answered" {
+		fix = "to become its first reachable node, forward TCP and UDP port 4747 to this machine, and set reach to public. Or: "
+	}
 	if s.Pod != nil {
 		cause = "the cluster has one machine, its DNS does not answer, or a firewall is in between"
 	}
 	return found{warn("not connected to any peer", cause,
-		"dockchain peers --connect MULTIADDR, or for every start: "+
+		fix+"dockchain peers --connect MULTIADDR, or for every start: "+
 			"dockchain config set bootstrap MULTIADDR && dockchain restart; "+
 			"on the other node, dockchain status --all shows its address")}
 }

@@ -130,6 +130,9 @@ func (e *Error) Unwrap() error {
 	if e.Hint == errdefs.NotCachedHint {
 		return errdefs.ErrNotCached
 	}
+	if err := errdefs.NotMetWithHint(e.Hint); err != nil {
+		return err
+	}
 	for _, p := range errdefs.Problems() {
 		if p.Code != e.Code || e.Code == "" {
 			continue

@@ -39,6 +39,8 @@ type mainline struct {
 	server    *dht.Server
 	bootstrap *mainlineBootstrap
 	names     *routerResolver
+	conn      *pacedConn
+	gate      announceGate
 	*announceQueue
 }
 
@@ -48,23 +50,27 @@ func newMainline(s *Swarm) (*mainline, error) {
 		return nil, err
 	}
 	cfg := dht.NewDefaultServerConfig()
-	cfg.Conn = dhtFilterConn{pc}
+	conn := newPacedConn(pc)
+	cfg.Conn = dhtFilterConn{conn}
 	cfg.PeerStore = &dhtPeerStore{}
 	cfg.Logger = libraryLog(s.log)
 	cfg.SendLimiter = rate.NewLimiter(mainlinePacketRate, mainlinePacketRate/10)
 	cfg.Passive = !s.cfg.DHT
 	start := newMainlineBootstrap(s.cfg.DHTNodes, s.cfg.DHTBootstrap)
-	names := &routerResolver{lookup: sockets.OrSystem(s.cfg.Sockets).Lookup}
+	names := &routerResolver{
+		lookup: sockets.OrSystem(s.cfg.Sockets).Lookup,
+		uplink: func() string { return sockets.OutboundIP(s.cfg.Sockets).String() },
+	}
 	var server *dht.Server
 	cfg.StartingNodes = func() ([]dht.Addr, error) { return start.addrs(server, names), nil }
 	server, err = dht.NewServer(cfg)
 	if err != nil {
-		return nil, errors.Join(err, pc.Close())
+		return nil, errors.Join(err, conn.Close())
 	}
 	if s.cfg.DHT {
 		s.cl.AddDhtServer(torrent.AnacrolixDhtServerWrapper{Server: server})
 	}
-	return &mainline{s, server, start, names, newAnnounceQueue()}, nil
+	return &mainline{s: s, server: server, bootstrap: start, names: names, conn: conn, announceQueue: newAnnounceQueue()}, nil
 }
 
 func (m *mainline) close() error {
@@ -96,6 +102,9 @@ func (m *mainline) run(ctx context.Context) error {
 		if gone || m.port() == 0 { // removed, or no listener to announce
 			return announceResult{interval: announceInterval}, nil
 		}
+		// With an empty routing table, each announcement would begin at the same routers.
+		m.gate.enter(ctx, func() bool { return m.conn.delayed.Load() == 0 && m.server.NumNodes() > 0 })
+		defer m.gate.leave()
 		peers := 0
 		if err := m.lookup(ctx, ih, m.port(), func(netip.AddrPort) { peers++ }); err != nil {
 			m.s.log.Debug("announcing to mainline DHT", "infohash", ih, "err", err)

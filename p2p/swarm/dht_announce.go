@@ -34,7 +34,7 @@ func (s *Swarm) AnnounceMainline(ctx context.Context, key [20]byte, port4, port6
 			if ok {
 				err = nil
 			}
-		case <-ctx.Done(): // resolving the routers' names ignores ctx
+		case <-ctx.Done():
 			return err
 		}
 	}
@@ -55,7 +55,7 @@ func (m *mainline) announceOver(ctx context.Context, version nodeFilter, key [20
 	}
 	var accepted atomic.Bool
 	var wg sync.WaitGroup
-	for _, n := range m.nearestNodes(ctx, version, key) {
+	for _, n := range m.nearestNodes(ctx, version, key, 0, func(krpc.NodeAddr, []krpc.NodeAddr) {}) {
 		wg.Go(func() {
 			token, _ := n.Data.(string)
 			query := dht.QueryInput{MsgArgs: krpc.MsgArgs{InfoHash: key, Port: &port, Token: token}}
@@ -70,12 +70,27 @@ func (m *mainline) announceOver(ctx context.Context, version nodeFilter, key [20
 }
 
 // nearestNodes looks up the nodes of one IP version that are nearest to key. Their Data is the token for announcing.
-func (m *mainline) nearestNodes(ctx context.Context, version nodeFilter, key [20]byte) (nodes []nearest.Elem) {
-	start := m.startingNodes(version)
+// alpha is the number of queries in flight, or 0 for the library's default. found is called concurrently with the peers
+// that each node lists.
+func (m *mainline) nearestNodes(
+	ctx context.Context, version nodeFilter, key [20]byte, alpha int, found func(from krpc.NodeAddr, peers []krpc.NodeAddr),
+) (nodes []nearest.Elem) {
+	starting := make(chan []types.AddrMaybeId, 1)
+	go func() { starting <- m.startingNodes(version) }() // resolving the routers' names ignores ctx
+	var start []types.AddrMaybeId
+	select {
+	case start = <-starting:
+	case <-ctx.Done():
+		return nil
+	}
 	walk := traversal.Start(traversal.OperationInput{
 		Target: key,
+		Alpha:  alpha,
 		DoQuery: func(ctx context.Context, at krpc.NodeAddr) traversal.QueryResult {
 			res := m.server.GetPeers(ctx, dht.NewAddr(at.UDP()), int160.FromByteArray(key), false, dht.QueryRateLimiting{})
+			if res.Reply.R != nil {
+				found(at, res.Reply.R.Values)
+			}
 			return res.TraversalQueryResult(at)
 		},
 		NodeFilter: func(n types.AddrMaybeId) bool { return version(n) && m.server.TraversalNodeFilter(n) },

@@ -17,7 +17,12 @@ import (
 // routerGrace is how long after the first router's answer the others may still answer.
 const routerGrace = 200 * time.Millisecond
 
-const routerNameTTL = 5 * time.Minute
+const (
+	routerNameTTL = 5 * time.Minute
+	// routerRetryPeriod is how long a name that does not resolve is retried sooner than that. A machine that has just
+	// started, or has changed networks, may lack DNS for a moment. An air gap lacks it for good.
+	routerRetryPeriod = time.Minute
+)
 
 // liveRouters resolves and queries all hosts at once, and returns the addresses that answer first. The DHT library
 // would resolve them one by one, and wait two seconds for every three silent addresses.
@@ -64,14 +69,18 @@ func liveRouters(hosts []string, resolve func(string) []dht.Addr, answers func(d
 // minutes.
 type routerResolver struct {
 	lookup func(ctx context.Context, host string) ([]netip.Addr, error)
-	names  sync.Map // host:port -> *routerName
+	uplink func() string // identifies the machine's way to the internet
+	names  sync.Map      // host:port -> *routerName
 }
 
 type routerName struct {
 	mu      sync.Mutex // held during a lookup
 	addrs   []dht.Addr // from the last success
-	backoff time.Duration
 	expires time.Time
+
+	backoff      time.Duration // 0 unless the last lookup failed
+	failingSince time.Time
+	uplink       string // at that time
 }
 
 // resolve returns the addresses of a host:port, or none if it does not resolve.
@@ -85,12 +94,21 @@ func (r *routerResolver) resolve(hostPort string) []dht.Addr {
 	name := entry.(*routerName)
 	name.mu.Lock()
 	defer name.mu.Unlock()
+	if name.backoff > 0 && r.uplink() != name.uplink {
+		name.backoff, name.expires = 0, time.Time{}
+	}
 	if time.Now().Before(name.expires) {
 		return name.addrs
 	}
 	ips, err := r.lookup(context.Background(), host)
 	if err != nil {
+		if name.backoff == 0 {
+			name.failingSince, name.uplink = time.Now(), r.uplink()
+		}
 		name.backoff = retry.Backoff{Min: time.Second, Max: routerNameTTL}.Next(name.backoff)
+		if time.Since(name.failingSince)+name.backoff > routerRetryPeriod {
+			name.backoff = routerNameTTL
+		}
 		name.expires = time.Now().Add(name.backoff)
 		return name.addrs
 	}

@@ -14,7 +14,7 @@ import (
 func TestSilentRoutersDelayNobody(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		names := routerResolver{lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
+		names := routerResolver{uplink: func() string { return "" }, lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
 			if host == "slow" {
 				time.Sleep(10 * time.Second)
 			}
@@ -41,7 +41,7 @@ func TestRouterNameIsRetriedSoon(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		lookups := 0
-		names := routerResolver{lookup: func(context.Context, string) ([]netip.Addr, error) {
+		names := routerResolver{uplink: func() string { return "" }, lookup: func(context.Context, string) ([]netip.Addr, error) {
 			lookups++
 			if lookups == 1 {
 				return nil, errors.New("no network")
@@ -53,6 +53,31 @@ func TestRouterNameIsRetriedSoon(t *testing.T) {
 				t.Errorf("call %d: %v after %d lookups", i, got, lookups)
 			}
 			time.Sleep(time.Second / 2)
+		}
+	})
+}
+
+// In an air gap, a name is looked up every five minutes after the first, unless the machine changes networks.
+func TestRouterNameInAirGap(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		lookups, uplink := 0, "air gap"
+		names := routerResolver{uplink: func() string { return uplink }, lookup: func(context.Context, string) ([]netip.Addr, error) {
+			lookups++
+			return nil, errors.New("no network")
+		}}
+		lookupsIn := func(seconds int) int {
+			lookups = 0
+			for range seconds {
+				names.resolve("router:6881")
+				time.Sleep(time.Second)
+			}
+			return lookups
+		}
+		first, later := lookupsIn(60), lookupsIn(3600)
+		uplink = "home"
+		if moved := lookupsIn(1); first < 5 || later != 12 || moved != 1 {
+			t.Errorf("%d lookups in the first minute, %d in the next hour, and %d after a move", first, later, moved)
 		}
 	})
 }

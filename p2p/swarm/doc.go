@@ -34,7 +34,8 @@
 //
 // # Announcements
 //
-// New torrents are announced first, then those that too few nodes have. The mainline DHT gets at most 400 packets a
+// New torrents are announced first, then those that too few nodes have. Each node of the mainline DHT gets at most 30 queries
+// in ten seconds. All together get at most 400 packets a
 // second. That repeats 10,000 torrents every half hour, which is how long that DHT remembers them. On the LAN, about
 // one packet a minute names up to 24 torrents (BEP 14, also over IPv6; lsd.go).
 //

@@ -208,6 +208,9 @@ func (l *Lab) attach(outer, inner string, link Link) (*Place, error) {
 	return p, nil
 }
 
+// internetHops is how many routers an IPv4 packet must survive between two places. ttlOffset locates its TTL.
+const internetHops, ttlOffset = 6, 8
+
 // forward routes a packet to the downlink of its destination.
 func (l *Lab) forward(packet []byte) {
 	to := destination(packet)
@@ -217,7 +220,7 @@ func (l *Lab) forward(packet []byte) {
 	l.mu.RLock()
 	p := l.byAddr[to]
 	l.mu.RUnlock()
-	if p != nil {
+	if p != nil && (!to.Is4() || packet[ttlOffset] > internetHops) {
 		p.down.put(packet, time.Now())
 	}
 }

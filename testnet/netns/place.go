@@ -191,6 +191,10 @@ table ip refusal {
 `)
 }
 
+// AcceptInput removes the filter with which p's router drops unsolicited packets for itself. It then remembers such a
+// packet, and gives p another public port towards its sender.
+func (p *Place) AcceptInput() error { return p.nft("flush chain ip lab in\n") }
+
 // ForwardAll makes p's router forward all inbound traffic to p, like the 1:1 NAT of a cloud provider.
 func (p *Place) ForwardAll() error {
 	return p.nft(`

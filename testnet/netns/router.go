@@ -58,12 +58,18 @@ func (p *Place) handleNATPMP(ask []byte, from net.IP, forwarded map[string]bool)
 	}
 	protocol := map[byte]string{udp: "udp", tcp: "tcp"}[ask[1]]
 	inside, outside := binary.BigEndian.Uint16(ask[4:]), binary.BigEndian.Uint16(ask[6:])
-	rule := fmt.Sprintf(`iifname "wan" %s dport %d dnat to %s:%d`, protocol, outside, from, inside)
-	if !forwarded[rule] {
+	to := fmt.Sprint(from, ":", inside)
+	if rule := fmt.Sprintln(protocol, outside, to); !forwarded[rule] {
 		forwarded[rule] = true
-		if p.nft("table ip forwarded {\nchain to {\ntype nat hook prerouting priority -100;\n"+rule+"\n}\n}\n") != nil {
+		if err := p.forwardPort(protocol, int(outside), to); err != nil {
 			answer[3] = refused
 		}
 	}
 	return append(answer, ask[4:]...)
+}
+
+// forwardPort makes p's router forward one of its ports to the address to.
+func (p *Place) forwardPort(protocol string, port int, to string) error {
+	rule := fmt.Sprintf(`iifname "wan" %s dport %d dnat to %s`, protocol, port, to)
+	return p.nft("table ip forwarded {\nchain to {\ntype nat hook prerouting priority -100;\n" + rule + "\n}\n}\n")
 }

@@ -123,7 +123,7 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 	}
 	if connected == 0 {
 		// knownProblems overrules this if the node needs peers.
-		return []Line{{Check: "peers", State: OK, Text: "none, and a cache needs none", Cause: diagnosis.NoPeersCause}}
+		return []Line{{Check: "peers", State: OK, Text: "none, and a cache needs none", Cause: diagnosis.NoPeersCause(s)}}
 	}
 	text := plural(connected, "connected to one peer", "connected to %d peers")
 	if s.Joined != "" {

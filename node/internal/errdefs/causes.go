@@ -75,16 +75,42 @@ func causes() []cause {
 	}
 }
 
+// timeoutCauses returns the causes of ErrTimeout. The last that matches is the most precise.
+func timeoutCauses() []cause {
+	const openPort = "forward TCP and UDP port 4747 to the author's machine, or turn on UPnP in her router"
+	return []cause{
+		{ErrNoHolderAnswers, noHolderHint},
+		{sentinel.ErrAuthorNotListed, "ask the author to keep her node running, with find_peers and mainline_dht on and " +
+			"a current version. Or she can keep the image on a reachable node, and send a new link"},
+		{sentinel.ErrDHTSilent, "check that this machine may send UDP to the internet; or ask the author to keep the image " +
+			"on a reachable node, and to send a new link"},
+		{sentinel.ErrRoutersBlock, openPort + "; a reachable node that both connect to (--bootstrap) helps too"},
+		{sentinel.ErrMeetingOff, "change that setting with dockchain config set, and run dockchain restart; or " +
+			"connect to a node that has the image, with dockchain peers --connect"},
+		{sentinel.ErrRelayBudget, relayBudgetHint},
+	}
+}
+
+// NotMetWithHint returns the timeout of a failed meeting that has this hint, or nil. A client of the API recognizes the
+// error by it.
+func NotMetWithHint(hint string) error {
+	for _, c := range timeoutCauses() {
+		if c.hint == hint && errors.Is(c.err, sentinel.ErrNotMet) {
+			return fmt.Errorf("%w: %w", ErrTimeout, c.err)
+		}
+	}
+	return nil
+}
+
 // withCauseHint replaces the general hint of p if err has a specific cause.
 func withCauseHint(p Problem, err error) Problem {
 	if p.Hint == loginHint && errors.Is(err, upstream.ErrPrivateAddress) {
 		p.Hint = privateAddressHint
 	}
-	if p.Err == ErrTimeout && errors.Is(err, ErrNoHolderAnswers) {
-		p.Hint = noHolderHint
-	}
-	if p.Err == ErrTimeout && errors.Is(err, sentinel.ErrRelayBudget) {
-		p.Hint = relayBudgetHint
+	for _, c := range timeoutCauses() {
+		if p.Err == ErrTimeout && errors.Is(err, c.err) {
+			p.Hint = c.hint
+		}
 	}
 	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete {
 		return p

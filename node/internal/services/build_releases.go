@@ -49,6 +49,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Reputation:  deps.Reputation,
 		Net:         deps.Net,
 		Swarm:       deps.Swarm,
+		Seeker:      deps.Seeker,
 		Pause:       deps.Pause,
 		Engine:      deps.Engine,
 		Exporters:   deps.Exporters,

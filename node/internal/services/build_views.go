@@ -20,6 +20,7 @@ func (s *Services) buildViews(cfg Config, deps Deps) error {
 		LocalImages: s.LocalImages,
 		Seeder:      s.Seeder,
 		Fetcher:     s.Fetcher,
+		Seeker:      deps.Seeker,
 		Documents:   s.Documents,
 		Approver:    s.Approver,
 		Rater:       s.Rater,

@@ -117,6 +117,7 @@ type Deps struct {
 	Upstream    mirror.Upstream   // for the node's own questions
 	Registries  access.Registries // the same client, for the cache
 	Pause       peers.Pause
+	Seeker      peers.Seeker // nil if the node is offline
 
 	// Members, MemberHost and InviteAddresses are nil unless the network is private.
 	Members         *members.List

@@ -98,6 +98,14 @@ func (c PullCause) IsFault() bool {
 	return true
 }
 
+// NoteHoldUp says why a pull makes no progress. If its client then gives up, that is the cause.
+func (o *TrackedPull) NoteHoldUp(why string) {
+	if !o.Cause.IsFault() {
+		o.Cause = PullCause{Kind: CauseOther, Text: truncate(why, maxReasonLen)}
+	}
+	o.AddReason(why)
+}
+
 // noteError adds err to the explanation. The first fault is the pull's cause, because later errors follow from it.
 func (o *TrackedPull) noteError(err error) {
 	c := CauseOf(o.registry, err)

@@ -5,7 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
@@ -42,5 +44,19 @@ func TestCauseOf(t *testing.T) {
 		if got := CauseOf("quay.io", c.err); got.Kind != c.kind || got.Host != c.host || got.IsFault() != c.isFault {
 			t.Errorf("%v: got %+v, want %s at %q", c.err, got, c.kind, c.host)
 		}
+	}
+}
+
+// A client that gives up while its pull waits for a relay is not the cause.
+func TestHoldUpOutranksClient(t *testing.T) {
+	t.Parallel()
+	const budget = "the peer's hourly relay budget is used up"
+	o := &TrackedPull{}
+	o.noteError(context.Canceled)
+	o.NoteHoldUp(budget)
+	o.noteError(context.Canceled)
+	o.State = PullFailed
+	if r := o.record(time.Now()); r.Cause.Text != budget || !strings.HasPrefix(r.Why, budget) {
+		t.Errorf("the cause is %+v, and the text %q", r.Cause, r.Why)
 	}
 }

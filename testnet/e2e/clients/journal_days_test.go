@@ -67,7 +67,7 @@ type dockerHost struct {
 
 	first    time.Time                     // midnight before the journal began
 	services []string                      // IDs of the containers that actions choose from
-	seen     map[time.Time]map[string]bool // by day, the IDs of the containers that ran
+	seen     map[time.Time]map[string]bool // by day and ID, what docker ps showed; false if it was only restarting
 	removed  map[string]time.Time          // by ID, a time when the container was gone
 	lossy    map[time.Time]bool            // the days on which events may have been lost
 }
@@ -237,15 +237,16 @@ func (h *dockerHost) today() time.Time { return h.engine.now().Truncate(oneDay) 
 // look records what docker ps shows, unless the day changes meanwhile.
 func (h *dockerHost) look() {
 	day := h.today()
-	ids := strings.Fields(h.docker.Must("ps", "-q", "--no-trunc"))
+	lines := h.docker.Must("ps", "--no-trunc", "--format", "{{.ID}} {{.State}}")
 	if !h.today().Equal(day) {
 		return
 	}
 	if h.seen[day] == nil {
 		h.seen[day] = map[string]bool{}
 	}
-	for _, id := range ids {
-		h.seen[day][id] = true
+	for line := range strings.Lines(lines) {
+		id, state, _ := strings.Cut(strings.TrimSpace(line), " ")
+		h.seen[day][id] = h.seen[day][id] || state != "restarting"
 	}
 }
 
@@ -289,8 +290,12 @@ func (h *dockerHost) checkDays() {
 		for _, e := range slices.Concat(proofs[0].Entries, p.Running) {
 			delete(omitted, e.ID)
 		}
-		if len(omitted) > 0 {
-			h.t.Errorf("%s is complete, but omits %v", date, slices.Sorted(maps.Keys(omitted)))
+		for id, hasRun := range omitted {
+			if hasRun {
+				h.t.Errorf("%s is complete, but omits %s", date, id)
+			} else { // Docker waits up to a minute before a restart, which is longer than these days
+				h.t.Logf("%s omits %s, which waited for its restart all day", date, id)
+			}
 		}
 		for _, e := range p.Running {
 			if at, isRemoved := h.removed[e.ID]; isRemoved && at.Before(day) {

@@ -24,6 +24,14 @@ const (
 type Failures struct {
 	mu   sync.Mutex
 	last map[string]error // nil for a holder that has not failed
+	call error            // why the node of the link has not been met; see Seeker.Call
+}
+
+// RecordCall sets why the node of the link has not been met. nil clears it.
+func (f *Failures) RecordCall(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.call = err
 }
 
 // Record adds a holder. Unless err is nil, it becomes that holder's last error.
@@ -65,6 +73,9 @@ func (f *Failures) Explain(timeout error) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.call != nil {
+		timeout = fmt.Errorf("%w: %w", timeout, f.call)
+	}
 	var failed, silent []string
 	for _, holder := range slices.Sorted(maps.Keys(f.last)) {
 		name := CleanText(holder, maxFailureText)

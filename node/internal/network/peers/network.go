@@ -24,6 +24,15 @@ type Network interface {
 	Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error)
 }
 
+// A Seeker finds nodes that the network's own lookups cannot reach.
+type Seeker interface {
+	// SeekPeers makes a node without an outside peer search for the network again. It does not block.
+	SeekPeers()
+	// Call connects to a node behind NAT without a relay. It tries until ctx is done, and meanwhile calls report with the
+	// reason why it has not succeeded yet.
+	Call(ctx context.Context, id peer.ID, report func(error)) error
+}
+
 // ErrBusy matches the error of a request that a peer refused for lack of capacity.
 var ErrBusy = errors.New("peer is busy")
 

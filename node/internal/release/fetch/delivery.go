@@ -113,12 +113,12 @@ func (d *delivery) addPull(o *transfers.TrackedPull) {
 	})
 }
 
-// addReason adds reason to the statistics of the registry pulls that wait for d.
-func (d *delivery) addReason(reason string) {
+// noteWarning tells the registry pulls that wait for d why it is held up.
+func (d *delivery) noteWarning(warning string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, o := range d.pulls {
-		d.fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) { o.AddReason(reason) })
+		d.fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) { o.NoteHoldUp(warning) })
 	}
 }
 
@@ -177,7 +177,7 @@ func (d *delivery) run(ctx context.Context) (err error) {
 		grown(p)
 		done.Update(p)
 		if p.Warning != "" {
-			d.addReason(p.Warning)
+			d.noteWarning(p.Warning)
 		}
 	})
 	if err != nil {

@@ -77,6 +77,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	if c != nil || err != nil {
 		return c, err
 	}
+	f.seekPeers()
 	if !t.IsAnyAuthor() && f.isFinal(t, refused) {
 		if f.deps.Net == nil || !t.IsByTag() {
 			return nil, refused
@@ -286,8 +287,9 @@ func (f *Fetcher) findAmongPeers(
 		}
 	}
 	var failures peers.Failures
+	var hasOffer atomic.Bool // a peer has answered with a release, whose log may still be arriving
 	query := func(p peer.ID, isInLink bool) {
-		c, err := f.queryPeer(ctx, t, p)
+		c, err := f.queryPeer(ctx, t, p, func() { hasOffer.Store(true) })
 		if err != nil && ctx.Err() == nil && (isInLink || !peers.IsRefusal(err)) { // most peers are not holders
 			failures.Record(p.String(), err)
 		}
@@ -308,6 +310,9 @@ func (f *Fetcher) findAmongPeers(
 		wg.Go(func() {
 			defer others.Add(-1)
 			f.eachNodeOfLink(ctx, t, &failures, func(id peer.ID) { query(id, true) })
+		})
+		wg.Go(func() {
+			f.callNodeOfLink(ctx, t, &failures, func() bool { return !hasOffer.Load() }, func(id peer.ID) { query(id, true) })
 		})
 	}
 	f.deps.Peers.EachPeerOf(ctx, keys, func(p peer.ID) { query(p, false) }, func() bool {
@@ -360,8 +365,8 @@ func (f *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate,
 }
 
 // queryPeer requests a peer's releases of t, and returns the first valid one. It syncs each author's log up to the
-// release, which verifies and stores the new entries.
-func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) (*Candidate, error) {
+// release, which verifies and stores the new entries. Before that, it calls offered.
+func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID, offered func()) (*Candidate, error) {
 	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
 	op, q := peers.OpReleases, peers.Encode(peers.ReleasesRequest{Infohash: t.Infohash()})
@@ -385,6 +390,7 @@ func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) 
 		if t.Magnet != nil && !t.AcceptsAuthor(proved.Author()) {
 			continue // the verdict on another author's copy says nothing about t
 		}
+		offered()
 		c, err := f.evaluateRemote(ctx, t, proved, p)
 		if err == nil {
 			return c, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/signatures"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
@@ -42,6 +43,7 @@ type Deps struct {
 	LocalImages imageRecords
 	Seeder      imageSeeder
 	Fetcher     *fetch.Fetcher
+	Seeker      peers.Seeker // nil if the node is offline
 	Documents   *documents.Service
 	Approver    *trustpolicy.Approver
 	Rater       *trustpolicy.Rater
@@ -93,6 +95,9 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 		if cached, err = x.searchCache(ctx, q, req.Site); err != nil {
 			return SearchPage{}, err
 		}
+	}
+	if x.deps.Seeker != nil {
+		x.deps.Seeker.SeekPeers()
 	}
 	state := x.remoteState(ctx, q, req.Query)
 	var page SearchPage

@@ -30,6 +30,11 @@ type Status struct {
 	Private *members.Network `json:"private,omitempty"`
 	// FurtherNetworks lists the names of the node's secondary networks. Only the primary network reports them.
 	FurtherNetworks []string `json:"further_networks,omitempty"`
+	// DHTSearch is how the latest search for this network in BitTorrent's DHT ended: "answered", or "silent" if that DHT
+	// cannot be reached. It is "off" if the node does not search, and absent before the first search has ended.
+	DHTSearch string `json:"dht_search,omitempty"`
+	// MeetingOff says why the node does not meet nodes behind routers through that DHT, such as "mainline_dht is off".
+	MeetingOff string `json:"meeting_off,omitempty"`
 	// Joined is how a running node joined the network, or "" while it has no peers: "known" (saved peers),
 	// "local-network", "bittorrent" (the mainline DHT), "dns", "bootstrap" (--bootstrap), "address" (from the user or
 	// a magnet link), or "called" (another node connected to this one).

@@ -2,6 +2,7 @@ package views
 
 import (
 	"context"
+	"slices"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
@@ -112,6 +113,12 @@ func (r *StatusReader) MissingReleases(ctx context.Context) (*MissingReleases, e
 	return r.own.missing(ctx, func(infohash string) bool {
 		return !r.deps.Inventory.HasComplete(infohash) && !r.deps.LocalImages.IsRemoved(infohash)
 	})
+}
+
+// HoldsOwnRelease reports whether a current release of the node's author is on the disk.
+func (r *StatusReader) HoldsOwnRelease(ctx context.Context) bool {
+	all, _ := r.own.list(ctx) // the status reports the error
+	return slices.ContainsFunc(all, func(own ownRelease) bool { return r.deps.Inventory.HasComplete(own.infohash) })
 }
 
 // countLogs returns the number of logs and their total number of entries.

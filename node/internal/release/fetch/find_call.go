@@ -1,0 +1,68 @@
+package fetch
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/network/peers"
+)
+
+// A call reveals the reader's address to DHT nodes, so the link's addresses and the connected peers get this much time
+// first. A public address, such as one of IPv6, gets as long as a dial may take.
+const (
+	callDelay         = time.Second
+	doubtfulCallDelay = 5 * time.Second
+)
+
+// seekPeers tells the host that the user needs the network now.
+func (f *Fetcher) seekPeers() {
+	if f.deps.Seeker != nil {
+		f.deps.Seeker.SeekPeers()
+	}
+}
+
+// callNodeOfLink meets the node of the magnet link t through BitTorrent's DHT, and passes it to fn. It does so only if
+// the link has no open address, and only while lacksHolder returns true and that node is not connected.
+func (f *Fetcher) callNodeOfLink(
+	ctx context.Context, t authorlog.Target, failures *peers.Failures, lacksHolder func() bool, fn func(peer.ID),
+) {
+	scope, nodes := peeraddr.ScopeOf(t.Magnet.Addrs), slices.Sorted(maps.Keys(peers.GroupByPeer(t.Magnet.Addrs)))
+	if f.deps.Seeker == nil || len(nodes) == 0 || scope == peeraddr.Open || scope == peeraddr.ThisMachine {
+		return
+	}
+	id, delay := nodes[0], callDelay // a node names only itself in its links
+	if scope == peeraddr.Doubtful {
+		delay = doubtfulCallDelay
+	}
+	isNeeded := func() bool { return lacksHolder() && !slices.Contains(f.deps.Net.Connected(), id) }
+	if !retry.Sleep(ctx, delay) || !isNeeded() {
+		return
+	}
+
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	call, hangUp := context.WithCancel(ctx)
+	defer hangUp()
+	watch.Go(func() {
+		for retry.Sleep(call, callDelay) {
+			if !isNeeded() {
+				hangUp()
+			}
+		}
+	})
+	err := f.deps.Seeker.Call(call, id, failures.RecordCall)
+	if err == nil || !isNeeded() {
+		failures.RecordCall(nil)
+	}
+	if slices.Contains(f.deps.Net.Connected(), id) {
+		fn(id)
+	}
+}

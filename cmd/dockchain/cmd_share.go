@@ -161,6 +161,7 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 		})
 		if len(shared) > 0 {
 			err = errors.Join(err, g.ui.print(sharedView(shared)))
+			g.warnOfClosedLink(ctx, c, shared[0].Magnet)
 		}
 		return err
 	})

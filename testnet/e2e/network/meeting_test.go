@@ -122,6 +122,19 @@ func TestMeetingAfterAMove(t *testing.T) {
 	lab.start(lab.newHome(netns.Cone)).take(author.offer(2))
 }
 
+// After a crash, the reader's connection still looks open, so the fetch must keep watching whether to call.
+func TestMeetingAfterACrash(t *testing.T) {
+	t.Parallel()
+	lab := newMeetingLab(t, 8, 0, 0)
+	author, reader := lab.start(lab.newHome(netns.Cone)), lab.start(lab.newHome(netns.Cone))
+	reader.take(author.offer(1))
+	second := author.offer(2)
+	reader.awaitOutput(second.Digest, "show", second.Magnet, "-o", "json")
+	author.Kill()
+	lab.startWithData(lab.newHome(netns.Cone), author.Home())
+	reader.take(second)
+}
+
 func TestMeetingDespiteBadDHTNodes(t *testing.T) {
 	t.Parallel()
 	lab := newMeetingLab(t, 6, 5, 2)
@@ -222,7 +235,9 @@ func TestMeetingThroughLibtorrent(t *testing.T) {
 	slow := 0
 	for i := 0; i < 20 && !t.Failed(); i++ {
 		author, reader := lab.start(lab.newHome(netns.Cone)), lab.start(lab.newHome(netns.Cone))
-		if took := reader.take(author.offer(uint64(i))); took > 20*time.Second {
+		image := author.offer(uint64(i))
+		author.awaitListed()
+		if took := reader.take(image); took > 20*time.Second {
 			slow++
 		}
 		author.Stop()

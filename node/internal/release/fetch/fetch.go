@@ -184,6 +184,7 @@ func (f *Fetcher) download(
 	if t.Magnet != nil {
 		dl.external.link = *t.Magnet
 		dl.lookups.Go(func() { dl.fallBackToLink(t) })
+		dl.lookups.Go(func() { f.callNodeOfLink(dl.ctx, t, &dl.holders.Failures, dl.lacksHolder, dl.holders.Add) })
 	}
 	defer dl.close()
 	dl.lookups.Go(func() { dl.fetchExternal(dl.ctx, c, report, refuse) })

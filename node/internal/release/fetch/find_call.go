@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -20,6 +21,9 @@ import (
 const (
 	callDelay         = time.Second
 	doubtfulCallDelay = 5 * time.Second
+	// silentHolderDelay is how long a connected node may send nothing and still count as a holder. It may be a neighbour
+	// who only has the same private address as the author.
+	silentHolderDelay = 5 * time.Second
 )
 
 // seekPeers tells the host that the user needs the network now.
@@ -30,7 +34,8 @@ func (f *Fetcher) seekPeers() {
 }
 
 // callNodeOfLink meets the node of the magnet link t through BitTorrent's DHT, and passes it to fn. It does so only if
-// the link has no open address, and only while lacksHolder returns true and that node is not connected.
+// the link has no open address, and only while lacksHolder returns true and that node is not connected. It watches
+// that until ctx is done, because the node may crash, or lose its line.
 func (f *Fetcher) callNodeOfLink(
 	ctx context.Context, t authorlog.Target, failures *peers.Failures, lacksHolder func() bool, fn func(peer.ID),
 ) {
@@ -43,10 +48,22 @@ func (f *Fetcher) callNodeOfLink(
 		delay = doubtfulCallDelay
 	}
 	isNeeded := func() bool { return lacksHolder() && !slices.Contains(f.deps.Net.Connected(), id) }
-	if !retry.Sleep(ctx, delay) || !isNeeded() {
-		return
+	for retry.Sleep(ctx, delay) {
+		if !isNeeded() {
+			continue
+		}
+		err := f.callWhile(ctx, id, failures, isNeeded)
+		if slices.Contains(f.deps.Net.Connected(), id) {
+			fn(id)
+		}
+		if errors.Is(err, errors.ErrUnsupported) {
+			return
+		}
 	}
+}
 
+// callWhile calls the node id until it answers, or isNeeded returns false.
+func (f *Fetcher) callWhile(ctx context.Context, id peer.ID, failures *peers.Failures, isNeeded func() bool) error {
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	call, hangUp := context.WithCancel(ctx)
@@ -62,7 +79,10 @@ func (f *Fetcher) callNodeOfLink(
 	if err == nil || !isNeeded() {
 		failures.RecordCall(nil)
 	}
-	if slices.Contains(f.deps.Net.Connected(), id) {
-		fn(id)
-	}
+	return err
+}
+
+// lacksHolder reports whether no connected node seems to have the image.
+func (d *download) lacksHolder() bool {
+	return !d.hasConnectedHolder() || d.external.idle.Elapsed(d.fetcher.deps.Pause.Active()) > silentHolderDelay
 }

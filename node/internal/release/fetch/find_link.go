@@ -106,9 +106,7 @@ func (f *Fetcher) eachNodeOfLink(ctx context.Context, t authorlog.Target, failur
 // them if the release was in a stored log.
 func (d *download) fallBackToLink(t authorlog.Target) {
 	retry.Sleep(d.ctx, linkFallbackDelay)
-	lacksHolder := func() bool { return len(d.holders.Reachable.List()) == 0 }
-	if d.ctx.Err() == nil && lacksHolder() {
-		d.lookups.Go(func() { d.fetcher.callNodeOfLink(d.ctx, t, &d.holders.Failures, lacksHolder, d.holders.Add) })
+	if d.ctx.Err() == nil && len(d.holders.Reachable.List()) == 0 {
 		d.fetcher.eachNodeOfLink(d.ctx, t, &d.holders.Failures, d.holders.Add)
 	}
 }

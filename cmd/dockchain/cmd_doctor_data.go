@@ -31,7 +31,7 @@ func lostBlobLines(lost *api.LostBlobs, fix string) []doctor.Line {
 
 // withLostBlobs replaces the node's cached report of lost blobs by the result of checkLostBlobs.
 func withLostBlobs(lines, lost []doctor.Line) []doctor.Line {
-	isCached := func(l doctor.Line) bool { return l.Check == health.LostBlobsCheck }
+	isCached := func(l doctor.Line) bool { return l.Mend == health.LostBlobsFix }
 	return append(slices.DeleteFunc(lines, isCached), lost...)
 }
 

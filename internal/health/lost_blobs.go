@@ -37,8 +37,11 @@ func NewLostBlobs(images map[digest.Digest]string) LostBlobs {
 	return l
 }
 
-// LostBlobsCheck is the name of the check that [LostBlobsProblem] makes.
-const LostBlobsCheck = "blobs"
+// The name and the fix of the check that [LostBlobsProblem] makes.
+const (
+	LostBlobsCheck = "blobs"
+	LostBlobsFix   = "dockchain doctor shows how to get them back"
+)
 
 // LostBlobsProblem describes the loss, or returns nil if l is nil or empty.
 func LostBlobsProblem(l *LostBlobs) *Problem {
@@ -52,7 +55,7 @@ func LostBlobsProblem(l *LostBlobs) *Problem {
 	return &Problem{
 		Text:   "own, kept or pushed images have lost " + files,
 		Cause:  "damaged or missing: " + l.Names(),
-		Fix:    "dockchain doctor shows how to get them back",
+		Fix:    LostBlobsFix,
 		Failed: true,
 	}
 }

@@ -91,7 +91,7 @@ func TestPresumedKeeperFailsNoCheck(t *testing.T) {
 		x.publish(x.laptop, "app:1", x.image(100))
 		x.laptop.Stop()
 		for _, step := range []struct{ node, files, want string }{
-			{"keeper", "active migrated", "fail warn "}, // as 1d45a4f leaves them
+			{"keeper", "active migrated", "fail fail "}, // as 1d45a4f leaves them
 			{"node that an upgrade took for a keeper", "active migrated presumed", "warn warn "},
 			{"follower", "migrated", ""},
 		} {

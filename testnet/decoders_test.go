@@ -24,7 +24,6 @@ var trusted = map[string]string{
 	"node/internal/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",
 	"node/internal/cache/listing.HandleCached":     "hands on to decodeCachedRequest",
 	"node/internal/cache/copies.HandleCopies":      "hands on to peers.DecodeMessage",
-	"p2p/swarm.handlePreamble":                     "hands on to readPreamble",
 	"index.DecodeValue":                            "gives it back as it is",
 	"node/exchange.Readme":                         "finds the release of a name",
 	"p2p/swarm.ParseMagnet":                        "hands on to metainfo",

@@ -27,6 +27,7 @@ var socketExceptions = []exception{
 	{"internal/ports/probe.go", `DialContext`, "commands ask who holds a port"},
 	{"node/engine", `moby`, "Docker's socket"},
 	{"p2p/lan", `ListenUDP|net.Interface|unix.Socket`, "multicast and netlink, which need real interfaces"},
+	{"p2p/meeting_socket.go", `ListenUDP`, "QUIC, which runs only on the operating system's stack"},
 	{"p2p/natpmp.go", `NewClient`, "UDP to the router"},
 	{"node/internal/cache/machine/dns.go", `Resolver|Dialer`, "UDP to the name servers of a mounted resolv.conf"},
 	{"p2p/dns.go", `DefaultResolver`, "only on the operating system's stack"},

@@ -241,7 +241,8 @@ func (g *global) noteCopies(ctx context.Context, c *api.Client, p api.Published)
 // warnOfClosedLink warns if strangers in the public network may be unable to reach the node of a new magnet link.
 func (g *global) warnOfClosedLink(ctx context.Context, c *api.Client, magnet string) {
 	link, err := metainfo.ParseMagnet(magnet)
-	if err != nil || peeraddr.ScopeOf(link.Addrs) == peeraddr.Open {
+	scope := peeraddr.ScopeOf(link.Addrs)
+	if err != nil || scope == peeraddr.Open || scope == peeraddr.ThisMachine { // only a setting keeps a node on loopback
 		return
 	}
 	s, err := c.BriefStatus(ctx)

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/release/imageio"
 	"github.com/dockchains/dockchain/node/registry"
 	"github.com/dockchains/dockchain/node/web"
 )
@@ -126,6 +127,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 	}
 	if n.online {
 		options.Turn = n.awaitWebSeed
+		options.Sticks = imageio.Sticks{Service: s.Sticks}
 		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast
 	}
 	return options

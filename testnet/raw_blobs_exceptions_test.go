@@ -28,6 +28,9 @@ var rawBlobExceptions = []exception{
 	{"node/internal/release/documents", `^backUpOwn:`, "reads the author's own documents"},
 	{"node/internal/release/publish/publication.go", `^upload:`, "sends the keeper what is published"},
 	{"node/internal/cache/listing/content.go", `^(Documents|Outline|config):`, "describe cached images, as the gate allows"},
+	{"node/internal/release/stick", `^(write|fetchRelease|addPlatform|addManifest):`, "export what they have just downloaded"},
+	{"node/internal/release/stick", `^(openBlob|copyBlob|readDocument):`, "read the documents and blobs of their own stick"},
+	{"node/internal/release/stick", `^attachTo:`, "reads signatures after Puller.MayRead"},
 	{"node/internal/cache/share", `^(share|FetchUpstream):`, "have just downloaded each blob for their requester"},
 
 	// They send no content to anybody.
@@ -61,6 +64,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/transfers/content.go", `^open:`, "checks the partial file's origin for each read"},
 	{"node/internal/cache/site/upload.go", `^openPartial:`, "checks the partial file's origin"},
 	{"node/internal/cache/mirror", `^storedDocument:`, "returns only a descriptor, once confirmDocument allows it"},
+	{"node/internal/cache/mirror", `^importedReferrers:`, "reads a list once admitToSubject allows it"},
 	{"node/internal/cache/mirror", `^openIngest:`, "a relay sends only chunks that equal those of its own download"},
 	{"node/internal/cache/site", `^OpenForSample:`, "a member gets the file only if its sample matches"},
 	{"node/internal/release/keeper/server_resume.go", `^resumePath:`, "names only the signer's own uploads"},

@@ -62,7 +62,7 @@ var groups = []struct {
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch
 			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
 			~notices ~overview ~preheat ~publish ~pull ~pulled ~remotesearch ~retention ~scrub ~sealing ~seed ~seeders
-			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views ~completion ~copies`},
+			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views ~completion ~copies ~stick`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~machine ~mirror ~preheat ~publish
 			~pull ~retention ~seed ~seeders ~services ~share ~signatures ~signing ~site ~tags ~trustpolicy ~views`},
@@ -86,7 +86,7 @@ var groups = []struct {
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo reputation/runs
 			typed ~authorlog ~claims ~documents ~errdefs ~fetch ~identity ~imagediff ~imagesearch ~journalcopies
 			~lazypull ~members ~multinet ~news ~overview ~peers ~preheat ~publish ~retention ~sealing ~seed ~share
-			~signing ~site ~talk ~transfers ~trustpolicy ~views`},
+			~signing ~site ~stick ~talk ~transfers ~trustpolicy ~views`},
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
 		{"node/internal/serve/actions", 3, "requests with steps in several services, for the Go API and the HTTP API", base + `
 			~authorlog ~claims ~guests ~imagediff ~imagesearch ~publish ~remotesearch ~retention ~signing ~talk
@@ -181,7 +181,9 @@ var groups = []struct {
 			node/transport`},
 		{"node/internal/release/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
 			node/api node/blobs node/engine node/image node/lent node/transport node/upstream ~authorlog ~errdefs ~fetch
-			~login ~publish ~seed ~trustpolicy`},
+			~login ~publish ~seed ~stick ~transfers ~trustpolicy`},
+		{"node/internal/release/stick", 3, "writes and imports sticks: images, signatures and logs for a site without a network", base + `
+			node/transport ~authorlog ~documents ~fetch ~keeper ~mirror ~pull ~pulled ~retention ~seed ~share ~signatures ~tags`},
 		{"node/internal/release/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", base + `
 			node/transport ~authorlog ~fetch ~fsdiff ~mirror ~publish ~pull ~pulled ~seed ~trustpolicy`},
 		{"node/internal/release/fsdiff", 0, "compares what two lists of layers unpack to; pure", ""},

@@ -15,14 +15,14 @@ func withFiles(ctx context.Context, c *api.Client, named string, write bool, do 
 	if !ok {
 		return do(c)
 	}
-	return withLocation(ctx, c, lent.Place{Path: path, Name: name, Write: write}, do)
+	return withLocation(ctx, c, lent.Places{{Path: path, Name: name, Write: write}}, do)
 }
 
-func withLocation(ctx context.Context, c *api.Client, place lent.Place, do func(*api.Client) error) error {
+func withLocation(ctx context.Context, c *api.Client, places lent.Places, do func(*api.Client) error) error {
 	if !lent.Works {
 		return do(c)
 	}
-	lending, stop := c.LendingFiles(ctx, func(ctx context.Context, node *api.FilesConn) { place.Serve(ctx, node) })
+	lending, stop := c.LendingFiles(ctx, func(ctx context.Context, node *api.FilesConn) { places.Serve(ctx, node) })
 	defer stop()
 	return do(lending)
 }

@@ -23,6 +23,10 @@ type fetchOptions struct {
 	timeout  time.Duration
 	detach   bool
 	tempNode bool
+
+	withSignatures bool
+	files          imageFiles
+	since          string
 }
 
 func newFetchCommand(g *global) command {
@@ -57,19 +61,37 @@ digest gets no name.
 
 --export writes files with your permissions, not the node's; docker-archive:- is standard output.
 An existing oci:DIR gets the image added. To choose the name in the file, use oci:DIR:NAME or
-docker-archive:FILE:NAME:TAG, as with skopeo.`,
+docker-archive:FILE:NAME:TAG, as with skopeo.
+
+--with-signatures writes a stick for a site without a network, which dockchain pin imports there. It
+has the images under their own names, their signatures, and their authors' logs with all revocations.
+It takes several targets and --file, and goes on after an image that fails; the exit code is then 3.
+An export into an existing stick implies the flag. --since leaves out the layers of an earlier stick.`,
 		Example: `  dockchain fetch 'magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567' --load
   dockchain fetch alice/debian:12 --export oci:./debian
   dockchain fetch alice/debian:12 --export docker-archive:debian.tar:debian:bookworm
   dockchain fetch alice/debian:12 --export docker-archive:- | ssh host docker load
   dockchain fetch alice/app:1.0 --load --load-as app:test --platform linux/amd64
-  dockchain fetch alice/app:1.0 --detach`,
-		Args: cobra.ExactArgs(1),
+  dockchain fetch alice/app:1.0 --detach
+  dockchain fetch alice/app:1.0 postgres:17 --export oci:/media/stick --with-signatures
+  dockchain fetch --file compose.yaml --export oci:./april --with-signatures --since oci:./march`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if o.writesStick() {
+				return o.files.requireImages(cmd, args)
+			}
+			if len(o.files) > 0 || o.since != "" {
+				return errors.New("--file and --since need --export and --with-signatures; dockchain pin --file only fetches")
+			}
+			return cobra.ExactArgs(1)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := readTorrents(args); err != nil {
 				return err
 			}
 			g.warnDroppedPlatforms(o.platform)
+			if o.writesStick() {
+				return g.withImages(cmd, args, o.files, func(all []namedImage) error { return o.exportStick(cmd.Context(), g, all) })
+			}
 			if o.detach && o.tempNode {
 				return &usageError{
 					err:     errors.New("--detach needs a node that keeps running, and cannot be combined with --temp-node"),
@@ -98,6 +120,9 @@ func (o *fetchOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.load, "load", false, "load the image into Docker")
 	f.StringVar(&o.loadAs, "load-as", "", "`name`: name in Docker, even if another image has it; implies --load (default: REPO:TAG if that is free)")
 	f.StringVar(&o.export, "export", "", "`oci:DIR`: write the image there, or to oci-archive:FILE or docker-archive:FILE; add :NAME to name it")
+	f.BoolVar(&o.withSignatures, "with-signatures", false, "with --export: write a stick, which also has signatures and the authors' logs")
+	f.StringVar(&o.since, "since", "", "`oci:DIR`: leave out the layers of this earlier stick; its dockchain.json is enough")
+	o.files.addFlag(cmd)
 	f.Var(&o.platform, "platform", "`os/arch[/variant]`: the only platform to fetch")
 	f.BoolVarP(&o.detach, "detach", "d", false, "fetch in the background (dockchain fetches lists these)")
 	f.BoolVar(&o.tempNode, "temp-node", false, "start a node for this fetch if none is running (always done on a terminal)")

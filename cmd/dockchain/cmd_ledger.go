@@ -161,7 +161,7 @@ func runLedgerExport(ctx context.Context, g *global, author, dir string) error {
 	}
 	return g.withData(ctx, func(c *api.Client) error {
 		var res api.ExportedLog
-		err := withLocation(ctx, c, lent.Place{Path: dir, Write: true}, func(c *api.Client) (err error) {
+		err := withLocation(ctx, c, lent.Places{{Path: dir, Write: true}}, func(c *api.Client) (err error) {
 			res, err = c.ExportLog(ctx, author, dir)
 			return err
 		})

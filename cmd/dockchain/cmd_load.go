@@ -121,6 +121,9 @@ func runLoad(ctx context.Context, g *global, l archive.Loading, name string) (er
 			return fmt.Errorf("%s: %w", doing, wrapNoFile(err))
 		}
 	}
+	if pathExists(l.File + "/" + stickFile) {
+		return &nameError{fmt.Errorf("%s: it is a stick, and no archive", doing), "import it into your node: dockchain pin oci:" + l.File}
+	}
 	if l.Trust, err = g.loadTrust(ctx); err != nil {
 		return fmt.Errorf("%s: reading the people you trust: %w", doing, err)
 	}

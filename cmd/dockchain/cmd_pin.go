@@ -24,6 +24,9 @@ type pinOptions struct {
 	noFetch  bool
 	platform string
 	timeout  time.Duration
+
+	as         string
+	allowOlder bool
 }
 
 func newPinCommand(g *global) command {
@@ -39,6 +42,10 @@ the node fetches this machine's platform. It also keeps other platforms that cli
 author's image is kept with its signatures, SBOMs and README, which arrive in the background.
 
 ` + fileHelp + `
+
+TARGET may also be oci:DIR, oci-archive:FILE or docker-archive:FILE. The node then imports and pins
+all images in it. That is a stick of dockchain fetch --with-signatures, or what skopeo, oras, cosign
+save, docker save or hauler wrote. Images keep their names; --as names one that the file does not.
 
 With --follow, TARGET is AUTHOR/REPO, AUTHOR/REPO:TAG, or a tag of another registry. The node keeps
 its newest release pinned, and unpins the previous one. It checks other registries every 15 minutes.
@@ -65,6 +72,7 @@ If only some of the targets were pinned, or Docker cannot be reached for --load,
   dockchain pin 'magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567' --timeout 10m
   dockchain pin postgres:17
   dockchain pin --file compose.yaml
+  dockchain pin oci:/media/stick
   dockchain pin --follow alice/app
   dockchain pin --follow 'alice/*' --keep 10
   dockchain pin --follow --load quay.io/org/app:1
@@ -76,6 +84,9 @@ If only some of the targets were pinned, or Docker cannot be reached for --load,
 			if cmd.Flags().Changed("keep") && (o.keep < 1 || !o.follow || slices.ContainsFunc(args, isNoPattern)) {
 				err := errors.New("--keep needs a number above 0, --follow and a pattern such as 'alice/app:*'")
 				return &usageError{err: err, command: "dockchain pin"}
+			}
+			if slices.ContainsFunc(args, isLayout) || o.as != "" || o.allowOlder {
+				return o.importSticks(cmd.Context(), g, args)
 			}
 			if err := readTorrents(args); err != nil {
 				return err
@@ -91,6 +102,8 @@ If only some of the targets were pinned, or Docker cannot be reached for --load,
 	f.StringVar(&o.platform, "platform", "",
 		"keep only this `os/arch[/variant]` (default: all of an author's image, else this machine's)")
 	f.DurationVar(&o.timeout, "timeout", o.timeout, "`time`: longest wait without progress")
+	f.StringVar(&o.as, "as", "", "`HOST/REPO[:TAG]`: the name of an imported image that its file does not name")
+	f.BoolVar(&o.allowOlder, "allow-older", false, "let an older stick move the tags of other registries back")
 	o.files.addFlag(cmd)
 	addLayersFlag(cmd, g)
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{

@@ -130,7 +130,7 @@ const verdictEnd = `
 # one of several images, by name
 exits 0 dockchain verify two-images.tar:alice/app:1
 exits 0 dockchain ledger verify app.proof two-images.tar:alice/app:1
-! stderr .
+stderr '\Aa proof knows nothing of later revocations; .*\n\z'
 # only a stranger signed
 exits 0 dockchain ledger verify other.proof stranger-free-name.tar
 stderr 'nobody you trust vouches'

@@ -23,6 +23,8 @@ const (
 	KeeperFirst
 	// AudienceRule refuses to give an image to an open network if there are signs that it is meant for another one.
 	AudienceRule
+	// Sticks exports images with their signatures and logs, and imports them.
+	Sticks
 
 	// Current is the revision of this program.
 	Current = iota - 1

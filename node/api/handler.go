@@ -66,6 +66,8 @@ type Options struct {
 	Sync func(context.Context, SyncRequest) (Synced, error)
 	// ViaKeeper appends proposals and attaches proofs with the keeper that a request names. Other programs leave it nil.
 	ViaKeeper keeperRoutes
+	// Sticks serves /api/v1/sticks/. Other programs leave it nil.
+	Sticks sticks
 	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.
 	CacheDetails func(ctx context.Context, names []string) ([]CacheDetails, error)
 
@@ -202,6 +204,7 @@ func (s *server) router() *router {
 	s.sealedRoutes(mux)
 	s.talkRoutes(mux)
 	s.compareRoutes(mux)
+	s.sticksRoutes(mux)
 	s.networksRoutes(mux)
 	s.audienceRoutes(mux)
 	s.locateRoutes(mux)

@@ -59,6 +59,20 @@ func storageRouteDocs() []Route {
 			Stream:  true,
 		},
 		{
+			Pattern: "POST /api/v1/sticks/export",
+			Does:    "Fetches images, and writes them to a stick with their signatures and their authors' logs.",
+			Body:    StickExportRequest{},
+			Answer:  StickResult{},
+			Stream:  true,
+		},
+		{
+			Pattern: "POST /api/v1/sticks/import",
+			Does:    "Imports the logs of a stick, and pins its images. It also reads the layouts of other tools.",
+			Body:    StickImportRequest{},
+			Answer:  StickResult{},
+			Stream:  true,
+		},
+		{
 			Pattern: "POST /api/v1/loads/next",
 			Does: "Waits for the next followed image that a loader should have Docker pull. After 25 seconds " +
 				"without one, the job is empty.",

@@ -33,6 +33,7 @@ func TestRoutesAreDocumented(t *testing.T) {
 		Judgements:   &Client{},
 		Claims:       &Client{},
 		Comparer:     &Client{},
+		Sticks:       struct{ sticks }{},
 		Talk:         &Client{},
 		Blocks:       &Client{},
 		Sealer:       &Client{},

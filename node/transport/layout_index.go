@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
@@ -30,7 +31,7 @@ type layoutEntry struct {
 func openIndex(r Dir) (*layoutIndex, error) {
 	b, err := readFile(dirTree{r}, indexFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, checkOnlyPartials(r)
+		return nil, checkOnlyPartials(r, func(string) bool { return false })
 	}
 	if err != nil {
 		return nil, err
@@ -67,20 +68,29 @@ func parseLayoutIndex(b []byte) (*layoutIndex, error) {
 	return x, nil
 }
 
-// checkOnlyPartials returns an error if r contains anything but the leftovers of an interrupted export.
-func checkOnlyPartials(r Dir) error {
+// checkOnlyPartials returns an error if r contains anything but the leftovers of an interrupted export, the files that
+// isLeftover accepts, and those that operating systems put on every drive.
+func checkOnlyPartials(r Dir, isLeftover func(name string) bool) error {
 	names, err := r.Names()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		switch name {
-		case "blobs", layoutFile, layoutFile + partSuffix, indexFile + partSuffix:
-		default:
+		isPartial := slices.Contains([]string{"blobs", layoutFile, layoutFile + partSuffix, indexFile + partSuffix}, name)
+		if !isPartial && !isLeftover(name) && !isSystemFile(name) {
 			return fmt.Errorf("the directory contains %q but no layout: %w", name, fs.ErrExist)
 		}
 	}
 	return nil
+}
+
+// isSystemFile reports whether Windows, macOS or Linux creates this name at the top of a drive.
+func isSystemFile(name string) bool {
+	names := []string{
+		"system volume information", "$recycle.bin", "desktop.ini", "thumbs.db", "lost+found", "lost.dir",
+		".ds_store", ".spotlight-v100", ".fseventsd", ".trashes", ".temporaryitems",
+	}
+	return slices.Contains(names, strings.ToLower(name)) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash-")
 }
 
 // with returns the contents of index.json with the image root added under the name n, replacing any image of that

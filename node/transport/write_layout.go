@@ -90,7 +90,12 @@ func exportBlob(ctx context.Context, r Dir, src Source, d image.Descriptor, m *m
 		m.emit(d.Digest.String(), d.Size, d.Size)
 		return nil
 	}
-	return r.Write(name, func(w io.Writer) error { return copyVerified(ctx, w, src, d, m) })
+	return r.Write(name, func(w io.Writer) error {
+		if err := checkFileSize(w, d.Size); err != nil {
+			return err
+		}
+		return copyVerified(ctx, w, src, d, m)
+	})
 }
 
 // hasBlob reports whether the named file in r matches d's size and digest.

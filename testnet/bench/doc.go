@@ -143,6 +143,9 @@
 // diff, dates: the trees are Go's sources. The authority is openssl ts with small keys, and the Bitcoin chain is made
 // up.
 //
+// stick: one release in ten layers of random bytes. skopeo copies the same image between two layouts on the same disk,
+// and syncs its files as dockchain does. Each import is into a new node.
+//
 // page, known: Chromium runs on the same machine. Shared images take longer to index, because the image and the person
 // who shares it are two documents.
 //

@@ -121,6 +121,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("diff: %w", err))
 		}
 	}
+	if needs(plan, "stick") {
+		if err := r.sticks(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("stick: %w", err))
+		}
+	}
 	if needs(plan, "names") {
 		if err := r.names(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("names: %w", err))

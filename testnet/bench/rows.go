@@ -114,7 +114,7 @@ func allRows() []plannedRow {
 		},
 		plannedRow{name: "whole-fetch/link", what: "magnet link to whole 1 MiB image, durable and verified", unit: elapsed, ours: "first/whole", digits: 1},
 	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), idleTrafficRows(), startRows(), knownRows(), nameRows(),
-		guestRows(), diffRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(),
+		guestRows(), diffRows(), stickRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(),
 		sharedRows(), slowPeersRows(), clusterRows(), downloadRows(), directRows(), keeperRows(), repairRows(),
 		cacheRows(), cacheSizeRows(),
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), snapshotterRows(), joinRows(),

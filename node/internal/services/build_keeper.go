@@ -17,18 +17,23 @@ func (s *Services) buildKeeper(cfg Config, deps Deps) error {
 		Logs:    s.Syncer,
 		Rules:   s.Pinner,
 		Hints:   cfg.Links.Peers,
-		Images: publish.NewReceiver(publish.ReceiverDeps{
-			Store:       deps.Store,
-			Ledger:      deps.Ledger,
-			Blocks:      s.Validator.Blocks,
-			Quotas:      s.Quotas,
-			Content:     s.Content,
-			Gates:       s.Gates,
-			LocalImages: s.LocalImages,
-			Seeder:      s.Seeder,
-			Updater:     s.Updater,
-			Documents:   s.Documents,
-		}),
+		Images:  s.newReceiver(deps),
 	}, s.Log)
 	return nil
+}
+
+// newReceiver returns what takes in the files of a release, from its author or from a stick.
+func (s *Services) newReceiver(deps Deps) keeper.Images {
+	return publish.NewReceiver(publish.ReceiverDeps{
+		Store:       deps.Store,
+		Ledger:      deps.Ledger,
+		Blocks:      s.Validator.Blocks,
+		Quotas:      s.Quotas,
+		Content:     s.Content,
+		Gates:       s.Gates,
+		LocalImages: s.LocalImages,
+		Seeder:      s.Seeder,
+		Updater:     s.Updater,
+		Documents:   s.Documents,
+	})
 }

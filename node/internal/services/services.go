@@ -35,6 +35,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/release/stick"
 	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 	"github.com/dockchains/dockchain/node/internal/search/remotesearch"
 	"github.com/dockchains/dockchain/node/internal/serve/actions"
@@ -97,6 +98,7 @@ type Services struct {
 	ContentsReader *fetch.ContentsReader
 	Publisher      *publish.Publisher
 	Keeper         *keeper.Server
+	Sticks         *stick.Service
 
 	Pulled          *pulled.Index
 	Site            *site.Site
@@ -177,6 +179,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		s.buildVerification,
 		s.buildRetention,
 		s.buildKeeper,
+		s.buildSticks,
 		s.buildScrubber,
 		s.buildViews,
 		s.buildOverview,

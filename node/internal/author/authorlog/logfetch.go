@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -43,6 +44,8 @@ type LogFetch struct {
 	Head     ledger.Head // local head before the download; Size is 0 for a new author
 	received rateMeter
 	relayed  bool // From only forwarded the entry as gossip, and could not check it against the log
+	// file, if not nil, is the source instead of a peer, and From is empty.
+	file *tiles.Reader
 }
 
 // CatchUp fetches the missing entries of author's log from a peer, then verifies and indexes them. It returns nil if
@@ -74,7 +77,10 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 			return fmt.Errorf("asking for the log of %s: %w", author, err)
 		}
 	}
-	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head, relayed: first != nil && first.relayed}
+	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head}
+	if first != nil {
+		p.relayed, p.file = first.relayed, first.file
+	}
 	p.received.since = time.Now()
 	err = p.runWithReserve(ctx, first)
 	syncer.deps.Quotas.State.recordRefusal(author, err, refusalTTL)
@@ -85,7 +91,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 		err = errors.Join(err, fmt.Errorf("indexing the log of %s: %w", author, ierr))
 	}
 	// Evidence about an unknown log is dropped. A comparison of all logs asks for it at its end, but a fetch cannot wait.
-	if head.Size == 0 && err == nil && (syncer.deps.Quotas.Partial() || syncer.deps.Catalog.IsPrivate()) {
+	if head.Size == 0 && err == nil && p.file == nil && (syncer.deps.Quotas.Partial() || syncer.deps.Catalog.IsPrivate()) {
 		_ = syncer.deps.Forks.fetchEvidence(ctx, author, from) // usually there is none
 		syncer.Notices.AddFromPeer(ctx, author, from)
 	}
@@ -145,6 +151,9 @@ func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, fr
 }
 
 func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
+	if p.file != nil {
+		return p.runFromFile(ctx)
+	}
 	st, err := p.Syncer.deps.Ledger.Staged(p.Author)
 	if err == nil {
 		return p.resume(ctx, st)
@@ -173,6 +182,9 @@ func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
 // RequestPart asks the peer for up to maxBytes of log entries, starting at index from. size selects a version of the
 // log by its number of entries; 0 means the peer's newest.
 func (p *LogFetch) RequestPart(ctx context.Context, from, size uint64, maxBytes int) (*reconcile.Part, error) {
+	if p.file != nil {
+		return p.readFile(ctx, from)
+	}
 	parts, err := p.Syncer.RequestParts(ctx, p.From, reconcile.Pull{MaxBytes: maxBytes, Wants: []reconcile.Want{{Author: p.Author, From: from, Size: size}}})
 	if err != nil {
 		return nil, err
@@ -239,7 +251,7 @@ func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 			p.Syncer.deps.Validator.Invalidate()
 			p.Syncer.deps.Forks.PublishEvidence(ctx, f.Evidence)
 		}
-	} else if errdefs.IsForgery(err) && !p.relayed {
+	} else if errdefs.IsForgery(err) && !p.relayed && p.file == nil {
 		p.Syncer.deps.Peers.Penalize(p.From, reputation.BadSignature)
 	}
 }
@@ -262,6 +274,9 @@ func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
 
 // requestHead asks for the newest entry of the log.
 func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
+	if p.file != nil {
+		return p.proveFileHead(ctx)
+	}
 	b, err := p.Syncer.deps.Peers.Request(ctx, p.From, peers.OpHead, peers.Encode(peers.HeadRequest{Author: string(p.Author)}))
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -115,7 +116,8 @@ func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
 type prefetchedPart struct {
 	from    uint64 // index of the first requested entry
 	part    reconcile.Part
-	relayed bool // see LogFetch.relayed
+	relayed bool          // see LogFetch.relayed
+	file    *tiles.Reader // see LogFetch.file
 }
 
 // syncHeads fetches the logs for which a peer has newer or different heads, many logs per request. *failures counts

@@ -41,7 +41,11 @@ func (j *Validator) addAsOf(v ledger.Verdict, author ledger.AuthorID) ledger.Ver
 	if i < 0 || author == j.deps.Me.ID {
 		return v
 	}
-	switch st := j.notices.Status(author); {
+	st := j.notices.Status(author)
+	file := j.fileDateOf(author)
+	switch {
+	case file.Size > 0 && file.Size == st.Log.Rank && !st.HasOutside:
+		v.Reasons[i].Text += fmt.Sprintf(" That is as of entry %d, from a file dated %s.", file.Size-1, file.Written.UTC().Format(time.RFC3339))
 	case st.OnlyNeighbours:
 		v.Reasons[i].Text += " Only neighbours answered. They knew of no revocation as of " +
 			st.LookedUp.UTC().Format(time.RFC3339) + "."

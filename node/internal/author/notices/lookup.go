@@ -56,6 +56,7 @@ type Lookup struct {
 type lookupResult struct {
 	at             time.Time
 	onlyNeighbours bool
+	hasOutside     bool
 }
 
 // LookUp starts to search for author's notices, unless it has just done so.
@@ -182,7 +183,7 @@ func (s *Service) ask(ctx context.Context, l *Lookup, p peer.ID) {
 		l.isNear, l.hasOutside = l.isNear || !a.Far, l.hasOutside || isOutside
 		if l.isNear {
 			onlyNeighbours := !l.hasOutside && s.deps.Router.ExpectsOutside()
-			s.deps.Store.lookedUp.Set(l.author, lookupResult{s.deps.Now(), onlyNeighbours})
+			s.deps.Store.lookedUp.Set(l.author, lookupResult{s.deps.Now(), onlyNeighbours, l.hasOutside && s.deps.Router.ExpectsOutside()})
 		}
 	})
 }

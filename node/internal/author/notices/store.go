@@ -250,13 +250,15 @@ type Status struct {
 	LookedUp time.Time // when a node near the key last answered a lookup; zero if none has since the start
 	// OnlyNeighbours means that no outside node answered that lookup, although the Router expects some.
 	OnlyNeighbours bool
+	// HasOutside means that the Router expects outside nodes, and one of them answered that lookup.
+	HasOutside bool
 }
 
 // Status returns what is known about author.
 func (s *Store) Status(author ledger.AuthorID) Status {
 	set, log := s.get(author), s.localLog(author)
 	last, _ := s.lookedUp.Peek(author)
-	st := Status{Log: log.Version, LookedUp: last.at, OnlyNeighbours: last.onlyNeighbours}
+	st := Status{Log: log.Version, LookedUp: last.at, OnlyNeighbours: last.onlyNeighbours, HasOutside: last.hasOutside}
 	if n := set[headSlot]; n != nil {
 		st.Head, st.Proof = n.version, n.data
 	}

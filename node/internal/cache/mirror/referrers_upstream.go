@@ -51,6 +51,9 @@ func (p *Puller) upstreamReferrers(
 	err = errdefs.UpstreamError(wrapTimeout(asking, err))
 	if !p.allowsOldReferrers(ctx, who, ref, err, hasOld) {
 		p.rememberReferrers(ctx, who, ref, nil, err)
+		if imported, ok := p.importedReferrers(ctx, who, ref, req.ArtifactType, err); ok {
+			return imported, nil
+		}
 		return ReferrersResult{}, err
 	}
 	if old.isNotFound {

@@ -14,6 +14,17 @@ func (ts *Resolver) RememberTag(ref upstream.Ref, rec pulled.TagRecord) {
 	}
 }
 
+// LastImage returns the newest image that tag ref is known to have meant, even if it is no longer cached.
+func (ts *Resolver) LastImage(ref upstream.Ref) (_ pulled.TagRecord, ok bool) {
+	if ref.Tag == "" {
+		return pulled.TagRecord{}, false
+	}
+	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
+		return *last, true
+	}
+	return ts.Cached(ref)
+}
+
 // IsRepositoryRefused reports whether ref's registry has refused the whole repository to who, and has not served it
 // since.
 func (ts *Resolver) IsRepositoryRefused(who access.Requester, ref upstream.Ref) bool {

@@ -2,11 +2,13 @@ package fetch
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/refhost"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
@@ -113,3 +115,21 @@ func (f *Fetcher) recordName(ctx context.Context, c seed.NamedImage) {
 		f.deps.LocalImages.RecordName(c)
 	}
 }
+
+// FindStored returns a valid release of t from the local logs, with its local name. It asks no peer.
+func (f *Fetcher) FindStored(ctx context.Context, t authorlog.Target) (*Candidate, error) {
+	c, refused, err := f.findLocal(ctx, t)
+	switch {
+	case err != nil:
+		return nil, err
+	case c == nil && refused != nil:
+		return nil, refused
+	case c == nil:
+		return nil, fmt.Errorf("%w: its author's log has no such release", errdefs.ErrNotFound)
+	}
+	c.name, err = f.localName(ctx, t, c.NamedImage)
+	return c, err
+}
+
+// LocalName returns the local name of a result of [Fetcher.FindStored].
+func (c *Candidate) LocalName() string { return c.name }

@@ -71,6 +71,7 @@ var kinds = []Kind{
 	{"notify/", "statistics and notifications", Disposable | Reported},
 	{"upstream/day/", "statistics and notifications", Disposable | Reported},
 	{"upstream/pull/", "statistics and notifications", Disposable | Reported},
+	{"storage/log-file/", "dates of imported logs", Disposable | Reported},
 	{"storage/news/", "statistics and notifications", Disposable | Reported},
 
 	// Logs, and what follows from them.

@@ -52,7 +52,7 @@ func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	if isPattern(name) {
 		return pn.parsePattern(name)
 	}
-	if name = pn.normalizeName(name); pn.deps.Puller.IsThirdParty(name) {
+	if name = pn.NormalizeName(name); pn.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
 	ref, err := image.ParseRef(name)

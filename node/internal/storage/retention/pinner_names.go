@@ -104,7 +104,7 @@ func (n pinNames) tags() pinNames {
 // unpinAs removes the pin rec, which matches target. If target is a tag of another registry, the image stays pinned
 // for its other names and for a followed tag that points to it.
 func (pn *Pinner) unpinAs(rec pinRecord, target string) error {
-	tag := pinNames{}.with(pn.normalizeName(target)).tags()
+	tag := pinNames{}.with(pn.NormalizeName(target)).tags()
 	if len(tag) == 0 || !slices.Contains(rec.names, tag[0]) {
 		return pn.dropPin(rec.Digest)
 	}

@@ -139,7 +139,7 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 	if d, ok := image.MeantDigest(req.Target); ok {
 		return pn.pinDigest(ctx, rec, d, req, report)
 	}
-	req.Target = pn.normalizeName(req.Target)
+	req.Target = pn.NormalizeName(req.Target)
 	if pn.deps.Puller.IsThirdParty(req.Target) {
 		return pn.pinThirdParty(ctx, rec, req, report)
 	}
@@ -295,7 +295,7 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 	if d, ok := image.MeantDigest(target); ok {
 		return func(p pinRecord) bool { return p.Digest == d }, nil
 	}
-	target = pn.normalizeName(target)
+	target = pn.NormalizeName(target)
 	if pn.deps.Puller.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {

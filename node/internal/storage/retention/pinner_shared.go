@@ -15,10 +15,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// normalizeName returns the canonical form of an image name that the user entered. A name without a slash, such as
+// NormalizeName returns the canonical form of an image name that the user entered. A name without a slash, such as
 // postgres:17, refers to Docker Hub. A name such as grafana/loki:3 could start with a mistyped author, so it refers to
 // Docker Hub only if someone shares that image with peers.
-func (pn *Pinner) normalizeName(target string) string {
+func (pn *Pinner) NormalizeName(target string) string {
 	name := pn.deps.Catalog.Normalize(target)
 	if pn.deps.Puller.IsThirdParty(name) {
 		return name

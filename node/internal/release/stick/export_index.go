@@ -1,0 +1,154 @@
+package stick
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/distribution/reference"
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+const (
+	// containerdName is the annotation by which Docker and containerd name an image.
+	containerdName = "io.containerd.image.name"
+	// ownEntry marks the entries of index.json that dockchain.json describes. If that file is lost, they must not pass
+	// for a foreign layout: a release would get a registry's name, and a private image would lose its mark.
+	ownEntry = "com.github.dockchains.stick"
+)
+
+func isOwnEntry(d image.Descriptor) bool { return d.Annotations[ownEntry] != "" }
+
+func isMetadata(d image.Descriptor) bool {
+	return image.IsManifest(d.MediaType) || d.MediaType == ocispec.MediaTypeImageConfig || d.MediaType == image.MediaTypeDockerConfig
+}
+
+// indexOf returns the entries of index.json for the whole images among all, and the manifest that Docker should load
+// for each image. Referrers have no name, as with oras. cosign's tags have only ref.name, so Docker shows no extra image.
+func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Descriptor, runnable map[digest.Digest]image.Descriptor) {
+	runnable = map[digest.Digest]image.Descriptor{}
+	add := func(d image.Descriptor, tag, name string) {
+		d = plain(d)
+		d.Annotations = map[string]string{ownEntry: "1"}
+		if tag != "" {
+			d.Annotations[ocispec.AnnotationRefName] = tag
+		}
+		if name != "" {
+			d.Annotations[containerdName] = name
+		} else if doc, err := e.readDocument(ctx, d); err == nil && tag == "" {
+			d.ArtifactType = artifactTypeOf(doc)
+		}
+		entries = append(entries, d)
+	}
+	for _, img := range all {
+		switch isList := !strings.Contains(img.Tag, "."); {
+		case !img.isWhole():
+		case img.isBeside() && isList:
+			for _, referrer := range e.deps.Pulled.ListedBy(img.Root) {
+				add(referrer, "", "")
+			}
+		case img.isBeside():
+			add(img.Root, img.Tag, "")
+		default:
+			add(img.Root, img.Tag, e.dockerName(ctx, img))
+			runnable[img.Root.Digest] = img.Root
+			if manifests, _ := e.platformsOf(ctx, img); !img.isRelease() && len(manifests) > 0 {
+				runnable[img.Root.Digest] = manifests[0]
+			}
+			for _, a := range img.Attachments {
+				add(a.Root, a.Tag, "")
+			}
+		}
+	}
+	return entries, runnable
+}
+
+// dockerName returns the name under which Docker and containerd load img, or "". A release has the same one as in a
+// plain export.
+func (e *export) dockerName(ctx context.Context, img Image) string {
+	if !img.isRelease() {
+		return img.name()
+	}
+	c, err := e.findRelease(ctx, img)
+	if err != nil {
+		return ""
+	}
+	named, err := reference.ParseDockerRef(c.LocalName())
+	if err != nil {
+		return ""
+	}
+	return named.String()
+}
+
+func artifactTypeOf(doc *image.Document) string {
+	if doc.ArtifactType == "" && doc.Config != nil {
+		return doc.Config.MediaType
+	}
+	return doc.ArtifactType
+}
+
+// isRefused reports whether img is a release that this node knows to be invalid, as after a revocation.
+func (s *Service) isRefused(ctx context.Context, img Image) bool {
+	if !img.isRelease() {
+		return false
+	}
+	_, err := s.findRelease(ctx, img)
+	_, isRejected := errors.AsType[*errdefs.RejectedError](err)
+	return isRejected
+}
+
+// carriedLayers holds the blobs of an earlier stick, by those who may leave them out.
+type carriedLayers map[carriedLayer]bool
+
+// A carriedLayer may be left out of the images in scope. The site opens it to no others without its bytes.
+type carriedLayer struct {
+	scope  string
+	digest digest.Digest
+}
+
+// The scopes that are no repository.
+const (
+	allReleases = "releases"
+	allUpstream = "registries"
+)
+
+// carriedLayers returns the blobs of an earlier stick. The site may have dropped those of a release that was revoked.
+// Leaving out those that are present on this stick would save nothing.
+func (e *export) carriedLayers(ctx context.Context, since, present Contents) carriedLayers {
+	carried, isPresent := carriedLayers{}, map[digest.Digest]bool{}
+	for _, d := range blobsOf(present.Images) {
+		isPresent[d.Digest] = true
+	}
+	for _, img := range since.Images {
+		scope := allUpstream
+		switch {
+		case e.isRefused(ctx, img):
+			continue
+		case img.isRelease():
+			scope = allReleases
+		case img.Private:
+			scope = img.Repo
+		}
+		for _, b := range img.Blobs {
+			carried[carriedLayer{scope, b.Digest}] = !isPresent[b.Digest]
+		}
+	}
+	return carried
+}
+
+// omitFrom marks the layers of img that the site has already. Attachments always travel whole.
+func (c carriedLayers) omitFrom(img *Image) {
+	scopes := []string{allUpstream, img.Repo}
+	if img.isRelease() {
+		scopes = []string{allReleases}
+	}
+	for i, b := range img.Blobs {
+		isCarried := slices.ContainsFunc(scopes, func(scope string) bool { return c[carriedLayer{scope, b.Digest}] })
+		img.Blobs[i].Omitted = b.isLayer && isCarried
+	}
+}

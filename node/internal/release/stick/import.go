@@ -1,0 +1,214 @@
+package stick
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/transport"
+)
+
+// copyJobs is how many blobs are hashed and stored at a time.
+const copyJobs = 4
+
+// importing is the state of one call of Import.
+type importing struct {
+	*Service
+	req    ImportRequest
+	report func(transfers.Progress)
+	lease  *blobs.Lease
+	store  *seed.ImportStore
+	tree   *transport.TreeReader
+	result Result
+
+	isForeign bool // another tool has written the layout
+}
+
+// Import takes in the logs of a stick, and then pins its images. It goes on after an image or log that fails, and names
+// it in the result. Repeating it completes the work.
+func (s *Service) Import(ctx context.Context, req ImportRequest, report func(transfers.Progress)) (Result, error) {
+	_, path, selected := splitLocation(ctx, req.Source)
+	if !filepath.IsAbs(path) {
+		return Result{}, fmt.Errorf("%w: %q is not oci:DIR or oci-archive:FILE, with an absolute path", errdefs.ErrBadRequest, req.Source)
+	}
+	im := &importing{Service: s, req: req, report: transfers.Reporter(report), lease: s.deps.Blobs.NewLease()}
+	defer im.lease.Release()
+	im.store = seed.NewImportStore(s.deps.Blobs, s.deps.Gates, s.deps.Tars, im.lease)
+	im.result = Result{Images: []ImageResult{}, Logs: []LogResult{}}
+	var err error
+	if im.tree, err = transport.OpenTree(ctx, path, im.store); err != nil {
+		return Result{}, fmt.Errorf("reading %s: %w", path, errdefs.SpaceError(err))
+	}
+	defer im.tree.Close()
+
+	c, err := readContents(im.tree)
+	switch {
+	case isMissing(err):
+		err = im.importForeign(ctx, path, selected)
+	case err != nil:
+	case selected != "" || req.As != "":
+		err = fmt.Errorf("%w: a stick is imported whole, and its images keep their names", errdefs.ErrBadRequest)
+	default:
+		err = im.importStick(ctx, c)
+	}
+	if err != nil {
+		return Result{}, fmt.Errorf("reading %s: %w", path, err)
+	}
+	return im.result, context.Cause(ctx)
+}
+
+func (im *importing) importStick(ctx context.Context, c Contents) error {
+	if err := im.checkNetwork(c); err != nil {
+		return err
+	}
+	damaged := map[ledger.AuthorID]bool{}
+	for _, author := range c.Logs {
+		r := LogResult{Author: string(author), Name: im.deps.Catalog.NameOf(author)}
+		var err error
+		r.Entries, err = im.importLog(ctx, author, c)
+		r.Failure, damaged[author] = failureOf(err), err != nil
+		im.result.Logs = append(im.result.Logs, r)
+	}
+	for _, img := range c.Images { // unpinning an old image must not free a layer that a later one has left out
+		for _, b := range img.Blobs {
+			im.lease.Add(b.Digest)
+		}
+	}
+	for _, img := range c.Images {
+		if ctx.Err() != nil {
+			return nil
+		}
+		if !img.isRelease() {
+			im.addUpstream(ctx, img)
+			continue
+		}
+		err := fmt.Errorf("%w: its author's log could not be read, and may revoke it", errdefs.ErrStickDamaged)
+		if !damaged[img.Author] {
+			err = im.importRelease(ctx, img)
+		}
+		if err != nil || !img.isBeside() {
+			im.result.Images = append(im.result.Images, im.describe(ctx, img, err))
+		}
+	}
+	if entries, _ := im.tree.Index(); slices.ContainsFunc(entries, func(d image.Descriptor) bool { return !isOwnEntry(d) }) {
+		im.result.Warnings = append(im.result.Warnings, "the images that other tools have added to this stick were left out; "+
+			"put them into a layout of their own")
+	}
+	im.warnOfLogs(ctx, c)
+	return nil
+}
+
+// importLog returns the number of entries that the stick has of an author's log.
+func (im *importing) importLog(ctx context.Context, author ledger.AuthorID, c Contents) (uint64, error) {
+	dir := logsDir + string(author) + "/"
+	log, err := tiles.OpenAuthor(ctx, logFiles{im.tree, dir}, author)
+	if err != nil {
+		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+	}
+	extras, err := readFile(im.tree, dir+extrasFile, authorlog.MaxExtras)
+	if err != nil {
+		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+	}
+	checkpoint, _ := log.Checkpoint()
+	return checkpoint.Size, im.deps.Syncer.Import(ctx, author, log, extras, c.Written)
+}
+
+// logFiles implements tiles.Fetcher for a folder of a stick.
+type logFiles struct {
+	tree *transport.TreeReader
+	dir  string
+}
+
+func (f logFiles) Fetch(_ context.Context, path string, limit int64) ([]byte, error) {
+	return readFile(f.tree, f.dir+path, limit)
+}
+
+// warnOfLogs names what the imported logs have ended: pinned releases, and tags whose new releases are not here.
+func (im *importing) warnOfLogs(ctx context.Context, c Contents) {
+	warn := func(format string, args ...any) {
+		im.result.Warnings = append(im.result.Warnings, fmt.Sprintf(format, args...))
+	}
+	for _, author := range c.Logs {
+		if _, err := im.deps.Ledger.Fault(author); err == nil {
+			warn("the log of %s is frozen, because it was misused; dockchain news says more", im.deps.Catalog.NameOf(author))
+		}
+	}
+	var tags []string
+	for _, pinned := range im.deps.Pins.Names() {
+		author, name, _ := strings.Cut(pinned.Name, "/")
+		if !slices.Contains(c.Logs, ledger.AuthorID(author)) {
+			continue
+		}
+		img := Image{Author: ledger.AuthorID(author), Root: image.Descriptor{Digest: pinned.Digest}}
+		img.Repo, img.Tag, _ = strings.Cut(name, ":")
+		if _, err := im.findRelease(ctx, img); err != nil {
+			warn("%s/%s is pinned, but no longer served: %v", im.deps.Catalog.NameOf(img.Author), name, err)
+		}
+		tags = append(tags, pinned.Name)
+	}
+	isHere := func(r authorlog.Release) bool { return im.deps.Inventory.HasComplete(r.Infohash) }
+	im.result.Warnings = append(im.result.Warnings, im.movedTags(ctx, tags, isHere)...)
+}
+
+// copyBlobs stores the blobs that the stick has of img. Those that it has left out must be here, and isOpen must allow them.
+func (im *importing) copyBlobs(ctx context.Context, img Image, isOpen func(Blob) bool) error {
+	var missing int64
+	for _, b := range img.Blobs {
+		size, err := im.store.Stat(b.Digest)
+		isHere := err == nil && size == b.Size
+		if b.Omitted && (!isHere || !isOpen(b)) {
+			return fmt.Errorf("%w: its layer %s is on an earlier stick; import that first", errdefs.ErrStickDamaged, b.Digest)
+		}
+		if !isHere {
+			missing += b.Size
+		}
+	}
+	if err := im.store.Fits(ctx, missing); err != nil {
+		return errdefs.SpaceError(err)
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(copyJobs)
+	for _, d := range blobsOf([]Image{img}) {
+		g.Go(func() error { return im.copyBlob(ctx, Blob{Digest: d.Digest, Size: d.Size}) })
+	}
+	return g.Wait()
+}
+
+func (im *importing) copyBlob(ctx context.Context, b Blob) error {
+	if f, err := im.store.Open(b.Digest); err == nil { // another image of this import has supplied it
+		return f.Close()
+	}
+	f, err := im.tree.OpenBlob(b.descriptor())
+	if err == nil {
+		defer f.Close()
+		progress := transfers.Progress{Step: "import", Item: b.Digest.String(), Total: b.Size}
+		counted := io.TeeReader(f, transfers.ProgressWriter(func(n int64) {
+			progress.Done += n
+			im.report(progress)
+		}))
+		err = im.store.Put(ctx, b.Digest, b.Size, counted)
+	}
+	switch {
+	case err == nil || ctx.Err() != nil:
+		return err
+	case errdefs.IsFull(err):
+		return errdefs.SpaceError(err)
+	case errors.Is(err, blobs.ErrDigestMismatch):
+		err = transport.ErrCorrupt
+	}
+	return fmt.Errorf("%w: its file %s is missing or damaged: %v", errdefs.ErrStickDamaged, b.Digest, err)
+}

@@ -76,7 +76,8 @@ func (p *LogFetch) readFile(ctx context.Context, from uint64) (*reconcile.Part, 
 		return part, nil
 	}
 	err := p.file.Entries(ctx, from, checkpoint.Size, func(_ uint64, leaf []byte) error {
-		if size += len(leaf); size > maxFileEntries {
+		size += len(leaf)
+		if size > maxFileEntries {
 			return fmt.Errorf("it has more than %d bytes", maxFileEntries)
 		}
 		part.Leaves = append(part.Leaves, bytes.Clone(leaf))

@@ -304,7 +304,8 @@ func (e *export) addWarnings(ctx context.Context, c, since Contents) {
 	var tags []string
 	isCarried, hasSecrets := map[digest.Digest]bool{}, e.deps.Founder() != ""
 	for _, img := range slices.Concat(c.Images, since.Images) {
-		if isCarried[img.Root.Digest] = true; img.isRelease() {
+		isCarried[img.Root.Digest] = true
+		if img.isRelease() {
 			tags = append(tags, img.name())
 		}
 	}

@@ -71,7 +71,8 @@ func (e *export) gatherRelease(ctx context.Context, name string) ([]Image, error
 	all, isSeen := []Image{first}, map[digest.Digest]bool{}
 	for len(manifests) > 0 && len(all) < maxAttachments {
 		subject := manifests[0]
-		if manifests = manifests[1:]; isSeen[subject] {
+		manifests = manifests[1:]
+		if isSeen[subject] {
 			continue
 		}
 		isSeen[subject] = true

@@ -216,7 +216,8 @@ func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 	if strings.ContainsAny(tag, "/:@") { // podman and hauler put the whole name there
 		name, tag = cmp.Or(name, tag), ""
 	}
-	if name = cmp.Or(as, name); name == "" {
+	name = cmp.Or(as, name)
+	if name == "" {
 		return Image{}, fmt.Errorf("%w: the file does not say which repository it is from; add --as HOST/REPO:TAG", errdefs.ErrBadRequest)
 	}
 	named, err := reference.ParseNormalizedNamed(name)

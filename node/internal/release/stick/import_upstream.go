@@ -159,7 +159,8 @@ func (im *importing) attachTo(
 	last, isMerge := im.deps.Pulled.Referrers(at).List, im.isForeign
 	if last != nil {
 		isOlder := img.Checked.Before(last.Checked.Truncate(time.Millisecond))
-		if isMerge = isMerge || (isOlder && im.hasUndatedList(ctx, ref, subject)); isOlder && !isMerge {
+		isMerge = isMerge || (isOlder && im.hasUndatedList(ctx, ref, subject))
+		if isOlder && !isMerge {
 			return nil
 		}
 		img.Checked = after(last.Checked, img.Checked)

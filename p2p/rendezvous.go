@@ -149,7 +149,8 @@ func (s *memberFinder) run(ctx context.Context) error {
 				continue
 			}
 			if s.state.isPrompted.Load() {
-				if wait = min(wait, prompted.Add(promptInterval).Sub(now)); wait <= 0 {
+				wait = min(wait, prompted.Add(promptInterval).Sub(now))
+				if wait <= 0 {
 					prompted = now
 					s.lookup(ctx)
 					continue

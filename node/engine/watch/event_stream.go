@@ -148,7 +148,8 @@ func (r *eventStream) listen(h *eventDecoder, connected clockReading, skipUntil 
 			continue
 		}
 		r.last = position{at: s.at, isEvent: true}
-		if s.replayed = s.at < connected.engine.UnixNano(); !s.replayed {
+		s.replayed = s.at < connected.engine.UnixNano()
+		if !s.replayed {
 			late.add(s.at)
 		}
 		if late.isRisky() && r.listening.Load() {

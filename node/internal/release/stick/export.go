@@ -64,7 +64,7 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 	}
 	if kind == "oci" {
 		present, err = e.readEarlier(ctx, path)
-		if errors.Is(err, errdefs.ErrOtherNetworksStick) { // a damaged list is written anew
+		if errors.Is(err, errdefs.ErrOtherNetworksStick) { // other errors mean a missing or damaged list, which the export replaces
 			return Result{}, err
 		}
 	}

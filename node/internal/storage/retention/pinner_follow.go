@@ -52,7 +52,8 @@ func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	if isPattern(name) {
 		return pn.parsePattern(name)
 	}
-	if name = pn.NormalizeName(name); pn.deps.Puller.IsThirdParty(name) {
+	name = pn.NormalizeName(name)
+	if pn.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
 	ref, err := image.ParseRef(name)

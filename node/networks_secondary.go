@@ -174,6 +174,7 @@ func (c Config) forSecondary(name string) Config {
 	c.Home, c.Network, c.Invitation, c.CIKey = FurtherHome(c.Home, name), "", "", ""
 	c.Registry, c.Mirror, c.API, c.GroupSocket, c.Metrics, c.Events, c.BitTorrent = "", "", "", "", "", "", ""
 	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
+	c.PublishPushes = nil
 	c.Serve, c.Announce, c.Bootstrap, c.Trackers, c.WebSeeds = nil, nil, nil, nil, nil
 	c.MainlineDHT, c.LocalDiscovery, c.MainlineListen = false, false, ""
 	c.JournalTrustees, c.JournalNeed = nil, 0

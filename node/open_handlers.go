@@ -23,6 +23,8 @@ func (n *Node) openRegistry() error {
 	cfg.Referrers = n.exchange
 	cfg.ReferrersOrOld = n.services.Puller.Referrers
 	cfg.AwaitPublish = n.ciKey != nil
+	cfg.Gateway = n.cfg.gateway()
+	cfg.Releases = ownReleases{n.services.Publisher, n.services.Fetcher, n.services.Signer, n.me.ID, n.online}
 	cfg.Audience = n.checkPushAudience
 	n.warnOfRefusedPushes()
 	cfg.Observer = n.notify
@@ -47,7 +49,7 @@ func (n *Node) openRegistry() error {
 	if n.registry, err = registry.New(cfg); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)
 	}
-	return nil
+	return n.checkGatewayNames(cfg.Gateway)
 }
 
 // openHandlers builds the API, connects peers to the services, and binds the HTTP listeners.

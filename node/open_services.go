@@ -71,6 +71,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		Storage:   n.cfg.Storage,
 		TrustFile: n.cfg.trustFile(),
 		Keeper:    n.keeperConfig(),
+		Gateway:   n.cfg.gateway(),
 		CacheDir:  n.cfg.chunksDir(),
 		OriginLog: filepath.Join(n.cfg.dbDir(), "unsynced-origins"),
 

@@ -15,6 +15,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 	cfg := Config{Home: t.TempDir(), Network: "test", Peer: []string{"/ip4/127.0.0.1/tcp/0"}}
 	cfg.RegistryCA = cfg.Home + "/ca.crt"
 	cfg.Reannounce, cfg.Keeper = time.Hour, []string{"127.0.0.1:1"}
+	cfg.PublishPushes = []string{"acme/*"}
 	cfg.Upstream.MachineDir = t.TempDir()
 	cfg.Sockets = sockets.OrSystem(nil)
 	n, err := New(cfg, slog.New(slog.DiscardHandler))

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,12 +37,15 @@ func (n *Node) CheckRestart(ctx context.Context, next Config) (err error) {
 		return err
 	}
 	n.protectSecrets()
+	next.CIKey = cmp.Or(next.CIKey, n.cfg.CIKey) // the new process inherits it
 	return errors.Join(
 		ports.Check(n.cfg.Sockets, trial.boundListeners(), n.heldListeners()),
 		n.checkGroupSocket(next.GroupSocket),
 		next.CheckFiles(),
 		datadir.CheckComplete(next.Home),
 		datadir.CheckLinks(next.Home),
+		next.checkGatewayAudience(),
+		n.checkGatewayNames(next.gateway()),
 		trial.checkKeys(),
 		trial.checkNetwork(),
 		trial.checkTrustFile(),

@@ -70,7 +70,7 @@ func (n *Node) tasks() []services.Task {
 func (n *Node) httpTasks() (tasks []services.Task) {
 	serve := func(l net.Listener, h http.Handler) { tasks = append(tasks, serveHTTP(l, h)) }
 	serveClients := func(l net.Listener, h http.Handler) {
-		serve(l, n.registryGuard.Clients(n.services.Guests.PrioritizeOwner(n.upstream.RejectLoops(h))))
+		serve(l, n.registryGuard.Clients(n.services.Guests.PrioritizeOwner(n.upstream.RejectLoops(n.confineLogins(h)))))
 	}
 	if n.apiSocket != nil {
 		serve(n.apiSocket, api.GuardSocket(withProfiles(n.handler)))

@@ -53,13 +53,13 @@ var groups = []struct {
 		{"node", 5, "Config, New, Run, Close: wiring only", `
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/image ~loss
 			node/journal node/kv node/notify node/registry node/store node/upstream node/web p2p p2p/swarm
-			p2p/swarm/metainfo reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~fetch
+			p2p/swarm/metainfo reputation typed ~access ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~fetch ~gateway
 			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~keeperstate ~lazypull ~leakcheck ~linkhints
 			~listeners ~machine ~members ~metrics ~mirror ~multinet ~news ~peers ~publish ~retention ~sealing ~seed
 			~services ~signing ~site ~talk ~timestamps ~transfers ~trustpolicy ~views
 			~delta`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
-			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch
+			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch ~gateway
 			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
 			~notices ~overview ~preheat ~publish ~pull ~pulled ~remotesearch ~retention ~scrub ~sealing ~seed ~seeders
 			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views ~completion ~copies ~stick`},
@@ -81,7 +81,7 @@ var groups = []struct {
 	{"Serving clients", []rule{
 		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
 			node/blobs node/image node/kv node/upstream p2p/press ~access ~authorlog ~errdefs ~lazypull ~login ~mirror
-			~kvbatch ~publish ~pull ~retention ~seed ~transfers ~views`},
+			~gateway ~kvbatch ~publish ~pull ~retention ~seed ~transfers ~views`},
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo reputation/runs
 			typed ~authorlog ~claims ~documents ~errdefs ~fetch ~identity ~imagediff ~imagesearch ~journalcopies
@@ -107,13 +107,14 @@ var groups = []struct {
 			ledger node/bandwidth node/blobs node/image node/people node/transport node/upstream p2p/swarm/metainfo
 			typed`},
 		{"node/internal/bykind", 0, "shortens lists so that one kind of item does not displace the others; pure", ""},
+		{"node/internal/gateway", 0, "the patterns of the setting publish_pushes; pure", ""},
 		{"node/markdown", 0, "parses Markdown by strangers into trees for the page, without HTML; pure", ""},
 	}},
 	{"Getting images", []rule{
 		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
 			~authorlog ~fetch ~share`},
 		{"node/internal/release/publish", 3, "imports images, and signs and announces their releases", base + `
-			node/chunks ~authorlog ~delta ~documents ~fetch ~keeper ~seed ~signing`},
+			node/chunks ~authorlog ~delta ~documents ~fetch ~gateway ~keeper ~seed ~signing`},
 		{"node/internal/release/fetch", 3, "finds releases, and downloads, verifies, exports and loads their images", base + `
 			~authorlog ~blobfetch ~delta ~docfetch ~documents ~remotesearch ~seed`},
 		{"node/internal/release/delta", 3, "fills a download with the chunks that local layers already have", base + `
@@ -271,7 +272,7 @@ var groups = []struct {
 	{"Storage", []rule{
 		{"node/internal/storage/retention", 3, "pins, garbage collection, background fetches, loading into Docker", base + `
 			~authorlog ~completion ~contentstore ~fetch ~listing ~mirror ~publish ~pull ~pulled ~seed ~seeders
-			~trustpolicy`},
+			~gateway ~trustpolicy`},
 		{"node/internal/storage/donation", 3, "fills donated space with shared images that few nodes hold", base + `
 			~authorlog ~fetch ~pull ~seed`},
 		{"node/internal/storage/preheat", 3, "has the members of a site fetch images before a rollout", base + `

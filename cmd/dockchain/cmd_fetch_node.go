@@ -104,7 +104,7 @@ func (g *global) newTempNode(ctx context.Context, adjust func(*node.Config)) (*n
 	cfg := o.node
 	cfg.News = node.NewsConfig{From: "off"}
 	cfg.Registry, cfg.Mirror, cfg.API, cfg.Events, cfg.GroupSocket, cfg.WatchDocker = "", "", "", "", "", false
-	cfg.Serve, cfg.Metrics = nil, ""
+	cfg.Serve, cfg.PublishPushes, cfg.Metrics = nil, nil, ""
 	cfg.EmptySetting = g.emptySetting(cfg)
 	adjust(&cfg)
 	log := slog.New(slog.NewTextHandler(g.ui.err, &slog.HandlerOptions{Level: slog.LevelError}))

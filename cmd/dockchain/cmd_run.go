@@ -162,6 +162,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.RegistryKey, "registry-key", "", "`file`: private key for --registry-cert, PEM")
 	f.StringVar(&c.RegistryHtpasswd, "registry-htpasswd", "", "`file`: users of registry and mirror, written by htpasswd -B")
 	f.StringVar(&c.RegistryReaders, "registry-readers", "", "`file`: users who may only pull, written by htpasswd -B")
+	f.StringArrayVar(&c.PublishPushes, "publish-pushes", nil, "`pattern`: repositories, such as acme/*, whose pushes "+
+		"are published as me/acme/…; logins then reach no other names; repeatable")
 	f.StringVar(&c.RegistryCA, "registry-ca", "", "`file`: where to write a certificate with which containerd "+
 		"can use TLS, and pull private images with its own logins")
 	f.StringVar(&c.LoginsFor, "logins-for", "", "`all|none|USER,…`: "+

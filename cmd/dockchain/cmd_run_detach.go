@@ -73,6 +73,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	} else {
 		g.warnCertificates(g.runSources(), g.file)
 		g.ui.note("The node runs in the background. Log: %s", logPath(g.home))
+		g.noteGateway(o.node.PublishPushes)
 	}
 	g.noteNetwork()
 	g.ui.note("To stop it: %s", g.stopCommand())

@@ -55,7 +55,7 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 	if err != nil {
 		return errors.Join(err, n.Close())
 	}
-	err = serveAndNotify(running, g, n, o.readyFile, func() error {
+	err = serveAndNotify(running, g, n, o, func() error {
 		waiter.Respond(nil)
 		return notifyReady(pipe, n.Addresses())
 	})
@@ -153,9 +153,9 @@ func (o *runOptions) complete(g *global) error {
 	return o.proxy.export(func(_, _ string) error { return nil })
 }
 
-// serveAndNotify runs the node n. Once its API responds, serveAndNotify announces that in readyFile, to systemd and on
+// serveAndNotify runs the node n. Once its API responds, serveAndNotify announces that in o.readyFile, to systemd and on
 // stdout. It also calls ready, which notifies a command that waits.
-func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile string, ready func() error) error {
+func serveAndNotify(parent context.Context, g *global, n *node.Node, o *runOptions, ready func() error) error {
 	running, ended := context.WithCancel(parent)
 	tasks, ctx := errgroup.WithContext(running)
 	tasks.Go(func() error {
@@ -167,7 +167,7 @@ func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile s
 			return parent.Err()
 		}
 		g.catchUpJob(ctx, n.Addresses().Socket)
-		if err := writeReadyFile(readyFile, n.Addresses()); err != nil {
+		if err := writeReadyFile(o.readyFile, n.Addresses()); err != nil {
 			return err
 		}
 		if err := ready(); err != nil {
@@ -179,6 +179,7 @@ func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile s
 		}
 		g.noteMovedPorts()
 		g.noteNetwork()
+		g.noteGateway(o.node.PublishPushes)
 		return g.printWebHint()
 	})
 	return tasks.Wait()

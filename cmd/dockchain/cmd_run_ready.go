@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
@@ -49,6 +50,19 @@ func (g *global) noteNetwork() {
 		g.ui.note("The node is ready in the %s.", first.describeNetwork())
 	}
 	g.warnOpenNetwork()
+}
+
+// noteGateway names the audience of the setting publish_pushes, because no push can ask for a confirmation.
+func (g *global) noteGateway(patterns []string) {
+	if len(patterns) == 0 {
+		return
+	}
+	a, err := newAudience(g.networks(context.Background()), "")
+	if err != nil {
+		return
+	}
+	g.ui.note("Every push to %s is published to %s, for good. That includes pull requests, and packages that were "+
+		"private in your old registry.", sanitize(strings.Join(patterns, ", ")), a)
 }
 
 func nextStep(purpose, command string) ttyLine {

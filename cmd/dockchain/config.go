@@ -39,6 +39,7 @@ type fileConfig struct {
 	RegistryKey      *string  `toml:"registry_key"`
 	RegistryHtpasswd *string  `toml:"registry_htpasswd"`
 	RegistryReaders  *string  `toml:"registry_readers"`
+	PublishPushes    []string `toml:"publish_pushes"`
 	RegistryCA       *string  `toml:"registry_ca"`
 	LoginsFor        *string  `toml:"logins_for"`
 	RegistryHost     []string `toml:"registry_host"`
@@ -160,6 +161,7 @@ func (c fileConfig) settings() []setting {
 		{"registry_key", text(c.RegistryKey)},
 		{"registry_htpasswd", text(c.RegistryHtpasswd)},
 		{"registry_readers", text(c.RegistryReaders)},
+		{"publish_pushes", c.PublishPushes},
 		{"registry_ca", text(c.RegistryCA)},
 		{"logins_for", text(c.LoginsFor)},
 		{"registry_host", c.RegistryHost},

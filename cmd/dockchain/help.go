@@ -46,7 +46,7 @@ func runHeadings() []heading {
 		newHeading("BitTorrent", "bittorrent mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		newHeading("Registry and API for other machines",
 			"serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+
-				"registry-ca registry-host api-cert api-key metrics"),
+				"publish-pushes registry-ca registry-host api-cert api-key metrics"),
 		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic "+
 			"guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
 		newHeading("In a container", "only-this-machine"),

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/people"
@@ -53,5 +54,6 @@ func isPermanent(err error) bool {
 	return slices.ContainsFunc([]error{
 		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, api.ErrBadCertificate, api.ErrBadUsers, api.ErrBadPolicy, api.ErrSiteSecret,
 		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, people.ErrBadFile, fs.ErrPermission, fs.ErrNotExist,
+		sentinel.ErrGateway,
 	}, func(lasting error) bool { return errors.Is(err, lasting) })
 }

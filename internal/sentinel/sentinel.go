@@ -11,6 +11,8 @@ var (
 	ErrNoRecord = errors.New("not found")
 	// ErrBadAlias is store.ErrBadAlias.
 	ErrBadAlias = errors.New("invalid alias")
+	// ErrGateway means that a node cannot start with its setting publish_pushes.
+	ErrGateway = errors.New("publish-pushes")
 	// ErrPeerBusy is p2p.ErrBusy.
 	ErrPeerBusy = errors.New("peer is busy")
 	// ErrMessageTooLarge is p2p.ErrTooLarge.

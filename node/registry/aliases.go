@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
@@ -13,6 +14,9 @@ import (
 // pushed repositories or an upstream registry. A name that already refers to an author is allowed, because it shadows
 // nothing new.
 func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
+	if slices.Contains(r.Gateway.Roots(), a.Name) { // even by force, because the node would not start again
+		return fmt.Errorf("%w: the setting publish_pushes uses %s/…", errdefs.ErrAliasTaken, a.Name)
+	}
 	if a.Force || !authorRegexp().MatchString(a.Name) {
 		return nil
 	}

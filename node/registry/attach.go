@@ -73,7 +73,7 @@ func (r *Registry) StoreAttachment(
 	}
 	delete(adopted, manifest.Digest)
 	p := push{name: repo.name, mine: true, digest: manifest.Digest, size: manifest.Size, document: doc, adopted: adopted}
-	if _, err := r.repositories.put(p); err != nil {
+	if _, _, err := r.repositories.put(p); err != nil {
 		return "", err
 	}
 	return manifest.Digest, r.replaceAttachments(repo.name, subject.Digest, artifactType, manifest.Digest)

@@ -127,13 +127,3 @@ func (r *Registry) answerCopyProbe(x *requestState, ref reference) (manifestInfo
 	}
 	return manifestInfo{}, nil, r.unknownManifest(x.repo, ref)
 }
-
-// seeksPlatform reports whether a job should look for an unknown digest in its released indexes, at one request for
-// each. Pushes must not pay that for their HEAD requests. cosign sends the one for its subject before any upload.
-func (r *Registry) seeksPlatform(x *requestState) (bool, error) {
-	if x.req.Method != http.MethodHead || !isCosign(x.req) {
-		return x.req.Method == http.MethodGet, nil
-	}
-	uploads, err := r.repositories.listAfter(linkKey(x.repo.name, ""))("", 1)
-	return len(uploads) == 0, err
-}

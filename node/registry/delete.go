@@ -7,13 +7,12 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // deleteManifest deletes a tag, or a manifest with all its tags. A release by this node's author stays in the ledger,
-// but this registry no longer serves it.
+// but this registry no longer serves it. A gateway refuses that.
 func (r *Registry) deleteManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
@@ -21,6 +20,9 @@ func (r *Registry) deleteManifest(x *requestState) error {
 	}
 	_, _, err = r.findManifest(x, ref)
 	if err != nil {
+		return err
+	}
+	if err := r.refuseDeletion(x, ref); err != nil {
 		return err
 	}
 	mine := x.repo.owner == ownMine
@@ -73,7 +75,7 @@ func (r *Registry) Released(name string, d digest.Digest) error {
 	if !ok {
 		return nil
 	}
-	name = authorlog.SelfAuthor + "/" + name
+	name = ownPrefix + name
 	return r.repositories.writes.update(func(tx kv.Txn) error {
 		return errors.Join(tx.Delete(tombstoneKey(name, tombstoneTag, tag)), tx.Delete(tombstoneKey(name, tombstoneManifest, d.String())))
 	})
@@ -88,6 +90,9 @@ func (r *Registry) deleteBlob(x *requestState) error {
 	if _, close, err := r.findBlob(x, d); err != nil {
 		return err
 	} else if err := close(); err != nil {
+		return err
+	}
+	if err := r.refuseDeletion(x, reference{digest: d}); err != nil {
 		return err
 	}
 	mine := x.repo.owner == ownMine

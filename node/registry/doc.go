@@ -14,6 +14,7 @@
 //	quay.io/org/app, localhost:5001/app   a third-party registry: read-only
 //	_library/llama3.2                     short for registry.ollama.ai/library/llama3.2
 //	app, team/app                         a plain local repository
+//	acme/app, if Config.Gateway has it    short for me/acme/app
 //
 // Pushed images are kept in the blob store and served locally. They are not announced until they are published. With
 // ?ns=HOST, which containerd sends, a name refers to a repository of HOST.
@@ -38,7 +39,7 @@
 // Repositories are records in a bucket (package kv). Structured values are JSON:
 //
 //	repo/<name>                          -> {"created":T,"publish_on_push":true}
-//	tag/<name>:<tag>                     -> {"digest":D,"time":T,"ancestor":D}
+//	tag/<name>:<tag>                     -> {"digest":D,"time":T,"ancestor":D,"held":true}
 //	manifest/<name>:<digest>             -> {"media_type":M,"size":N,"artifact_type":A,"subject":D,"time":T}
 //	link/<name>:<digest>                 -> size of a blob that may be read under the name, and when it was linked
 //	used/<digest>:<name>                 -> empty; reverse index of the links

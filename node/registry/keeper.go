@@ -34,7 +34,8 @@ const maxUnlink = 500
 
 // Needs tells the garbage collector which blobs to keep, by calling need for each. These are all pushed manifests
 // (including untagged ones, unless s.Untagged is set), the blobs they reference, and recent uploads whose manifest may
-// still arrive. It removes all other blobs from their repositories and calls gone for them. A dry run only calls gone.
+// still arrive. A gateway does not need those that s.IsCached names, because it serves them from their release. Needs
+// removes all other blobs from their repositories and calls gone for them. A dry run only calls gone.
 //
 // A blob that a client has just found is not collected, because every request marks it with blobs.Store.Use. Removal
 // cannot race with a manifest push, because both are transactions.
@@ -73,7 +74,7 @@ func (k *Keeper) repositoryNames() (names []string, err error) {
 
 func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	var left map[digest.Digest]bool
-	if s.Untagged {
+	if s.Untagged || s.IsCached != nil {
 		var err error
 		left, err = k.collectUntagged(name, s)
 		for d := range left {
@@ -98,7 +99,7 @@ func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest
 		}
 		for key, value := range tx.Each(linkKey(name, ""), "") {
 			d := digest.Digest(key)
-			if _, at, err := parseLink(value); whole && err == nil && !referred[d] && at.Before(s.Before) && k.blobs.IsIdle(d, s.Before) {
+			if whole && !referred[d] && k.isLinkDue(name, d, value, s) {
 				candidates = append(candidates, d)
 				continue
 			}
@@ -119,6 +120,21 @@ func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest
 	return nil
 }
 
+// isLinkDue reports whether blob d may leave the named repository once no manifest lists it. link is its record.
+func (k *Keeper) isLinkDue(name string, d digest.Digest, link []byte, s retention.Sweep) bool {
+	_, linked, err := parseLink(link)
+	return err == nil && (k.isOld(d, linked, s) || isCached(name, d, s))
+}
+
+// isOld reports whether d was pushed and last used before the sweep's grace period.
+func (k *Keeper) isOld(d digest.Digest, pushed time.Time, s retention.Sweep) bool {
+	return pushed.Before(s.Before) && k.blobs.IsIdle(d, s.Before)
+}
+
+func isCached(name string, d digest.Digest, s retention.Sweep) bool {
+	return s.IsCached != nil && s.IsCached(name, d)
+}
+
 // unlink removes the blobs ds from the named repository during garbage collection, except those that clients have used
 // or pushed since s.Before. It calls gone for each removed blob, and need for the others. A dry run only calls gone.
 func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
@@ -135,7 +151,7 @@ func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need
 				if err != nil {
 					return err
 				}
-				if _, at, err := parseLink(value); err != nil || !at.Before(s.Before) || !k.blobs.IsIdle(d, s.Before) {
+				if !k.isLinkDue(name, d, value, s) {
 					continue
 				}
 				going = append(going, d)

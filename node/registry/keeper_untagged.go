@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -14,8 +15,7 @@ import (
 )
 
 // collectUntagged removes a repository's unreachable manifests and returns their digests. A manifest is kept if it is
-// tagged, recently pushed or used, pinned or released. So are the children and referrers (such as signatures and
-// SBOMs) of kept manifests.
+// tagged, or if isRoot says so. So are the children and referrers (such as signatures and SBOMs) of kept manifests.
 func (k *Keeper) collectUntagged(name string, s retention.Sweep) (map[digest.Digest]bool, error) {
 	gone := map[digest.Digest]bool{}
 	l := manifestGraph{k: k, name: name, sweep: s, children: map[digest.Digest][]digest.Digest{}}
@@ -41,6 +41,9 @@ func (k *Keeper) collectUntagged(name string, s retention.Sweep) (map[digest.Dig
 			var errs []error
 			for _, m := range going {
 				errs = append(errs, k.repositories.removeRecord(tx, name, m.digest, m.manifestRecord, false))
+				for _, tag := range l.cachedTags[m.digest] {
+					errs = append(errs, tx.Delete(tagKey(name, tag)))
+				}
 			}
 			return errors.Join(errs...)
 		})
@@ -60,6 +63,18 @@ type manifestGraph struct {
 	name     string
 	sweep    retention.Sweep
 	children map[digest.Digest][]digest.Digest // cache of each index's manifests, which are immutable
+	// cachedTags has the published cosign tags of each manifest that a gateway serves from its release. They do not keep
+	// their manifest, and go with it. Each call of unreachable sets it.
+	cachedTags map[digest.Digest][]string
+}
+
+// isRoot reports whether m is kept even without a tag. If the sweep removes untagged manifests, that is so only while m
+// is recent, pinned or released.
+func (l *manifestGraph) isRoot(m manifestInfo) bool {
+	if isCached(l.name, m.digest, l.sweep) {
+		return false
+	}
+	return !l.sweep.Untagged || !l.k.isOld(m.digest, m.Time, l.sweep) || l.sweep.Stays(m.digest)
 }
 
 // unreachable returns the manifests that can be collected. It returns none if a kept manifest is unreadable, because
@@ -77,14 +92,19 @@ func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 		if m.Subject != "" {
 			referrers[m.Subject] = append(referrers[m.Subject], d)
 		}
-		if !m.Time.Before(l.sweep.Before) || !l.k.blobs.IsIdle(d, l.sweep.Before) || l.sweep.Stays(d) {
+		if l.isRoot(manifestInfo{m, d}) {
 			next = append(next, d)
 		}
 	}
+	l.cachedTags = map[digest.Digest][]string{}
 	for key, value := range tx.Each(tagKey(l.name, ""), "") {
 		var t tagRecord
 		if err := json.Unmarshal(value, &t); err != nil {
 			return nil, fmt.Errorf("reading the record of tag %s: %w", key, err)
+		}
+		if t.isPublished() && isCached(l.name, t.Digest, l.sweep) {
+			l.cachedTags[t.Digest] = append(l.cachedTags[t.Digest], strings.Clone(key))
+			continue
 		}
 		next = append(next, t.Digest)
 	}

@@ -162,13 +162,13 @@ func (x *requestState) warnOfOldAnswer(text string) {
 }
 
 // mayBeReleased is isReleasedHere for this node's own images, about which peers need not be queried, except by a job
-// that lacks their indexes.
+// or a gateway that lacks their indexes.
 func (r *Registry) mayBeReleased(x *requestState, target string, ref reference) (bool, error) {
 	here, err := r.isReleasedHere(x, target, ref)
-	if here || err != nil || ref.tag != "" || !r.AwaitPublish {
+	if here || err != nil || ref.tag != "" || !r.awaits(x.repo) {
 		return here, err
 	}
-	return r.seeksPlatform(x)
+	return r.seeksPlatform(x, ref.digest)
 }
 
 // isReleasedHere reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.

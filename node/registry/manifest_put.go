@@ -2,6 +2,7 @@ package registry
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -44,14 +45,21 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	ctx := x.req.Context()
 	p := push{name: x.repo.name, mine: x.repo.owner == ownMine, digest: d, size: int64(len(b)), document: doc, tags: tags}
-	p.awaited, p.byCosign = r.AwaitPublish, isCosign(x.req)
+	p.awaited = r.awaits(x.repo)
+	p.isGateway = x.repo.isGateway
+	p.byCosign = isCosign(x.req)
 	var warning string
 	if p.mine {
-		warning, p.refusal = r.checkAudience(ctx, p.name)
+		warning, p.refusal = r.checkPublish(ctx, p)
 	}
 	// Another client that pushes what it has read is restoring a copy, and not editing.
 	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok && (p.byCosign || read.digest != d) {
 		p.read = read.digest
+	}
+	lease := r.Blobs.NewLease().Add(d)
+	defer lease.Release() // protects the blobs until the repository references them
+	for _, blob := range references(doc) {
+		lease.Add(blob.Digest)
 	}
 	if p.adopted, err = r.adopt(x, doc); err != nil {
 		return err
@@ -59,15 +67,19 @@ func (r *Registry) putManifest(x *requestState) error {
 	if err := r.checkLimits(p); err != nil {
 		return err
 	}
-	lease := r.Blobs.NewLease().Add(d)
-	defer lease.Release() // protects the blobs until the repository references them
-	if err := r.leaseReferences(lease, doc); err != nil {
+	if err := r.syncReferences(doc); err != nil {
 		return err
 	}
 	if err := r.Blobs.Put(ctx, d, p.size, bytes.NewReader(b)); err != nil {
 		return err
 	}
-	queued, err := r.repositories.put(p)
+	if err := r.checkSupplied(x, p); err != nil {
+		return err
+	}
+	if err := r.refuseDisguisedDeletion(x, p); err != nil {
+		return err
+	}
+	queued, replaced, err := r.repositories.put(p)
 	if err != nil {
 		return err
 	}
@@ -77,7 +89,7 @@ func (r *Registry) putManifest(x *requestState) error {
 		r.warnOfAudience(x.w, p.name, warning)
 	}
 	if queued && p.awaited {
-		if isPublished, err := r.awaitPublish(x, p); !isPublished {
+		if isPublished, err := r.awaitPublish(x, p, replaced); !isPublished {
 			return err
 		}
 	}
@@ -86,19 +98,28 @@ func (r *Registry) putManifest(x *requestState) error {
 	return nil
 }
 
-// leaseReferences adds the blobs that doc references to lease. It fails if one is missing.
-func (r *Registry) leaseReferences(lease *blobs.Lease, doc *image.Document) error {
+// checkPublish returns why p must not be published, or else a warning, which may be "". Both matter only if its
+// repository publishes on push. A queued push is answered before its first attempt, so this is its only way to fail.
+func (r *Registry) checkPublish(ctx context.Context, p push) (warning string, refusal error) {
+	warning, refusal = r.checkAudience(ctx, p.name)
+	if refusal != nil {
+		return "", refusal
+	}
+	return warning, r.Releases.CheckRelease(ctx, p.name, p.digest)
+}
+
+// syncReferences makes the blobs that doc references durable. It fails if one is missing.
+func (r *Registry) syncReferences(doc *image.Document) error {
 	for _, d := range references(doc) {
 		if image.IsForeign(d.MediaType) {
 			continue
 		}
-		lease.Add(d.Digest)
 		_, err := r.Blobs.Stat(d.Digest)
 		if err == nil {
 			err = r.Blobs.Sync(d.Digest) // a pull may have replaced a lost file
 		}
 		if errors.Is(err, blobs.ErrNotFound) {
-			return newError(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
+			return notPushed(d.Digest)
 		}
 		if err != nil {
 			return err

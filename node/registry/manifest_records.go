@@ -3,7 +3,6 @@ package registry
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -14,19 +13,24 @@ import (
 
 // push is a manifest to be put into a repository.
 type push struct {
-	name     string
-	mine     bool
-	awaited  bool  // see Config.AwaitPublish
-	refusal  error // why it must not be published; see Registry.checkAudience
-	byCosign bool
-	digest   digest.Digest
-	size     int64
-	document *image.Document
-	tags     []string
-	read     digest.Digest // what the client last got for the tag, if that is one of cosign's
+	name      string
+	mine      bool
+	awaited   bool  // see Registry.awaits
+	isGateway bool  // it publishes without the repository's setting
+	refusal   error // why it must not be published; see Registry.checkPublish
+	byCosign  bool
+	digest    digest.Digest
+	size      int64
+	document  *image.Document
+	tags      []string
+	read      digest.Digest // what the client last got for the tag, if that is one of cosign's
 	// adopted holds the sizes of the manifest's blobs that the client did not upload, because the repository already
 	// serves them as part of an image that this node published.
 	adopted map[digest.Digest]int64
+}
+
+func (p push) root() image.Descriptor {
+	return image.Descriptor{MediaType: p.document.MediaType, Digest: p.digest, Size: p.size}
 }
 
 // tagsToPublish leaves out the manifest's own referrers tag, under which cosign copy pushes each image.
@@ -36,10 +40,10 @@ func (p push) tagsToPublish() []string {
 }
 
 // put checks that the repository has all blobs that a manifest references, and records the manifest. queued reports
-// whether it is to be published.
-func (s *repoStore) put(p push) (queued bool, err error) {
+// whether it is to be published. replaced has the earlier records of the cosign tags that it has set.
+func (s *repoStore) put(p push) (queued bool, replaced map[string]tagRecord, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
-		queued = false
+		queued, replaced = false, map[string]tagRecord{}
 		if err := s.checkReferences(tx, p); err != nil {
 			return err
 		}
@@ -48,15 +52,15 @@ func (s *repoStore) put(p push) (queued bool, err error) {
 		if err != nil {
 			return err
 		}
-		publish := p.mine && repo.PublishOnPush && !image.IsBuildCache(p.document)
+		publish := p.mine && (repo.PublishOnPush || p.isGateway) && !image.IsBuildCache(p.document)
 		if publish {
 			p.tags = p.tagsToPublish()
 		}
 		queued = publish && (len(p.tags) > 0 || p.document.Subject != nil)
 		if queued && p.refusal != nil {
-			return newError(http.StatusForbidden, "DENIED", "publishing it: "+p.refusal.Error())
+			return cannotPublish(p.refusal.Error())
 		}
-		errs := []error{s.ensureRepo(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish)}
+		errs := []error{s.ensureRepo(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish, replaced)}
 		if publish && !p.awaited && p.document.Subject != nil {
 			errs = append(errs, save(tx, pendingKey(p.name, "@"+p.document.Subject.Digest.String()), pendingRecord{Digest: p.digest, Since: s.now().UTC()}))
 		}
@@ -65,7 +69,7 @@ func (s *repoStore) put(p push) (queued bool, err error) {
 		}
 		return errors.Join(errs...)
 	})
-	return queued, err
+	return queued, replaced, err
 }
 
 func (s *repoStore) write(tx kv.Txn, p push) error {
@@ -80,7 +84,7 @@ func (s *repoStore) write(tx kv.Txn, p push) error {
 	return errors.Join(append(errs, save(tx, manifestKey(p.name, p.digest), m))...)
 }
 
-func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool) error {
+func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool, replaced map[string]tagRecord) error {
 	var errs []error
 	for _, tag := range p.tags {
 		t := tagRecord{Digest: p.digest, Time: s.now().UTC()}
@@ -89,6 +93,7 @@ func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool) error {
 			var old tagRecord
 			_, _ = load(tx, tagKey(p.name, tag), &old) // a push repairs an unreadable record
 			t.Ancestor = old.ancestorAfter(p)
+			replaced[tag] = old
 		}
 		errs = append(errs,
 			tx.Delete(tombstoneKey(p.name, tombstoneTag, tag)),
@@ -137,7 +142,7 @@ func (s *repoStore) checkReferences(tx kv.Txn, p push) error {
 			size = m.Size
 		}
 		if !ok {
-			return newError(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
+			return notPushed(d.Digest)
 		}
 		if size != d.Size {
 			return badManifest(fmt.Sprintf("%s has %d bytes, not %d", d.Digest, size, d.Size))

@@ -38,6 +38,8 @@ type repository struct {
 	owner     owner
 	// released restricts the request to published images, hiding those that were only pushed.
 	released bool
+	// isGateway means that Config.Gateway covers it.
+	isGateway bool
 }
 
 // writable reports whether clients may push to the repository.
@@ -50,6 +52,9 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 	repo := repository{name: expandOllamaName(r.withoutPrefix(name)), requested: name}
 	if name = repo.name; max(len(name), len(repo.requested)) > maxName {
 		return repo, badName("a name has at most 255 bytes")
+	}
+	if r.Gateway.Match(name) {
+		name = ownPrefix + name
 	}
 	first, rest, several := strings.Cut(name, "/")
 	if !several {
@@ -65,7 +70,8 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 		}
 		switch o {
 		case authorlog.OwnerMe:
-			repo.owner, repo.name = ownMine, authorlog.SelfAuthor+"/"+rest
+			repo.owner, repo.name = ownMine, ownPrefix+rest
+			repo.isGateway = r.Gateway.Match(rest)
 		case authorlog.OwnerAuthor:
 			repo.owner = ownAuthor
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -15,7 +16,7 @@ import (
 // network's name. It reports whether it handled the request.
 func (r *Registry) routeToNetwork(x *requestState, w http.ResponseWriter) bool {
 	_, name, _, ok := parsePath(x.req.URL.Path)
-	if !ok || r.Further == nil || x.host != "" || x.ns != "" {
+	if !ok || r.Further == nil || x.host != "" || x.ns != "" || x.isConfined {
 		return false
 	}
 	network, _, _ := strings.Cut(name, "/")
@@ -75,8 +76,12 @@ func (r *Registry) withoutPrefix(name string) string {
 	return name
 }
 
-// MayNameNetwork returns an error if a secondary network with this name would shadow pushed repositories.
+// MayNameNetwork returns an error if a secondary network with this name would shadow pushed repositories, or
+// those of Config.Gateway.
 func (r *Registry) MayNameNetwork(_ context.Context, name string) error {
+	if slices.Contains(r.Gateway.Roots(), name) {
+		return fmt.Errorf("%w: the setting publish_pushes uses %s/…", errdefs.ErrNetworkTaken, name)
+	}
 	pushed, err := r.repositories.listAfter(repoKey(name))("", r.Page)
 	for _, rest := range pushed {
 		if rest == "" || rest[0] == '/' {

@@ -2,19 +2,23 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// With Config.AwaitPublish, a push that publishes bypasses the queue, and stores no tag of an image. So the author's log
-// alone says what such a tag means, and a push that has failed never moves it later.
+// In a job (Config.AwaitPublish) and on a gateway, a push that publishes bypasses the queue, and stores no tag of an
+// image. So the author's log alone says what such a tag means, and a push that has failed never moves it later.
 
 const (
 	// maxSilence is below the 30 seconds for which containerd 2.3 waits for a response. Clients built on containerd are
@@ -25,49 +29,23 @@ const (
 	publishLinger = 5 * time.Second
 )
 
-// awaits reports whether the pushes to a repository wait until they are published.
-func (r *Registry) awaits(repo repository) (_ bool, err error) {
-	var rec repoRecord
-	if r.AwaitPublish && repo.owner == ownMine {
-		err = r.repositories.bucket.View(func(tx kv.Txn) error {
-			_, err := load(tx, repoKey(repo.name), &rec)
-			return err
-		})
-	}
-	return rec.PublishOnPush, err
-}
+// awaits reports whether those pushes to repo that publish wait until they are published.
+func (r *Registry) awaits(repo repository) bool { return r.AwaitPublish || repo.isGateway }
 
-// findForClient is findManifest. Clients skip the push of a manifest that a HEAD request finds, and fail if that request
-// does. So where pushes wait, it finds a tag or referrer only if its release is valid and available.
-func (r *Registry) findForClient(x *requestState, ref reference) (manifestInfo, opener, error) {
-	awaits, err := r.awaits(x.repo)
-	if err != nil {
-		return manifestInfo{}, nil, err
-	}
-	if !awaits || x.req.Method != http.MethodHead {
-		return r.findManifest(x, ref)
-	}
-	req := x.req
-	ctx, cancel := context.WithTimeout(req.Context(), maxSilence)
-	defer cancel()
-	x.req = req.WithContext(ctx)
-	defer func() { x.req = req }()
-	m, open, err := r.findManifest(x, ref)
-	released := m
-	isPushed := err == nil && !m.Time.IsZero()
-	if isPushed && (ref.tag != "" || m.Subject != "") && !isBuildCache(m, open) {
-		released, err = r.pull(x, ref)
-	}
-	if err != nil || released.digest != m.digest {
-		return manifestInfo{}, nil, noManifest(ref.String())
-	}
-	return m, open, nil
+// publishesOnPush reports whether the pushes to repo, which belongs to this node's author, are published.
+func (r *Registry) publishesOnPush(repo repository) (bool, error) {
+	var rec repoRecord
+	err := r.repositories.bucket.View(func(tx kv.Txn) error {
+		_, err := load(tx, repoKey(repo.name), &rec)
+		return err
+	})
+	return rec.PublishOnPush || repo.isGateway, err
 }
 
 // awaitPublish publishes p. If it returns false and no error, it has told the client to ask again.
-func (r *Registry) awaitPublish(x *requestState, p push) (isPublished bool, _ error) {
+func (r *Registry) awaitPublish(x *requestState, p push, replaced map[string]tagRecord) (isPublished bool, _ error) {
 	task, leave, err := r.publishing.Join(fmt.Sprint(p.name, p.tags, p.digest), time.Now,
-		func(ctx context.Context, _ *transfers.Task[time.Time]) error { return r.publishNow(ctx, p) })
+		func(ctx context.Context, _ *transfers.Task[time.Time]) error { return r.publishNow(ctx, p, replaced) })
 	if err != nil {
 		return false, err
 	}
@@ -83,7 +61,7 @@ func (r *Registry) awaitPublish(x *requestState, p push) (isPublished bool, _ er
 	select {
 	case <-task.Done:
 		if task.Err != nil {
-			return false, newError(http.StatusForbidden, "DENIED", "publishing it: "+clip(task.Err.Error()))
+			return false, cannotPublish(clip(task.Err.Error()))
 		}
 		return true, nil
 	case <-x.req.Context().Done():
@@ -99,25 +77,108 @@ func (r *Registry) awaitPublish(x *requestState, p push) (isPublished bool, _ er
 	return false, nil
 }
 
-func (r *Registry) publishNow(ctx context.Context, p push) error {
+// publishNow publishes p. If that fails, cosign's tags get their earlier records back, which replaced holds. A tool that
+// copies only what differs would otherwise skip the signature at its next attempt, and report success.
+func (r *Registry) publishNow(ctx context.Context, p push, replaced map[string]tagRecord) error {
 	all := p.tagsToPublish()
 	if subject := p.document.Subject; subject != nil {
 		all = append(all, "@"+subject.Digest.String())
 	}
 	for _, what := range all {
-		if subject, ok := signedBy(what); ok { // it may have to wait for its image
-			what = "@" + subject
-		}
-		err := r.publish(ctx, pendingPublish{pendingRecord: pendingRecord{Digest: p.digest}, ref: p.name + ":" + what})
-		if err != nil {
-			return err
+		if err := r.publishOrHold(ctx, p.name, what, p.digest); err != nil {
+			return errors.Join(err, r.repositories.restoreTags(p, replaced))
 		}
 	}
+	r.publishHeld(ctx, p.name)
 	return nil
 }
 
-func isBuildCache(m manifestInfo, open opener) bool {
-	b, _ := readDocument(m, open) // parsing fails too
-	doc, err := image.Parse(m.MediaType, b)
-	return err == nil && image.IsBuildCache(doc)
+// publishOrHold publishes the manifest d under the tag what, or the referrers of @DIGEST. A tag that is named after a
+// digest may have to wait for that image, because tools copy tags in alphabetical order.
+func (r *Registry) publishOrHold(ctx context.Context, name, what string, d digest.Digest) error {
+	if subject, ok := signedBy(what); ok { // the publisher finds these tags when their image comes
+		what = "@" + subject
+	}
+	err := r.publish(ctx, pendingPublish{pendingRecord: pendingRecord{Digest: d}, ref: name + ":" + what})
+	if !image.IsBesideTag(what) || (err != nil && !errors.Is(err, publish.ErrSubjectNotKept)) {
+		return err
+	}
+	if isReleased, err := r.Exchange.Released(ctx, name+":"+what); err != nil || isReleased {
+		return err
+	}
+	return r.repositories.writes.update(func(tx kv.Txn) error {
+		return save(tx, tagKey(name, what), tagRecord{Digest: d, Time: r.Now().UTC(), IsHeld: true})
+	})
+}
+
+// hasReleased reports whether the manifest d is in a release of the repository name whose manifests are here.
+func (r *Registry) hasReleased(ctx context.Context, name string, d digest.Digest) bool {
+	return r.Releases.IsPart(ctx, d, func(repo string) bool { return ownPrefix+repo == name })
+}
+
+// publishHeld publishes the repository's held tags whose image has come. After a failure, the next push tries again.
+// The signatures in such a tag need not wait for that: they have a subject, so they were published with the image.
+func (r *Registry) publishHeld(ctx context.Context, name string) {
+	held, err := r.repositories.heldTags(name)
+	for tag, t := range held {
+		if err != nil || !r.hasReleased(ctx, name, subjectOf(tag)) {
+			continue
+		}
+		err = r.publish(ctx, pendingPublish{pendingRecord: pendingRecord{Digest: t.Digest}, ref: name + ":" + tag})
+		if err == nil {
+			err = r.repositories.restoreTags(push{name: name, digest: t.Digest}, map[string]tagRecord{tag: {}})
+		}
+	}
+	if err != nil {
+		r.log.Warn("cannot publish a list of referrers yet", "repository", name, "err", err)
+	}
+}
+
+// heldTags returns the tags of the repository name that publishOrHold has held.
+func (s *repoStore) heldTags(name string) (map[string]tagRecord, error) {
+	held := map[string]tagRecord{}
+	err := s.bucket.View(func(tx kv.Txn) error {
+		for tag := range kv.Keys(tx, tagKey(name, ""), "") {
+			if !image.IsBesideTag(tag) || strings.Contains(tag, ".") {
+				continue
+			}
+			var t tagRecord
+			if _, err := load(tx, tagKey(name, tag), &t); err != nil {
+				return err
+			}
+			if t.IsHeld {
+				held[strings.Clone(tag)] = t
+			}
+		}
+		return tx.Err()
+	})
+	return held, err
+}
+
+// restoreTags gives tags the records in earlier, where they still point to p and are unpublished. A zero record deletes
+// the tag.
+func (s *repoStore) restoreTags(p push, earlier map[string]tagRecord) error {
+	if len(earlier) == 0 {
+		return nil
+	}
+	return s.writes.update(func(tx kv.Txn) error {
+		var errs []error
+		for tag, old := range earlier {
+			var now tagRecord
+			_, err := load(tx, tagKey(p.name, tag), &now)
+			switch {
+			case err != nil || now.Digest != p.digest || now.isPublished():
+			case old.Digest == "":
+				err = tx.Delete(tagKey(p.name, tag))
+			default:
+				err = save(tx, tagKey(p.name, tag), old)
+			}
+			errs = append(errs, err)
+		}
+		return errors.Join(errs...)
+	})
+}
+
+func cannotPublish(why string) *Error {
+	return newError(http.StatusForbidden, "DENIED", "publishing it: "+why)
 }

@@ -2,9 +2,11 @@ package registry
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -17,7 +19,17 @@ type puller interface {
 
 // openPulled opens a blob of an image that was pulled from x's repository.
 func (r *Registry) openPulled(x *requestState, d digest.Digest) (transfers.Content, error) {
-	return r.Pulls.Open(x.req.Context(), pull.Blob{Name: x.repo.name, Digest: d}, pull.Options{Requester: x.who})
+	return r.openReleased(x, pull.Blob{Name: x.repo.name, Digest: d})
+}
+
+// openReleased is openPulled with options. The node serves the blobs of all stored releases under any author's name, so
+// a confined client is held to those of the gateway's repositories here.
+func (r *Registry) openReleased(x *requestState, blob pull.Blob) (transfers.Content, error) {
+	ctx := x.req.Context()
+	if x.isConfined && !r.Releases.IsPart(ctx, blob.Digest, r.Gateway.Match) {
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, blob.Digest)
+	}
+	return r.Pulls.Open(ctx, blob, pull.Options{Requester: x.who})
 }
 
 // exchangePuller pulls through an Exchange, for programs that run a Registry without a node.

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/gateway"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -79,6 +80,11 @@ type Config struct {
 	Observer       Observer // may be nil
 	// AwaitPublish makes a push that publishes succeed only once it is published.
 	AwaitPublish bool
+	// Gateway has the repositories that publish on push, and wait for that, without "me/" and without a setting of
+	// their own. It needs Releases. Other programs leave it nil.
+	Gateway gateway.Patterns
+	// Releases reads the log of this node's author. Other programs leave it nil.
+	Releases ownReleases
 	// PublishRefusal returns why a push that would be published is denied now, or nil. It may be nil.
 	PublishRefusal func() error
 	// Audience decides whether a push to the named repository may be published. Other programs leave it nil.
@@ -128,6 +134,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Requesters == nil {
 		c.Requesters = configService{c}
+	}
+	if c.Releases == nil {
+		c.Releases = exchangeReleases{c.Exchange}
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -250,6 +259,6 @@ func (r *Registry) Mirror(host string) http.Handler { return r.handler(host) }
 
 func (r *Registry) handler(host string) http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("/v2/", func(w http.ResponseWriter, req *http.Request) { r.serve(w, req, host) })
+	mux.HandleFunc("/v2/", func(w http.ResponseWriter, req *http.Request) { r.serve(w, req, host, false) })
 	return r.withPushRedirects(mux, r.requests)
 }

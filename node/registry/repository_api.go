@@ -18,7 +18,7 @@ func (r *Registry) Repos(ctx context.Context) ([]views.Repository, error) {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			repo, err := r.repositories.describe(tx, name, false)
+			repo, err := r.describeRepo(tx, name, false)
 			if err != nil {
 				return err
 			}
@@ -36,7 +36,7 @@ func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, 
 		return repo, err
 	}
 	err = r.repositories.bucket.View(func(tx kv.Txn) error {
-		repo, err = r.repositories.describe(tx, parsed.name, true)
+		repo, err = r.describeRepo(tx, parsed.name, true)
 		return err
 	})
 	return repo, err
@@ -50,6 +50,10 @@ func (r *Registry) SetRepo(ctx context.Context, name string, set views.Repositor
 	}
 	if set.PublishOnPush != nil && *set.PublishOnPush && parsed.owner != ownMine {
 		return views.Repository{}, fmt.Errorf("%w: only repositories under me/ can be published on push: %s", errdefs.ErrBadRequest, name)
+	}
+	if set.PublishOnPush != nil && !*set.PublishOnPush && parsed.isGateway {
+		return views.Repository{}, fmt.Errorf("%w: the setting publish_pushes publishes %s; change that, and restart the node",
+			errdefs.ErrBadRequest, name)
 	}
 	err = r.repositories.writes.update(func(tx kv.Txn) error {
 		rec := repoRecord{Created: r.Now().UTC()}
@@ -96,7 +100,7 @@ func (r *Registry) localName(name string) (repository, error) {
 	return parsed, err
 }
 
-func (s *repoStore) describe(tx kv.Txn, name string, whole bool) (views.Repository, error) {
+func (r *Registry) describeRepo(tx kv.Txn, name string, whole bool) (views.Repository, error) {
 	var rec repoRecord
 	ok, err := load(tx, repoKey(name), &rec)
 	if err == nil && !ok {
@@ -105,13 +109,13 @@ func (s *repoStore) describe(tx kv.Txn, name string, whole bool) (views.Reposito
 	if err != nil {
 		return views.Repository{}, err
 	}
-	repo := views.Repository{Name: name, Created: rec.Created, PublishOnPush: rec.PublishOnPush}
+	repo := views.Repository{Name: name, Created: rec.Created, PublishOnPush: rec.PublishOnPush || r.isGatewayName(name)}
 	for tag := range tx.Each(tagKey(name, ""), "") {
 		repo.TagCount++
 		if !whole {
 			continue
 		}
-		t, err := s.describeTag(tx, name, tag)
+		t, err := r.repositories.describeTag(tx, name, tag)
 		if err != nil {
 			return repo, err
 		}

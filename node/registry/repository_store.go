@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -34,6 +35,7 @@ type (
 		Digest   digest.Digest `json:"digest"`
 		Time     time.Time     `json:"time"`
 		Ancestor digest.Digest `json:"ancestor,omitempty"` // only for cosign's tags; see publish.Tagged
+		IsHeld   bool          `json:"held,omitempty"`     // a list of referrers that waits for its image
 	}
 	manifestRecord struct {
 		MediaType    string        `json:"media_type"`
@@ -179,38 +181,36 @@ func (s *repoStore) ensureRepo(tx kv.Txn, name string, known bool) error {
 	return save(tx, repoKey(name), repoRecord{Created: s.now().UTC()})
 }
 
-// mount adds blob d to the repository name without an upload, provided that the repository from has it. An empty from
-// means any repository. It returns the source repository, or "" if none has the blob, and the blob's size in bytes.
+// mount adds blob d to the repository name without an upload, provided that the repository from has it and mayRead
+// allows that source. An empty from means any repository. It returns the source repository, or "" if none has the blob,
+// and the blob's size in bytes.
 func (s *repoStore) mount(
-	who access.Requester, name, from string, d digest.Digest,
+	name, from string, d digest.Digest, mayRead func(source string) bool,
 ) (source string, size int64, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		source, size = "", 0
-		var ok bool
-		for _, candidate := range s.mountSources(tx, from, d) {
-			if size, ok, err = linkOf(tx, candidate, d); err != nil {
-				return err
-			}
-			if ok && access.Decide(who, candidate, pushOrigin(candidate)) == access.Allow {
-				source = candidate
-				return s.addLink(tx, name, d, size)
-			}
+		candidate := from
+		if candidate == "" {
+			candidate = firstSource(tx, d, mayRead)
 		}
-		return tx.Err()
+		linked, ok, err := linkOf(tx, candidate, d)
+		if err != nil || !ok || !mayRead(candidate) {
+			return cmp.Or(err, tx.Err())
+		}
+		source, size = candidate, linked
+		return s.addLink(tx, name, d, size)
 	})
 	return source, size, err
 }
 
-// mountSources returns at most one repository to try as the source of a cross-repository mount of blob d. That is from
-// or, if from is empty, the first repository that has d.
-func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []string {
-	if from != "" {
-		return []string{from}
+// firstSource returns the first repository that has blob d and that mayRead allows, or "".
+func firstSource(tx kv.Txn, d digest.Digest, mayRead func(string) bool) string {
+	for name := range tx.Each(usedKey(d, ""), "") {
+		if mayRead(name) {
+			return name
+		}
 	}
-	for name := range tx.Each("used/"+d.String()+":", "") {
-		return []string{name}
-	}
-	return nil
+	return ""
 }
 
 // unlink removes blob d from the named repository. If tombstone is set, it leaves a deletion marker, so that the

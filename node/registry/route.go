@@ -22,6 +22,8 @@ type requestState struct {
 	host string // the registry that this listener mirrors, or ""
 	ns   string // the other registry that the client named with ?ns=
 
+	isConfined bool // see [Registry.Confined]
+
 	client *transfers.Client
 	size   int64 // size of the requested blob
 	sent   int64 // blob bytes sent so far
@@ -91,13 +93,15 @@ func parsePath(path string) (verb, name, last string, ok bool) {
 	return "", "", "", false
 }
 
-func (r *Registry) serve(w http.ResponseWriter, req *http.Request, host string) {
+// serve answers req. host is the registry that the listener mirrors, or "".
+func (r *Registry) serve(w http.ResponseWriter, req *http.Request, host string, isConfined bool) {
 	w.Header().Set("Docker-Distribution-Api-Version", "registry/2.0")
 	ns, own := r.namespaceOf(req)
 	if own {
 		host = ""
 	}
 	x := r.newRequestState(w, req, host, ns)
+	x.isConfined = isConfined
 	r.setPrivateHeader(w)
 	if req.URL.Path == "/v2/" {
 		r.ping(x)
@@ -144,11 +148,17 @@ func (r *Registry) route(x *requestState) (err error) {
 	if !ok {
 		return notAllowed(x.w, e)
 	}
+	if verb == "catalog" && x.isConfined {
+		return r.confinedError()
+	}
 	if verb == "catalog" {
 		return do(r, x)
 	}
 	if x.repo, err = r.repositoryOf(x, verb, name); err != nil {
 		return err
+	}
+	if x.isConfined && !x.repo.isGateway {
+		return r.confinedError()
 	}
 	if !x.repo.writable() && !slices.Contains([]string{http.MethodGet, http.MethodHead}, x.req.Method) {
 		return r.denied(x)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
@@ -76,7 +77,11 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	if r.isDamaged(x, d) {
 		return false, nil
 	}
-	source, size, err := r.repositories.mount(x.who, x.repo.name, from, d)
+	mayRead := func(source string) bool {
+		isReachable := !x.isConfined || r.isGatewayName(source)
+		return isReachable && access.Decide(x.who, source, pushOrigin(source)) == access.Allow
+	}
+	source, size, err := r.repositories.mount(x.repo.name, from, d, mayRead)
 	if source == "" || err != nil {
 		return false, err
 	}

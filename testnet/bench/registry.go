@@ -123,7 +123,7 @@ func (r *rig) startDebianRegistryAt(ctx context.Context, at endpoint, addr, cach
 		if err != nil {
 			return false, nil
 		}
-		return res.StatusCode == nethttp.StatusOK, res.Body.Close()
+		return res.StatusCode < nethttp.StatusInternalServerError, res.Body.Close() // one with TLS answers 400
 	})
 	if err != nil {
 		d.remove()

@@ -98,6 +98,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("keeper: %w", err))
 		}
 	}
+	if needs(plan, "gateway") {
+		if err := r.gateway(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("gateway: %w", err))
+		}
+	}
 	if err := r.years(ctx, plan, s); err != nil {
 		return nil, cause(ctx, err)
 	}

@@ -92,6 +92,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Ledger:      deps.Ledger,
 		Clock:       deps.Clock,
 		Pushed:      deps.Pushed,
+		Gateway:     s.Config.Gateway,
 		Importers:   deps.Importers,
 		Unclaimed:   deps.MustKeep,
 		Blocks:      s.Validator.Blocks,

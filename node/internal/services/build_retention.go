@@ -56,6 +56,8 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Pulls:       s.Pulls,
 		Metadata:    s.Metadata,
 		Keeper:      s.Signer.KeeperPeer,
+		Gateway:     s.Config.Gateway,
+		HasCIKey:    s.Config.Keeper.IsJob,
 	}, s.Log)
 	if err != nil {
 		return err

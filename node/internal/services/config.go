@@ -29,6 +29,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/events/news"
 	"github.com/dockchains/dockchain/node/internal/events/talk"
+	"github.com/dockchains/dockchain/node/internal/gateway"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/private/members"
@@ -69,6 +70,8 @@ type Config struct {
 	ServesMachines bool
 	// OpenInOutage has the patterns of [tags.Waivers].
 	OpenInOutage []string
+	// Gateway has the repositories of the setting publish_pushes.
+	Gateway gateway.Patterns
 	// RelaysLogins means that clients can bring their own logins.
 	RelaysLogins bool
 	// ClientRole is the highest role among the clients of the node's registry.

@@ -27,7 +27,7 @@ func TestPublishFromCI(t *testing.T) {
 	const page = "publish-from-ci.md"
 	tut := newTutorial(t, page)
 	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool {
-		return isPipelineRecipe(c) || c.step == moveKeeperStep
+		return isPipelineRecipe(c) || c.step == moveKeeperStep || c.step == gatewayStep
 	})
 	must := func(p *netns.Place, err error) *netns.Place {
 		if err != nil {

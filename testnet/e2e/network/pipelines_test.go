@@ -27,10 +27,11 @@ func isPipelineRecipe(c tutorialCommand) bool { return strings.HasPrefix(c.step,
 // A pipelineLab has the keeper of publish-from-ci.md, and runners with its key for CI.
 type pipelineLab struct {
 	*tutorial
-	recipes map[string][]string
-	author  string
-	server  *netns.Place
-	runners []runner
+	recipes       map[string][]string
+	gatewayRecipe []tutorialCommand
+	author        string
+	server        *netns.Place
+	runners       []runner
 }
 
 type runner struct {
@@ -50,6 +51,9 @@ func newPipelineLab(t *testing.T, runners int) *pipelineLab {
 	for _, c := range l.remaining {
 		if recipe, ok := strings.CutPrefix(c.step, recipeHeading); ok {
 			l.recipes[recipe] = append(l.recipes[recipe], c.line)
+		}
+		if c.step == gatewayStep {
+			l.gatewayRecipe = append(l.gatewayRecipe, c)
 		}
 	}
 	l.remaining = nil

@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -164,20 +165,36 @@ func (f *Fetcher) manifestExists(ctx context.Context, author ledger.AuthorID, d 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	req := docfetch.Request{
-		Op:      peers.OpBlob,
-		Body:    peers.Encode(peers.BlobRequest{Digest: d}),
-		Digest:  d,
-		Penalty: reputation.BrokenPromise,
-	}
 	var exists atomic.Bool
 	f.deps.Peers.EachPeerOnce(ctx, peers.LogKeys(author), func(p peer.ID) {
-		if _, err := docfetch.New(f.deps.Net, f.deps.Peers).From(ctx, p, req); err == nil {
+		if f.PeerHas(ctx, p, d) {
 			exists.Store(true)
 			cancel()
 		}
 	})
 	return exists.Load()
+}
+
+// PeerHas reports whether p sends the manifest d.
+func (f *Fetcher) PeerHas(ctx context.Context, p peer.ID, d digest.Digest) bool {
+	_, err := docfetch.New(f.deps.Net, f.deps.Peers).From(ctx, p, docfetch.Request{
+		Op:      peers.OpBlob,
+		Body:    peers.Encode(peers.BlobRequest{Digest: d}),
+		Digest:  d,
+		Penalty: reputation.BrokenPromise,
+	})
+	return err == nil
+}
+
+// IsPartOf reports whether blob d belongs to a valid release by author, in a repository for which match is true. It
+// knows the stored images, and those whose manifests a registry client has read. It uses no network.
+func (f *Fetcher) IsPartOf(ctx context.Context, author ledger.AuthorID, d digest.Digest, match func(repo string) bool) bool {
+	isMatching := func(ih metainfo.Infohash) bool {
+		t := authorlog.Target{Author: author, Magnet: &metainfo.Magnet{Infohash: ih}}
+		all, _ := f.deps.Catalog.Releases(ctx, t) // in doubt, it is no part
+		return slices.ContainsFunc(all, func(r authorlog.Release) bool { return r.Revoked == "" && match(r.Repo) })
+	}
+	return slices.ContainsFunc(f.deps.Inventory.WithBlob(d), isMatching) || slices.ContainsFunc(f.previews.withBlob(d), isMatching)
 }
 
 // torrentMap returns the torrent map (the blob list) of r. It fetches a missing map from peers and caches it in the

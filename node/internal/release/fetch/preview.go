@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 const (
@@ -179,7 +180,22 @@ func (s *preview) has(name string, d digest.Digest) bool {
 	s.mu.Lock()
 	named := s.names[name]
 	s.mu.Unlock()
-	return named && slices.ContainsFunc(s.torrents.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
+	return named && s.lists(d)
+}
+
+func (s *preview) lists(d digest.Digest) bool {
+	return slices.ContainsFunc(s.torrents.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
+}
+
+// withBlob returns the images that contain the blob d.
+func (ps *previews) withBlob(d digest.Digest) (images []metainfo.Infohash) {
+	for _, s := range ps.byKey.All() {
+		if s.lists(d) {
+			ih, _ := metainfo.ParseInfohash(s.torrents.Infohash) // the map was validated
+			images = append(images, ih)
+		}
+	}
+	return images
 }
 
 // previewTask downloads the manifests and configs of one image, once for all registry clients that wait for them.

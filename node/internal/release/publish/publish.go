@@ -63,7 +63,7 @@ func (p *Publisher) Publish(
 	defer stop()
 	d, err := p.prepare(ctx, pub, img, req.Propose)
 	if err != nil {
-		return Published{}, err
+		return Published{}, explainNotKept(err, ref)
 	}
 	release := releaseOf(req, ref, img, d, digest.FromBytes(d.MapBytes), p.deps.Clock.Now())
 	if req.Propose {

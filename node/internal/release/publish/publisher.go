@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/gateway"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
@@ -32,6 +33,8 @@ type PublisherDeps struct {
 	Ledger *ledger.Ledger
 	Clock  clock.Source
 	Pushed Pushed // finds pushed signatures and SBOMs; nil without a local registry
+	// Gateway has the repositories that publish on push, besides those that Pushed knows.
+	Gateway gateway.Patterns
 	// Unclaimed returns the blobs whose records were lost to damage. It may be nil.
 	Unclaimed   func() (map[digest.Digest]bool, error)
 	Importers   map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"

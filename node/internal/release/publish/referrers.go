@@ -105,21 +105,31 @@ func (p *Publisher) PublishReferrers(
 		return p.releaseReferrers(ctx, ref, subject, opts)
 	}
 	pushed, err := p.deps.Pushed.Attached(ref.Name(), subject)
-	if err != nil || !pushed.PublishOnPush || !pushed.hasCosign() {
+	publishesOnPush := pushed.PublishOnPush || p.deps.Gateway.Match(ref.Repo)
+	if err != nil || !publishesOnPush || !pushed.hasCosign() {
 		return err
 	}
 	if pushed.HasSubject && !p.deps.Signer.HasKeeper(opts) {
 		return nil
 	}
 	err = p.releaseReferrers(ctx, ref, subject, opts)
-	if errors.Is(err, errSubjectNotKept) {
+	if errors.Is(err, ErrSubjectNotKept) {
 		p.log.Warn("a signature will be published only with its image", "ref", ref.Name(), "digest", subject)
 		return nil
 	}
 	return err
 }
 
-var errSubjectNotKept = errors.New("no follow rule keeps the signed image")
+// ErrSubjectNotKept means that the keeper refuses referrers, but will take them with their image.
+var ErrSubjectNotKept = errors.New("no follow rule keeps the signed image")
+
+// explainNotKept adds ErrSubjectNotKept to err, if a keeper that has accepted the author refuses referrers under ref.
+func explainNotKept(err error, ref image.Ref) error {
+	if image.IsBesideTag(ref.Tag) && errors.Is(err, errdefs.ErrNotFollowed) {
+		return fmt.Errorf("%w: %w", err, ErrSubjectNotKept)
+	}
+	return err
+}
 
 func (p *Publisher) releaseReferrers(
 	ctx context.Context, ref image.Ref, subject digest.Digest, opts signing.SignOptions,
@@ -130,13 +140,10 @@ func (p *Publisher) releaseReferrers(
 	}
 	defer pub.close()
 	_, err = p.commitWithReferrers(ctx, pub, referrerSources{}, []digest.Digest{subject}, func() error { return nil })
-	if errors.Is(err, errdefs.ErrNotFollowed) { // it has accepted the author
-		return fmt.Errorf("%w: %w", err, errSubjectNotKept)
-	}
 	if err == nil {
 		pub.announce(ctx)
 	}
-	return err
+	return explainNotKept(err, ref)
 }
 
 // errStale means that another machine has released referrers since an attachment was built.

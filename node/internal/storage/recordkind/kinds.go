@@ -108,6 +108,7 @@ var kinds = []Kind{
 	{"storage/own-known-head", "the newest known head of your log", Restricts},
 	{"storage/own-unanswered", "entries that your keeper may have appended", Restricts},
 	{"storage/journal", "the identity of the journal", Restricts},
+	{"storage/confirmed/", "releases that your keeper has confirmed", Disposable},
 	{"storage/readme-copy/", "READMEs that you signed", 0},
 	{"storage/indexes-copy/", "layer indexes that you signed", 0},
 	{"storage/talk/", "marks on messages and their authors", 0},

@@ -19,6 +19,7 @@
 //	followtag/HOST/…  followRecord for a tag of another registry
 //	followset/bafk…/* followRecord for a pattern
 //	copied/2f72…      another node holds this release of the user's
+//	confirmed/2f72…   the keeper has stored this release of a gateway that has no key for CI
 //	platforms/KEY     the platforms of a pin or follow, unless it has all
 //	load/KEY          loadRecord for a follow
 //	lent/2f72…        the time at which a replica was accepted

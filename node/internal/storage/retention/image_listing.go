@@ -242,7 +242,7 @@ func mergeDuplicates(units []*storedImage) (out []*storedImage) {
 
 func (u *storedImage) kind() string {
 	switch u.reason {
-	case ownImage:
+	case ownImage, gatewayImage:
 		return KindPublished
 	case pinnedImage:
 		return KindPinned

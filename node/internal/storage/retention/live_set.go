@@ -28,6 +28,7 @@ const (
 	pinnedImage   = "pinned"
 	sharedImage   = "shared by this node"
 	fetchedImage  = "fetched"
+	gatewayImage  = "confirmed by the keeper"
 	upstreamImage = "from another registry"
 	replicaImage  = "kept for others"
 	donatedImage  = "held for everybody in --share-room"
@@ -137,13 +138,18 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 	if err := gc.markAttachments(s); err != nil {
 		return fmt.Errorf("listing READMEs: %w", err)
 	}
-	sweep.Stays = s.protected()
-	if gc.deps.LocalRegistry != nil {
-		mark := func(d digest.Digest) { s.registry[d] = true }
-		if err := gc.deps.LocalRegistry.Needs(ctx, sweep, mark, gone); err != nil {
-			return err
-		}
+	if gc.deps.LocalRegistry == nil {
+		return nil
 	}
+	isCached, err := gc.cachedPushes(s)
+	if err != nil {
+		return fmt.Errorf("reading the gateway's releases: %w", err)
+	}
+	sweep.Stays, sweep.IsCached = s.protected(), isCached
+	if err := gc.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
+		return err
+	}
+	gc.keepPushed(s)
 	return nil
 }
 
@@ -286,14 +292,21 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 	if err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == gc.deps.Me }) {
-		return ownImage, nil
+	isOwn := slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == gc.deps.Me })
+	if isOwn {
+		names, err := gc.deps.Pinner.gatewayNames(ih)
+		if err != nil || len(names) == 0 {
+			return ownImage, err
+		}
 	}
 	if gc.deps.PinState.isKept(ih.String()) {
 		return pinnedImage, nil
 	}
 	if gc.deps.Sharer.IsShared(ih.String()) {
 		return sharedImage, nil
+	}
+	if isOwn {
+		return gatewayImage, nil
 	}
 	if gc.deps.Donor.Has(ih) {
 		return donatedImage, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/gateway"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
@@ -58,6 +59,8 @@ type PinnerDeps struct {
 	Pulls       pullService
 	Metadata    metadataKeeper // may be nil
 	Keeper      func() peer.ID // returns the user's keeper, or ""; may be nil
+	Gateway     gateway.Patterns
+	HasCIKey    bool
 }
 
 // A metadataKeeper stores the signatures and other manifests of a pin. [completion.MetadataKeeper] implements it.

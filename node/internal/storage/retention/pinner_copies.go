@@ -36,6 +36,7 @@ func (pn *Pinner) RecordCopy(ih metainfo.Infohash) {
 		pn.deps.PinState.counts.Set(ih, holderCount{others: 1, At: pn.deps.Clock.Now().UTC()})
 	}
 	pn.setCopied(ih, true, time.Now())
+	pn.recordConfirmed(ih)
 	pn.atKeeper.set(ih, keeperAnswer{from: pn.keeper(), has: true, asked: time.Now()})
 }
 

@@ -1,0 +1,71 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/sentinel"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/gateway"
+)
+
+// gateway returns the patterns of PublishPushes.
+func (c Config) gateway() gateway.Patterns {
+	patterns, _ := gateway.Parse(c.PublishPushes) // Validate has checked them
+	return patterns
+}
+
+// checkGatewayAudience returns an error unless the user has chosen who gets a gateway's releases. A service that has
+// lost its key for CI would otherwise create an author in the public network, and publish a private pipeline there.
+func (c Config) checkGatewayAudience() error {
+	if len(c.PublishPushes) == 0 || c.CIKey != "" || c.Network != "" {
+		return nil
+	}
+	return fmt.Errorf("%w: nothing says who gets the images; give the node its key for CI in DOCKCHAIN_CI_KEY, or, "+
+		"to sign as the node's own author, name its network with the setting network", sentinel.ErrGateway)
+}
+
+// prepareGateway runs before the node creates anything. It makes the keeper a peer, because evicted releases come from
+// there. A key for CI does that too.
+func (n *Node) prepareGateway() error {
+	if len(n.cfg.PublishPushes) == 0 || n.ciKey != nil || !n.online {
+		return nil
+	}
+	address, err := keepers.Normalize(cmp.Or(n.keeperConfig().Address, keepers.None))
+	if err != nil {
+		return err
+	}
+	if address != keepers.None {
+		n.cfg.Bootstrap = slices.Concat(n.cfg.Bootstrap, []string{address})
+	}
+	return n.cfg.checkGatewayAudience()
+}
+
+// checkGatewayNames returns an error if patterns would change what an existing name means.
+func (n *Node) checkGatewayNames(patterns gateway.Patterns) error {
+	if len(patterns) == 0 {
+		return nil
+	}
+	networks, err := secondaryNames(n.cfg.Home)
+	return errors.Join(err, n.registry.CheckGateway(patterns, networks))
+}
+
+// confineLogins gives the clients that log in to a gateway the registry's confined handler in place of h. Docker is
+// exempt when it loads a followed image for the node.
+func (n *Node) confineLogins(h http.Handler) http.Handler {
+	if len(n.cfg.PublishPushes) == 0 || (n.cfg.RegistryHtpasswd == "" && n.cfg.RegistryReaders == "") {
+		return h
+	}
+	confined := n.registry.Confined()
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if api.IsLoader(req.Context()) {
+			h.ServeHTTP(w, req)
+			return
+		}
+		confined.ServeHTTP(w, req)
+	})
+}

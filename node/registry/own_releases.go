@@ -1,0 +1,40 @@
+package registry
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// ownReleases answers questions about the releases of this node's author. A name is a repository such as "me/app".
+type ownReleases interface {
+	// ReleasedAs returns the image of a tag's valid release in the local log, or "".
+	ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, error)
+	// CheckRelease returns an error if the local log shows that the image root can never be released there.
+	CheckRelease(ctx context.Context, name string, root digest.Digest) error
+	// IsPart reports whether the blob d is in a valid release whose manifests are here, in a repository for which match
+	// is true. match gets names without their author.
+	IsPart(ctx context.Context, d digest.Digest, match func(repo string) bool) bool
+	// KeeperHas asks the author's keeper for the manifest d. It reports false if there is no answer.
+	KeeperHas(ctx context.Context, d digest.Digest) bool
+}
+
+// exchangeReleases is the ownReleases of programs that run a Registry without a node.
+type exchangeReleases struct{ exchange Exchange }
+
+func (e exchangeReleases) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, error) {
+	if isReleased, err := e.exchange.Released(ctx, name+":"+tag); err != nil || !isReleased {
+		return "", err
+	}
+	got, _ := e.exchange.Pull(ctx, transfers.PullRequest{Target: name + ":" + tag, Peek: true}) // it may be revoked
+	return got.Root.Digest, nil
+}
+
+func (exchangeReleases) CheckRelease(context.Context, string, digest.Digest) error { return nil }
+
+func (exchangeReleases) IsPart(context.Context, digest.Digest, func(string) bool) bool { return false }
+
+// KeeperHas cannot ask, so it lets the search decide.
+func (exchangeReleases) KeeperHas(context.Context, digest.Digest) bool { return true }

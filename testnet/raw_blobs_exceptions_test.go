@@ -6,6 +6,7 @@ var rawBlobExceptions = []exception{
 	{"node/blobs", `.`, "the store itself"},
 	{"node/internal/access", `^Open:`, "the gate itself"},
 	{"node/registry/manifest.go", `^opener:`, "wraps the store"},
+	{"node/registry/manifest_supplied.go", `^suppliedDocuments:`, "reads only what the client pushed or may read, and sends nothing"},
 	{"node/internal/storage/contentstore", `^Open:`, "wraps the store"},
 	{"node/internal/release/seed/content.go", `^(ReadBlob|ReadDocument|ImageSources|LayoutSources):`, "wrap the store"},
 	{"node/internal/release/seed/tars.go", `.`, "unpacks layers, and caches their file indexes"},

@@ -339,6 +339,7 @@ var groups = []struct {
 		{"internal/theme", 0, "the style sheet that the page and guests' pages share", ""},
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
 		{"internal/early/gzipat", 0, "random access to the contents of a gzip file", ""},
+		{"internal/inflate", 0, "a fast gzip decoder that can stop at the end of a block and resume there", ""},
 		{"internal/keypair", 0, "loads TLS certificate chains, in any order, with their keys", `
 			typed`},
 		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},

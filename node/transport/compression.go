@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/opencontainers/go-digest"
 	"github.com/xi2/xz"
 
+	"github.com/dockchains/dockchain/internal/inflate"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -74,7 +74,7 @@ func decompress(r io.Reader, c compression, floor, ratio int64) (io.ReadCloser, 
 func newDecoder(in io.Reader, c compression) (io.ReadCloser, error) {
 	switch c {
 	case gzipped:
-		return gzip.NewReader(in)
+		return inflate.NewReader(in)
 	case zstandard:
 		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
 		if err != nil {

@@ -4,7 +4,6 @@
 package gzipat
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -13,15 +12,15 @@ import (
 	"math"
 
 	"github.com/klauspost/compress/flate"
-	"github.com/klauspost/compress/gzip"
+
+	"github.com/dockchains/dockchain/internal/inflate"
 )
 
 const (
 	// alignment is the distance between the uncompressed offsets at which reads are cheapest. Pieces start there.
 	alignment = 256 << 10
 	// WindowSize is the most data before a checkpoint that decompression needs, in bytes.
-	WindowSize  = 32 << 10
-	trailerSize = 8 // of a gzip stream
+	WindowSize = inflate.WindowSize
 )
 
 // ErrUnsupported means that a file is not gzip, or is corrupt.
@@ -65,8 +64,8 @@ type Reader struct {
 	File, Windows io.ReaderAt
 	Checkpoints   Checkpoints
 
-	z   io.Reader
-	out int64 // the decompressor's current offset in the uncompressed data
+	z   *inflate.Reader
+	out int64 // the decompressor's current offset in the uncompressed data; -1 after an error
 }
 
 // ReadAt implements io.ReaderAt.
@@ -84,18 +83,24 @@ func (r *Reader) ReadAt(b []byte, off int64) (n int, err error) {
 	if err == nil {
 		n, err = io.ReadFull(r.z, b)
 	}
-	if r.out = off + int64(n); err != nil {
-		r.z = nil
+	r.out = off + int64(n)
+	if err != nil {
+		r.out = -1
 	}
 	return n, err
 }
 
 func (r *Reader) resume(p Checkpoint) error {
 	window, err := r.storedWindow(p)
-	if err == nil {
-		r.z, r.out = Resume(p, window, io.NewSectionReader(r.File, p.In, math.MaxInt64-p.In)), p.Out
+	if err != nil {
+		return err
 	}
-	return err
+	if r.z == nil {
+		r.z = new(inflate.Reader)
+	}
+	r.z.Resume(p.boundary(window), io.NewSectionReader(r.File, p.In, math.MaxInt64-p.In))
+	r.out = p.Out
+	return nil
 }
 
 func (r *Reader) storedWindow(p Checkpoint) ([]byte, error) {
@@ -123,25 +128,11 @@ func (r *Reader) WindowAt(p Checkpoint) ([]byte, error) {
 
 // Resume returns the uncompressed data from p on. rest is the gzip file from p.In on, and may end early.
 func Resume(p Checkpoint, window []byte, rest io.Reader) io.Reader {
-	at := flate.InflateCheckpoint{UncompressedOffset: p.Out, BitOffset: p.Bit, Window: window}
-	file := bufio.NewReaderSize(rest, 32<<10)
-	return io.MultiReader(flate.NewReaderOpts(file, flate.WithResumeFrom(at)), &laterStreams{file: file})
+	z := new(inflate.Reader)
+	z.Resume(p.boundary(window), rest)
+	return z
 }
 
-// laterStreams decompresses the rest of a file that is positioned at the trailer of a stream.
-type laterStreams struct {
-	file *bufio.Reader
-	z    *gzip.Reader
-}
-
-func (l *laterStreams) Read(b []byte) (_ int, err error) {
-	if l.z == nil {
-		if _, err = l.file.Discard(trailerSize); err != nil {
-			return 0, err
-		}
-		if l.z, err = gzip.NewReader(l.file); err != nil {
-			return 0, err
-		}
-	}
-	return l.z.Read(b)
+func (p Checkpoint) boundary(window []byte) inflate.Boundary {
+	return inflate.Boundary{Out: p.Out, In: p.In, Bit: p.Bit, Window: window}
 }

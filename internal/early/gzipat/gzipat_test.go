@@ -11,6 +11,8 @@ import (
 	"testing"
 )
 
+const trailerSize = 8 // of a gzip stream
+
 func pack(level int, parts ...[]byte) []byte {
 	var b bytes.Buffer
 	z, _ := gzip.NewWriterLevel(&b, level) // into memory, at valid levels
@@ -103,6 +105,7 @@ func TestUnsupportedFiles(t *testing.T) {
 		"no trailer":     one[:len(one)-trailerSize],
 		"wrong checksum": slices.Concat(one[:len(one)-trailerSize], []byte{0, 0, 0, 0}, one[len(one)-4:]),
 		"trailing bytes": slices.Concat(one, []byte{0}),
+		"cut name":       slices.Concat(one, one[:12]),
 		"plain":          []byte("text"),
 	} {
 		if _, _, err := scan(b); !errors.Is(err, ErrUnsupported) {

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/klauspost/compress/flate"
 )
 
 // The range that a map names is enough for a read, also with a window that comes from an earlier checkpoint.
@@ -37,6 +39,15 @@ func TestMapNamesEnough(t *testing.T) {
 				got, _ := io.ReadAll(Resume(p, window, bytes.NewReader(packed[p.In:m.End(to, size)])))
 				if !bytes.HasPrefix(got, plain[p.Out:to]) || ends != nil && p.Out+int64(len(got)) > to+2*WindowSize {
 					t.Errorf("%s: %d bytes for %d to %d: %v", name, len(got), p.Out, to, err)
+				}
+				if name == "streams" {
+					continue
+				}
+				// Earlier releases resume with this decoder, which reads further ahead.
+				at := flate.WithResumeFrom(flate.InflateCheckpoint{BitOffset: p.Bit, Window: window})
+				got, _ = io.ReadAll(flate.NewReaderOpts(bytes.NewReader(packed[p.In:m.End(to, size)]), at))
+				if !bytes.HasPrefix(got, plain[p.Out:to]) {
+					t.Errorf("%s: an earlier release gets %d bytes for %d to %d", name, len(got), p.Out, to)
 				}
 			}
 		}

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"io"
 
-	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/dockchains/dockchain/internal/inflate"
 )
 
 // Compression is the format of a layer's blob.
@@ -43,7 +44,7 @@ func OpenTar(layer io.Reader, maxWindow uint64) (io.ReadCloser, error) {
 	r := bufio.NewReaderSize(layer, 256<<10)
 	switch format, err := Detect(r); format {
 	case Gzip:
-		return gzip.NewReader(r)
+		return inflate.NewReader(r)
 	case Zstd:
 		z, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		if err != nil {

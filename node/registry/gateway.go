@@ -70,34 +70,33 @@ func (r *Registry) refuseDeletion(x *requestState, ref reference) error {
 		return nil
 	}
 	ctx, repo := x.req.Context(), strings.TrimPrefix(x.repo.name, ownPrefix)
-	isReleased, tag := false, ref.tag
-	if tag == "" {
-		isReleased = r.Releases.IsPart(ctx, ref.digest, func(other string) bool { return other == repo })
-		tag = r.tagOf(x, ref.digest)
-	} else {
-		d, err := r.Releases.ReleasedAs(ctx, x.repo.name, tag)
-		if err != nil {
+	var advice string
+	switch {
+	case ref.tag != "":
+		d, err := r.Releases.ReleasedAs(ctx, x.repo.name, ref.tag)
+		if err != nil || d == "" {
 			return err
 		}
-		isReleased = d != ""
-	}
-	if !isReleased {
+		advice = fmt.Sprintf("To make nodes refuse it, run: dockchain revoke %s:%s.", x.repo.name, ref.tag)
+	case !r.Releases.IsPart(ctx, ref.digest, func(other string) bool { return other == repo }):
 		return nil
+	case r.isTagged(x, ref.digest):
+		advice = fmt.Sprintf("To make nodes refuse it for good, run: dockchain revoke %s@%s.", x.repo.name, ref.digest)
+	default:
+		advice = "It is a part of a release, and dockchain revoke can withdraw only the whole release."
 	}
 	return newError(http.StatusMethodNotAllowed, "UNSUPPORTED", fmt.Sprintf("%s is published, and deleting would not "+
-		"take it from anybody. To make nodes refuse it, run: dockchain revoke %s:%s. To free space, limit the rule on "+
-		"the keeper: dockchain pin --follow 'ALIAS/%s:pr-*' --keep 5", ref, x.repo.name, tag, repo))
+		"take it from anybody. %s To free space, limit the rule on the keeper: "+
+		"dockchain pin --follow 'ALIAS/%s:pr-*' --keep 5", ref, advice, repo))
 }
 
-// tagOf returns a released tag of the image d for a message, or else a placeholder.
-func (r *Registry) tagOf(x *requestState, d digest.Digest) string {
-	if r.lists != nil {
-		tags, _ := r.lists.TagsOf(x.req.Context(), x.repo.name, d) // only for advice
-		if len(tags) > 0 {
-			return tags[0]
-		}
+// isTagged reports whether a released tag names the image d. It is only for advice, so an error counts as no.
+func (r *Registry) isTagged(x *requestState, d digest.Digest) bool {
+	if r.lists == nil {
+		return false
 	}
-	return "TAG"
+	tags, _ := r.lists.TagsOf(x.req.Context(), x.repo.name, d)
+	return len(tags) > 0
 }
 
 // deleteTagLabel marks the empty image that regctl pushes over a tag when its deletion is refused, in order to delete

@@ -79,6 +79,10 @@ func (r *Registry) putManifest(x *requestState) error {
 	if err := r.refuseDisguisedDeletion(x, p); err != nil {
 		return err
 	}
+	if p.awaited && doc.Subject != nil && len(tags) == 0 {
+		_, isKnown, _, err := r.repositories.manifest(p.name, reference{digest: d})
+		p.isNew = err == nil && !isKnown
+	}
 	queued, replaced, err := r.repositories.put(p)
 	if err != nil {
 		return err

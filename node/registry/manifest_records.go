@@ -23,6 +23,7 @@ type push struct {
 	size      int64
 	document  *image.Document
 	tags      []string
+	isNew     bool          // the repository did not have the manifest; set only for an awaited attachment
 	read      digest.Digest // what the client last got for the tag, if that is one of cosign's
 	// adopted holds the sizes of the manifest's blobs that the client did not upload, because the repository already
 	// serves them as part of an image that this node published.

@@ -78,14 +78,20 @@ func (r *Registry) awaitPublish(x *requestState, p push, replaced map[string]tag
 }
 
 // publishNow publishes p. If that fails, cosign's tags get their earlier records back, which replaced holds. A tool that
-// copies only what differs would otherwise skip the signature at its next attempt, and report success.
+// copies only what differs would otherwise skip the signature at its next attempt, and report success. A new attachment
+// is deleted, because the next one would otherwise publish it too.
 func (r *Registry) publishNow(ctx context.Context, p push, replaced map[string]tagRecord) error {
 	all := p.tagsToPublish()
 	if subject := p.document.Subject; subject != nil {
 		all = append(all, "@"+subject.Digest.String())
 	}
 	for _, what := range all {
-		if err := r.publishOrHold(ctx, p.name, what, p.digest); err != nil {
+		err := r.publishOrHold(ctx, p.name, what, p.digest)
+		if err != nil && p.isNew {
+			_, removeErr := r.repositories.remove(p.name, p.digest, false)
+			return errors.Join(err, removeErr)
+		}
+		if err != nil {
 			return errors.Join(err, r.repositories.restoreTags(p, replaced))
 		}
 	}

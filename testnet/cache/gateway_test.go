@@ -17,6 +17,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/partial"
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/opencontainers/go-digest"
@@ -127,9 +128,9 @@ func TestGatewayPublishesOnlyMatchingPushes(t *testing.T) {
 		x.wantStatus(200, gateway, "HEAD", "acme/app/manifests/earlier", acceptToPull)
 		x.wantStatus(404, gateway, "HEAD", "acme/app/manifests/earlier", acceptToPush)
 
-		for _, path := range []string{"manifests/1", "manifests/" + img.Root.Digest.String()} {
-			answer := x.wantStatus(405, gateway, "DELETE", "acme/app/"+path, "")
-			if !strings.Contains(answer, "dockchain revoke me/acme/app:1") || !strings.Contains(answer, "--keep") {
+		for _, ref := range []string{":1", "@" + img.Root.Digest.String()} {
+			answer := x.wantStatus(405, gateway, "DELETE", "acme/app/manifests/"+ref[1:], "")
+			if !strings.Contains(answer, "dockchain revoke me/acme/app"+ref) || !strings.Contains(answer, "--keep") {
 				t.Errorf("the refusal lacks a command: %s", answer)
 			}
 		}
@@ -378,6 +379,29 @@ func TestFailedSignatureLeavesNoTag(t *testing.T) {
 		x.server.Stop()
 		x.wantError(app.push(signature, x.statements("first", "second")), "does not answer")
 		app.read(signature, "first")
+	})
+}
+
+func TestFailedAttachmentIsNotPublishedLater(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		app, img := x.craneAt(x.gateway(), "acme/app"), fixture.RandomImage(t)
+		x.must(nil, app.push("1", img))
+		subject, err := partial.Descriptor(img)
+		x.must(nil, err)
+		attach := func(text string) error {
+			attachment := mutate.Subject(mutate.MediaType(x.statements(text), ocispec.MediaTypeImageManifest), *subject).(v1.Image)
+			return remote.Write(app.repo.Digest(x.digestOf(attachment)), attachment, app.options...)
+		}
+		x.server.Stop()
+		x.wantError(attach("failed"), "does not answer")
+		x.server.Start()
+		x.must(nil, attach("published"))
+		list, err := remote.Referrers(app.repo.Digest(subject.Digest.String()), app.options...)
+		x.must(nil, err)
+		if m, err := list.IndexManifest(); err != nil || len(m.Manifests) != 1 {
+			t.Errorf("the image has the referrers %+v, %v; want one", m, err)
+		}
 	})
 }
 

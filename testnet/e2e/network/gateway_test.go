@@ -112,7 +112,7 @@ func TestGatewayReplacesRegistry(t *testing.T) {
 	l.onBoth("cosign attest --type spdxjson --predicate sbom.json" + signFlags + "$IMAGE:rc")
 	l.onBoth("docker buildx imagetools create -t $IMAGE:v1 -t $IMAGE:latest $IMAGE:rc")
 
-	wantOutput(t, job.run("! skopeo delete docker://"+l.host+"/acme/app:v1"), "dockchain revoke me/acme/app:")
+	wantOutput(t, job.run("! skopeo delete docker://"+l.host+"/acme/app:v1"), "dockchain revoke me/acme/app@")
 	wantOutput(t, job.run("! docker pull "+l.host+"/docker.io/library/alpine"), "reaches only acme/*")
 
 	// The list of v1's signatures sorts before that tag, and the reference registry has it under a tag.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -234,6 +235,46 @@ func TestRemoteSearchByInheritedDescription(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The release that has the words was replaced, so that it has no proof of being current.
+func TestRemoteSearchByDescriptionOfReplacedRelease(t *testing.T) {
+	for name, entries := range map[string]int64{"whole log": 100, "excerpt": 2} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				n := &indexedNet{Net: testnet.New(t, 3), t: t}
+				n.Configure(func(i int, cfg *node.Config) {
+					cfg.FullIndex = i == 1
+					if cfg.FullIndex {
+						cfg.Quota.Max = quota.Room{Entries: entries, Bytes: 1 << 20}
+					}
+					if i == 2 {
+						cfg.LogBudget = 1
+					}
+				}).Start().Connect().AwaitPeers(2)
+				n.alice, n.index, n.laptop = n.Node(0), n.Node(1), n.Node(2)
+				n.alice.PublishLayout("tool:1", smallImage(t, 6506))
+				req := api.PublishRequest{Source: "oci:" + smallImage(t, 6504).Dir, As: "me/app:latest", Description: "walrus"}
+				if _, err := n.alice.Exchange().Publish(t.Context(), req, nil); err != nil {
+					t.Fatal(err)
+				}
+				newest := n.alice.PublishLayout("app:latest", smallImage(t, 6505))
+				testnet.Await(t, "the index node to find the words", func() bool {
+					found, _, _ := clientOf(n.index).Search(t.Context(), api.SearchRequest{Query: "walrus"})
+					return len(found) == 1 && found[0].Digest == newest.Digest
+				})
+				n.alice.Stop()
+				n.index.Restart()
+				n.laptop.Connect(n.index)
+				for _, group := range []bool{true, false} {
+					f := n.awaitRemote(api.SearchRequest{Query: "walrus", Group: group}, 1)[0]
+					if f.Digest != newest.Digest || f.Description != "walrus" {
+						t.Errorf("found %s with the description %q, want %s", f.Digest, f.Description, newest.Digest)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestRemoteSearchRanksLikeLocal(t *testing.T) {

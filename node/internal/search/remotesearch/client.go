@@ -185,7 +185,11 @@ func (c *Client) ask(ctx context.Context, p peer.ID, q index.Query) (answer, err
 			a.results = append(a.results, r)
 		}
 	}
-	return a, nil
+	err = c.addTexts(ctx, p, a.results, lacksWords(q, a.results))
+	if ctx.Err() != nil { // the results came in time
+		return a, nil
+	}
+	return a, err
 }
 
 // crossCheck asks each index node for newer heads of the logs that only the others' results came from. An honest node

@@ -25,6 +25,17 @@
 // the exception to the rule below: it keeps them, marked as [Result.IsBehind], unless the keys have changed since.
 // It takes a log as oversized if it exceeds the client's own quota, or if every answer has results from both parts.
 //
+// # Texts
+//
+// A release without a title or description inherits it from an earlier one, which an index node sends along. But a
+// release whose tag has moved on has no CURRENT. So an index node asks for the sources of an excerpt's texts, and a
+// client for those of the results that lack a word of her query:
+//
+//	texts        {"releases":[{"author":"bafk…","entry":8990},…]}
+//	             → {"proofs":[PROVED,…]}
+//
+// These entries give only their texts, and never become results. A later revocation of one may go unseen.
+//
 // # Trust
 //
 // Index nodes are strangers. Everything in a result derives from a signed entry, except "other_tags" and "more". One

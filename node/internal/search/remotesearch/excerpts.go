@@ -3,6 +3,7 @@ package remotesearch
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -20,10 +21,12 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// The database has the head of each excerpt under headKey+AUTHOR, and its proofs under proofKey+AUTHOR/ENTRY.
+// The database has the head of each excerpt under headKey+AUTHOR, and its proofs under proofKey+AUTHOR/ENTRY. The
+// proofs of replaced releases that give a text are under textKey+AUTHOR/ENTRY.
 const (
 	headKey  = "excerpt/head/"
 	proofKey = "excerpt/proof/"
+	textKey  = "excerpt/text/"
 )
 
 // maxExcerpts bounds the memory of their index.
@@ -86,7 +89,7 @@ func (x *Excerpts) Search(ctx context.Context, q index.Query) (results []Result,
 		}
 		for _, entry := range entries {
 			if r, ok := x.result(ctx, h.Author, entry); ok {
-				r.OtherTags = h.OtherTags
+				r.OtherTags, r.texts = h.OtherTags, x.textsOf(ctx, releaseAt{h.Author, entry})
 				results = append(results, r)
 			}
 		}
@@ -117,6 +120,22 @@ func (x *Excerpts) result(ctx context.Context, author ledger.AuthorID, entry uin
 	return r, ok
 }
 
+// textsOf returns the saved sources of a release's texts that are still valid.
+func (x *Excerpts) textsOf(ctx context.Context, heir releaseAt) (texts []provenText) {
+	for _, entry := range x.get(heir.Author).sources[heir.Entry] {
+		if text, ok := x.text(ctx, releaseAt{heir.Author, entry}); ok {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
+// text is result for the source of a text.
+func (x *Excerpts) text(ctx context.Context, at releaseAt) (provenText, bool) {
+	text, ok, _ := x.deps.Client.verifyText(ctx, x.read(textPrefix(at.Author)+strconv.FormatUint(at.Entry, 10)))
+	return text, ok
+}
+
 // read returns a record, or nil.
 func (x *Excerpts) read(key string) (value []byte) {
 	err := x.deps.Records.View(func(tx kv.Txn) (err error) {
@@ -130,6 +149,7 @@ func (x *Excerpts) read(key string) (value []byte) {
 }
 
 func proofPrefix(author ledger.AuthorID) string { return proofKey + string(author) + "/" }
+func textPrefix(author ledger.AuthorID) string  { return textKey + string(author) + "/" }
 
 // load indexes the saved excerpts, and deletes those that the node no longer needs.
 func (x *Excerpts) load(ctx context.Context) error {
@@ -148,7 +168,11 @@ func (x *Excerpts) load(ctx context.Context) error {
 
 func (x *Excerpts) loadOne(ctx context.Context, author ledger.AuthorID) error {
 	w := wireExcerpt{Head: x.read(headKey + string(author))}
+	var texts []json.RawMessage
 	err := x.deps.Records.View(func(tx kv.Txn) error {
+		for _, proof := range tx.Each(textPrefix(author), "") {
+			texts = append(texts, proof)
+		}
 		for _, proof := range tx.Each(proofPrefix(author), "") {
 			w.Proofs = append(w.Proofs, proof)
 		}
@@ -158,7 +182,7 @@ func (x *Excerpts) loadOne(ctx context.Context, author ledger.AuthorID) error {
 		return x.remove(author)
 	}
 	v, _ := x.deps.Client.verifyExcerpt(ctx, author, w) // a damaged one is fetched again
-	if v == nil {
+	if v == nil || x.deps.Client.attachTexts(ctx, v.results, texts) != nil {
 		return x.remove(author)
 	}
 	return x.addToIndex(v)
@@ -169,7 +193,21 @@ func (v *verifiedExcerpt) size() int64 {
 	for _, r := range v.results {
 		n += len(r.proof)
 	}
+	for _, proof := range v.textProofs() {
+		n += len(proof)
+	}
 	return int64(n)
+}
+
+// textProofs returns the proofs of the texts that v's releases have, by entry.
+func (v *verifiedExcerpt) textProofs() map[uint64][]byte {
+	proofs := map[uint64][]byte{}
+	for _, r := range v.results {
+		for _, text := range r.texts {
+			proofs[text.entry.Index] = text.proof
+		}
+	}
+	return proofs
 }
 
 // save replaces the excerpt of v's author.
@@ -178,6 +216,9 @@ func (x *Excerpts) save(v *verifiedExcerpt) error {
 		err := deleteExcerpt(tx, v.Author)
 		for _, r := range v.results {
 			err = errors.Join(err, tx.Set(proofPrefix(v.Author)+strconv.FormatUint(r.Entry.Index, 10), r.proof))
+		}
+		for entry, proof := range v.textProofs() {
+			err = errors.Join(err, tx.Set(textPrefix(v.Author)+strconv.FormatUint(entry, 10), proof))
 		}
 		return errors.Join(err, tx.Set(headKey+string(v.Author), v.head))
 	})
@@ -189,8 +230,10 @@ func (x *Excerpts) save(v *verifiedExcerpt) error {
 
 func deleteExcerpt(tx kv.Txn, author ledger.AuthorID) error {
 	err := tx.Delete(headKey + string(author))
-	for _, entry := range slices.Collect(kv.Keys(tx, proofPrefix(author), "")) {
-		err = errors.Join(err, tx.Delete(proofPrefix(author)+entry))
+	for _, prefix := range []string{proofPrefix(author), textPrefix(author)} {
+		for _, entry := range slices.Collect(kv.Keys(tx, prefix, "")) {
+			err = errors.Join(err, tx.Delete(prefix+entry))
+		}
 	}
 	return err
 }

@@ -144,5 +144,5 @@ func (r *refresher) fetch(ctx context.Context, author ledger.AuthorID, p peer.ID
 	if v == nil || !have.isWorseThan(v.excerptRequest) {
 		return nil, err
 	}
-	return v, nil
+	return v, r.client.addTexts(request, p, v.results, lacksOwnText) // its releases are proven even after an error
 }

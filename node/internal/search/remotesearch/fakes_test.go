@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/author/descriptions"
 	"github.com/dockchains/dockchain/node/internal/author/notices"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -72,6 +73,7 @@ func (l *testLog) OfEntry(*ledger.Entry) *authorlog.Block { return nil }
 
 func (l *testLog) server() *Server {
 	deps := ServerDeps{Ledger: l.Ledger, Index: l, Blocks: l, Lag: func() authorlog.Lag { return l.lag }}
+	deps.Descriptions = descriptions.NewFinder(l.Ledger)
 	deps.Excerpts = NewExcerpts(ServerConfig{}, ExcerptsDeps{}, discard)
 	return NewServer(ServerConfig{FullIndex: true}, deps, discard)
 }

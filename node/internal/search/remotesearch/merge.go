@@ -88,7 +88,9 @@ func excerptProofs(q index.Query, h index.Hit, excerpted []Result) (proofs [][]b
 	proofs = append(proofs, excerpted[i].proof)
 	if q.Group {
 		for _, source := range excerpted[i].textSources(excerpted) {
-			proofs = append(proofs, excerpted[find(source.Index)].proof)
+			if j := find(source.Index); j >= 0 { // the client asks for the others
+				proofs = append(proofs, excerpted[j].proof)
+			}
 		}
 	}
 	return proofs

@@ -25,6 +25,7 @@ type Result struct {
 	version    version
 	maxEntries uint64 // the author's quota on this node
 	proof      []byte
+	texts      []provenText // possible sources of its texts that are not results themselves
 }
 
 // LogSize returns the number of entries at r.Checkpoint.
@@ -54,19 +55,17 @@ func (r Result) DescribedHit(proven []Result) index.Hit {
 	return h
 }
 
-// textSources returns the releases among proven from which r inherits a text, newest first.
+// textSources returns the releases among proven and r.texts from which r inherits a text, newest first.
 func (r Result) textSources(proven []Result) (sources []*ledger.Entry) {
 	h := r.Hit()
-	if r.Entry.Release == nil || image.IsBesideTag(h.Tag) {
-		return nil
-	}
 	var earlier []*ledger.Entry
 	for _, p := range proven {
-		e := p.Entry
-		if e.Author == h.Author && e.Index < h.Index && e.Release != nil && e.Release.Repo == h.Repo &&
-			!image.IsBesideTag(e.Release.Tag) && (r.IsBehind || !p.IsBehind) {
-			earlier = append(earlier, e)
+		if r.mayInherit(p.Entry) && (r.IsBehind || !p.IsBehind) {
+			earlier = append(earlier, p.Entry)
 		}
+	}
+	for _, text := range r.texts {
+		earlier = append(earlier, text.entry)
 	}
 	slices.SortFunc(earlier, func(a, b *ledger.Entry) int { return cmp.Compare(b.Index, a.Index) })
 	for _, e := range earlier {
@@ -76,6 +75,13 @@ func (r Result) textSources(proven []Result) (sources []*ledger.Entry) {
 		}
 	}
 	return sources
+}
+
+// mayInherit reports whether e is an earlier release of r's repository. Signatures neither give nor inherit texts.
+func (r Result) mayInherit(e *ledger.Entry) bool {
+	own, other := r.Entry.Release, e.Release
+	return own != nil && other != nil && e.Author == r.Entry.Author && e.Index < r.Entry.Index &&
+		other.Repo == own.Repo && !image.IsBesideTag(own.Tag) && !image.IsBesideTag(other.Tag)
 }
 
 // verify checks one result. An error means that the sender lied. ok is false if the result is unusable for a reason
@@ -109,11 +115,15 @@ func (c *Client) verify(ctx context.Context, w wireResult, from peer.ID) (_ Resu
 		return r, false, nil
 	}
 	c.observe(e.Author, r.version)
-	// Like local results, those that lack only witnesses are shown with a warning. wants has compared the logs.
-	v := c.deps.Validator.VerdictOnCurrent(ctx, ledger.Claim{Proved: proved, Tagged: true})
-	return r, !slices.ContainsFunc(v.Reasons, func(why ledger.Reason) bool {
+	return r, isUsable(c.deps.Validator.VerdictOnCurrent(ctx, ledger.Claim{Proved: proved, Tagged: true})), nil
+}
+
+// isUsable reports whether a release with the verdict v may be shown. Like local results, those that lack only
+// witnesses are shown with a warning. [Client.wants] compares the logs.
+func isUsable(v ledger.Verdict) bool {
+	return !slices.ContainsFunc(v.Reasons, func(why ledger.Reason) bool {
 		return !why.OK && why.Rule != ledger.RuleWitnessed && why.Rule != ledger.RuleGrown
-	}), nil
+	})
 }
 
 // wants reports whether the proof p, of version v, counts. It must be newer than the stored log, and not contradict it.

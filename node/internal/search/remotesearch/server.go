@@ -108,6 +108,7 @@ func (s *Server) Operations() []peers.Operation {
 		{Name: opSearch, MaxAnswer: maxResponse, Answer: s.handleSearch},
 		{Name: opNewerHeads, MaxAnswer: maxResponse, Answer: s.handleNewerHeads},
 		{Name: opExcerpt, MaxAnswer: maxResponse, Answer: s.handleExcerpt},
+		{Name: opTexts, MaxAnswer: maxResponse, Answer: s.handleTexts},
 	}
 }
 

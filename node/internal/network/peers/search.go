@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"iter"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,21 @@ func (ps *Peers) EachPeerOnce(ctx context.Context, keys [][]byte, f func(peer.ID
 	s := ps.newSearch(f)
 	s.round(ctx, keys)
 	s.wg.Wait()
+}
+
+// Providers yields each other node that announces one of keys in the DHT, once.
+func (ps *Peers) Providers(ctx context.Context, keys [][]byte) iter.Seq[peer.ID] {
+	return func(yield func(peer.ID) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		isSeen := map[peer.ID]bool{ps.deps.Net.ID(): true}
+		for info := range ps.newSearch(nil).findProviders(ctx, keys) { // drained, so that no lookup outlives the call
+			if !isSeen[info.ID] && ctx.Err() == nil && !yield(info.ID) {
+				cancel()
+			}
+			isSeen[info.ID] = true
+		}
+	}
 }
 
 // A search asks many peers, a few at a time. The first connected peers are asked at once. All others are pinged in

@@ -3,8 +3,8 @@ package fetch
 import (
 	"context"
 	"errors"
+	"iter"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -27,34 +27,37 @@ const torrentMapTimeout = 5 * time.Second
 
 // platformOf finds the released multi-platform image that contains the manifest which t names by digest. It returns
 // that image and the manifest's platform. Such a manifest has no release of its own, so the caller's lookup of t has
-// already failed with cause.
+// already failed with cause. If there is no such image, the error is cause, or says that the holders are silent.
 func (f *Fetcher) platformOf(
 	ctx context.Context, t authorlog.Target, cause error,
-) (in authorlog.Target, platform string, ok bool) {
-	if !mayBeChildManifest(t, cause) {
-		return t, "", false
-	}
+) (in authorlog.Target, platform string, _ error) {
 	in, c, err := f.releaseWithBlob(ctx, t)
+	if errors.Is(err, errdefs.ErrNoHolderAnswers) {
+		return t, "", err
+	}
 	if err != nil {
-		return t, "", false
+		return t, "", cause
 	}
 	s, err := f.preview(ctx, in, c)
 	if err != nil {
-		return t, "", false
+		return t, "", cause
 	}
 	i := slices.IndexFunc(s.platforms, func(b seed.PlatformManifest) bool {
 		return b.Manifest == t.Ref.Digest && len(b.Platforms) > 0
 	})
 	if i < 0 {
-		return t, "", false
+		return t, "", cause
 	}
 	// If several manifests share a platform, as Windows versions do, a fetch can select only the first.
 	pick, err := seed.PickPlatform(s.platforms[i].Platforms[0])
 	if err != nil {
-		return t, "", false
+		return t, "", cause
 	}
 	d, err := pick(ctx, c.root(), f.deps.Content.DocumentsBehind(s.gate))
-	return in, s.platforms[i].Platforms[0], err == nil && d == t.Ref.Digest
+	if err != nil || d != t.Ref.Digest {
+		return t, "", cause
+	}
+	return in, s.platforms[i].Platforms[0], nil
 }
 
 // mayBeChildManifest reports whether t, whose release lookup failed with cause, could name a manifest inside a
@@ -73,7 +76,7 @@ func (f *Fetcher) pullChildManifest(
 		return image.Descriptor{}, cause
 	}
 	in, c, err := f.releaseWithBlob(ctx, t)
-	if errors.Is(err, errdefs.ErrRejected) {
+	if errors.Is(err, errdefs.ErrRejected) || errors.Is(err, errdefs.ErrNoHolderAnswers) {
 		return image.Descriptor{}, err
 	}
 	if err != nil {
@@ -109,7 +112,10 @@ func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (auth
 		if err != nil {
 			return t, nil, err
 		}
-		r := f.firstWithBlob(ctx, author, all, t.Ref.Digest)
+		r, err := f.firstWithBlob(ctx, author, all, t.Ref.Digest)
+		if err != nil {
+			return t, nil, err
+		}
 		if r == nil {
 			continue
 		}
@@ -146,7 +152,7 @@ func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, rep
 // firstWithBlob returns a release from all whose image contains blob d, or nil if it finds none.
 func (f *Fetcher) firstWithBlob(
 	ctx context.Context, author ledger.AuthorID, all []*ledger.Release, d digest.Digest,
-) *ledger.Release {
+) (*ledger.Release, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.deps.Transfers.PullConfig.Patience)
 	defer cancel()
 	return parentSearch{
@@ -154,36 +160,36 @@ func (f *Fetcher) firstWithBlob(
 			m, err := f.torrentMap(ctx, r) // its holders may be offline, and another image may have the blob
 			return err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
 		},
-		exists: func(ctx context.Context) bool { return f.manifestExists(ctx, author, d) },
+		exists: func(ctx context.Context) (bool, error) { return f.manifestExists(ctx, author, d) },
 	}.run(ctx, all)
 }
 
 // manifestExists reports whether this node, a connected peer or a holder of author's log has manifest d.
-func (f *Fetcher) manifestExists(ctx context.Context, author ledger.AuthorID, d digest.Digest) bool {
+func (f *Fetcher) manifestExists(ctx context.Context, author ledger.AuthorID, d digest.Digest) (bool, error) {
 	if isLocal := len(f.deps.Inventory.WithBlob(d)) > 0; isLocal || f.deps.Net == nil {
-		return isLocal
+		return isLocal, nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var exists atomic.Bool
-	f.deps.Peers.EachPeerOnce(ctx, peers.LogKeys(author), func(p peer.ID) {
-		if f.PeerHas(ctx, p, d) {
-			exists.Store(true)
-			cancel()
-		}
-	})
-	return exists.Load()
+	return existenceCheck{
+		holders:  func(ctx context.Context) iter.Seq[peer.ID] { return f.deps.Peers.Providers(ctx, peers.LogKeys(author)) },
+		ping:     f.deps.Peers.Ping,
+		eachPeer: func(ctx context.Context, ask func(peer.ID)) { f.deps.Peers.EachPeerOnce(ctx, nil, ask) },
+		request:  func(ctx context.Context, p peer.ID) error { return f.requestManifest(ctx, p, d) },
+	}.run(ctx)
 }
 
 // PeerHas reports whether p sends the manifest d.
 func (f *Fetcher) PeerHas(ctx context.Context, p peer.ID, d digest.Digest) bool {
+	return f.requestManifest(ctx, p, d) == nil
+}
+
+func (f *Fetcher) requestManifest(ctx context.Context, p peer.ID, d digest.Digest) error {
 	_, err := docfetch.New(f.deps.Net, f.deps.Peers).From(ctx, p, docfetch.Request{
 		Op:      peers.OpBlob,
 		Body:    peers.Encode(peers.BlobRequest{Digest: d}),
 		Digest:  d,
 		Penalty: reputation.BrokenPromise,
 	})
-	return err == nil
+	return err
 }
 
 // IsPartOf reports whether blob d belongs to a valid release by author, in a repository for which match is true. It

@@ -40,11 +40,14 @@ func (f *Fetcher) FetchReleased(
 		return Fetched{}, err
 	}
 	got, err := f.FetchTarget(ctx, t, req, approve, report)
-	if in, platform, ok := f.platformOf(ctx, t, err); ok && req.Platform == "" {
-		req.Platform = platform
-		return f.FetchTarget(ctx, in, req, approve, report)
+	if !mayBeChildManifest(t, err) || req.Platform != "" {
+		return got, err
 	}
-	return got, err
+	t, req.Platform, err = f.platformOf(ctx, t, err)
+	if err != nil {
+		return got, err
+	}
+	return f.FetchTarget(ctx, t, req, approve, report)
 }
 
 // FetchTarget downloads, verifies and seeds a released image, like [Fetcher.FetchReleased], but takes a reference that

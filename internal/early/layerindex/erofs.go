@@ -1,6 +1,7 @@
 package layerindex
 
 import (
+	"bufio"
 	"archive/tar"
 	"errors"
 	"fmt"
@@ -29,13 +30,14 @@ func IsCurrent(image io.ReaderAt) bool {
 // WriteEROFS writes the tree's metadata as an EROFS image to out, which must be empty. Call it only once.
 func (t *Tree) WriteEROFS(out *os.File) error {
 	countLinks(t.root)
-	w := erofs.Create(out)
+	buffered := bufferedFile{bufio.NewWriterSize(out, 64<<10), out}
+	w := erofs.Create(buffered)
 	err := w.CopyFrom(treeFS{t}, erofs.MetadataOnly())
 	if err == nil {
 		err = t.writeContents(w)
 	}
 	if err == nil {
-		err = w.Close()
+		err = errors.Join(w.Close(), buffered.Flush())
 	}
 	if err == nil {
 		err = t.finishEROFS(out)
@@ -44,6 +46,19 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 		return fmt.Errorf("writing the file system of a layer: %w", err)
 	}
 	return nil
+}
+
+// A bufferedFile joins the small writes of the erofs package, which makes about two for each file.
+type bufferedFile struct {
+	*bufio.Writer
+	file *os.File
+}
+
+func (f bufferedFile) Seek(offset int64, whence int) (int64, error) {
+	if err := f.Flush(); err != nil {
+		return 0, err
+	}
+	return f.file.Seek(offset, whence)
 }
 
 // countLinks counts the names of each file below dir.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -91,17 +92,40 @@ func (u *Updater) ChooseGzipBases(ctx context.Context, g gzipupdate.Layer, sampl
 		return nil
 	}
 	var bases []sketchedBase
+	candidates := u.candidates(ctx, g)
+	toEndEarly := func() gzipchunks.Sketch { return nil }
+	if isSoleSimilar(candidates, g.Size) {
+		toEndEarly = func() gzipchunks.Sketch { return wanted }
+	}
 	download := float64(g.Size) / g.LinkRate
 	budget := max(sketchShare*download, min(minSketchSeconds, download/2))
-	for lacked, all := wanted, u.candidates(ctx, g); len(all) > 0; all = all[1:] {
+	for lacked, all := wanted, candidates; len(all) > 0; all = all[1:] {
 		scan := float64(all[0].Size) / u.rates.scanSpeed()
 		b := sketchedBase{all[0].Digest, u.cachedSketch(all[0].Digest), fillCost * scan / download}
 		if isPromising := scan < budget && 4*len(lacked) > len(wanted); b.sketch == nil && (bases == nil || isPromising) {
-			b.sketch, budget = u.sketchOf(ctx, b.digest), budget-scan
+			var isLikely bool
+			b.sketch, isLikely = u.sketchOf(ctx, b.digest, toEndEarly)
+			if isLikely {
+				return []digest.Digest{b.digest}
+			}
+			budget -= scan
 		}
 		bases, lacked = append(bases, b), lacked.Without(b.sketch)
 	}
 	return chooseBases(wanted, bases)
+}
+
+// isSoleSimilar reports whether a layer of that size has one candidate, of about its size. Nothing is then left to
+// compare, and the sketch only has to show that the two are related.
+func isSoleSimilar(candidates []image.TorrentBlob, size int64) bool {
+	return len(candidates) == 1 && math.Abs(float64(candidates[0].Size-size)) <= similarSize*float64(size)
+}
+
+// isLikelyBase reports whether begun, the sketch of a share of a base, predicts that the base has most of wanted.
+func isLikelyBase(wanted, begun gzipchunks.Sketch, share float64) bool {
+	const minShare, minFound, minPredicted = 0.25, 10, 0.7
+	found := len(wanted) - len(wanted.Without(begun))
+	return share >= minShare && found >= minFound && float64(found) >= minPredicted*share*float64(len(wanted))
 }
 
 type sketchedBase struct {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -106,7 +107,12 @@ func (g *gzipFill) chooseBases(ctx context.Context, c *holderConn) error {
 	defer sketching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	sketching.Go(func() { u.sketchOf(ctx, candidates[0].Digest) }) // while the holder reads the new layer
+	var received atomic.Pointer[gzipchunks.Sketch] // the sample, if it may end the sketch early
+	received.Store(new(gzipchunks.Sketch))
+	var isLikely bool
+	sketching.Go(func() { // while the holder reads the new layer
+		_, isLikely = u.sketchOf(ctx, candidates[0].Digest, func() gzipchunks.Sketch { return *received.Load() })
+	})
 	needsHead := isWorthHead(wanted.Size, g.rate, candidates) && !exists(g.listPath())
 	if needsHead {
 		c.askForRanges(chunks.Run{To: headSize})
@@ -126,6 +132,15 @@ func (g *gzipFill) chooseBases(ctx context.Context, c *holderConn) error {
 		return err
 	}
 	defer g.reportWork(ctx)()
+	if isSoleSimilar(candidates, wanted.Size) && u.cachedSketch(candidates[0].Digest) == nil {
+		decoded, _ := gzipchunks.DecodeSketch(sample) // ChooseGzipBases refuses a bad one
+		received.Store(&decoded)
+		sketching.Wait()
+		if isLikely {
+			g.bases = []digest.Digest{candidates[0].Digest}
+			return ctx.Err()
+		}
+	}
 	g.bases = u.ChooseGzipBases(ctx, wanted, sample)
 	return ctx.Err()
 }

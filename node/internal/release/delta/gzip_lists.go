@@ -137,23 +137,27 @@ func (u *Updater) cachedSketch(d digest.Digest) gzipchunks.Sketch {
 	return s
 }
 
-// sketchOf returns the sketch of the stored gzip layer d, or nil.
-func (u *Updater) sketchOf(ctx context.Context, d digest.Digest) (s gzipchunks.Sketch) {
+// sketchOf returns the sketch of the stored gzip layer d, or nil. It ends early, and sets isLikely, if the beginning of
+// d has as much of the sample that wanted returns as a good base would. wanted returns nil while it knows none.
+func (u *Updater) sketchOf(
+	ctx context.Context, d digest.Digest, wanted func() gzipchunks.Sketch,
+) (s gzipchunks.Sketch, isLikely bool) {
+	isEnough := func(begun gzipchunks.Sketch, share float64) bool { return isLikelyBase(wanted(), begun, share) }
 	err := u.scan(ctx, d, func(file *io.SectionReader) (err error) {
 		if s = u.cachedSketch(d); s != nil {
 			return nil
 		}
 		began := time.Now()
-		if s, err = gzipchunks.MakeSketch(file); err == nil {
+		if s, err = gzipchunks.MakeSketchUnless(file, isEnough); err == nil {
 			u.rates.recordScan(file.Size(), time.Since(began))
 			u.cacheGzip(&u.gzip.sketches, d, s.Encode())
 		}
 		return err
 	})
 	if err != nil {
-		return nil
+		return nil, errors.Is(err, gzipchunks.ErrEnough)
 	}
-	return s
+	return s, false
 }
 
 func (u *Updater) cacheGzip(store *chunkListStore, d digest.Digest, b []byte) {

@@ -1,6 +1,7 @@
 package gzipchunks
 
 import (
+	"errors"
 	"io"
 	"slices"
 )
@@ -15,10 +16,28 @@ const MaxSample = sampleSize * hashBytes
 type Sketch []uint64
 
 // MakeSketch reads a gzip file, and returns its sketch.
-func MakeSketch(file *io.SectionReader) (s Sketch, _ error) {
-	c := cutter{visit: s.add}
+func MakeSketch(file *io.SectionReader) (Sketch, error) {
+	return MakeSketchUnless(file, func(Sketch, float64) bool { return false })
+}
+
+// ErrEnough means that the caller of [MakeSketchUnless] has ended it.
+var ErrEnough = errors.New("the beginning of the sketch is enough")
+
+// MakeSketchUnless is MakeSketch, but ends with ErrEnough as soon as isEnough is true. That gets the sketch so far, and
+// the share of the file that it covers.
+func MakeSketchUnless(file *io.SectionReader, isEnough func(begun Sketch, share float64) bool) (s Sketch, _ error) {
+	const checks = 16
+	c, checked := cutter{visit: s.add}, 0
 	err := decode(file, func(b batch) error {
 		c.add(b)
+		share := float64(b.start) / float64(8*file.Size())
+		if int(share*checks) == checked {
+			return nil
+		}
+		checked = int(share * checks)
+		if isEnough(s, share) {
+			return ErrEnough
+		}
 		return nil
 	})
 	return s, err

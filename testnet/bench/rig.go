@@ -103,6 +103,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("gateway: %w", err))
 		}
 	}
+	if needs(plan, "inflate") {
+		if err := r.inflate(ctx, plan, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("inflating: %w", err))
+		}
+	}
 	if err := r.years(ctx, plan, s); err != nil {
 		return nil, cause(ctx, err)
 	}

@@ -70,9 +70,12 @@ func (l *yearsLab) measureKeeper(ctx context.Context) error {
 		return err
 	}
 	defer keeper.kill()
+	anonymous := watchAnonymous(ctx, keeper.process)
 	started, began := l.settledCPU(ctx, keeper.process, calmAfterStart), time.Now()
+	l.samples.add("start-cpu", started*1e3)
 	background := l.settledCPU(ctx, keeper.process, calmAfterStart) - started
 	l.samples.add("background-cpu", background*1e3/time.Since(began).Seconds())
+	l.dockchain(ctx, l.server, home, "status") // so that each measured one follows exactly one publish
 	for round := 0; round < l.rig.rounds && l.err == nil; round++ {
 		c, runner := l.commitOf(round), l.newMachine()
 		idle := l.settledCPU(ctx, keeper.process, calmAfterCommand)
@@ -81,9 +84,16 @@ func (l *yearsLab) measureKeeper(ctx context.Context) error {
 		l.record("job", runner, job)
 		published := l.settledCPU(ctx, keeper.process, calmAfterCommand)
 		l.samples.add("keeper-cpu", (published-idle)*1e3)
+		if round == 0 {
+			l.samples.add("first-keeper-cpu", (published-idle)*1e3)
+		}
+
+		l.dockchain(ctx, l.server, home, "status")
+		shown := l.cpuOf(keeper.process)
+		l.samples.add("status-cpu", (shown-published)*1e3)
 
 		found := l.dockchain(ctx, l.server, home, "search", c.repo).output
-		l.samples.add("search-cpu", (l.cpuOf(keeper.process)-published)*1e3)
+		l.samples.add("search-cpu", (l.cpuOf(keeper.process)-shown)*1e3)
 		if !strings.Contains(found, "alice/"+c.repo) {
 			l.check(fmt.Errorf("a search does not find %s: %s", c.repo, found))
 		}
@@ -93,7 +103,19 @@ func (l *yearsLab) measureKeeper(ctx context.Context) error {
 		l.check(l.measureStranger(ctx, release.Magnet, l.history.entries()+(round+1)*releasesPerCommit))
 	}
 	l.samples.add("keeper-memory", float64(l.peakOf(keeper.process))/1e6)
+	l.measureRevocations(ctx, keeper.process)
+	l.samples.add("keeper-anonymous", float64(anonymous())/1e6)
 	return nil
+}
+
+// measureRevocations lets a job revoke the digest that each round has published.
+func (l *yearsLab) measureRevocations(ctx context.Context, keeper *process) {
+	for round := 0; round < l.rig.rounds && l.err == nil; round++ {
+		c, idle := l.commitOf(round), l.settledCPU(ctx, keeper, calmAfterCommand)
+		l.run(ctx, l.newMachine(), "env", "DOCKCHAIN_CI_KEY="+l.history.keyFile(),
+			l.rig.binary, "revoke", "--yes", "me/"+c.repo+"@"+c.image.root.Digest.String())
+		l.samples.add("revoke-cpu", (l.settledCPU(ctx, keeper, calmAfterCommand)-idle)*1e3)
+	}
 }
 
 // measureStranger lets a new node fetch link, whose author's log has that many entries.
@@ -104,11 +126,13 @@ func (l *yearsLab) measureStranger(ctx context.Context, link string, entries int
 		return err
 	}
 	defer n.remove()
+	anonymous := watchAnonymous(ctx, n.process)
 	idle := l.settledCPU(ctx, n.process, calmAfterCommand)
 	l.dockchain(ctx, at, n.home, "fetch", link)
 	l.samples.add("entry-cpu-until-exit", (l.cpuOf(n.process)-idle)*1e6/float64(entries))
 	used := l.settledCPU(ctx, n.process, calmAfterCommand) - idle
 	traffic := l.record("fetch", at, commandResult{cpu: used, peak: l.peakOf(n.process)})
+	l.samples.add("fetch-anonymous", float64(anonymous())/1e6)
 	l.samples.add("entry-bytes", traffic/float64(entries))
 	l.samples.add("entry-cpu", used*1e6/float64(entries))
 	return nil

@@ -169,3 +169,22 @@ func (l *yearsLab) record(name string, at *netns.Place, used commandResult) floa
 	l.samples.add(name+"-memory", float64(used.peak)/1e6)
 	return float64(traffic)
 }
+
+// watchAnonymous polls the resident memory of p without its mapped files, which the kernel can drop at any time. stop
+// returns the peak in bytes.
+func watchAnonymous(ctx context.Context, p *process) (stop func() int64) {
+	ctx, cancel := context.WithCancel(ctx)
+	var peak int64
+	var polling sync.WaitGroup
+	polling.Go(func() {
+		for retry.Sleep(ctx, 50*time.Millisecond) {
+			now, _ := p.statusBytes("RssAnon") // 0 once it has exited
+			peak = max(peak, now)
+		}
+	})
+	return func() int64 {
+		cancel()
+		polling.Wait()
+		return peak
+	}
+}

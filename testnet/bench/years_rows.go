@@ -1,6 +1,9 @@
 package main
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 const ledgerReplay = "replay"
 
@@ -19,10 +22,26 @@ var yearsFigures = []struct {
 	{"keeper-cpu", "keeper's CPU for a publish", elapsed, 3, 0},
 	{"keeper-cpu-until-exit", "the same, until the job exits", elapsed, 3, 0},
 	{"search-cpu", "keeper's CPU for a search", elapsed, 3, 0},
-	{"keeper-memory", "keeper's peak memory", memory, 0, 500},
+	{"keeper-memory", "keeper's peak memory", memory, 0, 0},
 	{"fetch-bytes", "traffic of a stranger's first fetch", "kB", 0, 0},
 	{"fetch-cpu", "CPU of that stranger", elapsed, 0, 0},
-	{"fetch-memory", "peak memory of that stranger", memory, 0, 300},
+	{"fetch-memory", "peak memory of that stranger", memory, 0, 0},
+}
+
+// yearsNodeFigures have no counterpart in a registry. Their targets apply to the largest history; 0 is none.
+var yearsNodeFigures = []struct {
+	name, what, unit string
+	before           float64 // the target for the ratio to release 4ea78d7
+	growth           float64
+	limit            float64
+}{
+	{"start-cpu", "keeper's CPU for its start", elapsed, 0.7, 0, 0},
+	{"first-keeper-cpu", "keeper's CPU for the first publish after its start", elapsed, 0, 3, 0},
+	{"status-cpu", "keeper's CPU for status after a publish", elapsed, 0, 3, 0},
+	{"revoke-cpu", "keeper's CPU for the revocation of a digest", elapsed, 0.2, 0, 0},
+	{"keeper-anonymous", "keeper's peak memory without mapped files", memory, 0, 0, 600},
+	{"fetch-anonymous", "a stranger's peak memory without mapped files", memory, 0, 0, 300},
+	{"entry-cpu-until-exit", "her CPU for each entry, until she has the image", "µs", 0.55, 0, 0},
 }
 
 func yearsSeries(releases int, who string) string { return fmt.Sprintf("years/%d/%s", releases, who) }
@@ -63,6 +82,18 @@ func yearsRowsOf(releases int) (rows []plannedRow) {
 		if f.growth > 0 && releases != smallest {
 			growth := aimAt(largest, aim{ratio: true, bound: f.growth})
 			add(r, "/growth", fmt.Sprint("at ", smallest), of(smallest, ours), growth)
+		}
+	}
+	for _, f := range yearsNodeFigures {
+		r := figure(f.name, f.what, f.unit)
+		before := cmp.Or(aimAt(smallest, aim{ratio: true, bound: 1.05}), aimAt(largest, aim{ratio: true, bound: f.before}))
+		add(r, "/before", earlier, yearsSeries(releases, earlier)+"/"+f.name, before)
+		if f.limit > 0 {
+			add(r, "/limit", "", "", aimAt(largest, aim{bound: f.limit}))
+		}
+		if f.growth > 0 && releases != smallest {
+			growth := aimAt(largest, aim{ratio: true, bound: f.growth})
+			add(r, "/growth", fmt.Sprint("at ", smallest), yearsSeries(smallest, ours)+"/"+f.name, growth)
 		}
 	}
 	replayed := yearsSeries(releases, ledgerReplay) + "/entry-cpu"

@@ -3,6 +3,7 @@ package ledger
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -216,4 +217,31 @@ func (c revocationCheck) keySetsAt(index uint64) (sets []*KeySet, err error) {
 		}
 	}
 	return sets, nil
+}
+
+// Revocations returns the indexes of revocations in author's log that together have the effect of all of them, in
+// ascending order. They come from the author's state, so that the log need not be read. The state names only the last
+// revocation of each thing. So ok is false if an earlier one covered more, or if any tag is revoked: that tag may have
+// named another image at an earlier revocation.
+func (l *Ledger) Revocations(author AuthorID) (indexes []uint64, ok bool, _ error) {
+	items, err := l.itemsAfter(author, itemRevoked, "", math.MaxInt)
+	if err != nil {
+		return nil, false, fmt.Errorf("listing the revocations of %s: %w", author, err)
+	}
+	for _, item := range items {
+		sum, err := decodeRevocation(item.Value)
+		if err != nil {
+			return nil, false, err
+		}
+		e, err := l.entry(author, sum.index)
+		if err != nil {
+			return nil, false, err
+		}
+		if last, isRevoke := e.Statement.(*Revoke); !isRevoke || last.Tag != "" || last.LastValid != sum.lastValid {
+			return nil, false, nil
+		}
+		indexes = append(indexes, sum.index)
+	}
+	slices.Sort(indexes)
+	return indexes, true, nil
 }

@@ -62,6 +62,11 @@ func newNamesHistory(t *sim.T, seed uint64) *namesHistory {
 	for _, n := range h.authors {
 		h.ids = append(h.ids, fixture.AuthorID(t, n))
 	}
+	if seed%2 == 0 { // names must not depend on the search index
+		for _, n := range h.net.Nodes() {
+			fixture.Services(n.Exchange()).Catalog.SetBacklogThreshold(0)
+		}
+	}
 	for i := range uint64(3) {
 		h.images = append(h.images, fixture.TinyImage(i+1).Lay(t))
 	}

@@ -146,6 +146,9 @@ func noteMoreResults(u *ui, req api.SearchRequest, page api.SearchPage) {
 	} else if page.Remote != nil && page.Remote.More {
 		u.note("index nodes have more matches; add words to narrow the search")
 	}
+	if lag := page.Indexing; lag != nil {
+		u.note("%s", incompleteIndexHint(lag.Done, lag.Total))
+	}
 }
 
 // repeatsRepository reports whether two results are tags of the same repository.

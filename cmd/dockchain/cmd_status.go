@@ -115,16 +115,21 @@ func nextSteps(u *ui, s api.Status) []string {
 	out := noPeersHint(u, s)
 	switch {
 	case s.Indexing != nil:
-		out = append(out, fmt.Sprintf("the index is not complete yet, so searches find less: %s", indexProgress(s)))
+		out = append(out, incompleteIndexHint(s.Indexing.Done, s.Indexing.Total))
 	case s.Releases == 0 && storedImages(s) == 0:
 		out = append(out, noImagesHint)
 	}
 	return out
 }
 
+// incompleteIndexHint says that the search index has only done of total log entries.
+func incompleteIndexHint(done, total uint64) string {
+	return "the index is not complete yet, so searches find less: " + indexProgress(done, total)
+}
+
 // indexProgress formats what percentage of the stored author logs has been added to the search index.
-func indexProgress(s api.Status) string {
-	return fmt.Sprintf("%d %% of the ledger read", 100*s.Indexing.Done/s.Indexing.Total)
+func indexProgress(done, total uint64) string {
+	return fmt.Sprintf("%d %% of the ledger read", 100*done/total)
 }
 
 // noImagesHint is printed when the node knows no images.
@@ -178,7 +183,7 @@ func statusView(u *ui, s api.Status) view {
 	add("ledger", fmt.Sprintf("%s of %s", plural(int(s.Entries), "record"), plural(s.Authors, "author")))
 	catalogue := plural(s.Releases, "image")
 	if s.Indexing != nil {
-		catalogue += ", " + indexProgress(s)
+		catalogue += ", " + indexProgress(s.Indexing.Done, s.Indexing.Total)
 	}
 	add("catalogue", catalogue)
 	add("held", fmt.Sprintf("%s in %s, %s", plural(storedImages(s), "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))

@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"math"
 
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
@@ -75,6 +76,9 @@ func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
 	}, s.Log)
 	if err != nil {
 		return err
+	}
+	if cfg.FullIndex { // it answers no peer's search while its index is behind
+		s.Catalog.SetBacklogThreshold(math.MaxUint64)
 	}
 	s.Quotas, err = authorlog.NewQuotas(cfg.Quota, cfg.LogBudget, authorlog.QuotasDeps{
 		Me:        deps.Me,

@@ -1,9 +1,12 @@
 package services
 
 import (
+	"context"
+
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/release/delta"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
@@ -27,6 +30,9 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Inventory:   s.Inventory,
 		Gates:       s.Gates,
 		LocalImages: s.LocalImages,
+		TagsIn: func(ctx context.Context, author ledger.AuthorID, repo string) (map[metainfo.Infohash][]string, bool) {
+			return s.Pinner.TagsIn(ctx, author, repo) // the pinner is built later
+		},
 	}, s.Log)
 	s.Documents = documents.NewService(documents.Deps{
 		Me:        deps.Me,

@@ -43,7 +43,7 @@ func (s *Services) Run(ctx context.Context, tasks ...Task) error {
 // loops lists the goroutines of the services.
 func (s *Services) loops() []func(context.Context) {
 	loops := []func(context.Context){s.catchUpIndex, s.flushLoop, s.Transfers.Run, s.Rater.Run, s.Collector.Run}
-	loops = append(loops, s.Transfers.RunCacheSync)
+	loops = append(loops, s.Transfers.RunCacheSync, s.Catalog.IndexBacklog)
 	if s.Deps.Net == nil {
 		return loops
 	}

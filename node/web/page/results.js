@@ -52,7 +52,7 @@ export async function listResults(request, view, signal) {
     }
     view.rows.hidden = !listed.size;
     write(view.total, count(page.total, "result"));
-    write(view.coverage, page.remote ? coverageText(page.remote) : "");
+    write(view.coverage, [page.indexing && indexingText, page.remote && coverageText(page.remote)].filter(Boolean).join(" "));
     view.more.replaceChildren();
 
     const end = offset + page.results.length;
@@ -90,6 +90,8 @@ function afterPause(task) {
   skipPause = () => started = started ?? task();
   setTimeout(skipPause, typingPause);
 }
+
+const indexingText = "The search index is not complete yet, so results may be missing.";
 
 /** @param {RemoteSearch} remote */
 function coverageText({state, asked, answered}) {

@@ -51,6 +51,7 @@ type Catalog struct {
 	subscribers     []func([]*ledger.Entry) error
 	lateSubscribers atomic.Pointer[[]func([]*ledger.Entry)]
 	pass            indexPass
+	backlog         *searchBacklog
 	audience        logAudience
 }
 
@@ -60,6 +61,7 @@ func NewCatalog(deps CatalogDeps, log *slog.Logger) (*Catalog, error) {
 		deps:     deps,
 		log:      log,
 		Heads:    reconcile.NewIndex(),
+		backlog:  newSearchBacklog(),
 		audience: logAudience{all: deps.Me.Given},
 	}
 	x.Shares, x.Descriptions = Shares{x}, descriptions.NewFinder(deps.Ledger)

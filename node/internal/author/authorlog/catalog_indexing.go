@@ -11,20 +11,21 @@ import (
 
 // IndexLog indexes the entries [from, to) of author's log, and returns how many it indexed.
 func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to uint64) (int, error) {
-	return c.indexPages(ctx, author, from, to, func(uint64) {})
+	return c.indexPages(ctx, unindexedRange{author, from, to}, c.addToSearch, func(uint64) {})
 }
 
-// indexPages is IndexLog. It calls between with the index of the next entry after each page but the last.
+// indexPages applies the entries of r page by page, and returns how many it applied. It passes each page to search,
+// which updates the search index. It calls between with the index of the next entry after each page but the last.
 func (c *Catalog) indexPages(
-	ctx context.Context, author ledger.AuthorID, from, to uint64, between func(next uint64),
+	ctx context.Context, r unindexedRange, search func([]*ledger.Entry) error, between func(next uint64),
 ) (int, error) {
-	n := 0
+	author, from, to, n := r.author, r.from, r.to, 0
 	for from < to {
 		entries, err := c.readPage(ctx, author, from, min(to, from+maxIndexBatch))
 		if err != nil {
 			return n, err
 		}
-		if err := c.apply(entries); err != nil {
+		if err := c.apply(entries, search); err != nil {
 			return n, err
 		}
 		from += uint64(len(entries))
@@ -56,7 +57,7 @@ func (c *Catalog) readPage(ctx context.Context, author ledger.AuthorID, from, to
 
 // apply indexes verified entries and notifies subscribers. It updates the store's lookup tables before the search
 // index, because crash recovery resumes from the index's position.
-func (c *Catalog) apply(entries []*ledger.Entry) error {
+func (c *Catalog) apply(entries []*ledger.Entry, search func([]*ledger.Entry) error) error {
 	if err := errors.Join(c.deps.Store.NoteReleases(entries...), c.deps.Store.NoteAbout(entries...)); err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	if err := c.applyWithdrawals(entries); err != nil {
 		return err
 	}
-	if err := c.indexDescribed(c.blankReplaced(entries)); err != nil {
+	if err := search(entries); err != nil {
 		return err
 	}
 	var errs []error
@@ -78,6 +79,12 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// addToSearch adds entries to the search index at once.
+func (c *Catalog) addToSearch(entries []*ledger.Entry) error {
+	c.backlog.extend(entries)
+	return c.indexDescribed(c.blankReplaced(entries))
 }
 
 // blankReplaced returns entries with only the positions of those releases whose tags have moved on. The search index

@@ -36,9 +36,10 @@ type indexPass struct {
 
 // Lag returns the progress of indexing. It is zero if the index is up to date.
 func (c *Catalog) Lag() Lag {
+	backlog := c.backlog.lag()
 	c.pass.mu.Lock()
 	defer c.pass.mu.Unlock()
-	return c.pass.lag
+	return Lag{Done: c.pass.lag.Done + backlog.Done, Total: c.pass.lag.Total + backlog.Total}
 }
 
 // ComputeLag finds the ledger entries that the index lacks and returns their number. CatchUp then indexes them.
@@ -188,7 +189,7 @@ func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
 
 // flush indexes the batched entries without releasing the locks on their logs.
 func (g *indexBatch) flush() error {
-	if err := g.catalog.apply(g.entries); err != nil {
+	if err := g.catalog.apply(g.entries, g.catalog.addToSearch); err != nil {
 		return err
 	}
 	g.catalog.pass.mu.Lock()

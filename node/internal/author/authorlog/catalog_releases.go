@@ -191,7 +191,12 @@ const maxImageReleases = 1000
 // ReleasesOfDigest returns the releases of an image, sorted by author and then newest first. It has all releases of the
 // authors that needsAll selects, and a limited number of the others'.
 func (c *Catalog) ReleasesOfDigest(d digest.Digest, needsAll func(ledger.AuthorID) bool) ([]store.ReleaseAt, error) {
-	limited, err := c.deps.Store.ReleasesOfDigest(d)
+	return releasesOfDigest(c.deps.Store, d, needsAll)
+}
+
+// releasesOfDigest implements [Catalog.ReleasesOfDigest]. d may also be an infohash, which the store indexes alike.
+func releasesOfDigest(s *store.Store, d digest.Digest, needsAll func(ledger.AuthorID) bool) ([]store.ReleaseAt, error) {
+	limited, err := s.ReleasesOfDigest(d)
 	if err != nil || len(limited) < maxImageReleases {
 		return limited, err
 	}
@@ -201,7 +206,7 @@ func (c *Catalog) ReleasesOfDigest(d digest.Digest, needsAll func(ledger.AuthorI
 		case !needsAll(at.Author):
 			all = append(all, at)
 		case i == 0 || limited[i-1].Author != at.Author:
-			complete, err := c.deps.Store.ReleasesOfDigestBy(d, at.Author)
+			complete, err := s.ReleasesOfDigestBy(d, at.Author)
 			if err != nil {
 				return nil, err
 			}
@@ -216,12 +221,36 @@ func (c *Catalog) ReleasesOfDigest(d digest.Digest, needsAll func(ledger.AuthorI
 func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
 	at, err := c.deps.Ledger.Tagged(author, repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return c.deps.Index.Resolve(author, repo, tag) // for a tag whose last release is void
+		return c.voidRelease(ctx, author, repo, tag)
 	}
 	if err != nil {
 		return index.Record{}, err
 	}
 	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
+}
+
+// voidRelease returns the last release of a tag that the ledger has dropped, because a recovery of the author's keys
+// made its releases void. It returns ErrNotFound for a tag that never existed. The search index remembers such tags. The
+// part of the log that it lacks is read, but only for an author who has changed her keys.
+func (c *Catalog) voidRelease(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
+	changes, err := c.deps.Ledger.KeyChanges(author)
+	if err != nil || changes == 0 || c.Lag().Total == 0 {
+		return c.deps.Index.Resolve(author, repo, tag)
+	}
+	var last *ledger.Entry
+	err = c.deps.Ledger.EntriesOf(ctx, author, c.deps.Index.Applied()[author], func(e *ledger.Entry) error {
+		if e.Release != nil && e.Release.Repo == repo && e.Release.Tag == tag {
+			last = e
+		}
+		return nil
+	})
+	if err != nil {
+		return index.Record{}, err
+	}
+	if last == nil {
+		return c.deps.Index.Resolve(author, repo, tag)
+	}
+	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: last.Index})
 }
 
 // RecordAt reads a release from the ledger and returns it as an index record.

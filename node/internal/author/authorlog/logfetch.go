@@ -138,9 +138,14 @@ func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, fr
 		return err
 	}
 	syncer.deps.Validator.SaveCosignedHead(author)
-	n, err := syncer.deps.Catalog.indexPages(ctx, author, from, head.Size, func(next uint64) {
-		syncer.reportProgress(author, head.Size+next)
-	})
+	catalog, grown := syncer.deps.Catalog, unindexedRange{author, from, head.Size}
+	report := func(next uint64) { syncer.reportProgress(author, head.Size+next) }
+	var n int
+	if syncer.deps.Quotas.State.isRequested(author) {
+		n, err = catalog.indexAheadOfSearch(ctx, grown, report)
+	} else {
+		n, err = catalog.indexPages(ctx, grown, catalog.addToSearch, report)
+	}
 	syncer.log.Debug("log extended", "author", author, "entries", n)
 	if author == syncer.deps.Me.ID && !syncer.deps.CopyFinder.deps.HasKeeper {
 		syncer.log.Warn("entries of this author's own log were missing here: "+

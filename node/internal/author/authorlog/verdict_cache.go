@@ -1,16 +1,12 @@
 package authorlog
 
 import (
-	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -33,7 +29,15 @@ type VerdictCache struct {
 	mu    sync.RWMutex
 	known map[metainfo.Infohash]cachedVerdict
 	epoch int
+	// releases counts the calls of OnRelease, which increase epoch too.
+	releases int
+	// dropped lists the images whose verdicts were dropped since TakeDropped, unless droppedAll is set.
+	dropped    []metainfo.Infohash
+	droppedAll bool
 }
+
+// maxDropped limits the list of dropped verdicts. With more, all images are checked again.
+const maxDropped = 1024
 
 // NewVerdictCache returns an empty cache.
 func NewVerdictCache() *VerdictCache {
@@ -62,6 +66,14 @@ func (v *VerdictCache) Epoch() int {
 	return v.epoch
 }
 
+// Revocations returns a counter that increases with every event that may have made a valid release invalid.
+func (j *Validator) Revocations() int {
+	v := j.Verdicts
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.epoch - v.releases
+}
+
 // set caches the decision whether image ih may be served. It does nothing if the cache was invalidated after the
 // caller read the counter epoch.
 func (v *VerdictCache) set(ih metainfo.Infohash, is cachedVerdict, epoch int) {
@@ -77,6 +89,7 @@ func (v *VerdictCache) Invalidate() {
 	v.mu.Lock()
 	v.epoch++
 	clear(v.known)
+	v.droppedAll = true
 	v.mu.Unlock()
 	v.notify()
 }
@@ -86,6 +99,7 @@ func (v *VerdictCache) invalidateAuthor(author ledger.AuthorID) {
 	v.mu.Lock()
 	v.epoch++
 	maps.DeleteFunc(v.known, func(_ metainfo.Infohash, is cachedVerdict) bool { return slices.Contains(is.authors, author) })
+	v.droppedAll = true
 	v.mu.Unlock()
 	v.notify()
 }
@@ -95,10 +109,41 @@ func (v *VerdictCache) OnRelease(ih metainfo.Infohash) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.epoch++
+	v.releases++
 	if !v.known[ih].ok {
-		delete(v.known, ih)
-		v.notify()
+		v.drop(ih)
 	}
+}
+
+// invalidateImages drops the cached verdicts on images.
+func (v *VerdictCache) invalidateImages(images []metainfo.Infohash) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.epoch++
+	for _, ih := range images {
+		v.drop(ih)
+	}
+}
+
+// drop drops the verdict on one image. The caller holds mu.
+func (v *VerdictCache) drop(ih metainfo.Infohash) {
+	delete(v.known, ih)
+	if len(v.dropped) < maxDropped {
+		v.dropped = append(v.dropped, ih)
+	} else {
+		v.droppedAll = true
+	}
+	v.notify()
+}
+
+// TakeDropped returns the images whose verdicts were dropped since the last call. If all is true, any may have been.
+// Only the receiver of Changed may call it.
+func (v *VerdictCache) TakeDropped() (images []metainfo.Infohash, all bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	images, all = v.dropped, v.droppedAll
+	v.dropped, v.droppedAll = nil, false
+	return images, all
 }
 
 func (v *VerdictCache) notify() {
@@ -106,89 +151,4 @@ func (v *VerdictCache) notify() {
 	case v.Changed <- struct{}{}:
 	default: // a signal is already pending
 	}
-}
-
-// MayServe reports whether the local image ih may be served to others. It may if at least one log entry that releases
-// or shares it passes validation.
-func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
-	old, known, epoch := j.Verdicts.get(ih)
-	if known && (j.Rule.MaxAge == 0 || j.deps.Clock.Now().Sub(old.at).Abs() < verdictTTL) {
-		return old.ok
-	}
-	v, err := j.computeVerdict(ctx, ih)
-	if err != nil {
-		j.log.Warn("cannot check whether an image may be served", "infohash", ih, "err", err)
-		return false
-	}
-	if len(v.authors) > 0 { // otherwise its entries may still await indexing, and no author's would invalidate it
-		j.Verdicts.set(ih, v, epoch)
-	}
-	return v.ok
-}
-
-// authorizingEntries returns the log entries that could permit serving an image: its releases, then this node's share,
-// then other shares.
-func (j *Validator) authorizingEntries(ih metainfo.Infohash) ([]store.EntryAt, error) {
-	var all []store.EntryAt
-	releases, err := j.deps.Store.ReleasesOf(ih.String())
-	for _, at := range releases {
-		all = append(all, store.EntryAt(at))
-	}
-	for _, author := range []ledger.AuthorID{j.deps.Me.ID, ""} {
-		shares, serr := j.deps.Store.Shares(ih.String(), author, 1)
-		all, err = append(all, shares...), errors.Join(err, serr)
-	}
-	return all, err
-}
-
-// Rejection returns a RejectedError that explains why an image may not be served, based on its last release or share.
-// It returns nil if that entry is accepted or there is none.
-func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
-	places, err := j.authorizingEntries(ih)
-	if err != nil || len(places) == 0 {
-		return err
-	}
-	last := places[len(places)-1]
-	p, err := j.deps.Ledger.Prove(ctx, last.Author, last.Index)
-	if err != nil {
-		return err
-	}
-	v := j.Verdict(ctx, ledger.Claim{Proved: p, Infohash: ih.String()})
-	if v.Accepted {
-		return nil
-	}
-	return &errdefs.RejectedError{Verdict: v}
-}
-
-// computeVerdict checks the releases and shares of an image until it finds one that is accepted.
-func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (cachedVerdict, error) {
-	v := cachedVerdict{at: j.deps.Clock.Now()}
-	places, err := j.authorizingEntries(ih)
-	if err != nil {
-		return v, err
-	}
-	for _, at := range places {
-		p, err := j.deps.Ledger.Prove(ctx, at.Author, at.Index)
-		if errors.Is(err, ledger.ErrNotFound) {
-			continue // the entry belongs to an abandoned history
-		}
-		if err != nil {
-			return v, err
-		}
-		v.authors = append(v.authors, at.Author)
-		if v.ok = j.Verdict(ctx, ledger.Claim{Proved: p, Infohash: ih.String()}).Accepted; v.ok {
-			break
-		}
-	}
-	return v, ctx.Err()
-}
-
-// Invalidate drops all cached verdicts. Call it after any event that may change whether an image can be served.
-func (j *Validator) Invalidate() {
-	j.Verdicts.Invalidate()
-}
-
-// InvalidateAuthor drops the cached verdicts on one author's images, for example after new cosignatures.
-func (j *Validator) InvalidateAuthor(author ledger.AuthorID) {
-	j.Verdicts.invalidateAuthor(author)
 }

@@ -134,6 +134,28 @@ func (f *Finder) Orphans(repo index.Repo, end uint64) (orphans []uint64, _ error
 	return slices.Compact(orphans), nil
 }
 
+// Note takes consecutive entries of a stored log that the caller has decoded anyway, so that they need not be read
+// again. It ignores them unless they follow those that were read before. The log's history must not change meanwhile.
+func (f *Finder) Note(entries []*ledger.Entry) {
+	first, end := entries[0], entries[len(entries)-1].Index+1
+	s := f.summaryOf(first.Author)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	root, err := f.ledger.RootAt(first.Author, end)
+	if err != nil {
+		return
+	}
+	if first.Index <= 1 { // the inception describes nothing
+		s.indexes, s.heirs = map[key][]uint64{}, map[key][]uint64{}
+	} else if !s.endsAt(f.ledger, first.Author, first.Index) {
+		return
+	}
+	for _, e := range entries {
+		s.add(e)
+	}
+	s.head = ledger.Head{Size: end, Root: root}
+}
+
 func (f *Finder) summaryOf(author ledger.AuthorID) *summary {
 	s, ok := f.logs.Get(author)
 	if !ok {
@@ -186,8 +208,7 @@ func (s *summary) lookUp(l *ledger.Ledger, author ledger.AuthorID, k key) (sourc
 		return s.indexes[k], s.heirs[k], err
 	}
 	from := s.head.Size
-	root, err := l.RootAt(author, from)
-	if from == 0 || err != nil || root != s.head.Root { // the first read, or another history
+	if from == 0 || !s.endsAt(l, author, from) { // the first read, or another history
 		from, s.indexes, s.heirs = 0, map[key][]uint64{}, map[key][]uint64{}
 	}
 	s.head = ledger.Head{} // start over after an error
@@ -201,6 +222,12 @@ func (s *summary) lookUp(l *ledger.Ledger, author ledger.AuthorID, k key) (sourc
 		s.head = head
 	}
 	return s.indexes[k], s.heirs[k], err
+}
+
+// endsAt reports whether s has read exactly the first size entries of the stored history of author's log.
+func (s *summary) endsAt(l *ledger.Ledger, author ledger.AuthorID, size uint64) bool {
+	root, err := l.RootAt(author, size)
+	return err == nil && s.head.Size == size && s.head.Root == root
 }
 
 func (s *summary) add(e *ledger.Entry) {

@@ -28,7 +28,7 @@ func (s *Store) importLog(ctx context.Context, author ledger.AuthorID, since Ver
 	if since.Keys != log.Keys || since.Rank > log.Rank {
 		since = Version{}
 	}
-	indexes, err := revocationsFrom(ctx, l, author, since.Rank)
+	indexes, err := newRevocations(ctx, l, author, since.Rank, log.Rank)
 	if err != nil {
 		return since, err
 	}
@@ -119,6 +119,21 @@ func prove(ctx context.Context, l *ledger.Ledger, author ledger.AuthorID, indexe
 		all = append(all, proven...)
 	}
 	return slices.DeleteFunc(all, func(n *notice) bool { return n.entry != nil && isVoid(n.periods, n.entry.Index) }), nil
+}
+
+// maxScanned is the number of entries above which their revocations are looked up in the author's state.
+const maxScanned = 2000
+
+// newRevocations is revocationsFrom for a log of size entries that is not frozen. In a long one, it leaves out the
+// revocations that a later one repeats.
+func newRevocations(ctx context.Context, l *ledger.Ledger, author ledger.AuthorID, from, size uint64) ([]uint64, error) {
+	if size-from > maxScanned {
+		all, ok, err := l.Revocations(author)
+		if ok || err != nil {
+			return slices.DeleteFunc(all, func(index uint64) bool { return index < from }), err
+		}
+	}
+	return revocationsFrom(ctx, l, author, from)
 }
 
 // revocationsFrom returns the indexes of the revocations in author's log, from the given entry on.

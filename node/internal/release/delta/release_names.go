@@ -47,6 +47,9 @@ type authorNames struct {
 	version    uint64 // of the inventory
 	byInfohash map[string][]releaseName
 	byRepo     map[string][]taggedImage // sorted by compareAge; nil if it must be built again
+	// byRepo has all images of the listed repositories, or of every repository if isWhole is set.
+	listed  map[string]bool
+	isWhole bool
 }
 
 type releaseName struct{ repo, tag string }
@@ -87,7 +90,7 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 		return nil
 	}
 	k := u.names.of(author, head.Size)
-	err = errors.Join(u.addNewImages(ctx, k), u.addNewReleases(ctx, k))
+	err = errors.Join(u.addNewImages(ctx, k), u.addNewReleases(ctx, k), u.addRepo(ctx, k, repo))
 	found := slices.Clone(k.byRepo[repo])
 	if err != nil {
 		k.byRepo = nil
@@ -95,13 +98,43 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 	return found
 }
 
-// addNewImages brings k up to date with the inventory. It skips images whose names it cannot read.
-func (u *Updater) addNewImages(ctx context.Context, k *authorNames) (failed error) {
+// addNewImages brings k up to date with the inventory.
+func (u *Updater) addNewImages(ctx context.Context, k *authorNames) error {
 	added, version, ok := u.deps.Inventory.AddedSince(k.version)
 	if !ok || k.byRepo == nil {
-		added, k.byRepo = u.deps.Inventory.All(), map[string][]taggedImage{}
+		added, k.byRepo, k.listed, k.isWhole = nil, map[string][]taggedImage{}, map[string]bool{}, false
 	}
 	k.version = version
+	return u.addImages(ctx, k, added)
+}
+
+// addRepo makes sure that k has all local images of repo. Unless their tags are in memory, it has to read the log entries
+// of all local images.
+func (u *Updater) addRepo(ctx context.Context, k *authorNames, repo string) error {
+	if k.isWhole || k.listed[repo] {
+		return nil
+	}
+	var tags map[metainfo.Infohash][]string
+	if u.deps.TagsIn != nil {
+		tags, k.listed[repo] = u.deps.TagsIn(ctx, k.author, repo)
+	}
+	if !k.listed[repo] {
+		k.isWhole = true
+		return u.addImages(ctx, k, u.deps.Inventory.All())
+	}
+	var images []taggedImage
+	for ih := range tags {
+		if hold, ok := u.deps.Inventory.Get(ih); ok {
+			images = append(images, newTaggedImage(hold, tags[ih]))
+		}
+	}
+	slices.SortFunc(images, compareAge)
+	k.byRepo[repo] = images
+	return nil
+}
+
+// addImages adds local images to k. It skips those whose names it cannot read.
+func (u *Updater) addImages(ctx context.Context, k *authorNames, added []*seed.LocalImage) (failed error) {
 	slices.SortFunc(added, func(a, b *seed.LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
 	for _, hold := range added {
 		if err := ctx.Err(); err != nil {

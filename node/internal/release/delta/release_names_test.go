@@ -1,12 +1,14 @@
 package delta
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
@@ -18,6 +20,10 @@ func TestCachedNamesEqualFreshOnes(t *testing.T) {
 	alice, r := nodetest.NewAuthor(t), rand.New(rand.NewPCG(1, 0))
 	deps := UpdaterDeps{Store: nodetest.OpenStores(t).Store, Ledger: alice.Ledger, Inventory: seed.NewInventory()}
 	cached, repo := &Updater{deps: deps}, ""
+	tags, followed := map[metainfo.Infohash][]string{}, &Updater{deps: deps}
+	followed.deps.TagsIn = func(context.Context, ledger.AuthorID, string) (map[metainfo.Infohash][]string, bool) {
+		return tags, true
+	}
 	list := func(u *Updater) (all []string) {
 		for _, img := range u.releasedIn(t.Context(), alice.ID, repo) {
 			all = append(all, fmt.Sprint(img.Record.Infohash, slices.Compact(slices.Sorted(slices.Values(img.tags)))))
@@ -27,6 +33,7 @@ func TestCachedNamesEqualFreshOnes(t *testing.T) {
 	for step := range 100 {
 		switch ih := (metainfo.Infohash{1, byte(r.IntN(8))}); r.IntN(4) {
 		case 0:
+			tags[ih] = append(tags[ih], fmt.Sprint(step))
 			e, _, err := alice.Release(t, fmt.Sprint(step), ih.String()).Verify()
 			if err == nil {
 				repo, err = e.Release.Repo, deps.Store.NoteReleases(e)
@@ -43,8 +50,11 @@ func TestCachedNamesEqualFreshOnes(t *testing.T) {
 		if r.IntN(2) == 0 {
 			continue
 		}
-		if got, want := list(cached), list(&Updater{deps: deps}); !slices.Equal(got, want) {
-			t.Fatalf("step %d: got %v, want %v", step, got, want)
+		want := list(&Updater{deps: deps})
+		for name, u := range map[string]*Updater{"cached": cached, "followed": followed} {
+			if got := list(u); !slices.Equal(got, want) {
+				t.Fatalf("step %d, %s: got %v, want %v", step, name, got, want)
+			}
 		}
 	}
 }

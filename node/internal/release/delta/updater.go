@@ -20,6 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -35,6 +36,9 @@ type UpdaterDeps struct {
 	Gates       releaseGates
 	LocalImages imageRecords
 	OpenStream  func(context.Context, peer.ID) (net.Conn, error) // within the rate limits; may be nil
+	// TagsIn returns the tags of each image that author has released in repo, if that needs no reading of her log. It
+	// may be nil.
+	TagsIn func(ctx context.Context, author ledger.AuthorID, repo string) (_ map[metainfo.Infohash][]string, ok bool)
 }
 
 // These are the methods of package seed that this package uses.

@@ -21,6 +21,11 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 			continue // a new author cannot affect stored images
 		}
 		released := authorlog.ReleaseIn(e)
+		revoke, isRevoke := e.Statement.(*ledger.Revoke)
+		if isRevoke && revoke.Digest != "" {
+			s.deps.Validator.InvalidateImage(e.Author, revoke.Digest)
+			continue
+		}
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
 			if released != nil {
@@ -75,13 +80,27 @@ func (s *Seeder) reviewLoop(ctx context.Context) {
 			s.deps.Validator.Verdicts.Invalidate()
 		case <-s.deps.Validator.Verdicts.Changed:
 		}
-		for _, hold := range s.deps.Inventory.newestFirst() {
+		for _, hold := range s.imagesToReview() {
 			if ctx.Err() != nil {
 				return
 			}
 			s.review(ctx, hold)
 		}
 	}
+}
+
+// imagesToReview returns the local images whose verdicts were dropped since the last call.
+func (s *Seeder) imagesToReview() (images []*LocalImage) {
+	dropped, all := s.deps.Validator.Verdicts.TakeDropped()
+	if all {
+		return s.deps.Inventory.newestFirst()
+	}
+	for _, ih := range dropped {
+		if hold, ok := s.deps.Inventory.Get(ih); ok {
+			images = append(images, hold)
+		}
+	}
+	return images
 }
 
 // review starts or stops seeding and announcing a local image if its validity has changed.

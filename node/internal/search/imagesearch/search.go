@@ -99,6 +99,7 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 	if x.deps.Seeker != nil {
 		x.deps.Seeker.SeekPeers()
 	}
+	lag := x.deps.Catalog.Lag() // before the search, which may miss what is indexed meanwhile
 	state := x.remoteState(ctx, q, req.Query)
 	var page SearchPage
 	if req.Remote && state == RemoteAvailable {
@@ -114,6 +115,9 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 	}
 	if page.Remote != nil && q.Author == "" && !x.deps.Quotas.Partial() {
 		page.Remote = page.remoteForOversizedLogs()
+	}
+	if lag.Total > 0 {
+		page.Indexing = &lag
 	}
 	return page, err
 }

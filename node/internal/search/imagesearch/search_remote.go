@@ -19,6 +19,8 @@ type SearchPage struct {
 	Results []authorlog.Found `json:"results"`
 	// Remote is set only if this node has left out logs that could match.
 	Remote *RemoteSearch `json:"remote,omitempty"`
+	// Indexing is set while this node's search index catches up with its logs. Results may be missing until then.
+	Indexing *authorlog.Lag `json:"indexing,omitempty"`
 }
 
 // remoteForOversizedLogs returns p.Remote for a node that lacks only parts of oversized logs. One busy author must not

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
 )
 
 // RevokedImage is an image on this node that its author revoked.
@@ -27,6 +28,10 @@ type revokedCache struct {
 	mu      sync.Mutex
 	all     []RevokedImage
 	expires time.Time
+	// suspects are the images that had a revoked release. Until the next revocation, only they and new images are read.
+	suspects    []*seed.LocalImage
+	revocations int    // see [authorlog.Validator.Revocations]
+	version     uint64 // of the inventory
 }
 
 // Revoked returns up to maxRevoked local images that their authors revoked, sorted by name.
@@ -38,11 +43,21 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 	if began.Before(l.expires) {
 		return l.all, nil
 	}
-	all := []RevokedImage{}
-	for _, held := range gc.deps.Inventory.All() {
+	revocations := gc.deps.Validator.Revocations()
+	images, version, onlyGrew := gc.deps.Inventory.AddedSince(l.version)
+	if l.all != nil && onlyGrew && revocations == l.revocations {
+		images = append(images, l.suspects...)
+	} else {
+		images = gc.deps.Inventory.All()
+	}
+	all, suspects := []RevokedImage{}, []*seed.LocalImage{}
+	for _, held := range images {
 		releases, err := gc.readReleases(ctx, held.Record.Infohash)
 		if err != nil {
 			return nil, fmt.Errorf("looking for revoked images: %w", err)
+		}
+		if len(releases) == 0 || slices.ContainsFunc(releases, isRevoked) { // the first if they are not indexed yet
+			suspects = append(suspects, held)
 		}
 		if r := gc.revokedRelease(releases); r.Revoked != "" {
 			ref := gc.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag)
@@ -50,15 +65,19 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 		}
 	}
 	slices.SortFunc(all, func(a, b RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
+	all = slices.Compact(all) // an image that was stored during the last call is read twice
+	l.suspects, l.revocations, l.version = suspects, revocations, version
 	l.all, l.expires = all[:min(len(all), maxRevoked)], time.Now().Add(cacheTTLFactor*time.Since(began))
 	return l.all, nil
 }
+
+func isRevoked(r authorlog.Release) bool { return r.Revoked != "" }
 
 // revokedRelease returns a revoked release of an image whose author has no valid current tag for it, or the zero value.
 // Anyone can publish a copy. So other authors' tags do not count, and neither do strangers' revocations if the user
 // knows one of the image's authors, or has it under one's name.
 func (gc *Collector) revokedRelease(releases []authorlog.Release) authorlog.Release {
-	if !slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.Revoked != "" }) {
+	if !slices.ContainsFunc(releases, isRevoked) {
 		return authorlog.Release{}
 	}
 	hasTag, isChosen := map[ledger.AuthorID]bool{}, map[ledger.AuthorID]bool{}

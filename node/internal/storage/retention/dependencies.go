@@ -56,6 +56,7 @@ type shareIndex interface {
 type validator interface {
 	MayServe(context.Context, metainfo.Infohash) bool
 	Rejection(context.Context, metainfo.Infohash) error
+	Revocations() int
 }
 
 // A releaseChecker applies the user's trust rules.

@@ -155,3 +155,33 @@ func TestUploadNeedsNoFullUpdate(t *testing.T) {
 		expect(t, "after an upload that was not stored", n.which(n.isSeeded), []int{1, 2})
 	})
 }
+
+func TestLargeKeeperAddsUploadsToItsCounts(t *testing.T) {
+	t.Parallel()
+	runNode(t, "all tags", StorageConfig{}, func(t *testing.T, n *testNode) {
+		author := n.add("alice/app:1").Author
+		n.pin(PinRequest{Target: "alice/*", Follow: true})
+		counts := func() string {
+			kept, err := n.pinner.Kept(t.Context())
+			n.check(err)
+			_, total := n.pinner.KeptBytes()
+			return fmt.Sprint(kept[author], total)
+		}
+		_, err := n.pinner.updateWanted(t.Context())
+		n.check(err)
+		large := n.pinner.deps.PinState.wanted.Load()
+		large.replaced = make([]wantedImage, maxRefreshed) // they count for no rule
+		before := counts()
+		for _, name := range []string{"alice/app:2", "alice/app:3"} {
+			img := n.add(name)
+			n.check(n.pinner.Expect(author, []digest.Digest{img.Digest})(t.Context()))
+			counts()
+		}
+		after := counts()
+		expect(t, "updated", n.pinner.deps.PinState.wanted.Load() != large, false)
+		expect(t, "changed", after != before, true)
+		_, err = n.pinner.updateWanted(t.Context())
+		n.check(err)
+		expect(t, "after a full update", counts(), after)
+	})
+}

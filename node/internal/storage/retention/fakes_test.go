@@ -200,6 +200,8 @@ func (c fakeCatalog) Find(_ context.Context, t authorlog.Target) (*fetch.Candida
 // fakePolicy is the validator and the user's rules.
 type fakePolicy struct{ n *testNode }
 
+func (p fakePolicy) Revocations() int { return 0 }
+
 func (p fakePolicy) Rejection(_ context.Context, ih metainfo.Infohash) error {
 	return p.n.find(ih.String()).rejection
 }

@@ -2,7 +2,7 @@ package retention
 
 import (
 	"context"
-	"slices"
+	"maps"
 
 	"github.com/opencontainers/go-digest"
 
@@ -29,51 +29,22 @@ type KeptImages struct {
 
 // Kept returns the images of each followed author. It uses no network.
 func (pn *Pinner) Kept(ctx context.Context) (_ map[ledger.AuthorID]KeptImages, err error) {
-	set := pn.deps.PinState.wanted.Load()
-	wanted := set.images
-	if set.authors == nil || set.isStale.Load() { // the first if the node is offline, or has just started
-		wanted, err = pn.updateWanted(ctx)
+	if set := pn.deps.PinState.wanted.Load(); set.authors == nil || set.isStale.Load() {
+		err = pn.refreshWanted(ctx) // the authors are nil if the node is offline, or has just started
 	}
 	all := map[ledger.AuthorID]KeptImages{}
-	for _, author := range pn.FollowedAuthors() {
-		all[author] = KeptImages{}
-	}
-	seen := map[metainfo.Infohash]ledger.AuthorID{} // an author's images are adjacent
-	for _, w := range wanted {
-		k, isFollowed := all[w.author]
-		if !isFollowed || w.rule.key == "" || seen[w.infohash] == w.author {
-			continue
+	pn.withTally(ctx, func(t *keptTally) {
+		for _, author := range pn.FollowedAuthors() {
+			all[author] = t.images[author]
 		}
-		seen[w.infohash] = w.author
-		if k.Images++; !pn.hasPlatforms(ctx, w.infohash, w.platforms) {
-			k.Missing = append(k.Missing, w.name())
-		}
-		all[w.author] = k
-	}
+	})
 	return all, err
 }
 
 // KeptBytes returns the size of the files that follow rules keep, including the earlier images of moved tags. A file
 // counts once for each author who uses it, and once in total. Call [Pinner.Kept] first, which updates the images.
 func (pn *Pinner) KeptBytes() (byAuthor map[ledger.AuthorID]int64, total int64) {
-	set := pn.deps.PinState.wanted.Load()
-	byAuthor = map[ledger.AuthorID]int64{}
-	users := map[digest.Digest][]ledger.AuthorID{}
-	for _, w := range slices.Concat(set.images, set.replaced) {
-		hold, ok := pn.deps.Inventory.Get(w.infohash)
-		if !ok || w.rule.key == "" {
-			continue
-		}
-		for _, b := range hold.Map.Blobs {
-			if users[b.Digest] == nil {
-				total += b.Size
-			}
-			if !slices.Contains(users[b.Digest], w.author) {
-				users[b.Digest] = append(users[b.Digest], w.author)
-				byAuthor[w.author] += b.Size
-			}
-		}
-	}
+	pn.withTally(context.Background(), func(t *keptTally) { byAuthor, total = maps.Clone(t.bytes), t.total })
 	return byAuthor, total
 }
 
@@ -117,4 +88,20 @@ func keptReleases(f wantedFacts) (kept []release) {
 		}
 	}
 	return kept
+}
+
+// TagsIn returns the tags under which author has ever released each image of repo. It answers from memory, so ok is
+// false unless the node follows the author or pins one of her images.
+func (pn *Pinner) TagsIn(ctx context.Context, author ledger.AuthorID, repo string) (_ map[metainfo.Infohash][]string, ok bool) {
+	if !pn.releases.isCached(author) {
+		return nil, false
+	}
+	tags := map[metainfo.Infohash][]string{}
+	err := pn.releases.withIndex(ctx, author, func(log *releaseIndex) {
+		for _, i := range log.byRepo[repo] {
+			r := log.releases[i]
+			tags[r.infohash] = append(tags[r.infohash], r.tag)
+		}
+	})
+	return tags, err == nil
 }

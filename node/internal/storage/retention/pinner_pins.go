@@ -327,12 +327,17 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 
 // Pins lists the pins, the oldest first.
 func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
-	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
-	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
 	wanted, err := pn.updateWanted(ctx)
 	if err != nil {
 		return Pins{}, err
 	}
+	return pn.listPins(ctx, wanted)
+}
+
+// listPins implements [Pinner.Pins]. It uses wanted only to count the images of each rule.
+func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, error) {
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
+	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
 	for _, key := range slices.Sorted(maps.Keys(follows)) {
 		f := follows[key]
 		d := pn.deps.Loads.describe(key, f.Digest)

@@ -86,6 +86,7 @@ func (pn *Pinner) keepUpload(ctx context.Context, u *upload) error {
 		return err
 	}
 	wanted, replaced := keptAmong(f, decided)
+	set.tally.addUploads(wanted)
 	for _, w := range slices.Concat(wanted, replaced) {
 		if w.needsNoPin() {
 			set.uploaded.Store(w.infohash, true)

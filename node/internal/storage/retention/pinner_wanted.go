@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A wantedSet is the last result of wantedImages for all authors. Only uploaded and isStale change.
+// A wantedSet is the last result of wantedImages for all authors. Only its last three fields change.
 type wantedSet struct {
 	images   []wantedImage
 	replaced []wantedImage // oldest first
@@ -23,6 +23,7 @@ type wantedSet struct {
 
 	uploaded sync.Map    // the infohashes that keepUpload has protected since
 	isStale  atomic.Bool // a signer has appended to a log since
+	tally    tallyCache
 }
 
 // keptBy reports whether a follow rule keeps an image, or a pin keeps it as a referrer. It also returns those rules.

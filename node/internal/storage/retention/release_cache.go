@@ -63,6 +63,13 @@ func (c *releaseCache) withIndex(ctx context.Context, author ledger.AuthorID, re
 	return nil
 }
 
+// isCached reports whether the author's releases are in memory.
+func (c *releaseCache) isCached(author ledger.AuthorID) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.logs[author].size > 0
+}
+
 // update caches and returns the author's releases. The caller holds mu.
 func (c *releaseCache) update(ctx context.Context, author ledger.AuthorID, isExpired bool) (cachedLog, error) {
 	head, err := c.ledger.Head(author)
@@ -98,7 +105,7 @@ func (c *releaseCache) update(ctx context.Context, author ledger.AuthorID, isExp
 
 // extend adds the entries that log lacks. It returns errLogChanged if those that it has may have lost their validity.
 func (c *releaseCache) extend(ctx context.Context, author ledger.AuthorID, log cachedLog) (cachedLog, error) {
-	had := log.size
+	had, revoked := log.size, map[digest.Digest]bool{}
 	err := c.ledger.EntriesOf(ctx, author, max(had, 1)-1, func(e *ledger.Entry) error {
 		if e.Index < had {
 			if string(e.Leaf) != log.lastLeaf {
@@ -112,12 +119,46 @@ func (c *releaseCache) extend(ctx context.Context, author ledger.AuthorID, log c
 			log.releases = append(log.releases, r)
 			return err
 		}
-		if _, isAttest := e.Statement.(*ledger.Attest); had > 0 && !isAttest {
-			return errLogChanged
+		_, isAttest := e.Statement.(*ledger.Attest)
+		if had == 0 || isAttest {
+			return nil
 		}
-		return nil
+		if r, ok := e.Statement.(*ledger.Revoke); ok && r.Digest != "" {
+			revoked[r.Digest] = true
+			return nil
+		}
+		return errLogChanged
 	})
+	if err != nil || len(revoked) == 0 {
+		return log, err
+	}
+	log.releases, err = c.reread(log.releases, revoked)
 	return log, err
+}
+
+// reread returns a copy of releases in which those of the given images are read from the log again.
+func (c *releaseCache) reread(releases []release, images map[digest.Digest]bool) ([]release, error) {
+	releases = append(make([]release, 0, cap(releases)), releases...) // earlier callers still read the original
+	for i, r := range releases {
+		if !images[r.digest] {
+			continue
+		}
+		leaves, err := c.ledger.Leaves(r.author, r.entry, r.entry+1)
+		if err != nil {
+			return nil, err
+		}
+		e, err := ledger.DecodeEntry(r.author, r.entry, leaves[0])
+		if err != nil {
+			return nil, err
+		}
+		if e.Release == nil {
+			return nil, errLogChanged
+		}
+		if releases[i], err = c.releaseIn(e); err != nil {
+			return nil, err
+		}
+	}
+	return releases, nil
 }
 
 func (c *releaseCache) releaseIn(e *ledger.Entry) (release, error) {
@@ -134,6 +175,7 @@ func (c *releaseCache) releaseIn(e *ledger.Entry) (release, error) {
 	}
 	return release{ // copies, because the strings of e would keep the whole entry in memory
 		author:   e.Author,
+		entry:    e.Index,
 		repo:     strings.Clone(e.Release.Repo),
 		tag:      strings.Clone(e.Release.Tag),
 		digest:   digest.Digest(strings.Clone(e.Release.Image.Digest.String())),

@@ -90,7 +90,10 @@ func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 // StorageStatus returns the disk usage, the pins and the garbage collection counters.
 func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
 	u := gc.deps.Blobs.Usage()
-	pins, err := gc.deps.Pinner.Pins(ctx)
+	if err := gc.deps.Pinner.refreshWanted(ctx); err != nil {
+		return nil, err
+	}
+	pins, err := gc.deps.Pinner.listPins(ctx, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 // A release is the part of a log entry that decides whether its image is kept.
 type release struct {
 	author    ledger.AuthorID
+	entry     uint64 // its index in the log
 	repo, tag string
 	digest    digest.Digest
 	infohash  metainfo.Infohash

@@ -1,0 +1,128 @@
+package retention
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// maxRefreshed is the number of wanted images up to which a status computes them again. A larger keeper reports the
+// last wanted set plus the uploads since. Images that those have displaced then count until the next full update.
+const maxRefreshed = 2000
+
+// refreshWanted updates the wanted set for a status, unless it is large.
+func (pn *Pinner) refreshWanted(ctx context.Context) error {
+	if pn.deps.PinState.wanted.Load().isLarge() {
+		return nil
+	}
+	_, err := pn.updateWanted(ctx)
+	return err
+}
+
+func (set *wantedSet) isLarge() bool { return len(set.images)+len(set.replaced) > maxRefreshed }
+
+// A keptTally sums up the images that follow rules keep.
+type keptTally struct {
+	images map[ledger.AuthorID]KeptImages
+	bytes  map[ledger.AuthorID]int64
+	total  int64
+
+	counted map[authorImage]bool
+	users   map[digest.Digest][]ledger.AuthorID // of each file
+}
+
+type authorImage struct {
+	author   ledger.AuthorID
+	infohash metainfo.Infohash
+}
+
+// A tallyCache holds the tally of a wanted set, and the uploads that followed the set.
+type tallyCache struct {
+	mu      sync.Mutex
+	tally   *keptTally // nil until a status needs it
+	version uint64     // of the inventory, when the tally was last used
+	uploads []wantedImage
+	added   int // how many of the uploads are in the tally
+}
+
+func (c *tallyCache) addUploads(wanted []wantedImage) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.uploads = append(c.uploads, wanted...)
+}
+
+// withTally calls read with the tally of the wanted set. That of a large set is reused as long as only uploads have
+// changed the inventory.
+func (pn *Pinner) withTally(ctx context.Context, read func(*keptTally)) {
+	set := pn.deps.PinState.wanted.Load()
+	c := &set.tally
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	stored, version, onlyGrew := pn.deps.Inventory.AddedSince(c.version)
+	isFetched := func(hold *seed.LocalImage) bool {
+		isThis := func(w wantedImage) bool { return w.digest == hold.Record.Root.Digest }
+		return !slices.ContainsFunc(c.uploads[c.added:], isThis)
+	}
+	if c.tally == nil || !set.isLarge() || !onlyGrew || slices.ContainsFunc(stored, isFetched) {
+		c.tally, c.added = pn.tallyOf(ctx, set), 0
+	}
+	for _, w := range c.uploads[c.added:] {
+		pn.addImage(ctx, c.tally, w)
+	}
+	c.version, c.added = version, len(c.uploads)
+	read(c.tally)
+}
+
+func (pn *Pinner) tallyOf(ctx context.Context, set *wantedSet) *keptTally {
+	t := &keptTally{
+		images:  map[ledger.AuthorID]KeptImages{},
+		bytes:   map[ledger.AuthorID]int64{},
+		counted: map[authorImage]bool{},
+		users:   map[digest.Digest][]ledger.AuthorID{},
+	}
+	for _, w := range set.images {
+		pn.addImage(ctx, t, w)
+	}
+	for _, w := range set.replaced {
+		pn.addFiles(t, w)
+	}
+	return t
+}
+
+// addImage counts w and its files, if a follow rule keeps it.
+func (pn *Pinner) addImage(ctx context.Context, t *keptTally, w wantedImage) {
+	id := authorImage{w.author, w.infohash}
+	if w.rule.key == "" || t.counted[id] {
+		return
+	}
+	t.counted[id] = true
+	k := t.images[w.author]
+	k.Images++
+	if !pn.hasPlatforms(ctx, w.infohash, w.platforms) {
+		k.Missing = append(k.Missing, w.name())
+	}
+	t.images[w.author] = k
+	pn.addFiles(t, w)
+}
+
+func (pn *Pinner) addFiles(t *keptTally, w wantedImage) {
+	hold, ok := pn.deps.Inventory.Get(w.infohash)
+	if !ok || w.rule.key == "" {
+		return
+	}
+	for _, b := range hold.Map.Blobs {
+		if t.users[b.Digest] == nil {
+			t.total += b.Size
+		}
+		if !slices.Contains(t.users[b.Digest], w.author) {
+			t.users[b.Digest] = append(t.users[b.Digest], w.author)
+			t.bytes[w.author] += b.Size
+		}
+	}
+}

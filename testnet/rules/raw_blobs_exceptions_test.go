@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 // rawBlobExceptions lists the functions that may use blobs without an access.Gate.
 var rawBlobExceptions = []exception{

@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"fmt"
@@ -175,7 +175,7 @@ func parseNodePackages(t *testing.T, fset *token.FileSet) (packages [][]*ast.Fil
 	t.Helper()
 	for dirs := []string{"node"}; len(packages) < len(dirs); {
 		var files []*ast.File
-		names, _ := filepath.Glob(filepath.Join("..", dirs[len(packages)], "*.go")) // the pattern is valid
+		names, _ := filepath.Glob(filepath.Join(root, dirs[len(packages)], "*.go")) // the pattern is valid
 		for _, name := range slices.DeleteFunc(names, func(n string) bool { return strings.HasSuffix(n, "_test.go") }) {
 			file, err := parser.ParseFile(fset, name, nil, parser.SkipObjectResolution)
 			if err != nil {
@@ -227,7 +227,7 @@ func findBypasses(fset *token.FileSet, files []*ast.File) (found []bypass) {
 				return true
 			}
 			at := fset.Position(n.Pos())
-			found = append(found, bypass{strings.TrimPrefix(filepath.ToSlash(at.Filename), "../"), at.Line, what})
+			found = append(found, bypass{strings.TrimPrefix(filepath.ToSlash(at.Filename), root+"/"), at.Line, what})
 			return true
 		})
 	}

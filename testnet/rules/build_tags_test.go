@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"bytes"
@@ -21,11 +21,11 @@ var (
 func TestSameChecksEverywhere(t *testing.T) {
 	t.Parallel()
 	files := 0
-	err := filepath.WalkDir("..", func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if e.IsDir() && path != ".." && strings.HasPrefix(e.Name(), ".") {
+		if e.IsDir() && path != root && strings.HasPrefix(e.Name(), ".") {
 			return filepath.SkipDir
 		}
 		if !strings.HasSuffix(path, "_test.go") && !strings.HasSuffix(path, ".txtar") {

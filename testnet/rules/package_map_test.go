@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"flag"
@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the map of packages anew")
+var update = flag.Bool("update", false, "write the map of packages anew, and add missing brackets")
 
 // TestMap compares the map of packages in the manual with the table of import rules.
 func TestMap(t *testing.T) {
 	t.Parallel()
-	const page, begin, end = "../docs/design.md", "<!-- packages: begin -->\n", "<!-- packages: end -->"
+	const page, begin, end = root + "/docs/design.md", "<!-- packages: begin -->\n", "<!-- packages: end -->"
 	b, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -32,7 +32,7 @@ func TestMap(t *testing.T) {
 		}
 		return
 	}
-	t.Errorf("the map of packages in %s is old; make it anew: go test ./testnet -run '^TestMap$' -update", page)
+	t.Errorf("the map of packages in %s is old; make it anew: go test ./testnet/rules -run '^TestMap$' -update", page)
 }
 
 // packageMap returns the groups as Markdown.

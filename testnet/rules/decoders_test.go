@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"go/ast"
@@ -32,7 +32,7 @@ var trusted = map[string]string{
 // TestEveryDecoderIsFuzzed checks that every parser of bytes, text or streams is reachable from a fuzz target.
 func TestEveryDecoderIsFuzzed(t *testing.T) {
 	t.Parallel()
-	src := readSource(t, "..")
+	src := readSource(t, root)
 	fuzzed := src.reached(func(f *function) bool { return strings.HasPrefix(f.name, "Fuzz") && f.test })
 	n := 0
 	for _, f := range src.functions {

@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"path"
@@ -351,12 +351,13 @@ var groups = []struct {
 		{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, and an editor that keeps their comments", ""},
 	}},
 	{"Tests and benchmarks", []rule{
-		{"testnet", 6, "scenarios, and the import rules", `
+		{"testnet", 6, "scenarios with whole nodes, and a throwaway network to play with", `
 			node node/exchange testnet/harness`},
 		{"testnet/access", 6, "scenarios about who gets which image", ""},
 		{"testnet/cache", 6, "scenarios about downloads, eviction and outages", ""},
 		{"testnet/e2e", 6, "scenarios that need root, other programs or much time", ""},
 		{"testnet/browser", 6, "the page in a real browser, against real nodes", ""},
+		{"testnet/rules", 6, "checks of the source tree, such as the import rules", ""},
 		{"testnet/released", 6, "names, output and data of earlier versions", ""},
 		{"testnet/bench", 6, "measurements, next to the fastest comparable programs", `
 			ledger node node/api node/engine node/exchange node/image node/journal node/kv node/store p2p p2p/swarm

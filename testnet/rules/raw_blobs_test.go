@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"fmt"
@@ -170,5 +170,5 @@ func (s *sourceImporter) Import(name string) (*types.Package, error) {
 }
 
 func (s *sourceImporter) fileOf(n ast.Node) string {
-	return strings.TrimPrefix(filepath.ToSlash(s.fset.Position(n.Pos()).Filename), "../")
+	return strings.TrimPrefix(filepath.ToSlash(s.fset.Position(n.Pos()).Filename), root+"/")
 }

@@ -1,4 +1,4 @@
-package main_test
+package rules_test
 
 import (
 	"os"
@@ -15,7 +15,7 @@ var threatRow = regexp.MustCompile("(?m)^\\|.*\\| `(TestThreat\\w+)…` \\|$")
 // and every test that is named for a threat has a row.
 func TestThreatTable(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/design.md")
+	page, err := os.ReadFile(root + "/docs/design.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func TestThreatTable(t *testing.T) {
 	if len(rows) < minThreats {
 		t.Errorf("the table has %d rows, want at least %d", len(rows), minThreats)
 	}
-	for _, f := range readSource(t, "..").functions {
+	for _, f := range readSource(t, root).functions {
 		if !f.test || !strings.HasPrefix(f.name, "TestThreat") || f.name == t.Name() {
 			continue
 		}

@@ -72,7 +72,7 @@ func TestOrdinaryNodeAnswersNoSearch(t *testing.T) {
 	s.Announce(t.Context())
 	for _, op := range s.Operations() {
 		_, err := op.Answer(t.Context(), "a", []byte("{}"))
-		if op.Name != opExcerpt && !errors.Is(err, errdefs.ErrNotFound) {
+		if op.Name != opExcerpt && op.Name != opTexts && !errors.Is(err, errdefs.ErrNotFound) {
 			t.Errorf("%s: %v", op.Name, err)
 		}
 	}
@@ -118,7 +118,8 @@ func TestRequestHasTheFiltersButNoTrust(t *testing.T) {
 func FuzzWire(f *testing.F) {
 	log := newLog(f, "public", release("1", 0))
 	heads := fmt.Sprintf(`{"logs":[{"author":%q,"key_changes":0,"size":1}]}`, log.author)
-	for op, req := range map[string]string{opSearch: oneResult, opNewerHeads: heads} {
+	texts := fmt.Sprintf(`{"releases":[{"author":%q,"entry":1}]}`, log.author)
+	for op, req := range map[string]string{opSearch: oneResult, opNewerHeads: heads, opTexts: texts} {
 		res, _ := log.peer()(f.Context(), op, []byte(req))
 		f.Add([]byte(req))
 		f.Add(res)
@@ -133,6 +134,7 @@ func FuzzWire(f *testing.F) {
 		}
 		check(s.handleSearch(t.Context(), "a", b))
 		check(s.handleNewerHeads(t.Context(), "a", b))
+		check(s.handleTexts(t.Context(), "a", b))
 
 		l := newLaptop(map[peer.ID]fakePeer{"a": log.peer().answering(always, b)})
 		a, _ := l.ask(t.Context(), "a", index.Query{})
@@ -141,6 +143,7 @@ func FuzzWire(f *testing.F) {
 				t.Error(diff)
 			}
 		}
+		_ = l.addTexts(t.Context(), "a", a.results, lacksOwnText)
 		_ = l.askNewerHeads(t.Context(), "a", map[ledger.AuthorID]bool{log.author: true})
 		if size := l.MinLogSize(log.author); size > 2 {
 			t.Errorf("accepted a head of size %d", size)

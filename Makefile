@@ -9,7 +9,7 @@ build:
 
 # With the long tests: make test TAGS=long
 test:
-	go test -trimpath -vet=off -tags=$(TAGS) $(or $(PACKAGES),./...)
+	go test -trimpath -vet=off -timeout 40m -tags=$(TAGS) $(or $(PACKAGES),./...)
 
 # Needs Debian's shellcheck, eslint and node-typescript.
 lint:

@@ -49,3 +49,20 @@ jobs:
         run: |
           gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --prerelease="$PRERELEASE" \
             --notes "Changes: $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md"
+
+  # A new package is private until its owner makes it public. This job has no login, like a user. If it fails for that
+  # reason, change the package's visibility and run only this job again.
+  verify:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions: {}
+    steps:
+      - uses: sigstore/cosign-installer@v4.1.2
+      - name: Verify the image anonymously
+        env:
+          REGISTRY: ghcr.io
+        run: |
+          cosign verify --certificate-oidc-issuer https://token.actions.githubusercontent.com \
+            --certificate-identity "$GITHUB_SERVER_URL/$GITHUB_WORKFLOW_REF" \
+            "$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"

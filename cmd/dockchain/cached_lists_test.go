@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -68,5 +70,20 @@ func TestListsNameMembers(t *testing.T) {
 		} {
 			wantPhrases(t, u.writeFitted(v, 80, false), want, "private")
 		}
+	}
+}
+
+func TestImageOnlyHereFitsEightyColumns(t *testing.T) {
+	t.Parallel()
+	u := newUI(nil, io.Discard)
+	u.forceTTY = true
+	const digest = "sha256:9cac101da05d"
+	only := api.ImageHere{
+		Ref: "me/app:1.0", Size: 1140, Kind: "published", OnlyHere: true,
+		Used: time.Now().Add(-25 * time.Minute), Digest: digest + strings.Repeat("0", 52),
+	}
+	v := localImagesView(u, api.ImagesHere{Images: []api.ImageHere{only}}, false)
+	if table := u.newTable(v, 80).render(false); !strings.Contains(table, digest) || !strings.Contains(table, "only here") {
+		t.Errorf("80 columns lack the mark or the whole short digest:\n%s", table)
 	}
 }

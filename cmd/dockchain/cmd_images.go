@@ -118,7 +118,7 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 			}
 		}
 		if i.OnlyHere && u.isTableOnTerminal() {
-			kind += ", only here"
+			holders = "only here"
 		}
 		if i.Revoked != "" {
 			v.lines = append(v.lines, fmt.Sprintf("revoked: %s: %s", i.Ref, i.Revoked))

@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -60,8 +61,9 @@ func TestTablesFitTerminals(t *testing.T) {
 	before := s.output(t, "images") // the node may count holders in between, once
 	shown := s.sees(t, 80, "images", "-o", "wide", "--color", "never")
 	piped := s.output(t, "images")
-	words := func(table string) string { return strings.Join(strings.Fields(table), " ") }
-	unmarked := words(strings.ReplaceAll(shown, ", only here", "")) // a pipe gets the plain kind, which scripts compare
+	holders := regexp.MustCompile(` (only here|-|0) `) // a pipe gets the plain count, which scripts compare
+	words := func(table string) string { return holders.ReplaceAllString(strings.Join(strings.Fields(table), " "), " ") }
+	unmarked := words(shown)
 	if !strings.Contains(unmarked, words(before)) && !strings.Contains(unmarked, words(piped)) {
 		t.Errorf("-o wide shows\n%s\na pipe gets\n%s", shown, piped)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
@@ -118,10 +119,21 @@ func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, use
 	if err != nil {
 		list = c.referrersByTag(ctx, img)
 	}
-	return img.provenanceIn(ctx, slices.DeleteFunc(list, func(d image.Descriptor) bool {
-		return !strings.HasPrefix(d.ArtifactType, "application/vnd.dev.sigstore.bundle")
-	}))
+	return img.provenanceIn(ctx, slices.DeleteFunc(list, func(d image.Descriptor) bool { return !mayBeProvenanceBundle(d) }))
 }
+
+// mayBeProvenanceBundle reports whether the referrer d is worth reading. On a registry without the referrers API,
+// cosign 3.0 lists its bundles with the type of their empty config. Those are skipped only if they name another predicate.
+func mayBeProvenanceBundle(d image.Descriptor) bool {
+	if d.ArtifactType == ocispec.MediaTypeEmptyJSON {
+		predicate, isNamed := d.Annotations[bundlePredicateKey]
+		return !isNamed || strings.HasPrefix(predicate, provenanceType)
+	}
+	return strings.HasPrefix(d.ArtifactType, "application/vnd.dev.sigstore.bundle")
+}
+
+// bundlePredicateKey is the annotation that holds the predicate type of a Sigstore bundle's statement.
+const bundlePredicateKey = "dev.sigstore.bundle.predicateType"
 
 // referrersByTag returns the referrers of img from the index under the OCI fallback tag, for local releases and for
 // registries without the referrers API.
@@ -231,7 +243,7 @@ func (c *Comparer) previousTag(ctx context.Context, r index.Record) string {
 func provenanceCandidates(all []image.Descriptor) []image.Descriptor {
 	isProvenance := func(d image.Descriptor) bool {
 		return strings.HasPrefix(d.Annotations["in-toto.io/predicate-type"], provenanceType) ||
-			strings.HasPrefix(d.Annotations["dev.sigstore.bundle.predicateType"], provenanceType)
+			strings.HasPrefix(d.Annotations[bundlePredicateKey], provenanceType)
 	}
 	return slices.SortedStableFunc(slices.Values(all), func(a, b image.Descriptor) int {
 		return authorlog.TrueFirst(isProvenance(a), isProvenance(b))

@@ -20,8 +20,9 @@ import (
 // heldUpTimeout is how long a client waits for bytes while another registry's download has the partial file.
 const heldUpTimeout = 2 * time.Second
 
-// A blobReader reads a blob that is not stored yet. It follows the shared download into the store. If there is none, or
-// if that cannot serve it, it runs a download of its own through memory.
+// A blobReader reads a blob that is not stored yet. It normally follows the shared download, which writes the blob to
+// the store for all clients. If there is none, or if that cannot serve this client (the disk may be full), it runs a
+// download of its own through memory.
 type blobReader struct {
 	blobRequest
 	ctx       context.Context
@@ -30,12 +31,13 @@ type blobReader struct {
 	isHeldUp  func() bool // see layerDownload.isHeldUp; nil after the first byte
 	sendsFile bool        // see Puller.maySendFile
 
-	mu     sync.Mutex // guards changes of the following against Unseen
+	// mu guards changes of shared and own, because Unseen reads them from another goroutine.
+	mu     sync.Mutex
 	shared arrivingBlob
 	own    *memoryDownload
 }
 
-// An arrivingBlob is the result of [transfers.Transfers.OpenPartial].
+// An arrivingBlob reads a blob while the shared download writes it. [transfers.Transfers.OpenPartial] returns one.
 type arrivingBlob interface {
 	transfers.Content
 	ExpectRange(from, to int64)
@@ -71,7 +73,8 @@ func (r *blobReader) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Unseen returns a number that grows while bytes arrive that the client may not read yet, or 0.
+// Unseen returns a number that grows while bytes arrive that the client may not read yet, such as unverified ones. The
+// local registry uses it to tell a busy download from a stalled one. It is 0 if r follows no download.
 func (r *blobReader) Unseen() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +127,8 @@ func (r *blobReader) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// NextSection waits for bytes that can be sent straight from a file. It returns no file if they must be read.
+// NextSection waits for the next bytes of the blob, and returns a file from which they can be sent with sendfile, and
+// their number. It returns a nil file if the caller must use Read instead.
 func (r *blobReader) NextSection() (*os.File, int64, error) {
 	if !r.sendsFile || r.shared == nil || r.isHeldUp != nil || r.off >= r.desc.Size {
 		return nil, 0, nil
@@ -136,15 +140,17 @@ func (r *blobReader) NextSection() (*os.File, int64, error) {
 	return f, n, err
 }
 
-// maySendFile reports whether who may get a partial file through sendfile. The kernel reads its pages long after the
-// access check, and an early start may have overwritten them with a private layer by then. So this is only for
-// clients that may use every login with which the node has pulled, or could pull.
+// maySendFile reports whether who may get a partial file through sendfile. The kernel reads the file's pages long after
+// the access check, and an early start may have overwritten them with a private layer by then. So sendfile is only for
+// a client that may read any private layer anyway: it may use the node's logins, no client can bring its own, and no
+// repository is restricted.
 func (p *Puller) maySendFile(who access.Requester) bool {
 	return who.Role == access.Local && !p.deps.RelaysLogins && len(p.deps.Restricted.All()) == 0
 }
 
-// Skip advances past the bytes that have been stored, and returns their number. If the stored blob needs a proof, it
-// downloads all of it.
+// Skip advances past the bytes that have been stored, without copying them, and returns their number. If the requester
+// may not read the stored blob, or if r follows no shared download, Skip reads and discards the bytes instead. A whole
+// download from the registry then proves the stored blob.
 func (r *blobReader) Skip() (int64, error) {
 	if r.shared != nil {
 		n, err := r.shared.Skip()
@@ -156,7 +162,8 @@ func (r *blobReader) Skip() (int64, error) {
 	return io.Copy(io.Discard, r)
 }
 
-// leavesShared stops following the shared download if its error err is due to this node, and reports whether it did.
+// leavesShared stops following the shared download if that has failed because of a problem on this node, such as a full
+// disk. err is the download's error. It reports whether r has left, so that the caller must read through memory.
 func (r *blobReader) leavesShared(err error) bool {
 	if r.ctx.Err() != nil || !isLocalError(err) {
 		return false

@@ -24,14 +24,15 @@ import (
 )
 
 const (
-	// privateTTL is how long a repository that refused an anonymous request is asked only with credentials, on behalf
-	// of those who have some.
+	// privateTTL is how long a repository counts as private after it has refused an anonymous request. During that
+	// time, requesters with credentials skip the anonymous attempt.
 	privateTTL = time.Hour
 	// openCheckWait is how long a pull waits to learn whether a manifest is public.
 	openCheckWait = time.Second
 	// maxLimitWait is how long a request waits for rate limits to end.
 	maxLimitWait = 10 * time.Second
-	// maxHints limits each cache of what registries answered.
+	// maxHints limits the entries of each in-memory cache of registries' answers, such as which repositories are
+	// private.
 	maxHints = 10_000
 )
 
@@ -71,8 +72,8 @@ func (c *Client) HasLogin(ref upstream.Ref) bool {
 	return c.deps.Registries != nil && c.deps.Registries.HasLogin(ref)
 }
 
-// identities returns the identities with which to ask ref's registry on behalf of who, in turn. A client's login comes
-// last, because what it fetches is shared least.
+// identities returns the credentials to try at ref's registry on behalf of who, in order. A client's own login comes
+// last, because bytes that are fetched with it may be shared with the fewest other requesters.
 func (c *Client) identities(who access.Requester, ref upstream.Ref) []login.Identity {
 	if who.Login.IsFor(ref.Repository()) && !c.deps.Restricted.Has(ref) {
 		return []login.Identity{{Node: true}, who.Identity()}
@@ -80,8 +81,9 @@ func (c *Client) identities(who access.Requester, ref upstream.Ref) []login.Iden
 	return []login.Identity{who.Identity()}
 }
 
-// ask calls send with each identity, until ref's registry neither refuses nor limits it. It returns what the successful
-// request has sent.
+// ask calls send with each identity in turn. It stops at a success, if the registry is unreachable, or if a request
+// with the node's credentials fails for another reason than a refusal, a 404 or a rate limit. It returns which
+// credentials the last request carried, and remembers if the repository refused an anonymous one.
 func (c *Client) ask(
 	ctx context.Context, ids []login.Identity, ref upstream.Ref, send func(context.Context, access.Registry) error,
 ) (sent login.Sent, err error) {
@@ -111,8 +113,9 @@ func (c *Client) ask(
 	return sent, err
 }
 
-// retryLimited calls try, which requests a manifest, and repeats it after rate limits that end within maxLimitWait. A
-// client that can get its own token does not wait, because its login may have a higher limit.
+// retryLimited calls try, which requests a manifest, and repeats it after rate limits that end within maxLimitWait. It
+// does not wait if the client can be sent a Bearer challenge instead, because the client's own login may have a higher
+// limit.
 func (c *Client) retryLimited(ctx context.Context, who access.Requester, try func() error) error {
 	for began := time.Now(); ; {
 		err := try()
@@ -127,7 +130,9 @@ func (c *Client) retryLimited(ctx context.Context, who access.Requester, try fun
 	}
 }
 
-// IsKnownPrivate reports whether ref's repository is expected to refuse anonymous requests. It only saves requests.
+// IsKnownPrivate reports whether ref's repository is expected to refuse anonymous requests: it has done so within
+// privateTTL, or it is restricted. This is a hint that saves requests. A false result does not show that the repository
+// is public.
 func (c *Client) IsKnownPrivate(ref upstream.Ref) bool {
 	at, ok := c.refusedAnonymous.Get(ref.Repository())
 	return ok && c.deps.Clock.Now().Sub(at).Abs() < privateTTL || c.deps.Restricted.Has(ref)
@@ -167,8 +172,8 @@ func (c *Client) IsOpenIn(ref upstream.Ref, d digest.Digest) bool {
 	})
 }
 
-// IsOnlyFromMirror reports whether a passed-on mirror has served blob d for ref's repository, and the registry has not
-// shown that it is public there.
+// IsOnlyFromMirror reports whether a passed-on mirror has served blob d for ref's repository, and the registry itself
+// has not yet shown that d is public there. The mirror may have used a login of its own.
 func (c *Client) IsOnlyFromMirror(ref upstream.Ref, d digest.Digest) bool {
 	open := slices.DeleteFunc(slices.Clone(c.deps.Origins.Of(d)), func(o access.Origin) bool {
 		return o.NeedsLogin() || o.Repository != ref.Repository()
@@ -176,8 +181,9 @@ func (c *Client) IsOnlyFromMirror(ref upstream.Ref, d digest.Digest) bool {
 	return slices.ContainsFunc(open, access.Origin.IsFromMirror) && !slices.ContainsFunc(open, access.Origin.IsConfirmed)
 }
 
-// expectsLogin reports whether who's download of the layer or config d will probably need credentials. It goes by the
-// manifests that list d, so it only chooses whom to ask first.
+// expectsLogin reports whether who's download of the layer or config d will probably need credentials. It guesses from
+// the origins of the manifests that list d. A public manifest can list a private layer, so the result only chooses whom
+// to ask first, and grants no access.
 func (c *Client) expectsLogin(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
 	if !who.Identity().Node {
 		return false
@@ -196,8 +202,9 @@ func (c *Client) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 	return !isOpen || mirrorNeedsLogin || c.IsKnownPrivate(ref)
 }
 
-// blobIdentities is like identities, for blob d. The layers of a public image are requested without credentials, so
-// that neighbours may have them. Registries count only manifests against that.
+// blobIdentities returns the credentials to try for the layer or config d, in order. They are those of
+// [Client.identities], but for a public image an anonymous request comes first, so that the layer counts as public and
+// neighbours may have it. That uses up no anonymous pull limit, because registries count only manifests.
 func (c *Client) blobIdentities(who access.Requester, ref upstream.Ref, d digest.Digest) []login.Identity {
 	ids := c.identities(who, ref)
 	if who.Identity().Node && c.HasLogin(ref) && !c.expectsLogin(who, ref, d) {
@@ -226,7 +233,8 @@ func (c *Client) Head(
 // An OpenManifest is a manifest that a registry or its mirror offers without credentials.
 type OpenManifest struct {
 	Digest digest.Digest
-	Origin access.Origin // what that answer proves
+	// Origin is the origin that the anonymous answer gives the manifest.
+	Origin access.Origin
 }
 
 // CheckOpen returns the manifest that who would get for ref without credentials.
@@ -244,8 +252,9 @@ func (c *Client) CheckOpen(ctx context.Context, who access.Requester, ref upstre
 	return OpenManifest{d, access.OriginOf(ctx, c.deps.Registries, ref, sent)}, nil
 }
 
-// startOpenCheck runs checkOpen beside who's download of a manifest, if that may use credentials. result waits at most
-// openCheckWait, and is zero unless the manifest is public. The caller must cancel ctx eventually.
+// startOpenCheck runs [Client.CheckOpen] in the background while who downloads a manifest, to learn whether the
+// manifest is public. It does nothing if the download has no credentials, or the repository is known to be private.
+// result waits at most openCheckWait, and is zero unless the manifest is public. The caller must cancel ctx eventually.
 func (c *Client) startOpenCheck(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (result func() OpenManifest) {
@@ -268,12 +277,14 @@ func (c *Client) startOpenCheck(
 	}
 }
 
-// Challenge returns the header that asks who, whose request failed with err, to log in and try again, or "".
+// Challenge returns the WWW-Authenticate header to send to a client whose request failed with err, so that it logs in
+// and tries again. It returns "" if the client is not to be asked for a login.
 func (c *Client) Challenge(who access.Requester, err error) string {
 	return access.Challenge(c.deps.Registries, who, err)
 }
 
-// IsThisMachine reports whether ref means another registry on each machine.
+// IsThisMachine reports whether ref's registry is on this machine, as localhost:5000 is. Such a name means a different
+// registry on every node.
 func (c *Client) IsThisMachine(ctx context.Context, ref upstream.Ref) bool {
 	return c.deps.Registries != nil && c.deps.Registries.IsThisMachine(ctx, ref)
 }

@@ -21,8 +21,9 @@ type fetchedDocument struct {
 	sent   login.Sent
 }
 
-// isFromNamedRepository reports whether no redirect has led a login elsewhere. Only then can the repository's word make
-// the document public, because anybody can name any digest.
+// isFromNamedRepository reports whether the document came from the repository that the request named, and no redirect
+// took the login elsewhere. Only then may an anonymous answer of that repository mark the document as public. Otherwise
+// a repository could name the digest of somebody else's private document, and redirect the login to it.
 func (doc fetchedDocument) isFromNamedRepository() bool {
 	return doc.origin.Source == access.FromRegistry && doc.sent&login.SentRedirected == 0
 }
@@ -52,9 +53,12 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 	return doc, nil
 }
 
-// requestPublicDocument lets the node's login, or a mirror of Docker Hub, pay for a document that anybody may read. An
-// anonymous HEAD, which registries do not count, names the digest, and the node fetches exactly that. Unless the
-// registry is down, every error is errNotShownPublic, so the requester learns nothing that was said to the login.
+// requestPublicDocument downloads a public document for a requester without credentials. It uses the node's login or a
+// mirror of Docker Hub, so that the download does not count against the anonymous pull limit.
+//
+// It first sends an anonymous HEAD, which registries do not count. That shows that the document is public, and names
+// its digest. The node then downloads exactly that digest. Unless the registry is down, every error is
+// errNotShownPublic, so the requester learns nothing about what the registry said to the login.
 func (p *Puller) requestPublicDocument(
 	ctx context.Context, id login.Identity, ref upstream.Ref,
 ) (fetchedDocument, error) {
@@ -69,15 +73,18 @@ func (p *Puller) requestPublicDocument(
 	ref.Tag, ref.Digest = "", d
 	payer := login.Identity{Node: p.deps.Client.HasLogin(ref), SkipMirrors: id.SkipMirrors && !isHub(ref)}
 	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{payer}, ref)
-	if err == nil && id.SkipMirrors && doc.sent&login.ViaPassedOnMirror != 0 { // the answer is Hub's, whoever sent the bytes
+	// Docker Hub's answer to the HEAD decides the origin, although the mirror sent the bytes.
+	if err == nil && id.SkipMirrors && doc.sent&login.ViaPassedOnMirror != 0 {
 		doc.origin, doc.sent = access.OriginOf(ctx, p.deps.Registries, ref, head.Sent()), head.Sent()
 		return doc, nil
 	}
 	doc.sent |= head.Sent()
-	if doc.origin.IsFromMirror() { // it took no login
+	// The node sent no login to that mirror, so the document keeps the origin that it has.
+	if doc.origin.IsFromMirror() {
 		return doc, nil
 	}
-	// A mirror may hold a private document whose digest another host has named. Docker Hub's users cannot do that.
+	// A mirror that got the login may hold a private document, and anybody who controls the registry's answer could
+	// have named its digest. Docker Hub is exempt, because its users cannot make up its answers.
 	isFromOtherHost := doc.sent&login.SentToMirror != 0 && !isHub(ref)
 	if err != nil || !doc.isFromNamedRepository() || isFromOtherHost {
 		return fetchedDocument{}, errNotShownPublic

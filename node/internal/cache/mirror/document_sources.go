@@ -12,10 +12,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// joinPause is the time between the questions of a node that may not have met its members yet.
+// joinPause is how long a node that has just started waits before it asks its neighbours for a document again. It may
+// not have connected to its members yet.
 const joinPause = 250 * time.Millisecond
 
-// waiverSearchInterval is shorter than the usual one, because the first question only starts a member's probes.
+// waiverSearchInterval is how often a pull that may get a waiver asks its neighbours while the registry is silent. It
+// is shorter than [Puller.searchInterval], because it takes two requests: the first only makes a member probe the
+// registry, and the member gives a waiver once its probes have failed.
 const waiverSearchInterval = 4 * time.Second
 
 // fetchByDigest tries nearby nodes before the registry. If the registry fails or stays silent, it asks nearby nodes
@@ -46,8 +49,9 @@ func (p *Puller) fetchByDigest(
 		return doc, err
 	}
 	if !found {
-		// Release the members that wait for this node, and ask with a Want that they cannot see. Otherwise this node
-		// could elect one of them, and each would wait for the other.
+		// Other members may be waiting for this node to download the document. Release them, and ask again with a Want
+		// that they cannot see. Otherwise this node could choose one of them as its source, and each would wait for the
+		// other.
 		want = want.Withdraw()
 		for !askAll(ctx, upstream.IsAway(err)) && p.deps.Site.IsJoining() && retry.Sleep(ctx, joinPause) {
 		}

@@ -20,7 +20,8 @@ import (
 const (
 	// mirrorFailureTTL is how long outsiders get a blob from Docker Hub after the mirror has failed to send it.
 	mirrorFailureTTL = time.Hour
-	// mirrorStall is the wait for a mirror after which a canceled request counts as the mirror's failure.
+	// mirrorStall is how long a request must have waited for the mirror for its cancellation to count as a failure of
+	// the mirror.
 	mirrorStall = 2 * time.Second
 )
 
@@ -44,8 +45,9 @@ func (p *Puller) checkAtHub(ctx context.Context, ref upstream.Ref) (access.Origi
 // errNotFromMirror means that a range must be requested in the usual way.
 var errNotFromMirror = errors.New("the mirror does not send this blob to outsiders")
 
-// askHubMirror calls send with the passed-on mirrors, if the requester is an outsider and Docker Hub shows that the
-// blob is public. It returns the origin of the bytes, or errNotFromMirror.
+// askHubMirror sends a request for the blob through the passed-on mirrors, if the requester is an outsider and Docker
+// Hub shows that the blob is public. send makes the request. askHubMirror returns the origin of the bytes, or
+// errNotFromMirror if the caller must ask in the usual way.
 func (b *registryBlob) askHubMirror(
 	ctx context.Context, send func(context.Context, access.Registry) error,
 ) (access.Origin, error) {
@@ -72,14 +74,17 @@ func (b *registryBlob) askHubMirror(
 	return *b.hubOrigin.Load(), nil
 }
 
-// noteMirrorError sends further requests for the blob to Docker Hub, after a request or a read has failed that started
-// at began. A download also cancels requests that it no longer needs, but those have not waited long.
+// noteMirrorError handles the failure of a request to the mirror, or of a read of its response, that started at began.
+// Outsiders then get the blob from Docker Hub for mirrorFailureTTL. A download also cancels requests that it no longer
+// needs, so a cancellation counts only if it came after mirrorStall.
 func (b *registryBlob) noteMirrorError(ctx context.Context, began time.Time) {
 	if ctx.Err() == nil || time.Since(began) >= mirrorStall {
 		b.avoidHubMirror()
 	}
 }
 
+// avoidHubMirror makes outsiders get the blob from Docker Hub for mirrorFailureTTL. It does nothing unless this
+// download was allowed to use the mirror.
 func (b *registryBlob) avoidHubMirror() {
 	if b.hubOrigin.Load() != nil {
 		b.puller.mirrorFailures.Set(b.download.Ref.Digest.String(), time.Now().Add(mirrorFailureTTL))

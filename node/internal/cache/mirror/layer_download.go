@@ -28,7 +28,8 @@ const (
 	// backgroundRate limits a background download while clients pull, and mountedRate that of a mounted layer while
 	// containers wait for reads. They are in bytes per second, and high enough for a relay not to count as stalled.
 	backgroundRate, mountedRate = 1280 << 10, 128 << 10
-	// unverifiedKey is the key prefix with which earlier releases marked partial files that have neighbours' bytes.
+	// unverifiedKey is a database key prefix. Earlier versions of dockchain used it to mark partial files that contain
+	// unverified bytes from neighbours.
 	unverifiedKey = "unproven/"
 )
 
@@ -46,8 +47,8 @@ func (p *Puller) UpstreamStats() UpstreamStats {
 	return UpstreamStats{Bytes: p.upstreamStats.bytes.Load(), Stale: p.upstreamStats.stale.Load()}
 }
 
-// A layerDownload downloads an upstream blob into the store, for all clients with the same credentials. Its request is
-// that of the first.
+// A layerDownload downloads an upstream blob into the store, for all clients with the same credentials. Its blobRequest
+// is that of the client that started it.
 type layerDownload struct {
 	blobRequest
 	partial  *transfers.PartialBlob
@@ -67,6 +68,8 @@ func (q blobRequest) beginTransfer(isForClient bool) *transfers.PullTransfer {
 	return list.UntrackedTransfer(q.ref.Name())
 }
 
+// run downloads the blob and reports the result to the list of pulls. After a success, it starts the blob's background
+// proofs, and seeds any released image that the blob completes.
 func (l *layerDownload) run(ctx context.Context) (err error) {
 	x := l.puller
 	name := l.ref.Name()
@@ -127,7 +130,8 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	return nil
 }
 
-// claimPartial deletes the partial file, unless its bytes are ones that the requester may read.
+// claimPartial prepares the partial file for this download. A file from an earlier download is resumed if the requester
+// may read its bytes. Otherwise it is deleted, because it may have come with somebody else's login.
 func (l *layerDownload) claimPartial(ctx context.Context) error {
 	x, d := l.puller, l.desc.Digest
 	if l.partial.IsComplete() { // it has been evicted since
@@ -136,7 +140,9 @@ func (l *layerDownload) claimPartial(ctx context.Context) error {
 	path := x.deps.Blobs.Partial(d)
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
 		o, ok := x.origins.OfPartial(d)
-		// If the blob has an origin, the file is not an earlier version's: a power cut may have undone its move.
+		// A partial file without an origin was left by a version that recorded none, and counts as fetched with the
+		// node's login. That does not hold if the blob itself has an origin: a power cut may then have undone the move
+		// of a finished file into the store.
 		if !ok && !x.deps.Client.HasOrigin(d) && l.who.Role == access.Local && len(x.deps.Restricted.All()) == 0 {
 			o = access.Origin{Source: access.FromOldVersion, Scope: access.NodeLogin, Repository: l.ref.Repository()}
 			return l.addOrigin(o)
@@ -152,12 +158,14 @@ func (l *layerDownload) claimPartial(ctx context.Context) error {
 	return x.deps.Transfers.ResetPartial(d)
 }
 
-// addOrigin must succeed before bytes from o are written.
+// addOrigin records that the partial file gets bytes from o. It must succeed before those bytes are written, because
+// the file's origin decides who may read them.
 func (l *layerDownload) addOrigin(o access.Origin) error {
 	return l.puller.origins.AddToPartial(l.desc.Digest, o)
 }
 
-// isHeldUp reports whether l waits for a download of the same digest from another registry, although its own answers.
+// isHeldUp reports whether l is waiting for a download of the same digest from another registry, although l's own
+// registry is reachable. Only one download at a time can write a digest's partial file.
 func (l *layerDownload) isHeldUp() bool {
 	expected, ok := l.puller.deps.Site.Downloading(l.desc.Digest)
 	return ok && expected.Host() != access.HostOf(l.ref) && !l.puller.isUnreachable(l.ref)
@@ -195,7 +203,8 @@ func (l *layerDownload) download(ctx context.Context, want *site.Want) error {
 	return file.Commit()
 }
 
-// openPartial opens the partial file. The mark of an earlier release becomes part of the file.
+// openPartial opens the partial file, and returns its saved progress. If an earlier version marked the file as
+// unverified in the database (see unverifiedKey), that mark moves into the file.
 func (l *layerDownload) openPartial() (*transfers.PartialStore, blobfetch.Progress, error) {
 	records, key := l.puller.deps.Store.Upstream(), unverifiedKey+l.desc.Digest.String()
 	err := records.View(func(tx kv.Txn) error {
@@ -210,7 +219,8 @@ func (l *layerDownload) openPartial() (*transfers.PartialStore, blobfetch.Progre
 	return file, saved, err
 }
 
-// A layerStore adds the download's priority to its store.
+// A layerStore is the partial file as package blobfetch sees it. Its Demand adds whether the download must yield to
+// others, and its rate limit.
 type layerStore struct {
 	*transfers.PartialStore
 	download *layerDownload

@@ -16,9 +16,10 @@ import (
 // probeLinger is how long a probe's response waits for the layer's download.
 const probeLinger = 10 * time.Second
 
-// A layerProbe is the first request of a download, sent early to see whether the registry serves the layer. Nothing is
-// read or stored unless the download follows. A request of its own would cost some mirrors a copy of the layer.
-// A layer has one probe at a time, however many repositories list it.
+// A layerProbe is the first request of a layer's download, sent early to see whether the registry serves the layer. Its
+// response stays unread until the download takes it over, and is dropped if none follows. A separate request would be
+// simpler, but some mirrors download the whole layer for every request. A layer has one probe at a time, however many
+// repositories list it.
 type layerProbe struct {
 	key      string
 	blob     *registryBlob
@@ -42,7 +43,8 @@ func (p *Puller) probeRegistry(
 		return nil
 	}
 	isDownloading := p.isDownloading(func(d *layerDownload) bool { return d.desc.Digest == l.Digest })
-	// Neighbours that pull at once all probe, but only one downloads. The others would waste the bytes in flight.
+	// Keep a whole response open only if this node will probably read it. Neighbours that pull at once all probe, but
+	// only one of them downloads from the registry. The others would waste the bytes in flight.
 	if isDownloading || l.Size == 0 || p.isInContainerd(l) || p.deps.Site.HasNeighbours() {
 		return p.probeByte(ctx, who, ref, l, config, from)
 	}
@@ -71,7 +73,8 @@ func (p *Puller) probeRegistry(
 	}
 }
 
-// probeByte requests the byte at off of layer l. The image's config stands in for a large layer.
+// probeByte checks that the registry serves layer l, by requesting its byte at off. For a large layer, it requests the
+// first byte of the image's config instead.
 func (p *Puller) probeByte(
 	ctx context.Context, who access.Requester, ref upstream.Ref, l, config image.Descriptor, off int64,
 ) error {
@@ -109,8 +112,8 @@ func (l *layerProbe) run(ctx context.Context, _ *transfers.Task[*layerProbe]) (e
 	return nil
 }
 
-// takeProbe returns the waiting probe for that range of a download, or nil. The caller must close its response's body,
-// whose reads end with ctx.
+// takeProbe hands a waiting probe over to a download, or returns nil if none has the range want and this key, which is
+// an [access.RequestKey]. The caller must close the body of the probe's response, whose reads end with ctx.
 func (p *Puller) takeProbe(ctx context.Context, key string, want blobfetch.Range) *layerProbe {
 	task, leave, ok := p.probes.Find(func(l *layerProbe) bool { return l.key == key && l.want == want && l.isAnswered() })
 	if !ok {

@@ -13,26 +13,30 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// A memoryDownload passes a blob on to one client, without storing it. If the client wants all of it, the download takes
-// part in the neighbours' election, and they can follow it.
+// A memoryDownload passes a blob on to one client through a window, a bounded buffer in memory, without storing it. If
+// the client wants the whole blob, the download takes part when the neighbours elect the one node that uses the
+// registry. They can then read the blob from this node as it arrives.
 type memoryDownload struct {
 	blobRequest
-	window   *blobfetch.Window
-	relay    *relay.Relay
-	reserved int64        // bytes of windowBudget
+	window *blobfetch.Window
+	relay  *relay.Relay
+	// reserved is how many bytes of Puller.windows this download holds.
+	reserved int64
 	unseen   atomic.Int64 // see checkedSource
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 
-	offer *site.Want // set if neighbours can follow; run clears it after a failure
+	// offer is set if neighbours can read the blob from this download. run clears it after a failure.
+	offer *site.Want
 }
 
-// startInMemory starts the download of the range wanted. Its sources depend on what can be verified in time:
+// startInMemory starts downloading the range wanted through memory. A peer's bytes can be verified only by the digest
+// of the whole blob, so the sources depend on how much the node can hold back until then:
 //
-//	a blob that fits the window   any neighbour; its bytes wait until the digest has matched
-//	all of a larger blob          members of a site with a secret; only the end waits
-//	a part of a larger blob       the registry
-//	a blob that is stored         the registry alone, which proves that the requester may read it
+//   - A blob that fits the window can come from any neighbour. The client gets it once the digest has matched.
+//   - All of a larger blob can come from members of a site with a secret. Only its end is held back.
+//   - A part of a larger blob comes from the registry.
+//   - A blob that is already stored comes from the registry alone, which proves that the requester may read it.
 //
 // If the registry is down, a blob that is not stored can come from any neighbour or seeder; see checkedSource.
 func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) *memoryDownload {
@@ -61,6 +65,8 @@ func (q blobRequest) openIngest() (*os.File, bool) {
 	return q.puller.deps.Layers.OpenIngest(q.desc.Digest)
 }
 
+// run downloads job, and records the blob's origin if all of it was verified. mayOffer lets neighbours read the blob
+// from this download.
 func (m *memoryDownload) run(ctx context.Context, job blobfetch.Job, asksNeighbours, mayOffer bool) error {
 	transfer := m.beginTransfer(m.pull != nil)
 	if job.Range.From > 0 {
@@ -106,8 +112,9 @@ func (m *memoryDownload) close() {
 	m.puller.windows.Linger(m.relay, m.reserved, m.offer.End)
 }
 
-// recordVerified records that origin has sent the whole blob. That proves a stored copy, and also the one that
-// containerd is about to commit. The client does not wait until that link is saved.
+// recordVerified records origin for a blob that has passed through memory whole, and has matched its digest. The origin
+// then applies to a copy that is already stored. Without one, it applies to the copy that containerd is about to
+// commit, which is linked to the cache in the background so that the client does not wait.
 func (q blobRequest) recordVerified(origin access.Origin) {
 	p, d := q.puller, q.desc.Digest
 	if p.HasLayer(q.desc) {
@@ -126,7 +133,7 @@ func (q blobRequest) recordVerified(origin access.Origin) {
 	}
 }
 
-// addPeersInMemory lets job use neighbours and seeders, as startInMemory describes.
+// addPeersInMemory lets job use neighbours and seeders, as [blobRequest.startInMemory] describes.
 func (s *blobSources) addPeersInMemory(ctx context.Context, job blobfetch.Job, unseen *atomic.Int64) {
 	p, isWhole := s.puller, job.Range.Len() == job.Size
 	q := s.blobRequest // a Want outlives the download, so it must not keep s and its window alive

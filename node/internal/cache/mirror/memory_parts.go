@@ -10,8 +10,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// A memoryStore tells a memoryDownload whether its client has split the blob. containerd asks for each part with an
-// open range, and hangs up at the part's end. Its first request therefore looks like one for the whole blob.
+// A memoryStore is the buffer of a memoryDownload as package blobfetch sees it. Its Demand adds whether the client
+// downloads the blob in several parts at once. The request itself does not show that: containerd asks for each part
+// with an open-ended range, and hangs up at the part's end. Its first request therefore looks like one for the whole
+// blob.
 type memoryStore struct {
 	*relay.Relay
 	request blobRequest

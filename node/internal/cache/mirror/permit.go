@@ -17,15 +17,15 @@ import (
 )
 
 // permitKey is the database key prefix of permits. A permit records that a registry served a manifest to a login.
-// Permits let members exchange images that require a login. A member is a node of the same site, a group of nodes
-// with a shared secret.
+// Permits let members exchange images that require a login.
 //
-// A member that wants a layer uses its own login to request the layer's manifest, and sends the permit to each member
-// that it asks. These then serve it that one blob, if they got it from the same repository. Otherwise they ask for a
-// [site.Sample]. Before it accepts their bytes, it confirms the permit: the registry must serve it one byte of the layer.
+// A member that wants a private layer first requests the layer's manifest with its own login. It sends the resulting
+// permit to each member that it asks for the layer. These then serve it that one blob, if they got it from the same
+// repository. Otherwise they ask for a [site.Sample]. A manifest can list any layer, so before the downloader accepts
+// their bytes, it confirms the permit: the registry must serve it one byte of the layer.
 //
-// While the registry is unreachable, a permit stays valid for [site.Config.LoginValid], unless a refusal has withdrawn it.
-// Permits are stored in the bucket store.Upstream:
+// While the registry is unreachable, a permit stays valid for [site.Config.LoginValid], unless a refusal has withdrawn
+// it. Permits are stored in the bucket store.Upstream:
 //
 //	permit/HOST/REPO@sha256:…   -> when the registry served this manifest or index to this node's login
 const permitKey = "permit/"
@@ -56,7 +56,8 @@ type blobAccess struct {
 	upstreamDown bool // the registry is known to be unreachable
 }
 
-// termsFor returns the terms on which neighbours are asked for a blob of ref's repository on behalf of who.
+// termsFor returns what package site needs to ask neighbours for a blob of ref's repository on behalf of who: the
+// origin that the blob will probably get, and functions that get a permit or a sample if the blob is private.
 func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Descriptor) site.Terms {
 	ref.Tag, ref.Digest = "", blob.Digest
 	t := site.Terms{
@@ -87,7 +88,10 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 	return t
 }
 
-// approvalPermit returns a permit for the layer or config in q, or nil unless the registry approves who's login.
+// approvalPermit returns a permit for the layer or config in q, for requests that need the registry's approval, such as
+// those with a client's own login. It returns nil if who has no credentials. The registry is asked only when the permit
+// is confirmed, once a member has the blob. In an outage the approval is checked at once, and the result is nil without
+// one.
 func (p *Puller) approvalPermit(
 	ctx context.Context, who access.Requester, ref upstream.Ref, q blobAccess,
 ) *site.Permit {
@@ -108,13 +112,15 @@ func (p *Puller) approvalPermit(
 	return offer.Pending(confirm)
 }
 
-// usesNodePermits reports whether members serve ref's blobs to who on the strength of this node's own login. Restricted
-// repositories have their own checks.
+// usesNodePermits reports whether who's requests for ref's blobs send members a permit that rests on this node's own
+// login. Requests for restricted repositories do not; they use [Puller.approvalPermit].
 func (p *Puller) usesNodePermits(who access.Requester, ref upstream.Ref) bool {
 	return p.deps.Site.HasSecret() && access.IsNode(who, ref) && !p.deps.Restricted.Has(ref) && p.deps.Client.HasLogin(ref)
 }
 
-// offerPermit returns a permit for the blob in q, or nil unless the registry lets this node read it.
+// offerPermit returns the permit to send to members for the blob in q, or nil unless the registry lets this node's
+// login read a manifest with that blob. The one-byte check of the blob itself usually waits until the permit is
+// confirmed. A document gets a permit only in an outage.
 func (p *Puller) offerPermit(ctx context.Context, ref upstream.Ref, q blobAccess) *site.Permit {
 	if q.isDocument && !q.upstreamDown {
 		return nil // checking access costs as much as downloading the manifest
@@ -229,8 +235,9 @@ func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) erro
 	return err
 }
 
-// checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. a records when the
-// registry granted access to the layer's manifest; a success is reused for calls with the same record.
+// checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. The parameter a is
+// the permit for the layer's manifest, and a success is reused for calls with the same permit. A refusal is an error.
+// If the registry fails otherwise, the layer is not approved, but there is no error.
 func (p *Puller) checkLayerAccess(
 	ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit,
 ) (isApproved bool, _ error) {

@@ -17,20 +17,25 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A client that starts an image early never asks for its layers, so nobody renews its token, and a restart loses its
-// login. The node therefore saves the registry's consent, without the login, in the bucket store.Upstream:
+// consentKey is the database key prefix of consents. A consent records that a registry let a client's login read a
+// layer.
+//
+// After an early start, the node downloads the layers itself, and the client never asks for them. So nobody renews the
+// client's token, and a restart of the node loses its login. The node therefore saves the registry's consent, without
+// the login, in the bucket store.Upstream:
 //
 //	consent/HOST/REPO@sha256:…   -> when the registry let a client's login read this layer
 //
-// For [site.Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use it,
-// and their bytes get the origin that the login would have given them.
+// For [site.Config.LoginValid], a consent stands in for that login's permit. Only the downloads of mounted layers use
+// it, and their bytes get the origin that the login would have given them.
 const consentKey = "consent/"
 
 func consentKeyOf(ref upstream.Ref) string {
 	return consentKey + ref.Repository() + "@" + ref.Digest.String()
 }
 
-// saveConsent records permit, which may be nil, if the terms t for the layer ref expect a client's login.
+// saveConsent saves a consent for the layer ref (see consentKey). It does nothing unless there is a permit, and t says
+// that the layer needs a client's own login.
 func (p *Puller) saveConsent(ref upstream.Ref, t site.Terms, permit *site.Permit) error {
 	if permit == nil || t.Expected.Scope != access.ClientLogin {
 		return nil
@@ -40,7 +45,8 @@ func (p *Puller) saveConsent(ref upstream.Ref, t site.Terms, permit *site.Permit
 	return errdefs.SpaceError(err)
 }
 
-// consentPermit returns the permit that the consent for the layer ref gives, or nil if there is no valid one.
+// consentPermit turns the saved consent for the layer ref into a permit for members. It returns nil if there is no
+// consent, or if it has expired.
 func (p *Puller) consentPermit(ref upstream.Ref) *site.Permit {
 	var saved permit
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -61,8 +67,9 @@ func consentOrigin(ref upstream.Ref) access.Origin {
 	return access.Origin{Source: access.FromRegistry, Scope: access.ClientLogin, Repository: ref.Repository()}
 }
 
-// findConsent returns the request and the permit for layer d of repository name. The permit is nil unless the registry
-// has consented, and the user's settings still allow the download.
+// findConsent looks up the saved consent for layer d of repository name. It returns a request to download the layer
+// with that consent, and the permit for members. The permit is nil if there is no valid consent, or if the user's
+// settings, such as the blocklist, no longer allow the download.
 func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest) (blobRequest, *site.Permit) {
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	desc, isListed := p.deps.Pulled.Find(name, d)
@@ -86,8 +93,9 @@ func (q blobRequest) terms() site.Terms {
 	return t
 }
 
-// MembersWithMounted is [Puller.MembersWith] for a layer that is mounted. It relies on the consent that MembersWith has
-// saved, so it must not decide a client's request.
+// MembersWithMounted returns some members that have the mounted layer d. Unlike [Puller.MembersWith], it does not ask
+// the registry again if that method has saved a consent. A consent does not say whose login it was for, so never use
+// this method to answer a client's request.
 func (p *Puller) MembersWithMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) ([]peer.ID, error) {
@@ -97,7 +105,8 @@ func (p *Puller) MembersWithMounted(
 	return p.MembersWith(ctx, who, name, d)
 }
 
-// CacheMounted is [Puller.CacheBlob] for a layer that is mounted. It relies on a saved consent, and uses it up.
+// CacheMounted downloads the mounted layer d, and returns once the node has its own copy. A saved consent replaces the
+// client's login, and is deleted once the layer is on the disk. Without a consent, it calls [Puller.CacheBlob].
 func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
 	q, permit := p.findConsent(who, name, d)
 	if permit == nil {
@@ -121,7 +130,8 @@ func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name st
 	case <-task.Done:
 	}
 	if err = task.Err; err == nil {
-		err = p.deps.Blobs.Sync(d) // without the consent, the layer could not be downloaded again
+		// Sync the layer before its consent is deleted. If a crash lost it then, it could not be downloaded again.
+		err = p.deps.Blobs.Sync(d)
 	}
 	if err == nil {
 		_ = p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Delete(consentKeyOf(q.ref)) }) // or it expires

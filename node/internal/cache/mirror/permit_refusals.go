@@ -54,8 +54,9 @@ func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer erro
 	return nil
 }
 
-// isWithdrawn reports whether ref's registry is recorded as having denied this node access to blob d or to its
-// repository. It returns true if the records cannot be read.
+// isWithdrawn reports whether a saved refusal by ref's registry overrides this node's permits for blob d. The refusal
+// may be of d itself, of the whole repository, or of another blob in each image that contains d. It returns true if the
+// records cannot be read.
 func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 	var refused []string
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {

@@ -72,7 +72,8 @@ func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
 	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return DropPermits(tx, ref, root, p.deps.Clock.Now()) })
 }
 
-// DropPermits is [Puller.revokePermit] within a transaction.
+// DropPermits deletes, within tx, the permit for the manifest root of ref's repository. If root is "", it deletes all
+// permits of the repository, and records that the registry refused access at the time now.
 func DropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time) error {
 	prefix := permitPrefix(ref)
 	if root != "" {
@@ -86,7 +87,8 @@ func DropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time)
 	return errors.Join(tx.Err(), setRefusal(tx, ref, allManifests, now))
 }
 
-// maxPrunedPermits is how many records with the longest names fit in one transaction.
+// maxPrunedPermits limits the records that one call of prunePermits deletes. That many fit in one transaction, even
+// with the longest repository names.
 const maxPrunedPermits = 2500
 
 // prunePermits deletes the expired records of registries granting or denying access to private images.

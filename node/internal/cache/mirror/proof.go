@@ -37,7 +37,8 @@ func (p *Puller) MayRead(ctx context.Context, who access.Requester, ref upstream
 	return p.gate.Allows(ctx, who, ref.Repository(), d)
 }
 
-// openStored opens a layer or config that this node or containerd has, after a proof if the gate asks for one.
+// openStored opens a layer or config that this node or containerd has. It first tries to prove the blob, if only
+// containerd has it, or if its origins do not let who read it yet.
 func (p *Puller) openStored(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) (*os.File, error) {
@@ -47,7 +48,9 @@ func (p *Puller) openStored(
 	return p.gate.Open(ctx, who, ref.Repository(), blob.Digest)
 }
 
-// proveLayer tries the quick proofs for a layer or config, the cheapest first. It returns who, perhaps approved.
+// proveLayer tries to show that who may read a stored layer or config, the cheapest way first: a waiver or the
+// registry's approval, then a sample, and then the origin that members have recorded. It returns who, with Approved or
+// Waived set if it got either. The caller must still check access.
 func (p *Puller) proveLayer(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) access.Requester {
@@ -69,6 +72,7 @@ func (p *Puller) proveLayer(
 	return p.approveStored(ctx, who, ref, access.ReadBlob)
 }
 
+// awaitCommit waits up to commitWait for a running download of d to end, and so to record the blob's origin.
 func (p *Puller) awaitCommit(ctx context.Context, d digest.Digest) {
 	ctx, cancel := context.WithTimeout(ctx, commitWait)
 	defer cancel()
@@ -77,7 +81,7 @@ func (p *Puller) awaitCommit(ctx context.Context, d digest.Digest) {
 	}
 }
 
-// shareProof runs prove once for all who wait with the same credentials.
+// shareProof runs prove and waits for its result. Concurrent callers with the same ref and credentials share one run.
 func (p *Puller) shareProof(
 	ctx context.Context, who access.Requester, ref upstream.Ref, prove func(context.Context) error,
 ) error {
@@ -94,12 +98,16 @@ func (p *Puller) shareProof(
 	}
 }
 
+// startProof runs prove in the background, or joins the running proof with this key. The caller must call the returned
+// function when it stops waiting. The proof then continues for up to proofLinger.
 func (p *Puller) startProof(key string, prove func(context.Context) error) (*transfers.Task[any], func(), error) {
 	return p.proofs.Join(key, func() any { return nil },
 		func(ctx context.Context, _ *transfers.Task[any]) error { return prove(ctx) })
 }
 
-// approve gets who a waiver or the registry's approval, if that would let who read a blob with these origins.
+// approve tries to get access for who to a blob with these origins. It applies a waiver if one is due. It asks the
+// registry to approve who's login only if that would change the decision. It returns who, with Waived or Approved set
+// accordingly.
 func (p *Puller) approve(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind, origins ...access.Origin,
 ) access.Requester {
@@ -113,7 +121,8 @@ func (p *Puller) approve(
 	return who
 }
 
-// approveStored is approve for a stored blob. An approval of the node's own login is saved, for outages.
+// approveStored calls [Puller.approve] with the origins of the stored blob ref.Digest. If the registry approves the
+// node's own login, that is saved as a further origin, so that the blob stays readable in an outage.
 func (p *Puller) approveStored(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) access.Requester {
@@ -134,7 +143,9 @@ func loginOrigin(who access.Requester, ref upstream.Ref) access.Origin {
 	return o
 }
 
-// proveBySample compares a sample from ref's registry with the layer or config that this node or containerd has.
+// proveBySample compares a sample from ref's registry with the layer or config that this node or containerd has, and
+// adds an origin if they match. A blob that is too small for a sample is downloaded instead. It returns errNoSample if
+// a sample cannot prove the blob, as with an uncompressed layer.
 func (p *Puller) proveBySample(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) error {
@@ -176,8 +187,9 @@ func (p *Puller) proveByDownload(
 	return errors.Join(err, r.Close())
 }
 
-// confirmDocument tries the proofs for a stored manifest or index that need no download, because registries count
-// those. It returns who, perhaps approved, and whether it may read the document now.
+// confirmDocument tries to show that who may read a stored manifest or index. It never downloads the document, because
+// registries count that as a pull. It returns who, with Approved or Waived set if it got either, and whether who may
+// read the document now.
 func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref upstream.Ref) (access.Requester, bool) {
 	if p.MayRead(ctx, who, ref, ref.Digest) {
 		return who, true
@@ -192,8 +204,9 @@ func (p *Puller) confirmDocument(ctx context.Context, who access.Requester, ref 
 	return who, p.MayRead(ctx, who, ref, ref.Digest)
 }
 
-// confirmOpen makes a stored manifest or index public if its repository offers it without credentials. That word counts
-// only from a repository that has sent the document, or from Docker Hub, whose users cannot make up answers.
+// confirmOpen marks a stored manifest or index as public if its repository offers it without credentials. A registry
+// could claim to have any digest, so its answer counts only if the repository has sent the document before, or if it is
+// Docker Hub, whose users cannot make up answers. In other cases confirmOpen returns errNoSample.
 func (p *Puller) confirmOpen(ctx context.Context, who access.Requester, ref upstream.Ref) error {
 	hasSent := func(o access.Origin) bool { return o.IsConfirmed() && o.Repository == ref.Repository() }
 	if !isHub(ref) && !slices.ContainsFunc(p.origins.Of(ref.Digest), hasSent) {

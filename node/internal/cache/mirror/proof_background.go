@@ -21,11 +21,12 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Neighbours and guests cannot make the node ask a registry, and in an outage nobody can. So the node proves stored
-// blobs ahead of their requests.
+// A proof needs a request to the registry. Neighbours and guests cannot make the node send one, and in an outage it
+// would fail. So the node proves stored blobs in the background, before anybody asks for them.
 
 const (
-	// proofRetry is the least time between two background proofs of a blob that its registry has answered.
+	// proofRetry is how long the node waits before it repeats a background proof that the registry has answered without
+	// proving the blob. It also limits a checkPause.
 	proofRetry = time.Hour
 	// upkeepInterval is how often Run looks for work, and proofPause its pause between two images.
 	upkeepInterval = time.Minute
@@ -42,7 +43,8 @@ func (p *Puller) Run(ctx context.Context) {
 	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.HasMereNeighbours()) {
 		p.wasAlone.Store(p.isAlone())
 		p.unchecked.Store(new(p.proveHearsay(ctx, audience)))
-		if p.deps.ServesOthers || p.deps.Site.HasMembers(site.AllNeighbours) { // mere neighbours get no tags
+		// Only outsiders that this node or a member serves need confirmed tags. Mere neighbours get no tags.
+		if p.deps.ServesOthers || p.deps.Site.HasMembers(site.AllNeighbours) {
 			p.deps.Tags.ConfirmMirrored(ctx)
 		}
 		if !p.awaitRound(ctx) {
@@ -56,7 +58,8 @@ func (p *Puller) Run(ctx context.Context) {
 	}
 }
 
-// audience returns the least trusted requester that may ask this node for public images.
+// audience returns the least trusted kind of requester that may ask this node for public images. Background proofs are
+// made on its behalf, so that they also cover all more trusted requesters.
 func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
 	switch {
 	case p.deps.ServesOthers:
@@ -64,11 +67,13 @@ func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
 	case hasMereNeighbours:
 		return access.Requester{Role: access.Neighbour, SameMachine: true}
 	}
-	return access.As(access.User) // gets what a member without a permit does
+	// A User may read the same blobs as a member without a permit.
+	return access.As(access.User)
 }
 
-// proveHearsay proves the images with blobs that may be public, but are withheld from audience. It returns the
-// registries that have not answered.
+// proveHearsay proves the cached blobs that may be public, but whose origin is too weak to let audience read them. They
+// came from an earlier version's cache, a mere neighbour or a passed-on mirror. It returns the registries that have not
+// answered, except those that were asked only for the sake of other members.
 func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (silent []string) {
 	repositories := map[string]access.Requester{} // for whom to prove each
 	withheld, isAlone := map[digest.Digest]bool{}, p.isAlone()
@@ -77,9 +82,12 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 			who, isKnown := repositories[o.Repository]
 			switch {
 			case o.IsFromMirror() && !isAlone && p.checkPauses[o.Host()].isOver():
-				who = access.As(access.Guest) // a member may serve anybody
+				// Prove it for guests even if this node has none, because a member may serve some.
+				who = access.As(access.Guest)
 			case o.Source == access.FromOldMark:
-				who = p.audience(true) // users get it already, but the mark may be false
+				// An earlier version marked the blob as public. Local users may read it already, but the mark may be
+				// false.
+				who = p.audience(true)
 			case o.Source > access.FromOldMark && o.Source != access.FromNeighbour:
 				continue
 			case !isKnown:
@@ -127,11 +135,13 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 	return slices.Compact(silent)
 }
 
-// Unchecked returns the registries whose answer is needed before others can get some of their cached images.
+// Unchecked returns the registries that did not answer the last round of background proofs. Until they do, other
+// machines cannot get some of the images that were cached from them.
 func (p *Puller) Unchecked() []string { return *cmp.Or(p.unchecked.Load(), new([]string)) }
 
-// proveLater starts proofs for a pulled blob, and for the stored layers that it lists. Clients skip the
-// layers that they have, and may need them in an outage.
+// proveLater starts background proofs for a pulled blob and, if it is a manifest, for the stored layers and config that
+// it lists. A client does not request the layers that it already has, so its pull would not prove them. It may need
+// them later in an outage, when no proof is possible.
 func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.Descriptor) {
 	ref.Tag, ref.Digest = "", blob.Digest
 	if p.deps.Registries == nil || p.deps.Restricted.Has(ref) {
@@ -151,8 +161,9 @@ func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.D
 	}
 }
 
-// proveIfMirrored is proveLater for a manifest or index that only a passed-on mirror has sent. No client may ever
-// request it: pins, fetches and up-to-date pulls do not.
+// proveIfMirrored calls [Puller.proveLater] for a manifest or index if only a passed-on mirror has sent it. Normally a
+// client's GET of the document starts the proof. But there may never be one: pins, fetches and pulls of an image that
+// is up to date send none.
 func (p *Puller) proveIfMirrored(who access.Requester, ref upstream.Ref, document image.Descriptor) {
 	if p.deps.Client.IsOnlyFromMirror(ref, document.Digest) {
 		p.proveLater(who, ref, document)
@@ -184,7 +195,9 @@ func (p *Puller) proveAll(ctx context.Context, who access.Requester, ref upstrea
 	return nil
 }
 
-// proveOnce gives a stored blob an origin that allows who, unless it has one, or the registry has lately refused.
+// proveOnce tries to give a stored blob an origin that lets who read it. It does nothing if the blob has one, or is not
+// stored. It returns [upstream.ErrDenied] if the registry does not prove the blob, and then does not ask again for
+// proofRetry.
 func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) error {
 	isProven := func() bool { return access.Decide(who, ref.Repository(), p.origins.Of(blob.Digest)...) == access.Allow }
 	if isProven() {

@@ -17,11 +17,11 @@ import (
 )
 
 // A passed-on mirror may hold a login, so outsiders get its bytes only after the registry has shown that they are
-// public. A member may be the one that serves those outsiders, and in an outage it is too late to ask. So a node checks
-// such bytes in the background, unless it is alone.
+// public. Even if this node serves no outsiders, a member that gets the bytes from it may. In an outage it is too late
+// to ask the registry. So a node checks such bytes in the background, unless it is alone (see [Puller.isAlone]).
 //
 // The node that downloaded them from the mirror checks them at once. Members that got them from that node wait for
-// their next round of upkeep, and then find its result.
+// their next round of upkeep, and then adopt its result instead of asking the registry.
 
 // checkDelay is how long a check waits for more of an image to arrive, or for a new neighbour to prove its membership.
 const checkDelay = time.Second
@@ -48,10 +48,12 @@ func (p *Puller) noteMirrorDownload() {
 	}
 }
 
+// isAlone reports whether no other machine can use this cache: the node serves no outsiders, and has no neighbours.
 func (p *Puller) isAlone() bool { return !p.deps.ServesOthers && !p.deps.Site.HasNeighbours() }
 
-// A checkPause keeps a node from asking a registry that has not answered its checks. A firewall may let it reach only
-// the mirror, for good. A node that serves outsiders itself never pauses, and reports the problem.
+// A checkPause stops the background checks at a registry that has not answered them. A firewall may permanently let the
+// node reach only the mirror, so the pause grows with each failure. A node that serves outsiders itself never pauses.
+// It reports the registry in [Puller.Unchecked] instead.
 type checkPause struct {
 	length time.Duration
 	until  time.Time
@@ -59,7 +61,8 @@ type checkPause struct {
 
 func (c checkPause) isOver() bool { return !time.Now().Before(c.until) }
 
-// pauseChecks doubles the pause of each registry that has not answered in a round, and ends that of the others.
+// pauseChecks updates the checkPause of each registry that was asked in a round. It doubles the pause of one that has
+// not answered, up to proofRetry, and ends the pause of one that has.
 func (p *Puller) pauseChecks(hasAnswered map[string]bool) {
 	for host, ok := range hasAnswered {
 		if ok {
@@ -112,7 +115,8 @@ func (p *Puller) proveMirrored(ctx context.Context, who access.Requester, ref up
 	return err
 }
 
-// adoptMembersOrigin gives a stored blob the best origin that it has at the members.
+// adoptMembersOrigin asks the members which origins they have recorded for a stored blob, and adds the best to this
+// node's. A proof that one member has made thus serves the others too.
 func (p *Puller) adoptMembersOrigin(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) {
 	p.addOrigin(blob.Digest, p.deps.Site.OriginAtMembers(ctx, blob, p.termsFor(who, ref, blob)))
 }

@@ -58,9 +58,10 @@ type PullerDeps struct {
 	Tags         *tags.Resolver
 	Waivers      *tags.Waivers
 	Restricted   *access.Repositories
-	RelaysLogins bool  // clients can bring their own logins
-	ServesOthers bool  // guests or machines without a node pull from the cache
-	Scale        int64 // if above 1, it divides the sizes and rates of the download policy, for simulations
+	RelaysLogins bool // clients can bring their own logins
+	ServesOthers bool // guests or machines without a node pull from the cache
+	// Scale is for simulations. If it is above 1, the sizes and rates of the download policy are divided by it.
+	Scale int64
 }
 
 // These are the methods of package seed that this package uses.

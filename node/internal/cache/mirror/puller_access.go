@@ -34,8 +34,10 @@ func (p *Puller) CheckAccess(ctx context.Context, who access.Requester, name str
 	return err
 }
 
-// isCheckedByDownload reports whether who may start the download of a missing layer without a check of its own, which
-// would cost some mirrors a copy. Until bytes pass [Puller.readCheck], who learns only what its manifest says.
+// isCheckedByDownload reports whether who may start downloading a missing layer without a separate access check at the
+// registry. Some mirrors download the whole layer for that one-byte request, and the download shows the same thing.
+// Skipping the check is safe because every byte must still pass [Puller.readCheck]. Until then, who learns only what
+// the manifest already says.
 func (p *Puller) isCheckedByDownload(who access.Requester, ref upstream.Ref, blob image.Descriptor) bool {
 	isRestricted := p.deps.Restricted.Has(ref)
 	needsCheck := isRestricted || who.Login.IsFor(ref.Repository())
@@ -58,13 +60,17 @@ func accessKind(d image.Descriptor) access.Kind {
 	return access.ReadBlob
 }
 
-// checkAccess calls [tags.Resolver.Admit], and refuses a digest that the registry has forbidden.
+// checkAccess returns an error if ref's repository is restricted and its registry does not approve who (see
+// [tags.Resolver.Admit]). For a pull by digest, it also refuses an image that the registry has forbidden. The caller
+// must use the returned requester, which may have an approval or a waiver.
 func (p *Puller) checkAccess(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
 	who, err := p.deps.Tags.Admit(ctx, who, ref, kind)
 	if err != nil && !p.deps.Restricted.Has(ref) && p.deps.Answers.IsPartOfOutage(ref, err) && response.Of(err).RejectsToken() {
-		who, err = access.As(who.Role), nil // the login has had its chance, and the client gets what it would without
+		// The registry is in an outage in which it rejects tokens, and the client's login did not help. Treat the
+		// client as if it had sent none.
+		who, err = access.As(who.Role), nil
 	}
 	if err != nil {
 		return who, wrapTimeout(ctx, errdefs.UpstreamError(err))
@@ -77,7 +83,8 @@ func (p *Puller) checkAccess(
 	return who, err
 }
 
-// explainDenial says why the node's logins did not help who.
+// explainDenial rewords a registry's demand for a login, if who may not use the node's logins. The new error says why
+// those were not tried. Other errors are returned unchanged.
 func explainDenial(who access.Requester, name string, err error) error {
 	res := response.Of(err)
 	isAboutLogin := upstream.IsAccessDenied(err) && !response.HostOf(err).IsStorage
@@ -92,7 +99,8 @@ func explainDenial(who access.Requester, name string, err error) error {
 	return fmt.Errorf("%w: %s requires a login for %s, and %s", errdefs.ErrUpstreamDenied, host, name, why)
 }
 
-// explainOutage says if nearby nodes could not help because they are not members.
+// explainOutage adds advice to the error of a pull that failed in an outage: nearby nodes may have the tag or the
+// private image, but share it only with members. It does so only if some neighbours are not members.
 func (p *Puller) explainOutage(ctx context.Context, ref upstream.Ref, err error) error {
 	if ctx.Err() != nil || !tags.IsOutage(err) || !p.deps.Site.HasMereNeighbours() {
 		return err

@@ -20,7 +20,8 @@ func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstrea
 	return d, err
 }
 
-// DocumentByTag is Document for a tag, and also says how the registry was asked.
+// DocumentByTag downloads the manifest or index that ref's tag names from the registry, and stores it. It also returns
+// which credentials the request carried.
 func (p *Puller) DocumentByTag(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (_ image.Descriptor, _ login.Sent, err error) {
@@ -32,7 +33,8 @@ func (p *Puller) DocumentByTag(
 	return doc.Descriptor, doc.sent, err
 }
 
-// documentOnce is one attempt of Document. Other requests and members wait for it, so it must not wait for a backoff.
+// documentOnce is one attempt of [Puller.Document]. Other requests and members wait for its download, so it does not
+// wait for a rate limit to end. Document does that between attempts.
 func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
 		ref.Tag = ""
@@ -56,7 +58,8 @@ func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref ups
 		}
 	}
 	doc, err := p.downloadDocument(ctx, who, ref)
-	// A member may send what its mirror has sent, which is no answer to this outsider.
+	// The download shows that who may read the document only if it was the answer to who's own request. A member may
+	// instead have sent what it got from a passed-on mirror, which proves nothing for an outsider.
 	isOwnAnswer := doc.origin.Source == access.FromRegistry ||
 		(doc.origin.Source == access.FromRedirect && !(who.IsOutsider() && doc.origin.IsFromMirror()))
 	if err != nil || isOwnAnswer {
@@ -126,9 +129,11 @@ func (p *Puller) downloadDocument(
 }
 
 func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
-	p.addOrigin(doc.Digest, doc.origin) // first, so that no request finds the document without it
+	// Record the origin first, so that no request finds the document without it.
+	p.addOrigin(doc.Digest, doc.origin)
 	err := p.deps.Content.CacheDocument(ctx, doc.Digest, doc.data)
-	p.addOrigin(doc.Digest, doc.origin) // it may have been pruned in between
+	// Record it again, because pruneOrigins may have deleted it while the document had no file.
+	p.addOrigin(doc.Digest, doc.origin)
 	if doc.sent&login.ViaPassedOnMirror != 0 {
 		p.noteMirrorDownload()
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// publicImagesWith returns the infohashes of the images published in the peer-to-peer network that contain blob d.
-// name is the repository from which d was pulled. For privacy, peers outside the local network and site are asked only
-// for blobs of such images.
+// publicImagesWith returns the infohashes of the released or shared images that contain blob d. name is the repository
+// from which d was pulled. For privacy, peers outside the local network and site are asked only for blobs of such
+// images.
 func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
 	roots := append([]digest.Digest{d}, p.deps.Pulled.IndexesWith(name, d)...)
 	for _, m := range p.deps.Pulled.ManifestsWith(name, d) {

@@ -8,8 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// forecast sets disk space aside if q is containerd's request for a layer. containerd then lacks the snapshots of that
-// layer and of all above it. A request for a manifest would say less: containerd also sends it for images that it has.
+// forecast sets disk space aside for containerd if q is containerd's request for a layer. That request shows that
+// containerd has unpacked neither this layer nor those above it in the image, so it will need space for them. A request
+// for a manifest would not show that, because containerd also sends it for images that it has.
 func (p *Puller) forecast(q blobRequest) {
 	if q.pull == nil || !p.deps.Layers.IsEnabled() {
 		return

@@ -10,12 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// ImportedList is the annotation of an index that lists the referrers which came with an image from a file. Members
-// exchange tags, but no answers of the referrers API, so the importing member keeps it under the image's fallback tag.
+// ImportedList is the annotation that marks an index as the list of referrers that were imported from a file with an
+// image. The importing node stores that index under the image's fallback tag, sha256-DIGEST. Other members can find it
+// there, because members exchange tags, but not answers of the referrers API.
 const ImportedList = "com.github.dockchains.imported"
 
-// importedReferrers returns the list that a member has imported for subject, after the registry failed with cause.
-// Imported images count as coming from a private address, so no other image causes a request to members.
+// importedReferrers returns the referrers that this node or a member has imported from a file with the image subject.
+// cause is the registry's error, which must be an outage. An imported image has the origin of a private address or of a
+// login, so members are not asked about images with other origins.
 func (p *Puller) importedReferrers(
 	ctx context.Context, who access.Requester, subject upstream.Ref, artifactType string, cause error,
 ) (_ ReferrersResult, ok bool) {

@@ -23,8 +23,9 @@ import (
 // maxArrivals is the capacity of [Puller.Arrivals].
 const maxArrivals = 1024
 
-// MembersWith returns some members that have layer d of repository name, and sends them its permit. It fails unless the
-// registry lets who read the layer. The layers of one repository tend to get the same members.
+// MembersWith returns some members that have layer d of repository name, and sends them the permit that a private layer
+// needs. It fails unless the registry lets who read the layer. It tends to return the same members for all layers of
+// one repository.
 func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name string, d digest.Digest) ([]peer.ID, error) {
 	permit, err := p.authorizeLayer(ctx, who, name, d)
 	if err != nil {
@@ -33,7 +34,9 @@ func (p *Puller) MembersWith(ctx context.Context, who access.Requester, name str
 	return p.deps.Site.HoldersOf(ctx, name, d, permit), nil
 }
 
-// authorizeLayer makes the checks that precede a download from neighbours. The permit is nil for a public layer.
+// authorizeLayer checks that who may get layer d of repository name from members: it applies the blocklist and the
+// access checks of a download. It returns the permit to send them, which is nil for a public layer. If the permit rests
+// on a client's login, it also saves a consent.
 func (p *Puller) authorizeLayer(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) (*site.Permit, error) {
@@ -48,7 +51,8 @@ func (p *Puller) authorizeLayer(
 		return nil, err
 	}
 	if want, ok := p.deps.Pulled.Find(name, d); ok && (!p.HasLayer(want) || p.MayRead(ctx, who, ref, d)) {
-		// Pieces come without an origin, so no other permit may be able to open the layer.
+		// An early start gets pieces of the layer, which do not say where they came from. So give up if members might
+		// send them because of another permit from this node, which grants more than who has.
 		t := p.termsFor(who, ref, want)
 		permit, ok := t.Authorize(ctx, false, site.AllNeighbours)
 		permit = permit.Confirmed(ctx)
@@ -88,7 +92,8 @@ func (p *Puller) findDownload(d digest.Digest) (_ *transfers.Task[*layerDownload
 	return p.layers.Find(func(l *layerDownload) bool { return l.desc.Digest == d })
 }
 
-// Arrivals returns the blobs whose downloads have started. It drops those that are not received in time.
+// Arrivals returns a channel that receives each blob whose download has started. While the channel is full, further
+// blobs are dropped from it.
 func (p *Puller) Arrivals() <-chan image.Descriptor { return p.arrivals }
 
 func (p *Puller) announceArrival(d image.Descriptor) {
@@ -116,7 +121,7 @@ func (p *Puller) OpenArrival(ctx context.Context, d image.Descriptor) (io.ReadCl
 	return p.deps.Transfers.PullList.Yielding(c), nil
 }
 
-// ownRead lets the node read blob d for itself.
+// ownRead returns a check that lets the node itself read blob d, whatever its origin. Never use it for a client.
 func (p *Puller) ownRead(d digest.Digest) transfers.ReadCheck {
 	return transfers.ReadCheck{
 		Arriving: func(access.Origin) bool { return true },
@@ -124,8 +129,10 @@ func (p *Puller) ownRead(d digest.Digest) transfers.ReadCheck {
 	}
 }
 
-// BeforePieces must succeed before an early start writes to the partial file of d. Downloads of the same digest would
-// otherwise pass those bytes on. isReleased means that d is a blob of a release, and not the tar of a cached layer.
+// BeforePieces records an origin for the partial file of d. It must succeed before an early start writes pieces to that
+// file, or a download of the same digest would pass those bytes on to its clients. If isReleased is set, d is a blob of
+// a release, and gets a release's origin. Otherwise d is the uncompressed tar of a cached layer, and gets the zero
+// origin, which lets nobody read it.
 func (p *Puller) BeforePieces(d digest.Digest, isReleased bool) error {
 	if isReleased {
 		return p.origins.AddToPartial(d, p.origins.Release())

@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Migrate updates what earlier versions have recorded about the origins of cached blobs.
+// Migrate converts what earlier versions have recorded about cached blobs into origins. wasStrict is passed to
+// [access.Origins.Migrate].
 func (p *Puller) Migrate(wasStrict bool) error {
 	defer p.deps.Tags.RememberCachedTags() // after the origins, which show the public ones
 
@@ -62,13 +63,15 @@ func (p *Puller) migrateMarks(wasStrict bool) error {
 	const recordsPerTransaction = 500
 	for some := range slices.Chunk(images, recordsPerTransaction) {
 		if err == nil {
-			err = p.deps.Pulled.Rewrite(some...) // drops their marks, which a downgrade would believe
+			// Drop the images' old marks of being public, which an earlier version would believe after a downgrade.
+			err = p.deps.Pulled.Rewrite(some...)
 		}
 	}
 	return err
 }
 
-// hostsWithOldLogins returns the registries of records that earlier versions wrote only if the node had a login.
+// hostsWithOldLogins returns the registries for which the node had a login under an earlier version. It infers them
+// from records that were written only with a login: permits, and images that are marked as not open.
 func (p *Puller) hostsWithOldLogins() (map[string]bool, error) {
 	hosts := map[string]bool{}
 	add := func(key string) {

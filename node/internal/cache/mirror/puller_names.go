@@ -55,8 +55,9 @@ func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Dig
 	return p.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: current})
 }
 
-// ResolveTag resolves tag ref as a pull does, so the result may be an old answer, which nobody may sign. It waits for the
-// registry as long as patience says, or longer if this node or a member may have such an answer.
+// ResolveTag resolves tag ref as a pull does. In an outage the result may be outdated, so it must not be signed. It
+// waits for the registry as long as patience says. If this node or a member may have a cached answer, it waits at least
+// digestLookupTimeout, so that there is time to fall back to that.
 func (p *Puller) ResolveTag(ctx context.Context, ref upstream.Ref, patience time.Duration) (transfers.Pulled, error) {
 	if _, isCached := p.CachedTag(ref); isCached || len(p.deps.Site.Members()) > 0 {
 		patience = max(patience, digestLookupTimeout)

@@ -29,7 +29,7 @@ func (p *Puller) HasBlob(d image.Descriptor) bool {
 // IsStored reports whether a blob is on the disk with the expected size, and marks it as used.
 func (p *Puller) IsStored(d image.Descriptor) bool { return pulled.HasBlob(p.deps.Blobs, d) }
 
-// HasLayer is like isStored, but also finds the cached layers that only containerd stores.
+// HasLayer is like [Puller.IsStored], but also finds the cached layers that only containerd stores.
 func (p *Puller) HasLayer(d image.Descriptor) bool {
 	size, err := p.deps.Layers.Use(d.Digest)
 	return err == nil && size == d.Size
@@ -122,7 +122,8 @@ func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Con
 	if p.deps.Registries == nil {
 		return nil, errdefs.ErrOffline
 	}
-	// Each login has its own task. They take turns at one file, so the next continues if a login expires.
+	// Each login has its own download task. The tasks take turns writing the one partial file, so if one login expires,
+	// the next task continues where it stopped.
 	e, leave, err := p.layers.Join(access.RequestKey(who, ref),
 		func() *layerDownload {
 			l := &layerDownload{blobRequest: r.blobRequest}
@@ -155,7 +156,8 @@ func (p *Puller) isInContainerd(blob image.Descriptor) bool {
 	return ok && blob.Size >= site.MinSampledSize
 }
 
-// readCheck returns the check for who's reads of a blob that is downloading.
+// readCheck returns the access check for who's reads of a blob that is still downloading. The check decides again
+// whenever the origin of the arriving bytes changes, and once more when the blob is stored.
 func (p *Puller) readCheck(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) transfers.ReadCheck {

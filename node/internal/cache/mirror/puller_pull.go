@@ -18,7 +18,8 @@ func (p *Puller) PullUpstream(
 	if err != nil {
 		name = req.Target // pullUpstream fails below, and the pull is listed as failed
 	}
-	// A challenge is not a failed pull, so a client that can answer one is listed only once the result is known.
+	// A request that ends with a login challenge is not a failed pull, because the client will try again. So a client
+	// that can log in enters the list of pulls only once the result is known.
 	var o *transfers.TrackedPull
 	canLogIn := who.Login.Repository() != ""
 	if !canLogIn {
@@ -27,7 +28,8 @@ func (p *Puller) PullUpstream(
 	endPhase := p.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 	got, err := p.pullUpstream(ctx, who, req)
 	if err == nil {
-		defer p.deps.Blobs.NewLease().AddImage(got.Root.Digest).Release() // until the pull holds its own
+		// Protect the image from eviction until the pull has a lease of its own.
+		defer p.deps.Blobs.NewLease().AddImage(got.Root.Digest).Release()
 		err = p.checkResolved(ctx, who, req, ref, got)
 	} else if ref.Host != "" && who.Role != access.Guest && p.deps.Pulled.BlockOf(name, ref.Digest) == nil {
 		p.deps.Transfers.PullList.RecordBypass(req, name, err)

@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// CacheSignatures stores the signatures of the image subject as if a client had verified it through this node. It sends
-// no request.
+// CacheSignatures stores the signatures of the image subject from the saved responses r, as if a client had verified
+// the image through this node. A client can then verify it in an outage. It sends no request.
 func (p *Puller) CacheSignatures(ctx context.Context, subject upstream.Ref, r pulled.SignatureResponses) error {
 	stored := map[digest.Digest]image.Descriptor{}
 	for d, blob := range r.Blobs {
@@ -46,7 +46,8 @@ func (p *Puller) CacheSignatures(ctx context.Context, subject upstream.Ref, r pu
 	return nil
 }
 
-// applyResponses updates rec with r, unless a client's request has brought newer ones.
+// applyResponses copies the list of referrers and the missing tags from the saved responses r into rec. It keeps those
+// parts of rec that are newer, because a client's request may have updated them since.
 func applyResponses(rec *pulled.ReferrersRecord, r pulled.SignatureResponses) {
 	answer := referrersAnswer{isNotFound: r.Referrers == nil, concernsNode: true}
 	if r.Referrers != nil {
@@ -96,9 +97,10 @@ func (p *Puller) cacheSignature(
 	return p.deps.Pulled.Add(subject.Name(), root)
 }
 
-// deriveConfig returns the config of a signature's manifest. The search for signatures does not download it, but the
-// node serves only whole images in an outage. cosign's configs follow from their manifests, and the digest confirms
-// them: a bundle has the empty one, and a .sig tag has one that lists its payloads.
+// deriveConfig reconstructs the config blob of a signature's manifest. The search for signatures does not download it,
+// but in an outage the node serves only whole images. cosign's configs follow from their manifests: a bundle has the
+// empty config, and a .sig tag has one that lists its payloads. deriveConfig builds both, and returns the one that
+// matches the digest in doc.
 func deriveConfig(doc *image.Document) (config []byte, ok bool) {
 	if doc.Config == nil || image.CheckDigest(doc.Config.Digest) != nil {
 		return nil, false

@@ -14,8 +14,8 @@ import (
 type referrersAnswer struct {
 	list       *pulled.ReferrerList
 	isNotFound bool
-	// concernsNode means that the request had all the access that the node has. What others are refused, the node's
-	// login or mirrors may still get.
+	// concernsNode means that the request had all the access that the node has, so a refusal applies to everybody.
+	// Otherwise the node's login or mirrors may still get the list that this requester was refused.
 	concernsNode bool
 }
 
@@ -38,7 +38,9 @@ func (a referrersAnswer) applyTo(rec *pulled.ReferrersRecord) {
 	}
 }
 
-// mergeReferrers returns the list to remember after the registry has sent next. last may be nil.
+// mergeReferrers returns the list to remember after the registry has sent next. last is the remembered list, or nil.
+// Normally next replaces it. But if last is complete and next was filtered by artifact type, only the referrers of that
+// type are replaced.
 func mergeReferrers(last *pulled.ReferrerList, next pulled.ReferrerList) *pulled.ReferrerList {
 	updatesOneType := last != nil && last.ArtifactType == "" && next.ArtifactType != ""
 	if !updatesOneType {
@@ -52,19 +54,24 @@ func mergeReferrers(last *pulled.ReferrerList, next pulled.ReferrerList) *pulled
 	}
 }
 
-// referrersFacts are all that decides which part of a remembered list a requester gets, besides the record. The
-// requester may pull the subject.
+// referrersFacts describe a request for referrers to recallReferrers, which decides how much of a remembered list the
+// requester gets. The caller has already checked that the requester may pull the image that they refer to.
 type referrersFacts struct {
 	artifactType string
-	isNode       bool                        // its requests have the node's login and mirrors
-	mayReadList  bool                        // the origin of the list allows it
-	mayRead      func(image.Descriptor) bool // it may pull this referrer from the cache
+	// isNode is set if the requester's requests use the node's login and mirrors.
+	isNode bool
+	// mayReadList is set if the list's origin lets the requester read all of it.
+	mayReadList bool
+	// mayRead reports whether the requester may pull a referrer from the cache.
+	mayRead func(image.Descriptor) bool
 }
 
-// recallReferrers returns the list that a requester gets in an outage, and the time of the registry's answer.
+// recallReferrers returns the remembered referrers that a requester gets in an outage, and the time of the registry's
+// answer. ok is false if it gets no answer.
 //
-// A node with a login does not learn whether a list is public too. Those without the login then get only the referrers
-// that they may pull anyway, as they get a tag whose image is public. That includes all that they have verified before.
+// If the node fetched the list with a login, it does not know whether the list is also public. A requester without that
+// login then gets only the referrers that it may pull from the cache anyway, just as it gets a tag whose image is
+// public. That includes every signature that it has verified before.
 func recallReferrers(rec pulled.ReferrersRecord, f referrersFacts) (_ []image.Descriptor, checked time.Time, ok bool) {
 	if rec.List == nil || (rec.HiddenFromOthers && !f.isNode) {
 		return nil, time.Time{}, false
@@ -77,5 +84,6 @@ func recallReferrers(rec pulled.ReferrersRecord, f referrersFacts) (_ []image.De
 		return all, rec.List.Checked, true
 	}
 	readable := slices.DeleteFunc(all, func(d image.Descriptor) bool { return !f.mayRead(d) })
-	return readable, rec.List.Checked, len(readable) > 0 // an empty rest would claim that there are none
+	// If none is readable, give no answer. An empty list would claim that the image has no referrers.
+	return readable, rec.List.Checked, len(readable) > 0
 }

@@ -78,8 +78,9 @@ func (p *Puller) requestReferrers(
 	return list, err
 }
 
-// allowsOldReferrers reports whether who gets the last answer after the registry's error err. Classifying an error can
-// take requests, so it does that only if there is an answer to serve or to lose.
+// allowsOldReferrers reports whether who gets the remembered answer after the registry has failed with err. hasOld
+// reports whether there is one that who may read. Telling an outage from a real answer can take further requests, so it
+// sends those only if a remembered answer could be served, or would be overwritten.
 func (p *Puller) allowsOldReferrers(
 	ctx context.Context, who access.Requester, subject upstream.Ref, err error, hasOld func(context.Context) bool,
 ) bool {
@@ -92,7 +93,8 @@ func (p *Puller) allowsOldReferrers(
 	if !hasList {
 		return false
 	}
-	// Registries without the API answer with all sorts of pages, so the form of a 404 does not show an outage.
+	// Registries without the referrers API answer 404 with all sorts of pages. So an odd page does not show an outage,
+	// as it would for a manifest. Check instead whether the host still answers as a registry.
 	res := response.Of(err)
 	mayHideOutage := res.FromMirror && res.Form == response.JSON // the registry behind the mirror may be down
 	return (mayHideOutage || !p.answersAsRegistry(ctx, subject)) && hasOld(ctx)
@@ -118,8 +120,9 @@ func (p *Puller) rememberReferrers(
 	p.deps.Pulled.UpdateReferrers(subject, answer.applyTo)
 }
 
-// countsAsAnswer reports whether the result of who's request says anything about the attachments of subject to others.
-// It does not if it depends on a client's own login, or if the registry only hides a private image from who.
+// countsAsAnswer reports whether the result of who's request for the referrers or cosign tags of subject may be
+// remembered for other requesters. err is the request's error. The result does not count if it depends on a client's
+// own login. Nor does an error count if who may not read the image, because the registry may only be hiding it.
 func (p *Puller) countsAsAnswer(ctx context.Context, who access.Requester, subject upstream.Ref, err error) bool {
 	if who.Login.IsFor(subject.Repository()) || ctx.Err() != nil {
 		return false
@@ -169,8 +172,9 @@ func (p *Puller) lastReferrers(
 	return oldReferrers{ReferrersResult: ReferrersResult{Manifests: list, Old: transfers.Pulled{Stale: checked}.Old()}}
 }
 
-// admitToSubject reports whether who can pull the image subject.Digest although its registry is down, and the registry
-// has not closed the repository to who since. It returns who with the approval or waiver that this takes.
+// admitToSubject reports whether who may get remembered answers about the image subject.Digest in an outage. For that,
+// who must be able to pull the image's manifest now, and the registry must not have refused who the repository since.
+// It returns who with the approval or waiver that the pull needed, if any.
 func (p *Puller) admitToSubject(
 	ctx context.Context, who access.Requester, subject upstream.Ref,
 ) (_ access.Requester, ok bool) {
@@ -191,8 +195,9 @@ func (p *Puller) admitToSubject(
 	return who, ok && (who.Approved || who.Waived || !p.deps.Tags.IsRepositoryRefused(who, subject))
 }
 
-// resolveTag resolves tag ref for a pull. cosign also asks for tags that do not exist, and needs that answer in an
-// outage. Package tags keeps few such answers, and none of mirrors, so they are kept with the image.
+// resolveTag resolves tag ref for a pull, with special handling for tags such as sha256-….sig. cosign asks for those
+// even if they do not exist, and it needs the same "not found" in an outage. Package tags remembers few missing tags,
+// and none that a mirror reported. So resolveTag saves them in the referrers record of the image that they belong to.
 func (p *Puller) resolveTag(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
 	d, isAttachment := pulled.SubjectOf(ref.Tag)
 	if !isAttachment {
@@ -225,7 +230,8 @@ func (p *Puller) resolveTag(ctx context.Context, who access.Requester, ref upstr
 		}
 	case errors.Is(err, upstream.ErrNotFound) && !tags.IsOutage(err):
 		res := response.Of(err)
-		if res.Status != 0 && p.countsAsAnswer(ctx, who, subject, err) { // a repeated answer has no status
+		// An error without a status is a remembered answer of package tags, not a new one from the registry.
+		if res.Status != 0 && p.countsAsAnswer(ctx, who, subject, err) {
 			isCertain := p.concernsNode(who, ref, err) && !res.FromMirror
 			p.deps.Pulled.UpdateReferrers(subject, func(rec *pulled.ReferrersRecord) {
 				rec.SetAbsent(ref.Tag, sentAt, isCertain)

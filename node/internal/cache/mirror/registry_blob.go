@@ -29,9 +29,11 @@ type registryBlob struct {
 	usedMirror atomic.Bool                   // a passed-on mirror has sent bytes that are not known to be public
 	hubOrigin  atomic.Pointer[access.Origin] // nil until Docker Hub has shown that the blob is public; see askHubMirror
 
-	mu         sync.Mutex
-	ids        []login.Identity // the identity that worked, and those that come after it; nil if none is known
-	isIntranet bool             // a range came from a private address, so the saved storage address may be one too
+	mu  sync.Mutex
+	ids []login.Identity // the identity that worked, and those that come after it; nil if none is known
+	// isIntranet is set once a range has come from a private address. Later ranges then count as such too, because they
+	// may use a saved storage address that is also private.
+	isIntranet bool
 }
 
 // newRegistryBlob prepares who's download of the blob ref.Digest, which has size bytes.
@@ -65,7 +67,8 @@ func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blob
 		return res, err
 	}
 	sent, err := b.ask(ctx, send)
-	if worked := b.lastWorked.Swap(err == nil); !worked || err != nil { // it may write to disk
+	// Recording an answer may write to disk, so skip a success that follows a success.
+	if worked := b.lastWorked.Swap(err == nil); !worked || err != nil {
 		p.noteBlobAnswer(b.who, ref, ref.Digest, err)
 	}
 	if err != nil {
@@ -84,8 +87,9 @@ func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blob
 	return res, nil
 }
 
-// ask is like [Client.ask], but keeps to the identity that worked until it is refused, or limited for long. Otherwise
-// one failure among many ranges would bring in a login, and make a public layer private.
+// ask sends the request for one range, as [Client.ask] does. But once an identity has worked, it keeps to that one
+// until the registry refuses it, or limits it for longer than maxLimitWait. Otherwise one failure among many ranges
+// would bring in a login, and the public layer would count as private.
 func (b *registryBlob) ask(ctx context.Context, send func(context.Context, access.Registry) error) (login.Sent, error) {
 	p, ref := b.puller, b.download.Ref
 	b.mu.Lock()
@@ -121,8 +125,9 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 	return sent, err
 }
 
-// tryTwice repeats an anonymous request for a layer of a public image, if the registry turns it down. A login would
-// make the layer private, and the proof that opens it again costs some mirrors a copy.
+// tryTwice calls send, an anonymous request for a layer of a public image, and repeats it once if the registry turns it
+// down. That is cheaper than falling back to a login. The layer would then count as private until a proof showed
+// otherwise, and some mirrors download the whole layer again for that proof.
 func (p *Puller) tryTwice(ctx context.Context, send func() error) error {
 	err := send()
 	var wait time.Duration

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// noteBlobAnswer records the registry's answer to who's request for blob d, if it concerns the node's own access.
+// noteBlobAnswer records the registry's answer to who's request for blob d, so that a refusal withdraws this node's
+// permits and a success restores them. It does nothing unless the request relies on the node's own login.
 func (p *Puller) noteBlobAnswer(who access.Requester, ref upstream.Ref, d digest.Digest, answer error) {
 	if p.usesNodePermits(who, ref) {
 		if err := p.recordBlobAccess(ref, d, answer); err != nil {

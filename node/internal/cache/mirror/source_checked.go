@@ -37,13 +37,15 @@ func newChecksumCache() *checksumCache {
 	return &checksumCache{known: cache.New[string, checksums](maxCheckedBlobs)}
 }
 
-// A checkedSource makes a peer a trusted source of a blob that fits neither on the disk nor in memory. A first pass
-// verifies the whole blob and keeps only its checksums. Later reads return a chunk once it matches them.
+// A checkedSource makes a peer a trusted source of a blob that fits neither on the disk nor in memory. Such a blob
+// cannot be held back until its digest has matched, so it is downloaded twice. The first pass verifies the digest, and
+// keeps only a checksum of each chunk. Later passes return each chunk once it matches its checksum.
 type checkedSource struct {
 	blobfetch.Source
-	blob   image.Descriptor
-	cache  *checksumCache
-	unseen *atomic.Int64 // grows while the client has to wait; see blobReader.Unseen
+	blob  image.Descriptor
+	cache *checksumCache
+	// unseen grows while the client has to wait for verified bytes. See [blobReader.Unseen].
+	unseen *atomic.Int64
 }
 
 func (s checkedSource) Info() blobfetch.Info {
@@ -52,7 +54,8 @@ func (s checkedSource) Info() blobfetch.Info {
 	return info
 }
 
-// key includes the size, because another manifest may claim another one.
+// key returns the blob's key in the checksumCache. It includes the size, because another manifest may claim a different
+// size for the same digest.
 func (s checkedSource) key() string { return fmt.Sprint(s.blob.Digest, "/", s.blob.Size) }
 
 func (s checkedSource) Open(ctx context.Context, want blobfetch.Range) (blobfetch.Stream, error) {
@@ -60,7 +63,7 @@ func (s checkedSource) Open(ctx context.Context, want blobfetch.Range) (blobfetc
 	return blobfetch.Stream{ReadCloser: r, Range: want, BeforeWrite: func() error { return r.body.BeforeWrite() }}, nil
 }
 
-// A checkedReader is the stream of a checkedSource. Until it has verified bytes, its reads return none.
+// A checkedReader is the stream of a checkedSource. Until it has verified bytes, its reads return 0 and no error.
 type checkedReader struct {
 	source checkedSource
 	ctx    context.Context
@@ -92,7 +95,9 @@ func (r *checkedReader) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// beginPass opens the peer's stream, unless another reader is busy with the first pass.
+// beginPass opens the peer's stream: for the whole blob if its checksums are unknown, and otherwise for the wanted
+// chunks. If another reader is still busy with the first pass after a second, it opens nothing, and the next Read tries
+// again.
 func (r *checkedReader) beginPass() error {
 	s := r.source
 	waiting, cancel := context.WithTimeout(r.ctx, time.Second)

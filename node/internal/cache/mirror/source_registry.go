@@ -63,7 +63,9 @@ func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfe
 	return s, nil
 }
 
-// request continues the layer's probe, if there is one, with its identity and storage address.
+// request returns the registry's response for the range want. If a layerProbe has already requested that range, it
+// takes over the probe's response. Later requests then reuse the probe's identity and the storage address to which it
+// was redirected.
 func (r *registrySource) request(ctx context.Context, want blobfetch.Range) (blobResponse, error) {
 	d := r.download
 	if probe := d.puller.takeProbe(ctx, access.RequestKey(d.who, d.ref), want); probe != nil {
@@ -73,7 +75,8 @@ func (r *registrySource) request(ctx context.Context, want blobfetch.Range) (blo
 	return r.blob.Load().open(ctx, want)
 }
 
-// failure says whether and when a request that failed with err may be repeated.
+// failure wraps a request's error in a [blobfetch.SourceError], which says whether and when the request may be
+// repeated.
 func (r *registrySource) failure(err error) error {
 	f := &blobfetch.SourceError{Err: err}
 	switch limit, ok := errors.AsType[*upstream.RateError](err); {

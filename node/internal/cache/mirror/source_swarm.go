@@ -58,7 +58,9 @@ type swarmFinder struct {
 
 func (f *swarmFinder) isInMemory() bool { return f.want == nil || f.want.IsInMemory() }
 
-// find returns at most one source. Small blobs are requested only if the registry is down.
+// find returns a source that downloads the blob from the swarm, or none if the swarm cannot or should not be used.
+// While the registry is up, the swarm is not asked for small blobs, for downloads through memory, or after it was too
+// slow or sent wrong content.
 func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.Source {
 	p, isSmall := f.puller, f.desc.Size < seed.MinProvidedBlobSize
 	skip := func(why string) []blobfetch.Source {
@@ -117,7 +119,8 @@ func (s *swarmSource) Open(ctx context.Context, want blobfetch.Range) (_ blobfet
 		}
 		body, carries.From = s.stream(ctx, want.From), want.From
 	} else if s.data == nil {
-		// Relays end if the origin changes, and the registry's trial may write first.
+		// Record the swarm's origin before any byte is written. A trial download from the registry may write first, and
+		// neighbours that read from this download are cut off if the file's origin changes later.
 		if err := f.puller.origins.AddToPartial(f.desc.Digest, origin); err != nil {
 			return blobfetch.Stream{}, err
 		}

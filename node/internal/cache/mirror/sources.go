@@ -27,7 +27,8 @@ type blobSources struct {
 	neighbours *site.Finder    // nil if they are not asked
 	swarm      *swarmFinder    // nil if it is not asked
 
-	// These are set if bytes cannot wait for the digest.
+	// These are set for a download through memory that cannot hold its bytes back until the digest has matched.
+	// lastResort finds any neighbour, for when the registry has failed. check wraps such a peer in a checkedSource.
 	lastResort *site.Finder
 	check      func(blobfetch.Source) blobfetch.Source // makes a source a trusted one
 }
@@ -43,7 +44,8 @@ type blobRequest struct {
 	hasConsent bool // see consentKey
 }
 
-// run completes job, which names its range and store, and runs it. Errors of the store are returned as they are.
+// run downloads the blob. The caller sets the range and the store of job, and run fills in the rest. Errors of the
+// registry and wrong content become upstream errors. Errors of the store are returned as they are.
 func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	p := s.puller
 	job.Digest, job.Size, job.Find, job.Note = s.desc.Digest, s.desc.Size, s.find, s.Note
@@ -74,7 +76,8 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	return err
 }
 
-// find implements [blobfetch.Job.Find]. Only the node that the neighbours elect turns to the swarm.
+// find implements [blobfetch.Job.Find]. It asks the swarm only if the neighbours offer no source. Of several neighbours
+// that want a blob at once, only the one that they elect to download it therefore uses the swarm.
 func (s *blobSources) find(ctx context.Context, what blobfetch.Search, from int64) (found []blobfetch.Source) {
 	if s.neighbours != nil {
 		found = s.neighbours.Find(ctx, what, from)

@@ -38,7 +38,9 @@ func openTorrent(
 		return nil, err
 	}
 	piece := metainfo.PieceLength(job.Size)
-	for end := piece; end <= from; end += piece { // a piece is skipped only if it has data
+	// Mark the pieces before from as verified, so that they are not downloaded. The swarm accepts that only for a piece
+	// that has data in the file, so write one byte into each.
+	for end := piece; end <= from; end += piece {
 		if _, err := f.WriteAt([]byte{1}, end-1); err != nil {
 			return nil, errors.Join(err, f.Close(), os.Remove(job.Partial))
 		}
@@ -56,7 +58,8 @@ func openTorrent(
 	return r, nil
 }
 
-// Pass implements [swarm.Passer].
+// Pass records that n more bytes of the file are verified, and wakes a waiting Read. It implements [swarm.Passer], so
+// that the download does not copy those bytes to r.
 func (r *torrentReader) Pass(n int64) bool {
 	r.verified.Add(n)
 	select {
@@ -71,7 +74,8 @@ func (r *torrentReader) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Read returns no bytes if the download is alive, but the next piece is missing.
+// Read returns verified bytes of the layer. It returns 0 and no error if the download has reported progress, but the
+// next piece is still missing.
 func (r *torrentReader) Read(b []byte) (int, error) {
 	if r.verified.Load() <= r.off {
 		select {
@@ -84,7 +88,8 @@ func (r *torrentReader) Read(b []byte) (int, error) {
 	}
 	n, err := r.f.ReadAt(b[:min(int64(len(b)), max(r.verified.Load()-r.off, 0))], r.off)
 	if r.off += int64(n); r.off == r.size {
-		<-r.done // Close would cancel the last check
+		// Wait for the download's final verification, which Close would cancel.
+		<-r.done
 	} else if end := r.off / freeStep * freeStep; end > r.freed {
 		punchHole(r.f, r.freed, end-r.freed)
 		r.freed = end

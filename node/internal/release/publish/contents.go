@@ -11,13 +11,15 @@ import (
 
 // Contents holds the digests of the manifests and blobs in an author's releases.
 type Contents struct {
-	All      map[digest.Digest]bool
-	Attached map[digest.Digest]bool     // those in releases of signatures and other referrers
-	Tags     map[digest.Digest][]string // of each root, in any repository
+	All map[digest.Digest]bool
+	// Attached has the digests that belong to releases of signatures and other referrers.
+	Attached map[digest.Digest]bool
+	// Tags has the tags under which each image's manifest or index was released, in any repository.
+	Tags map[digest.Digest][]string
 }
 
-// Contents returns what this author has released. It uses no network, so it knows only the root of a release that this
-// node has neither signed nor read.
+// Contents returns the digests in all of this author's releases. It uses no network. If this node has neither signed
+// nor read a release, it lacks the torrent map, and returns only the digest of the release's manifest or index.
 func (p *Publisher) Contents(ctx context.Context) (Contents, error) {
 	c := Contents{All: map[digest.Digest]bool{}, Attached: map[digest.Digest]bool{}, Tags: map[digest.Digest][]string{}}
 	err := p.deps.Ledger.EntriesOf(ctx, p.deps.Me.ID, 0, func(e *ledger.Entry) error {

@@ -32,7 +32,7 @@ func rootOf(r *ledger.Release) image.Descriptor {
 
 var errRevoked = fmt.Errorf("%w: a revoked release cannot be a source", errdefs.ErrBadRequest)
 
-// validEntry returns an entry of this author's log, or errRevoked.
+// validEntry returns the entry at index of this author's log, or errRevoked if that entry is revoked.
 func (p *Publisher) validEntry(index uint64) (*ledger.Entry, error) {
 	e, why, err := p.deps.Catalog.EntryAt(store.EntryAt{Author: p.deps.Me.ID, Index: index})
 	if err == nil && why != "" {
@@ -41,7 +41,8 @@ func (p *Publisher) validEntry(index uint64) (*ledger.Entry, error) {
 	return e, err
 }
 
-// releaseNamed returns this author's release with the tag or digest of ref, nil if there is none, or errRevoked.
+// releaseNamed returns this author's release with the tag or digest of ref, from the local log. It returns nil if there
+// is none, and errRevoked if the release is revoked.
 func (p *Publisher) releaseNamed(ctx context.Context, ref image.Ref) (*ledger.Entry, error) {
 	all, err := p.deps.Catalog.Releases(ctx, authorlog.Target{Author: p.deps.Me.ID, Ref: ref})
 	if err != nil || len(all) == 0 {
@@ -50,7 +51,8 @@ func (p *Publisher) releaseNamed(ctx context.Context, ref image.Ref) (*ledger.En
 	return p.validEntry(all[0].Index)
 }
 
-// validRelease is releaseNamed, but returns nil for a revoked release too.
+// validRelease returns this author's release with the tag or digest of ref, from the local log. It returns nil if there
+// is none, or if the release is revoked.
 func (p *Publisher) validRelease(ctx context.Context, ref image.Ref) (*ledger.Entry, error) {
 	e, err := p.releaseNamed(ctx, ref)
 	if errors.Is(err, errRevoked) {
@@ -59,8 +61,9 @@ func (p *Publisher) validRelease(ctx context.Context, ref image.Ref) (*ledger.En
 	return e, err
 }
 
-// releaseWith returns a valid release of the manifest d, or else of an index with d whose torrent map is here, or nil.
-// An empty repo means any.
+// releaseWith returns a valid release in repo that contains the manifest d, or nil. An empty repo means any repository.
+// It prefers a release of d itself. Otherwise it looks for a released index that lists d, but only among those whose
+// torrent map is stored on this node.
 func (p *Publisher) releaseWith(ctx context.Context, repo string, d digest.Digest) (*ledger.Entry, error) {
 	found, err := p.validRelease(ctx, image.Ref{Repo: repo, Digest: d})
 	if err != nil || found != nil {
@@ -71,7 +74,8 @@ func (p *Publisher) releaseWith(ctx context.Context, repo string, d digest.Diges
 		if r == nil || repo != "" && r.Repo != repo || !image.IsIndex(r.Image.MediaType) {
 			return nil
 		}
-		m, _ := p.deps.Content.ReadMap(r.Torrents.Digest) // a client that has read d has caused its download
+		// A missing map is skipped. If a client has read d through this node, the map was downloaded then.
+		m, _ := p.deps.Content.ReadMap(r.Torrents.Digest)
 		if slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d }) {
 			valid, _ := p.validEntry(e.Index) // it was just read
 			found = cmp.Or(valid, found)
@@ -90,8 +94,9 @@ func (p *Publisher) isStored(ctx context.Context, root image.Descriptor) bool {
 	})
 }
 
-// isProven reports whether the signer of r has had those of its blobs that are here. A job could otherwise name a
-// private layer of this node by its digest, for this node to publish.
+// isProven reports whether each blob of r that this node stores is public, or matches the torrent that r signs for it.
+// A match shows that the signer had the bytes, and not just their digest. Without this check, a job could list a
+// private layer of this node in a release, and this node would publish the layer when it builds on that release.
 func (p *Publisher) isProven(ctx context.Context, r *ledger.Release) bool {
 	gate := p.deps.Gates.GateOf(r)
 	img, err := image.Walk(ctx, rootOf(r), p.deps.Content.DocumentsBehind(gate))
@@ -111,7 +116,7 @@ func (pub *publication) fetchDocuments(ctx context.Context, r *ledger.Release) e
 	return pub.download(ctx, r, deps.Fetcher.FetchDocuments)
 }
 
-// fetchImage downloads what is missing of r.
+// fetchImage downloads the blobs of release r that this node lacks, and adds the image to the publication's lease.
 func (pub *publication) fetchImage(ctx context.Context, r *ledger.Release) error {
 	if pub.lease.AddImage(r.Image.Digest); pub.publisher.isStored(ctx, rootOf(r)) && pub.publisher.isProven(ctx, r) {
 		return nil
@@ -122,7 +127,9 @@ func (pub *publication) fetchImage(ctx context.Context, r *ledger.Release) error
 			req.Timeout = peerTimeout
 		}
 		_, err := pub.publisher.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, func(p transfers.Progress) {
-			if p.Step != "find" { // scripts would take its link for the result
+			// Leave out the step "find". It has the magnet link of r, which scripts would mistake for that of the new
+			// release.
+			if p.Step != "find" {
 				pub.report(p)
 			}
 		})
@@ -130,7 +137,8 @@ func (pub *publication) fetchImage(ctx context.Context, r *ledger.Release) error
 	})
 }
 
-// download calls get with a link to r.
+// download calls get with a magnet link to the earlier release r, so that get can fetch from it. The link leads to the
+// keeper, if there is one. A job first downloads the author's log.
 func (pub *publication) download(ctx context.Context, r *ledger.Release, get func(context.Context, string) error) error {
 	if err := pub.fetchLog(ctx, "it builds on an earlier release"); err != nil {
 		return err
@@ -169,8 +177,10 @@ func (pub *publication) fetchReleasedParts(ctx context.Context, img *image.Image
 	return nil
 }
 
-// promote offers the keeper a released image whose layers are not here. It returns the torrents that the author has
-// signed for it, or nil if the layers are here or are needed after all.
+// promote tries to release img again without downloading its layers. That applies if the author has a keeper and a
+// valid release of img, and this node lacks some layers. It checks that the keeper has them all, and returns the
+// torrents that the earlier release signed. It returns nil if the caller must derive the torrents as usual, as when the
+// layers are stored here, or the keeper lacks one too.
 func (pub *publication) promote(ctx context.Context, img *image.Image) (*seed.DerivedTorrents, error) {
 	p := pub.publisher
 	if pub.keeper == nil || p.isStored(ctx, img.Root) {

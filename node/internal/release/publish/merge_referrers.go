@@ -19,18 +19,22 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// A mergeFunc adds this machine's referrers to base, which is stored or zero. A zero result means that there are none.
+// A mergeFunc merges this machine's referrers into base, and returns the resulting manifest or index. base is what the
+// tag has been released with, and its blobs are stored. It is zero to start from nothing. A zero result means that
+// there are no referrers.
 type mergeFunc func(base image.Descriptor) (image.Descriptor, error)
 
-// extend returns the successor of the valid release of ref, a tag for referrers. It fails rather than leave out a
-// release that it cannot get.
+// extend builds the next release of ref, a tag that holds referrers. Other machines may have released referrers under
+// that tag, so it downloads the tag's valid release, and lets merge add this machine's. If it cannot get that release,
+// it fails rather than drop those referrers.
 func (p *Publisher) extend(ctx context.Context, pub *publication, ref image.Ref, merge mergeFunc) (attachment, error) {
 	a := attachment{Tagged: Tagged{Tag: ref.Tag}, referrers: 1}
 	e, err := pub.currentRelease(ctx, ref)
 	if err != nil {
 		return a, err
 	}
-	if a.Root, err = merge(image.Descriptor{}); err != nil { // that may restore the release, and save its download
+	// Merge without a base first. If that reproduces the released digest, nothing needs to be downloaded.
+	if a.Root, err = merge(image.Descriptor{}); err != nil {
 		return a, err
 	}
 	if e != nil {
@@ -55,7 +59,8 @@ func explainLost(err error, ref image.Ref) error {
 	return fmt.Errorf("%w; if those earlier referrers are lost for good, run dockchain revoke %s", err, ref)
 }
 
-// checkBase returns errStale unless base is the digest of ref's valid release, or "" and there is none.
+// checkBase returns errStale if ref's tag has changed since a merge was built on it. base is the digest that the tag's
+// valid release had then, or "" if there was none.
 func (pub *publication) checkBase(ctx context.Context, ref image.Ref, base digest.Digest) error {
 	e, err := pub.currentRelease(ctx, ref)
 	if err != nil || e == nil && base == "" || e != nil && e.Release.Image.Digest == base {
@@ -64,7 +69,9 @@ func (pub *publication) checkBase(ctx context.Context, ref image.Ref, base diges
 	return errStale
 }
 
-// extendTag is extend for the manifest that a client has made for that tag.
+// extendTag builds the next release of ref, a tag for referrers that a client maintains itself, such as cosign's
+// sha256-….sig. t is the client's manifest. The client may not have seen the tag's valid release, so that is merged
+// with t where t would otherwise drop other machines' referrers. See [Publisher.extend].
 func (p *Publisher) extendTag(ctx context.Context, pub *publication, ref image.Ref, t Tagged) (attachment, error) {
 	if t.MarkPublished != nil && !t.isPublished() {
 		pub.onCommit = append(pub.onCommit, t.MarkPublished)
@@ -84,7 +91,8 @@ func (p *Publisher) extendTag(ctx context.Context, pub *publication, ref image.R
 			}
 		}
 		if isKnown, err := p.wasPushedOrDeleted(ref, base); err != nil || isKnown {
-			return t.Root, err // its client has seen base, and dropped the rest on purpose
+			// The client has seen base, so it has dropped on purpose whatever t lacks.
+			return t.Root, err
 		}
 		if image.IsIndex(t.Root.MediaType) {
 			return p.mergeIndex(ctx, pub.lease, ref, base, p.listedIn(t.Root))
@@ -93,8 +101,8 @@ func (p *Publisher) extendTag(ctx context.Context, pub *publication, ref image.R
 	})
 }
 
-// referrersIn returns the manifests in root whose subject has this referrers tag. isList reports whether root is an
-// index of nothing else.
+// referrersIn returns the manifests in the index root that belong under tag, the referrers tag of their subject. isList
+// reports whether root is an index that lists only such manifests.
 func (p *Publisher) referrersIn(root image.Descriptor, tag string) (referrers []image.Descriptor, isList bool) {
 	listed := p.listedIn(root)
 	for _, d := range listed {
@@ -119,12 +127,15 @@ func (p *Publisher) wasPushedOrDeleted(ref image.Ref, d image.Descriptor) (bool,
 	return slices.Contains(names, ref.Name()) || len(left) == 0, err
 }
 
-// mergeIndex returns an index with the referrers of base that were not deleted in ref's repository, and then more.
+// mergeIndex stores and returns an index of referrers. It lists those of the index base that were not deleted in ref's
+// repository, followed by the new ones in more. Unreadable referrers and those beyond the limits of trimReferrers are
+// left out, with a warning. If nothing changes, it returns base.
 func (p *Publisher) mergeIndex(
 	ctx context.Context, lease *blobs.Lease, ref image.Ref, base image.Descriptor, more []image.Descriptor,
 ) (_ image.Descriptor, err error) {
 	had := p.listedIn(base)
-	if image.ReferrersTag(base.Digest) == ref.Tag { // the image itself, whose platforms are no referrers
+	// The tag may point at the image itself. Its index lists platforms, which are not referrers.
+	if image.ReferrersTag(base.Digest) == ref.Tag {
 		had = nil
 	}
 	all := slices.Clone(had)
@@ -186,8 +197,9 @@ func referrerType(d image.Descriptor) string {
 	return d.ArtifactType + " " + cmp.Or(d.Annotations[bundlePredicateType], d.Annotations["in-toto.io/predicate-type"])
 }
 
-// trimReferrers returns the referrers that fit into one OCI index. It drops the oldest of the commonest type, and then
-// of the type with the most bytes.
+// trimReferrers returns the referrers that fit into one OCI index. While there are more than maxReferrers, it drops the
+// oldest of the commonest type. While they exceed maxReferrerBytes, it drops the oldest of the type with the most
+// bytes.
 func trimReferrers(all []image.Descriptor) []image.Descriptor {
 	all = bykind.Trim(all, maxReferrers, func(d image.Descriptor) (string, int64) { return referrerType(d), 1 })
 	return bykind.Trim(all, maxReferrerBytes, func(d image.Descriptor) (string, int64) {
@@ -195,8 +207,12 @@ func trimReferrers(all []image.Descriptor) []image.Descriptor {
 	})
 }
 
-// droppedFirst returns all, beginning with the referrers that were pushed before the first listed one of their type.
-// An earlier index has dropped them, so they must not count as new.
+// droppedFirst reorders all for trimReferrers, which drops referrers from the front. listed is the released index, and
+// pushed has the local registry's referrers, oldest first.
+//
+// A referrer that an earlier trim has dropped is still in pushed, so it would come back as new and displace a newer
+// one. It can be recognised because it was pushed before the first listed referrer of its type. Those move to the
+// front.
 func droppedFirst(all, listed, pushed []image.Descriptor) []image.Descriptor {
 	isListed := map[digest.Digest]bool{}
 	for _, d := range listed {

@@ -34,8 +34,9 @@ func (p *Publisher) mergeTags(ctx context.Context, lease *blobs.Lease, have, mor
 	return have, nil
 }
 
-// mergeManifests returns a manifest with the signature layers of both a and b, except those of their common ancestor
-// that either has removed. If one cannot be parsed, it returns the other.
+// mergeManifests merges two cosign manifests, whose layers are signatures. The result has the layers of both a and b.
+// ancestor has the layers of the manifest from which both derive, if there is one. A layer of it that either side has
+// removed stays removed. If one manifest cannot be parsed, mergeManifests returns the other.
 func (p *Publisher) mergeManifests(
 	ctx context.Context, lease *blobs.Lease, a, b image.Descriptor, ancestor []image.Descriptor,
 ) (image.Descriptor, error) {
@@ -115,7 +116,7 @@ func hasLayer(layers []image.Descriptor, l image.Descriptor) bool {
 	})
 }
 
-// sameLayers reports whether b has the distinct layers of a, in any order, and no others.
+// sameLayers reports whether a and b have the same signature layers, in any order. a must have no duplicates.
 func sameLayers(a, b []image.Descriptor) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(l image.Descriptor) bool { return !hasLayer(b, l) })
 }

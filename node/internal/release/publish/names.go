@@ -16,10 +16,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxNames limits the names of one publish. Their releases must fit one transaction, and signing.MaxAtomic.
+// maxNames limits the names of one publish. Their releases enter the log together or not at all, so they must fit in
+// one database transaction, and must not exceed [signing.MaxAtomic].
 const maxNames = 32
 
-// ownRefs returns the distinct names of req, in order.
+// ownRefs parses the names in req.As and req.AlsoAs, and returns them in order, without duplicates. All must belong to
+// this node's author.
 func (p *Publisher) ownRefs(req PublishRequest) (refs []image.Ref, _ error) {
 	if len(req.AlsoAs) >= maxNames {
 		return nil, fmt.Errorf("%w: %d names, the limit is %d", errdefs.ErrBadRequest, len(req.AlsoAs)+1, maxNames)
@@ -49,7 +51,8 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	if err != nil {
 		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // signed names are permanent
+	// Refuse upper-case letters instead of converting them, because a signed name cannot be changed later.
+	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) {
 		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s",
 			errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
 	}
@@ -57,7 +60,8 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
 	}
 	isOwn := ref.Author == authorlog.SelfAuthor || ref.Author == string(p.deps.Me.ID)
-	if !isOwn && strings.HasPrefix(ref.Repo, authorlog.SelfAuthor+"/") { // NETWORK/me/NAME, even if an alias matches
+	// Read X/me/NAME as a name in an unknown network X, even if X is also the alias of an author.
+	if !isOwn && strings.HasPrefix(ref.Repo, authorlog.SelfAuthor+"/") {
 		return ref, fmt.Errorf("%w: %.64q, so nothing was published", errdefs.ErrNoNetwork, ref.Author)
 	}
 	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
@@ -75,8 +79,8 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 }
 
 // HasReleased reports whether the author has released anything in the repository of name, and returns that repository
-// as me/REPO. The local log may lack a job's releases, so before it reports false it asks the keeper at address. That
-// is "" for the node's own keeper, or [keepers.None].
+// as me/REPO. The local log may lack releases that a job has made, so before it reports false it asks the keeper at
+// address. An empty address means the node's configured keeper, and [keepers.None] means that none is asked.
 func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo string, has bool, _ error) {
 	ref, err := p.ownRef(name)
 	if err != nil {
@@ -96,8 +100,9 @@ func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo
 	return repo, has, err
 }
 
-// revokedWarning returns a warning if a release of the image root by this author is revoked, or "". A name that is
-// valid again does not count, nor does a release that a recovery has voided.
+// revokedWarning returns a warning if this author has revoked an earlier release of the image root, because a new
+// release makes nodes accept the image again. Otherwise it returns "". It ignores a name that has been released again
+// since, and a release that became invalid through a key recovery.
 func (p *Publisher) revokedWarning(ctx context.Context, root digest.Digest) string {
 	t := authorlog.Target{Author: p.deps.Me.ID, Ref: image.Ref{Digest: root}}
 	all, _ := p.deps.Catalog.Releases(ctx, t) // only for advice

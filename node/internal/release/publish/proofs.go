@@ -14,24 +14,32 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// A job may have left its log at the keeper. These are the questions that proofs can answer. A publication calls
-// fetchLog before any other.
+// A job does not download its author's whole log unless it must. It asks the keeper for proofs of the parts that it
+// needs. This file has the questions that such proofs can answer, such as which release a tag has. Before a publication
+// reads the local log for any other question, it must call fetchLog.
 
+// fetchLog downloads the author's whole log if it is only at the keeper, and otherwise does nothing. reason says why
+// the log is needed, for a debug message.
 func (pub *publication) fetchLog(ctx context.Context, reason string) error {
 	return pub.publisher.deps.Signer.FetchLog(ctx, pub.keeper, reason)
 }
 
+// settle calls try, which answers a question from the keeper's proofs, if the log is only at the keeper. isSettled
+// reports whether try's answer counts. If it is false and there is no error, the caller must read the local log
+// instead. Either that was already here, or try returned [ledger.ErrUnsettled] and settle has downloaded it.
 func (pub *publication) settle(ctx context.Context, try func() error) (isSettled bool, _ error) {
 	return pub.publisher.deps.Signer.Settle(ctx, pub.keeper, try)
 }
 
-// readProofs is settle for a read of the keeper's log.
+// readProofs calls read with a view of the author's log that is backed by the keeper's proofs. If isSettled is false
+// and there is no error, the caller must read the local log instead. See [publication.settle].
 func (pub *publication) readProofs(ctx context.Context, read func(*ledger.Ledger) error) (isSettled bool, _ error) {
 	return pub.settle(ctx, func() error { return pub.keeper.Excerpt.Read(ctx, read) })
 }
 
-// prefetchProofs gets the proofs for all names of img together, to save round trips. It fetches the log if a release
-// of img is revoked, because the warning needs that.
+// prefetchProofs gets the proofs for all names of the publication and for the referrers tags of img together, to save
+// round trips to the keeper. If a release of img is revoked, it downloads the whole log instead, because
+// [Publisher.revokedWarning] reads that.
 func (pub *publication) prefetchProofs(ctx context.Context, img *image.Image) error {
 	_, err := pub.settle(ctx, func() error {
 		if h, err := pub.keeper.History(ctx, img.Root.Digest); err != nil || h.IsRevoked {
@@ -50,7 +58,8 @@ func (pub *publication) prefetchProofs(ctx context.Context, img *image.Image) er
 	return err
 }
 
-// currentRelease returns the valid release of ref's tag, or nil.
+// currentRelease returns the valid release of ref's tag, or nil. It uses the keeper's proofs if the log is only there,
+// and otherwise the local log.
 func (pub *publication) currentRelease(ctx context.Context, ref image.Ref) (e *ledger.Entry, _ error) {
 	isSettled, err := pub.readProofs(ctx, func(l *ledger.Ledger) (err error) {
 		e, err = pub.provedRelease(l, ref.Repo, ref.Tag)
@@ -65,6 +74,8 @@ func (pub *publication) currentRelease(ctx context.Context, ref image.Ref) (e *l
 	return pub.publisher.validRelease(ctx, ref)
 }
 
+// provedRelease returns the valid release of repo:tag in l, the view that readProofs provides. It returns nil if the
+// tag has no release, or a revoked one.
 func (pub *publication) provedRelease(l *ledger.Ledger, repo, tag string) (*ledger.Entry, error) {
 	index, err := l.Tagged(pub.publisher.deps.Me.ID, repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -80,7 +91,8 @@ func (pub *publication) provedRelease(l *ledger.Ledger, repo, tag string) (*ledg
 	return e, err
 }
 
-// provedEntry returns the entry at index, or nil if it is revoked.
+// provedEntry returns the entry at index in l, the view that readProofs provides, or nil if l shows that it is revoked.
+// If only the local ledger knows of a revocation, it returns [ledger.ErrUnsettled], so that the whole log decides.
 func (pub *publication) provedEntry(l *ledger.Ledger, index uint64) (*ledger.Entry, error) {
 	deps := &pub.publisher.deps
 	e, why, err := authorlog.ReadEntry(l, store.EntryAt{Author: deps.Me.ID, Index: index})
@@ -108,13 +120,16 @@ func (pub *publication) hasRepository(ctx context.Context, repo string) (has boo
 	return has, err
 }
 
-// findDocumentByProofs lets entry, which attaches a document, find its equivalent without the log.
+// findDocumentByProofs wraps entry.FindExisting, which keeps a document from being attached to an image twice. A job
+// then looks for the earlier entry with the keeper's proofs, instead of downloading the log. It still needs the log if
+// it finds an equal README, because a later README may have replaced that one.
 func (pub *publication) findDocumentByProofs(ctx context.Context, entry *signing.Pending, kind *documents.Kind) {
 	findInLog, want := entry.FindExisting, entry.Statement.(*ledger.Attest)
 	entry.FindExisting = func() (index uint64, _ bool, _ error) {
 		isSettled, err := pub.settle(ctx, func() (err error) {
 			index, err = pub.provedDocument(ctx, want)
-			if err == nil && index > 0 && kind != documents.IndexesKind { // indexes follow from the image
+			// Layer indexes are derived from the image, so no later entry can have replaced them with different ones.
+			if err == nil && index > 0 && kind != documents.IndexesKind {
 				return fmt.Errorf("%w: a later README may have replaced this one", ledger.ErrUnsettled)
 			}
 			return err

@@ -21,19 +21,22 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A publication is the entries of one publish, in the order of the log, with their content. Peers who see a release
-// thus know its documents and referrers.
+// A publication collects the log entries of one publish, in the order in which they will be signed, and the content
+// that they name. The release comes after its attached documents and referrers, so a peer that has the log up to the
+// release knows those too.
 type publication struct {
 	publisher *Publisher
-	refs      []image.Ref // uploads go under the first
-	lease     *blobs.Lease
-	keeper    *keeper.Session // nil without a keeper
-	report    func(transfers.Progress)
+	// refs are the names to publish under. Uploads to the keeper are offered under the first.
+	refs   []image.Ref
+	lease  *blobs.Lease
+	keeper *keeper.Session // nil without a keeper
+	report func(transfers.Progress)
 
 	entries  []*signing.Pending
 	releases []plannedRelease
-	unsent   keeper.Offer   // content that the keeper has not got yet
-	onCommit []func() error // their errors are only logged
+	unsent   keeper.Offer // content that the keeper has not got yet
+	// onCommit has the functions to call after a successful commit. Their errors are only logged.
+	onCommit []func() error
 }
 
 type plannedRelease struct {
@@ -42,7 +45,8 @@ type plannedRelease struct {
 	release  ledger.Release
 }
 
-// isStored is false for a promoted image whose layers only the keeper has.
+// isStored reports whether this node has the release's layers. It is false for a promoted image whose layers only the
+// keeper has.
 func (r plannedRelease) isStored() bool { return r.torrents.Info != nil }
 
 // begin starts a publication. The caller must close it.
@@ -61,7 +65,8 @@ func (pub *publication) close() {
 	pub.lease.Release()
 }
 
-// repositories returns the first name in each repository.
+// repositories returns one of the publication's names for each repository that they cover: the first in that
+// repository.
 func (pub *publication) repositories() (first []image.Ref) {
 	for _, ref := range pub.refs {
 		if !slices.ContainsFunc(first, func(r image.Ref) bool { return r.Repo == ref.Repo }) {
@@ -71,7 +76,7 @@ func (pub *publication) repositories() (first []image.Ref) {
 	return first
 }
 
-// addContent lets the next upload send img.
+// addContent queues img and its blobs for the next upload to the keeper.
 func (pub *publication) addContent(img *image.Image) {
 	root := img.Root
 	pub.unsent.Images = append(pub.unsent.Images, image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size})
@@ -80,7 +85,8 @@ func (pub *publication) addContent(img *image.Image) {
 	}
 }
 
-// offerNames lets the keeper refuse any new name of the image root before it frees space for the next upload.
+// offerNames adds the publication's further names to the next upload, if they are new for the image root. The keeper
+// may delete other images to make room for an upload. This lets it refuse a name before it has done so.
 func (pub *publication) offerNames(ctx context.Context, root digest.Digest) {
 	for _, ref := range pub.refs[1:] {
 		e, _ := pub.currentRelease(ctx, ref) // in doubt, the name is new
@@ -91,7 +97,8 @@ func (pub *publication) offerNames(ctx context.Context, root digest.Digest) {
 	}
 }
 
-// addImageOf lets the next upload send the stored image of r, under r's name.
+// addImageOf queues the stored image of release r for the next upload to the keeper. r's name replaces the
+// publication's names, so the upload is offered under it.
 func (pub *publication) addImageOf(ctx context.Context, r *ledger.Release) error {
 	pub.lease.AddImage(r.Image.Digest)
 	img, err := image.Walk(ctx, rootOf(r), pub.publisher.deps.Content.ReadDocument)
@@ -103,7 +110,7 @@ func (pub *publication) addImageOf(ctx context.Context, r *ledger.Release) error
 	return nil
 }
 
-// require makes the commit fail if check does, just before r would be signed.
+// require adds a precondition to r. check runs just before r would be signed, and its error fails the commit.
 func (r plannedRelease) require(check func() error) {
 	find := r.FindExisting
 	r.FindExisting = func() (uint64, bool, error) {
@@ -114,7 +121,8 @@ func (r plannedRelease) require(check func() error) {
 	}
 }
 
-// addRelease adds r, which is skipped if the tag's latest release is identical and not revoked.
+// addRelease adds the release r, with its torrents d, to the entries to sign. The commit skips it if the tag's latest
+// release is identical and not revoked.
 func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *seed.DerivedTorrents) plannedRelease {
 	find := func() (uint64, bool, error) {
 		e, err := pub.currentRelease(ctx, image.Ref{Repo: r.Repo, Tag: r.Tag})
@@ -145,7 +153,8 @@ func (pub *publication) addDocument(
 	return nil
 }
 
-// upload sends the keeper, if there is one, the content that was added since the last call.
+// upload sends the content that was queued since the last call to the keeper. Without a keeper, it only empties the
+// queue.
 func (pub *publication) upload(ctx context.Context) error {
 	offer, deps := pub.unsent, &pub.publisher.deps
 	if pub.unsent = (keeper.Offer{}); pub.keeper == nil || len(offer.Blobs) == 0 {
@@ -164,8 +173,9 @@ func (pub *publication) upload(ctx context.Context) error {
 	})
 }
 
-// commit signs the entries, and then records the images as stored, so that unsigned content is never seeded. After a
-// crash in between, RestoreOwnReleases registers them at the next start.
+// commit uploads the remaining content to the keeper, and signs the entries. Only then does it register the images for
+// seeding, so that unsigned content is never seeded. After a crash in between, the seeder's RestoreOwnReleases
+// registers them at the next start.
 func (pub *publication) commit(ctx context.Context) error {
 	if err := pub.upload(ctx); err != nil {
 		return err
@@ -192,7 +202,8 @@ func (pub *publication) commit(ctx context.Context) error {
 	return nil
 }
 
-// announce tells the network of the releases. A keeper does that itself, so nothing needs to wait then.
+// announce tells the network of the releases, and waits for that. If there is a keeper, the keeper announces them. This
+// node then only advertises the images that it can seed, and need not wait.
 func (pub *publication) announce(ctx context.Context) {
 	deps := &pub.publisher.deps
 	var wg sync.WaitGroup
@@ -206,7 +217,8 @@ func (pub *publication) announce(ctx context.Context) {
 	}
 }
 
-// logSize returns the least size of the log after the commit. Its bytes are 0 unless a keeper has told them.
+// logSize returns a lower bound of the log's size after the commit, for the quota warning. The number of bytes is 0
+// unless the log is only at the keeper, which then reports it.
 func (pub *publication) logSize() (size quota.Room) {
 	if signing.UsesProofs(pub.keeper) {
 		size = quota.Room{Entries: int64(pub.keeper.Head.Size), Bytes: pub.keeper.LogBytes}

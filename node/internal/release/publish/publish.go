@@ -98,18 +98,21 @@ func (p *Publisher) Publish(
 	if pub.keeper != nil {
 		out.Keeper, out.Displaced = pub.keeper.Address, strings.Join(pub.keeper.Displaced, ",")
 		out.BytesSent, out.BytesReused = pub.keeper.Sent, pub.keeper.Reused
-		if hasEarlier { // a job lacks the previous image
+		// A job lacks the previous image to compare with, so estimate the update from the blobs that the keeper lacked.
+		if hasEarlier {
 			out.CompressedToUpdate = p.deps.Updater.CompressedBytes(img, func(d digest.Digest) bool { return pub.keeper.Lacked[d] })
 		}
 	}
 	return out, nil
 }
 
-// addNames adds the README to pub, and a release of src under each of its names.
+// addNames adds a release of src to pub under each of the publication's names, and returns those releases. Before them,
+// it adds the README of req once for each repository.
 func (p *Publisher) addNames(
 	ctx context.Context, pub *publication, req PublishRequest, src source, d *seed.DerivedTorrents,
 ) (named []plannedRelease, err error) {
-	for _, ref := range pub.repositories() { // later releases there inherit it
+	// Each repository gets the README, because its later releases inherit it.
+	for _, ref := range pub.repositories() {
 		if err := pub.addDocument(ctx, documents.ReadmeKind, ref, src.Root.Digest, []byte(req.Readme)); err != nil {
 			return nil, err
 		}
@@ -132,7 +135,9 @@ func (p *Publisher) addNames(
 	return named, nil
 }
 
-// prepare uploads, hashes and indexes img at the same time. It adds the indexes to pub, unless that is only proposed.
+// prepare returns the torrents of img. It derives them while it uploads img to the keeper and builds the file indexes
+// of its layers. It adds those indexes to pub as an attached document, unless the release is only proposed. A promoted
+// image skips this work, and keeps its signed torrents.
 func (p *Publisher) prepare(
 	ctx context.Context, pub *publication, img *image.Image, isProposed bool,
 ) (d *seed.DerivedTorrents, _ error) {

@@ -33,9 +33,11 @@ type PublisherDeps struct {
 	Ledger *ledger.Ledger
 	Clock  clock.Source
 	Pushed Pushed // finds pushed signatures and SBOMs; nil without a local registry
-	// Gateway has the repositories that publish on push, besides those that Pushed knows.
+	// Gateway matches the repositories that publish on push because this node is a gateway for them. Other repositories
+	// have that as a setting, which Pushed reports in Attached.PublishOnPush.
 	Gateway gateway.Patterns
-	// Unclaimed returns the blobs whose records were lost to damage. It may be nil.
+	// Unclaimed returns the stored blobs whose database records were lost to damage, so that their origin is unknown.
+	// It may be nil.
 	Unclaimed   func() (map[digest.Digest]bool, error)
 	Importers   map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
 	Blocks      *authorlog.Blocks

@@ -10,9 +10,11 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// The registry asks these questions while a client waits, so they read only the local log and hash nothing.
+// The local registry calls the methods in this file while a client waits for its push. So they read only the local log,
+// and hash nothing.
 
-// ReleasedAs returns the image of the valid release of a tag in the repository name, such as "me/app", or "".
+// ReleasedAs returns the digest of the image that is released under tag in the repository name, such as "me/app". It
+// returns "" if the tag has no valid release.
 func (p *Publisher) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, error) {
 	ref, err := p.ownRef(name + ":" + tag)
 	if err != nil {
@@ -25,8 +27,9 @@ func (p *Publisher) ReleasedAs(ctx context.Context, name, tag string) (digest.Di
 	return e.Release.Image.Digest, nil
 }
 
-// CheckRelease returns an error if the log will never take a release of the image root in the repository name. Failures
-// that may pass, such as an absent keeper, are left to [Publisher.Publish].
+// CheckRelease returns an error if the image root can never be released in the repository name: its digest is revoked,
+// the author has retired, or the repository was transferred. Temporary failures, such as an unreachable keeper, are
+// left to [Publisher.Publish].
 func (p *Publisher) CheckRelease(_ context.Context, name string, root digest.Digest) error {
 	ref, err := p.ownRef(name)
 	if err != nil {
@@ -37,7 +40,8 @@ func (p *Publisher) CheckRelease(_ context.Context, name string, root digest.Dig
 	if err != nil {
 		return nil //nolint:nilerr // an author of several people may have no log yet
 	}
-	// Only the revocation of its digest ends a new endorsement, so one can stand in for the release.
+	// Ask whether the digest is revoked. Ledger.Stands takes no releases, so pass it an endorsement of the digest as
+	// the log's next entry. Only a revocation of the digest would make that invalid.
 	why, err := p.deps.Ledger.Stands(&ledger.Entry{Author: me, Index: head.Size, Statement: &ledger.Endorse{Digest: root}})
 	if err != nil {
 		return err

@@ -41,22 +41,24 @@ type Receiver struct{ deps ReceiverDeps }
 // NewReceiver returns a Receiver.
 func NewReceiver(deps ReceiverDeps) *Receiver { return &Receiver{deps} }
 
-// IsPublic implements [keeper.Images].
+// IsPublic reports whether anybody may know that this node has blob d. It implements [keeper.Images].
 func (r *Receiver) IsPublic(ctx context.Context, d digest.Digest) bool {
 	return r.deps.Gates.IsPublic(ctx, d)
 }
 
-// Bases implements [keeper.Images].
+// Bases returns the uncompressed layers of the repository that best suit a new layer of this size, so that an upload
+// can reuse their chunks. It implements [keeper.Images].
 func (r *Receiver) Bases(ctx context.Context, author ledger.AuthorID, repo, tag string, size int64) []digest.Digest {
 	return r.deps.Updater.Bases(ctx, author, repo, tag, size)
 }
 
-// Chunks implements [keeper.Images].
+// Chunks returns the list of chunks of the stored blob d. It implements [keeper.Images].
 func (r *Receiver) Chunks(ctx context.Context, d digest.Digest) (chunks.List, error) {
 	return r.deps.Updater.ChunkList(ctx, d)
 }
 
-// Verify implements [keeper.Images].
+// Verify checks that the image root is not blocked, and that u has all its blobs. It then derives the image's torrents,
+// and adds them to u. It implements [keeper.Images].
 func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, root image.Descriptor) error {
 	if cmp.Or(r.deps.Blocks.Of(root.Digest.String()), r.deps.Blocks.OfRepository(u.Author, repo)) != nil {
 		return fmt.Errorf("%w: its operator has blocked this image", errdefs.ErrKeeperRefused)
@@ -79,8 +81,9 @@ func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, r
 	return err
 }
 
-// Prepare implements [keeper.Images]. It saves the record of a release's image, so that a node that crashes right after
-// the append starts with it.
+// Prepare checks, before e is appended to the log, that u has the image that e releases, with the same torrents. It
+// saves the image's record, so that the keeper still has the image if it crashes right after the append. Entries other
+// than releases need nothing. It implements [keeper.Images].
 func (r *Receiver) Prepare(u *keeper.Uploads, e *ledger.Entry) error {
 	if e.Release == nil {
 		return nil
@@ -95,7 +98,8 @@ func (r *Receiver) Prepare(u *keeper.Uploads, e *ledger.Entry) error {
 	return r.deps.Store.PutHeld(r.deps.LocalImages.RecordOf(m, e.Release.Torrents.Digest))
 }
 
-// Adopt implements [keeper.Images].
+// Adopt registers those images of u that the author's log now releases, with their attached documents, so that the
+// keeper stores and seeds them. It implements [keeper.Images].
 func (r *Receiver) Adopt(ctx context.Context, u *keeper.Uploads) error {
 	for mapDigest, m := range u.Images {
 		_, isReleased, err := r.releaseOf(u.Author, m)
@@ -122,7 +126,8 @@ func (r *Receiver) releaseOf(author ledger.AuthorID, m image.TorrentMap) (index 
 	return index, ok, err
 }
 
-// Announce implements [keeper.Images]. It also prepares the chunk lists for the next upload.
+// Announce tells the network of author's release of the image in m, if there is one. It also queues the image's blobs
+// for chunking, so that the next upload can reuse their chunks. It implements [keeper.Images].
 func (r *Receiver) Announce(ctx context.Context, author ledger.AuthorID, m image.TorrentMap) {
 	ih, _ := metainfo.ParseInfohash(m.Infohash) // this node has derived it
 	index, isReleased, _ := r.releaseOf(author, m)
@@ -132,11 +137,13 @@ func (r *Receiver) Announce(ctx context.Context, author ledger.AuthorID, m image
 	for _, b := range m.Blobs {
 		r.deps.Updater.EnqueueChunking(b.Digest)
 	}
-	p, _ := r.deps.Ledger.Prove(ctx, author, index) // without it, only this holder is announced
+	// If the proof fails, the release is not announced, but that this node has the image still is.
+	p, _ := r.deps.Ledger.Prove(ctx, author, index)
 	r.deps.Seeder.Announce(ctx, ih, m, p)
 }
 
-// History implements [keeper.Images].
+// History returns the entries of the current README and layer indexes of the image root, and whether one of author's
+// releases of it is revoked. A job asks for that because it lacks the log. It implements [keeper.Images].
 func (r *Receiver) History(author ledger.AuthorID, root digest.Digest) (h keeper.History, _ error) {
 	for _, kind := range []*documents.Kind{documents.ReadmeKind, documents.IndexesKind} {
 		signed, err := r.deps.Documents.Of(kind, author, root)

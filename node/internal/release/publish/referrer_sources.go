@@ -85,8 +85,9 @@ func (p *Publisher) collectReferrers(
 	return all, nil
 }
 
-// tagsToCopy returns the tags that were pushed to s.pushed, without their history there. It leaves out those for which
-// the releases in s.released stand.
+// tagsToCopy returns the cosign tags to copy from the repository s.pushed, which has the tags pushed. The copies have
+// no Ancestor or MarkPublished, because those describe that repository. In a promotion, it leaves out the tags that are
+// already published, because their releases in s.released are copied instead.
 func (s referrerSources) tagsToCopy(pushed []Tagged) (tags []Tagged) {
 	for _, t := range pushed {
 		if s.released == "" || !t.isPublished() {
@@ -96,7 +97,8 @@ func (s referrerSources) tagsToCopy(pushed []Tagged) (tags []Tagged) {
 	return tags
 }
 
-// pushedAs returns root under ref, a tag for referrers, with its history if a client has pushed it there.
+// pushedAs returns the manifest root as a Tagged under ref, a tag for referrers. If a client has pushed root under that
+// cosign tag, the result has the push's Ancestor and MarkPublished, so that only the client's changes are published.
 func (p *Publisher) pushedAs(ref image.Ref, root image.Descriptor) (Tagged, error) {
 	plain := Tagged{Tag: ref.Tag, Root: root}
 	subject, _, isCosign := strings.Cut(strings.Replace(ref.Tag, "-", ":", 1), ".")
@@ -111,7 +113,8 @@ func (p *Publisher) pushedAs(ref image.Ref, root image.Descriptor) (Tagged, erro
 	return a.Tags[i], err
 }
 
-// releasedReferrers downloads the referrers that subject has in a repository.
+// releasedReferrers downloads and returns the referrers and cosign tags that the author has released for subject in
+// repo.
 func (p *Publisher) releasedReferrers(
 	ctx context.Context, pub *publication, repo string, subject digest.Digest,
 ) (a Attached, _ error) {

@@ -48,7 +48,7 @@ type Attached struct {
 	// Deleted is set if manifests were deleted from the repository, so a previously released referrers index may be
 	// stale.
 	Deleted bool
-	// PublishOnPush is the repository's setting.
+	// PublishOnPush is set if the repository is configured to release whatever is pushed to it.
 	PublishOnPush bool
 	// HasSubject is set if the image itself was pushed to the repository.
 	HasSubject bool
@@ -66,9 +66,11 @@ func (a Attached) hasCosign() bool {
 type Tagged struct {
 	Tag  string
 	Root image.Descriptor
-	// Ancestor is the manifest that a client has edited into Root, or "". Only their difference is published.
+	// Ancestor is the manifest that the tag had before a client changed it into Root, or "". Only the difference
+	// between the two is applied to the tag's release, so signatures from other machines stay.
 	Ancestor digest.Digest
-	// MarkPublished makes Root its own ancestor, so that its changes are published once. It may be nil.
+	// MarkPublished records that Root is published, by making it its own Ancestor. That keeps the same changes from
+	// being applied again. It may be nil.
 	MarkPublished func() error `json:"-"`
 }
 
@@ -83,11 +85,12 @@ type attachment struct {
 }
 
 // PublishReferrers releases the referrers of subject that were pushed to name, such as "me/app". If subject is not yet
-// part of an image released there, it does nothing: publishing the image will include them.
+// part of an image released there, it normally does nothing: publishing the image will include them.
 //
-// The exception is what cosign pushes to a repository that publishes on push, because its subject may be in a release
-// that this node lacks, or in another repository. A keeper decides whether it takes that alone. Without a keeper, it
-// waits only for an image that was pushed here.
+// The exception is what cosign pushes to a repository that publishes on push. Its subject may be in a release that this
+// node lacks, or in another repository, so no publish of the image may follow. With a keeper, PublishReferrers offers
+// such referrers at once, and the keeper decides whether it takes them without their image. Without a keeper, it
+// releases them at once, unless the image was pushed to this repository too.
 func (p *Publisher) PublishReferrers(
 	ctx context.Context, name string, subject digest.Digest, opts signing.SignOptions,
 ) error {
@@ -120,10 +123,12 @@ func (p *Publisher) PublishReferrers(
 	return err
 }
 
-// ErrSubjectNotKept means that the keeper refuses referrers, but will take them with their image.
+// ErrSubjectNotKept means that the keeper refuses referrers on their own, because none of its follow rules keeps the
+// image that they refer to. It will take them together with that image.
 var ErrSubjectNotKept = errors.New("no follow rule keeps the signed image")
 
-// explainNotKept adds ErrSubjectNotKept to err, if a keeper that has accepted the author refuses referrers under ref.
+// explainNotKept adds ErrSubjectNotKept to err if ref is a tag for referrers, and the keeper has refused it because no
+// follow rule covers it. Other errors are returned unchanged.
 func explainNotKept(err error, ref image.Ref) error {
 	if image.IsBesideTag(ref.Tag) && errors.Is(err, errdefs.ErrNotFollowed) {
 		return fmt.Errorf("%w: %w", err, ErrSubjectNotKept)
@@ -149,11 +154,13 @@ func (p *Publisher) releaseReferrers(
 // errStale means that another machine has released referrers since an attachment was built.
 var errStale = errors.New("other machines keep changing the image's referrers")
 
-// maxRebuilds limits how often that is answered by building it again.
+// maxRebuilds limits the attempts of commitWithReferrers, which builds its attachments again after each errStale.
 const maxRebuilds = 50
 
-// commitWithReferrers adds the referrers of subjects to pub, calls addRest, and commits. It returns their number. After
-// errStale it starts over, still in its turn at the keeper.
+// commitWithReferrers adds the referrers of subjects to pub, calls addRest to add the entries that follow them, and
+// commits. It returns the number of referrers. If another machine has released referrers in the meantime, it starts
+// over and calls addRest again. The keeper lets an author's machines sign in turns, and this one keeps its turn between
+// the attempts.
 func (p *Publisher) commitWithReferrers(
 	ctx context.Context, pub *publication, others referrerSources, subjects []digest.Digest, addRest func() error,
 ) (n int, err error) {
@@ -182,7 +189,7 @@ func (p *Publisher) commitWithReferrers(
 	return n, err
 }
 
-// isManifestReleased reports whether a manifest is in an image that was released in a repository.
+// isManifestReleased reports whether the manifest d is a released image of ref's repository, or a part of one.
 func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
 	roots := []digest.Digest{d}
 	for _, ih := range p.deps.Inventory.WithBlob(d) {
@@ -190,7 +197,8 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 			roots = append(roots, hold.Map.Image.Digest)
 		}
 	}
-	for _, root := range roots { // perhaps by an earlier owner
+	// The release may be by an earlier owner of the repository.
+	for _, root := range roots {
 		if released, err := p.deps.Catalog.IsReleased(ctx, ref.Name()+"@"+root.String()); released || err != nil {
 			return released, err
 		}
@@ -223,7 +231,8 @@ func (p *Publisher) addAttached(
 		for _, a := range more {
 			subjects = append(subjects, documentsOf(a.img)...)
 		}
-		if len(more) == 0 { // a released SBOM may have got a signature
+		// The subject has no new referrers, but its released ones may have: an SBOM may have been signed since.
+		if len(more) == 0 {
 			known, err := pub.knownReferrers(ctx, ref.Repo, subject)
 			if err != nil {
 				return 0, err
@@ -241,7 +250,8 @@ func (p *Publisher) addAttached(
 	return n, nil
 }
 
-// knownReferrers returns the released referrers of subject, if their index is here.
+// knownReferrers returns the digests of the referrers that are released for subject in repo. It does not download their
+// index, so it returns none if that is not stored on this node.
 func (pub *publication) knownReferrers(
 	ctx context.Context, repo string, subject digest.Digest,
 ) (all []digest.Digest, _ error) {
@@ -254,7 +264,8 @@ func (pub *publication) knownReferrers(
 	return all, err
 }
 
-// addAttachment adds the release of a in ref's repository to pub. It is signed only while a's base is current.
+// addAttachment adds a release of the attachment a in ref's repository to pub. The commit fails with errStale if the
+// tag's release has changed since a was built on it.
 func (p *Publisher) addAttachment(
 	ctx context.Context, pub *publication, ref image.Ref, a attachment,
 ) (plannedRelease, error) {
@@ -269,7 +280,8 @@ func (p *Publisher) addAttachment(
 	return r, nil
 }
 
-// addBesideTag adds root to pub under ref, a tag for referrers that a client maintains itself.
+// addBesideTag adds a release of the manifest root to pub, for the case that the name to publish under is itself a tag
+// for referrers, such as sha256-….sig. root is merged with the tag's valid release; see [Publisher.extendTag].
 func (p *Publisher) addBesideTag(
 	ctx context.Context, pub *publication, ref image.Ref, root image.Descriptor,
 ) (plannedRelease, error) {

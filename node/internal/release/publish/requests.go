@@ -16,7 +16,8 @@ type Importer func(
 	ctx context.Context, ref string, req PublishRequest, report func(item string, done, total int64),
 ) (image.Descriptor, error)
 
-// A LeasingImporter is an Importer that adds the blobs which it needs to lease.
+// A LeasingImporter is an Importer that adds the image's blobs to the given lease, so that garbage collection does not
+// delete them during the publish.
 type LeasingImporter func(
 	ctx context.Context, lease *blobs.Lease, ref string, req PublishRequest, report func(item string, done,
 		total int64),

@@ -21,14 +21,17 @@ import (
 // ErrEngineDown marks the error of an importer whose Docker Engine may exist, but cannot be asked for its images.
 var ErrEngineDown = fmt.Errorf("%w: it does not answer", errdefs.ErrNoEngine)
 
-// A source is an image to publish.
+// A source is an image to publish. If the user has named one of the author's earlier releases as the source, entry is
+// that release, and isByTag says whether it was named by its tag rather than its digest.
 type source struct {
 	*image.Image
-	entry   *ledger.Entry // the release that the user has named, or nil
+	entry   *ledger.Entry
 	isByTag bool
 }
 
-// readSource imports the image of req, and checks that it may be published. Released layers may be missing.
+// readSource imports the image of req, and checks that it may be published: it must be well-formed, must not be
+// blocked, and must not leak layers of a private network. Layers that the author has released before need not be stored
+// here.
 func (p *Publisher) readSource(ctx context.Context, pub *publication, req PublishRequest) (src source, _ error) {
 	root, entry, err := p.findSource(ctx, pub, req)
 	if err != nil {
@@ -51,7 +54,9 @@ func (p *Publisher) readSource(ctx context.Context, pub *publication, req Publis
 	return src, p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers)
 }
 
-// findSource is importImage, but falls back to this author's release if Docker lacks the name. It returns that release.
+// findSource imports the image of req, and returns its root. If the source is a name of this author that Docker lacks,
+// it uses the author's release of that name instead, and returns that entry too. It then downloads the release's
+// manifests and configs, but not its layers.
 func (p *Publisher) findSource(
 	ctx context.Context, pub *publication, req PublishRequest,
 ) (image.Descriptor, *ledger.Entry, error) {
@@ -84,8 +89,9 @@ func (p *Publisher) findSource(
 	return root, e, err
 }
 
-// isAbsent reports whether err shows that Docker lacks an image, or that there is no Docker. One that cannot be asked
-// may have a newer build under the name.
+// isAbsent reports whether err shows that Docker lacks an image, or that Docker is not installed. It is false if Docker
+// does not answer or denies access. Docker may then have a newer build under the name, so an earlier release must not
+// be published in its place.
 func isAbsent(err error) bool {
 	if errors.Is(err, ErrEngineDown) || errors.Is(err, errdefs.ErrEngineDenied) {
 		return false
@@ -93,7 +99,8 @@ func isAbsent(err error) bool {
 	return errdefs.IsNotFound(err) || errors.Is(err, errdefs.ErrNoEngine)
 }
 
-// inherit gives req the title, description and labels of the source's release, where it has none.
+// inherit returns req with the title, description and labels of the source's release filled in, where req sets none. If
+// the source is not a release, it returns req unchanged.
 func (src source) inherit(req PublishRequest) PublishRequest {
 	if src.entry == nil {
 		return req
@@ -105,7 +112,9 @@ func (src source) inherit(req PublishRequest) PublishRequest {
 	return req
 }
 
-// guardSource keeps r from undoing what happens to its source meanwhile: a revocation, or a move of that same tag.
+// guardSource keeps the new release r from undoing what another machine does to the source release during the publish.
+// If the source is revoked meanwhile, the commit fails. If r only repeats the source under the same tag, nothing is
+// signed, so a tag that has moved on meanwhile is not moved back.
 func (p *Publisher) guardSource(r plannedRelease, src source) {
 	from, was := src.entry, src.entry.Release
 	if src.isByTag && was.Repo == r.release.Repo && was.Tag == r.release.Tag && signing.SameRelease(*was, r.release) {

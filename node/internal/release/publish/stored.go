@@ -12,15 +12,18 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// storedTransport names an image that is already in the blob store.
+// storedTransport is the transport name of a source such as "blobs:DIGEST", an image that is already in the blob store.
 const storedTransport = "blobs"
 
-// checkStored returns an error if the stored image named came from a registry or a release, and lists a private blob
-// that did not. root is that image or one of its platforms.
+// checkStored keeps a "blobs:" source from publishing somebody's private layers. A manifest from a registry or a
+// release can list any digest, including a private blob that this node stores for another image. So checkStored returns
+// an error unless each blob came with the image, or is public. named is the digest in the source, and root is that
+// image or one of its platforms.
 func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root image.Descriptor) error {
 	if local := signing.SourcesOf(nil, p.deps.Pushed).Local; local != nil {
 		if names, err := local.NamesOf(named); err != nil || len(names) > 0 {
-			return err // a push must supply its blobs
+			// A pushed image needs no check, because the client had to supply all its blobs.
+			return err
 		}
 	}
 	gate, hasOrigin, err := p.deps.Gates.OriginGate(named)
@@ -28,7 +31,8 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 		return err
 	}
 	if !hasOrigin {
-		return p.checkImported(named) // so must an import
+		// An image without an origin was imported, and an import supplies all its blobs too.
+		return p.checkImported(named)
 	}
 	img, err := image.Walk(ctx, root, p.deps.Content.DocumentsBehind(gate))
 	if err != nil {
@@ -42,7 +46,8 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 	return nil
 }
 
-// checkImported returns an error if the manifest d lacks an origin only because that was lost.
+// checkImported checks that the manifest d, which has no origin, was really imported. It returns an error if the record
+// of d was lost to damage, because d may then have come from a registry.
 func (p *Publisher) checkImported(d digest.Digest) error {
 	if p.deps.Unclaimed == nil {
 		return nil

@@ -77,7 +77,8 @@ func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
 	return Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, err
 }
 
-// handOver gives the keeper the local images of the releases from an entry on, which were signed without it.
+// handOver uploads images to the keeper whose releases were signed without it. It covers the releases from the log
+// index from on, and skips those whose image is not complete on this node.
 func (pub *publication) handOver(ctx context.Context, from uint64) error {
 	deps := &pub.publisher.deps
 	err := deps.Ledger.EntriesOf(ctx, deps.Me.ID, from, func(e *ledger.Entry) error {
@@ -88,7 +89,9 @@ func (pub *publication) handOver(ctx context.Context, from uint64) error {
 		return pub.addImageOf(ctx, r)
 	})
 	if err == nil {
-		err = pub.upload(ctx) // under the last name, because referrers precede their image
+		// The upload is offered under the name of the last release. That is an image's, because referrers precede their
+		// image in the log.
+		err = pub.upload(ctx)
 	}
 	if err != nil {
 		return err

@@ -226,6 +226,8 @@ type layerStore struct {
 	download *layerDownload
 }
 
+// Demand slows the download down while it must yield to containers' reads, or while it is background work and clients
+// are pulling.
 func (s layerStore) Demand() blobfetch.Demand {
 	d, l, deps := s.PartialStore.Demand(), s.download, &s.download.puller.deps
 	d.Background, d.IsRelayed = l.background.Load(), deps.Site.IsUploading(l.desc.Digest)

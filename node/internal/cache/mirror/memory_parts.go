@@ -19,6 +19,7 @@ type memoryStore struct {
 	request blobRequest
 }
 
+// Demand sets IsSplit while the same pull is also downloading a part of the blob that begins after its first byte.
 func (s memoryStore) Demand() blobfetch.Demand {
 	d := s.Relay.Demand()
 	d.IsSplit = s.request.puller.laterParts.has(s.request)

@@ -221,6 +221,7 @@ func (p *Puller) confirmOpen(ctx context.Context, who access.Requester, ref upst
 	return err
 }
 
+// addOrigin adds o to the origins of the stored blob d, without waiting for the disk. An error is only logged.
 func (p *Puller) addOrigin(d digest.Digest, o access.Origin) {
 	if err := p.origins.AddUnsynced(d, o); err != nil {
 		p.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)

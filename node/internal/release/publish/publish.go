@@ -194,6 +194,8 @@ func (p *Publisher) startCostEstimate(
 	}, stop
 }
 
+// releaseOf returns the log statement that releases img under ref, with its torrents d. The title, description and
+// labels of req take precedence over the image's own.
 func releaseOf(
 	req PublishRequest, ref image.Ref, img *image.Image, d *seed.DerivedTorrents, mapDigest digest.Digest, now time.Time,
 ) ledger.Release {

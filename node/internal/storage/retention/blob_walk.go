@@ -47,7 +47,7 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 		}
 		doc, err := image.Parse("", b)
 		if err != nil {
-			return nil //nolint:nilerr // a layer or a config
+			return nil //nolint:nilerr // a blob that does not parse is a layer or a config, and references nothing
 		}
 		for _, m := range doc.Manifests {
 			if err := walk(m.Digest, m.Size, depth+1); err != nil {
@@ -89,7 +89,8 @@ func (pn *Pinner) salvageReferences(d digest.Digest) (stored []digest.Digest) {
 	}
 	if len(stored) > 0 {
 		now := time.Now()
-		_ = os.Chtimes(f.Name(), now, now) // restarts the file's grace period
+		// Touch the quarantined file, so that it is not deleted as an abandoned download while blobs depend on it.
+		_ = os.Chtimes(f.Name(), now, now)
 	}
 	return stored
 }

@@ -25,8 +25,8 @@ import (
 //  3. Unused files and abandoned downloads are deleted (blobs.Store.Collect).
 //  4. The torrents of deleted content are forgotten.
 //
-// Files are marked before the first is deleted. The blob store tracks those that are added or used after that, and
-// checks before each deletion.
+// A collection marks all files in use (see liveSet) before it deletes the first one. A file may be added or used after
+// the marking. The blob store tracks such uses, and checks for them before each deletion.
 
 // partialGrace is how long an abandoned download is kept.
 const partialGrace = 7 * 24 * time.Hour
@@ -73,13 +73,16 @@ type collection struct {
 	req        CollectRequest
 	began      time.Time
 	grace      time.Duration
-	wantBytes  int64     // bytes that a blocked writer needs; 0 if none is waiting
-	usedBefore time.Time // if set, images that were used since are not evicted
-	isUrgent   bool      // StorageConfig.Settle does not apply, as when the kubelet may evict pods
-	forCache   bool      // the space is for cached content, so replaced releases stay
-	res        Collected
-	trimmed    map[digest.Digest]bool // the files that trimmed images had
-	tags       pulled.TagIndex        // nil until the first cached image is evicted
+	wantBytes  int64     // bytes to free for a write that does not fit; 0 if no write is waiting
+	usedBefore time.Time // if set, images that were used at or after this time are not evicted
+	// isUrgent allows evicting images that were used within StorageConfig.Settle. It is set when waiting would cost
+	// more, for example because the kubelet may evict pods from a full disk.
+	isUrgent bool
+	// forCache is set if the space is needed only to cache upstream content. Replaced releases are then not evicted.
+	forCache bool
+	res      Collected
+	trimmed  map[digest.Digest]bool // the files that trimmed images had before they were trimmed
+	tags     pulled.TagIndex        // the cached upstream tags; nil until the first upstream image is evicted
 }
 
 // Collect deletes unused files, and evicts images if the disk usage is over its limits.
@@ -158,7 +161,8 @@ func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i)
 
 func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
 	report(transfers.Progress{Step: "look"})
-	// Keep the files that an import has leased now, even if the lease ends before the sweep.
+	// Blobs.Cutoff moves a time back to the start of the oldest lease. Ask for it before marking. The files that an
+	// import has leased now then stay, even if the lease ends before files are deleted.
 	began := c.gc.deps.Blobs.Cutoff(c.began)
 	before := c.gc.deps.Blobs.Cutoff(c.cutoff(c.grace))
 	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
@@ -175,7 +179,8 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	c.dropStale(s)
 	c.dropEmpty(ctx, s, began)
 	target, overLimit := c.target(c.gc.deps.Blobs.Usage().Quota / lowWater)
-	if overLimit { // delete leftover files before evicting images
+	// Space is short, so unused files get no grace period. Deleting them may spare an image from eviction.
+	if overLimit {
 		before = began
 	}
 	if err := c.evictTo(ctx, s, before, target, overLimit); err != nil {
@@ -241,8 +246,9 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 	return before.Add(-c.gc.deps.PinState.Cfg.Settle)
 }
 
-// target returns the disk usage that garbage collection should reach, and whether that is below the current usage.
-// If the quota is the reason, slack more bytes are freed.
+// target returns the disk usage that garbage collection should reach, and whether that is below the current usage. If
+// the quota is exceeded or a write is waiting, the target is another slack bytes lower, so that the next write does not
+// need a collection too.
 func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	u := c.gc.deps.Blobs.Usage()
 	used := u.Used()
@@ -260,11 +266,16 @@ func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	return max(bytes, 0), bytes < used
 }
 
-// giveUpDamaged makes s.damaged stale, if evicting the cache does not free enough space. Intact replaced releases go
-// only after them.
+// giveUpDamaged decides whether the replaced releases that have lost files (s.damaged) must be deleted for space. They
+// stay if evicting ordinary images frees enough. Otherwise it moves them to s.stale, which dropStale deletes, so that
+// they go before any intact replaced release.
+//
+// They also stay if the space is only for cached content, if one of them is being repaired, or if the waiting write
+// would not fit even after all evictions.
 func (c *collection) giveUpDamaged(s *liveSet, before time.Time) error {
 	limit, overLimit := c.target(0)
-	isInUse := func(rec store.Held) bool { return !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) } // by a repair
+	// A damaged release is in use while it is being repaired.
+	isInUse := func(rec store.Held) bool { return !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) }
 	if len(s.damaged) == 0 || !overLimit || c.forCache || slices.ContainsFunc(s.damaged, isInUse) {
 		return nil
 	}

@@ -33,9 +33,9 @@ type CollectorDeps struct {
 	Net           peers.Network // the peer-to-peer network; nil if the node is offline
 	Swarm         seed.Swarm    // transfers images between peers; nil if the node is offline
 	LocalRegistry Shelf         // nil without a local registry
-	MustKeep      KeepList      // may be nil
+	MustKeep      KeepList      // files that must stay although no record needs them; may be nil
 	Clients       activePulls
-	Names         usedNames // may be nil
+	Names         usedNames // the image names that count as in use on this node; may be nil
 	Reads         *transfers.ReadLog
 	Validator     validator
 	Blocks        *authorlog.Blocks
@@ -51,7 +51,7 @@ type CollectorDeps struct {
 	Pulled        pulledIndex
 	Puller        upstreamCache
 	Cache         *listing.Cache
-	CacheJobs     CacheJobs // may be nil
+	CacheJobs     CacheJobs // the background downloads of the pull-through cache; may be nil
 	Sharer        ownShares
 	Approver      *trustpolicy.Approver
 	PinState      *PinState
@@ -100,7 +100,9 @@ type Collector struct {
 	duplicates *deduplicator
 	reclaim    blobs.MakeRoom
 
-	useMu sync.Mutex // held from draining deps.Reads until the access times have them
+	// useMu is held from draining deps.Reads until those reads are in the images' access times. Otherwise a concurrent
+	// caller could find a read in neither place.
+	useMu sync.Mutex
 }
 
 // NewCollector returns a Collector. It sets the limits of deps.Blobs, which then calls it to reclaim space.

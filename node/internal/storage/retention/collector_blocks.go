@@ -180,7 +180,7 @@ func (gc *Collector) resolveImageBlock(ctx context.Context, text string) (r auth
 	}
 	root, err := gc.resolveBlockRoot(ctx, text)
 	if root == "" {
-		if r.ID != "" { // an unknown magnet link is blocked by its infohash
+		if r.ID != "" { // a magnet link of an unknown image is blocked by its infohash
 			err = nil
 		}
 		return r, err
@@ -206,7 +206,7 @@ func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.
 	switch {
 	case err != nil:
 		return "", err
-	case len(c.pulled) > 0: // block the whole index, even if only one platform is shared
+	case len(c.pulled) > 0: // block the whole index, even if only one of its platforms is shared with peers
 		return c.pulled[0].root, nil
 	case !c.isEmpty():
 		return c.root(), nil

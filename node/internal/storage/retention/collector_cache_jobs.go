@@ -12,14 +12,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// cacheJobsInterval is how often the cache is asked for its jobs. Pulls do not say when they end.
+// cacheJobsInterval is how often the pull-through cache is polled for background downloads. Polling is needed because
+// clients do not announce the end of a pull.
 const cacheJobsInterval = time.Second
 
-// A CacheJobs returns the downloads that the pull-through cache wants now: missing layers, postponed
-// manifests, and copies for the site.
+// A CacheJobs returns the background downloads that the pull-through cache wants now. These are missing layers of
+// cached images, manifests whose download was postponed, and copies that this node should hold for its site.
 type CacheJobs func(completion.MakeSpace) []completion.Job
 
-// runCacheJobs hands the jobs of the cache to the queue, until ctx is done.
+// runCacheJobs passes the pull-through cache's background downloads to [Fetches], until ctx is done.
 func (gc *Collector) runCacheJobs(ctx context.Context) {
 	for hadJobs := false; retry.Sleep(ctx, cacheJobsInterval); {
 		var all []wantedFetch
@@ -33,7 +34,8 @@ func (gc *Collector) runCacheJobs(ctx context.Context) {
 	}
 }
 
-// makeSpace implements [completion.MakeSpace].
+// makeSpace evicts images until need more bytes fit, for a background download of the pull-through cache. It evicts
+// only images whose last use was before usedAt. It implements [completion.MakeSpace].
 func (gc *Collector) makeSpace(ctx context.Context, need int64, usedAt time.Time) error {
 	short := shortfall(gc.deps.Blobs.Usage(), need)
 	if need == 0 || short == 0 {

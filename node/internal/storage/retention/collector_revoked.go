@@ -28,10 +28,11 @@ type revokedCache struct {
 	mu      sync.Mutex
 	all     []RevokedImage
 	expires time.Time
-	// suspects are the images that had a revoked release. Until the next revocation, only they and new images are read.
+	// suspects are the images that had a revoked release, or no known release, when the list was last built. As long as
+	// nothing is revoked and no image is removed, the next build reads only these and the newly stored images.
 	suspects    []*seed.LocalImage
-	revocations int    // see [authorlog.Validator.Revocations]
-	version     uint64 // of the inventory
+	revocations int    // the value of [authorlog.Validator.Revocations] at the last build
+	version     uint64 // the version of the seed.Inventory at the last build
 }
 
 // Revoked returns up to maxRevoked local images that their authors revoked, sorted by name.
@@ -56,7 +57,8 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 		if err != nil {
 			return nil, fmt.Errorf("looking for revoked images: %w", err)
 		}
-		if len(releases) == 0 || slices.ContainsFunc(releases, isRevoked) { // the first if they are not indexed yet
+		// An image without releases is read again next time too, because its releases may not be indexed yet.
+		if len(releases) == 0 || slices.ContainsFunc(releases, isRevoked) {
 			suspects = append(suspects, held)
 		}
 		if r := gc.revokedRelease(releases); r.Revoked != "" {
@@ -65,7 +67,7 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 		}
 	}
 	slices.SortFunc(all, func(a, b RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
-	all = slices.Compact(all) // an image that was stored during the last call is read twice
+	all = slices.Compact(all) // an image that was stored during the last call can be both new and a suspect
 	l.suspects, l.revocations, l.version = suspects, revocations, version
 	l.all, l.expires = all[:min(len(all), maxRevoked)], time.Now().Add(cacheTTLFactor*time.Since(began))
 	return l.all, nil
@@ -73,9 +75,13 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 
 func isRevoked(r authorlog.Release) bool { return r.Revoked != "" }
 
-// revokedRelease returns a revoked release of an image whose author has no valid current tag for it, or the zero value.
-// Anyone can publish a copy. So other authors' tags do not count, and neither do strangers' revocations if the user
-// knows one of the image's authors, or has it under one's name.
+// revokedRelease decides whether an image counts as revoked, given all its releases. It returns the revoked release
+// that decides this, or the zero value.
+//
+// An author's revocation counts only if she has no current, unrevoked tag for the image. Anyone can release a copy of
+// any image, so another author's valid tag does not cancel it. For the same reason, a stranger must not be able to mark
+// an image as revoked. So if the user knows some of the image's authors, or stores it under one of their names, only
+// those authors' revocations count.
 func (gc *Collector) revokedRelease(releases []authorlog.Release) authorlog.Release {
 	if !slices.ContainsFunc(releases, isRevoked) {
 		return authorlog.Release{}

@@ -14,22 +14,25 @@ const (
 	// unpinnedCountsPerRound limits the unpinned images for which one replication pass counts the copies on other
 	// nodes. They are counted only when the disk quota is nearly full, least recently used first.
 	unpinnedCountsPerRound = 16
-	// maxRelistedChecks is the number of checks beyond which only an update of the wanted set lists them again.
+	// maxRelistedChecks limits the cost of rebuilding the list of checks. Up to this many checks, runReplication
+	// rebuilds the list in every round. With more, it does so only after the wanted set was updated.
 	maxRelistedChecks = 256
 )
 
-// runReplication keeps the wanted images available until ctx is done. The checks run apart from the loop that fills
-// the queue, because they wait for peers.
+// runReplication fetches the missing images of the wanted set and runs the periodic checks, until ctx is done. Checks
+// wait for answers from peers, so they run in a different goroutine than keepWanted, which fills the fetch queue.
 func (gc *Collector) runReplication(ctx context.Context) {
 	pn, every := gc.deps.Pinner, gc.deps.PinState.Cfg.recheckEvery()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { pn.keepWanted(ctx, gc.deps.Fetches) })
-	retry.Sleep(ctx, min(time.Second, every)) // for the first peers to connect
+	retry.Sleep(ctx, min(time.Second, every)) // give the first peers time to connect
 	var counted time.Time
 	schedule := checkSchedule{byKey: map[string]*checkState{}}
 	for hasChanged := true; ctx.Err() == nil; {
-		// Listing also finds the user's releases that were stored after the last update. It would drop uploads.
+		// Rebuild the list of checks even if the wanted set has not changed, to find the user's releases that were
+		// stored after its last update. But do not rebuild it from a stale set. That set lacks the images of later
+		// uploads, whose checks would be dropped.
 		if hasChanged || len(schedule.queue) <= maxRelistedChecks && !gc.deps.PinState.wanted.Load().isStale.Load() {
 			schedule.set(pn.checks(ctx))
 		}

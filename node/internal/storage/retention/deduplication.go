@@ -18,21 +18,27 @@ import (
 )
 
 const (
-	// The stores are compared four times in each StorageConfig.Settle, within these limits.
+	// The node's blob store is compared with containerd's four times per StorageConfig.Settle. minScanInterval and
+	// maxScanInterval bound the resulting interval.
 	minScanInterval, maxScanInterval = 50 * time.Millisecond, 15 * time.Second
-	// scansPerReview is how often the duplicates that had to stay are considered again.
+	// scansPerReview is the number of scans after which deduplicator.kept is cleared, so that the duplicates that had
+	// to stay are considered again.
 	scansPerReview = 20
-	// unsyncedScanInterval applies to copies that can be dropped before they are written to the disk.
+	// unsyncedScanInterval is the time between scans for unsynced duplicates. It is short, so that they can be dropped
+	// before the operating system writes them to the disk.
 	unsyncedScanInterval = 3 * time.Second
 )
 
-// A deduplicator drops the node's copies of cached layers that containerd has too.
+// A deduplicator saves disk space by deleting the node's copies of cached layers that containerd has too. Such a copy
+// is called a duplicate.
 type deduplicator struct {
 	gc *Collector
 
 	mu      sync.Mutex // held during a scan
 	dropper *contentstore.Dropper
-	kept    map[digest.Digest]bool // duplicates that must stay; they are no reason to list all images again
+	// kept marks the duplicates that the last attempt had to keep. Scans skip them, because each attempt to drop a
+	// duplicate lists all images.
+	kept map[digest.Digest]bool
 }
 
 // run drops duplicate layers until ctx is done.
@@ -65,8 +71,9 @@ func (dd *deduplicator) sleep(ctx context.Context, d time.Duration) bool {
 	return retry.Sleep(ctx, d)
 }
 
-// dropAll drops the merely cached copies that containerd has, however new, and closes the files that it has deleted.
-// The site's copies go last: only if less than KeepFree is left.
+// dropAll frees space at once when the disk is short of it. It drops the duplicates that only cached images use,
+// without waiting for StorageConfig.Settle. It also closes the files that containerd has deleted, which releases their
+// space. Copies that the node holds for its site are dropped only if less than StorageConfig.KeepFree is free.
 func (dd *deduplicator) dropAll(ctx context.Context) error {
 	deps := dd.gc.deps
 	dd.mu.Lock()
@@ -86,20 +93,22 @@ func (dd *deduplicator) dropAll(ctx context.Context) error {
 	return dd.drop(ctx, duplicates, before, func(*storedImage) bool { return false })
 }
 
-// awaitScan waits for interval, and drops unsynced copies meanwhile. It returns false once ctx is done.
+// awaitScan sleeps for interval, and returns false once ctx is done. If containerd seems to keep its layers after
+// unpacking them, awaitScan also drops unsynced duplicates every unsyncedScanInterval.
 func (dd *deduplicator) awaitScan(ctx context.Context, interval time.Duration) bool {
 	for ; interval > unsyncedScanInterval && dd.dropper.KeepsLayers(); interval -= unsyncedScanInterval {
 		if !dd.sleep(ctx, unsyncedScanInterval) {
 			return false
 		}
 		if err := dd.scanUnsynced(ctx); err != nil {
-			dd.gc.log.Debug("cannot drop unsynced layers", "err", err) // a later scan warns
+			dd.gc.log.Debug("cannot drop unsynced layers", "err", err) // a regular scan warns if the error persists
 		}
 	}
 	return dd.sleep(ctx, interval)
 }
 
-// scanUnsynced drops the unsynced copies that containerd has, however new. Nobody was promised those.
+// scanUnsynced drops the duplicates that are not yet synced to the disk, without waiting for StorageConfig.Settle. A
+// power failure could lose such a copy anyway, so nothing relies on it.
 func (dd *deduplicator) scanUnsynced(ctx context.Context) error {
 	deps := dd.gc.deps
 	before := deps.Blobs.Cutoff(time.Now())
@@ -127,7 +136,9 @@ func (dd *deduplicator) scan(ctx context.Context) error {
 	return dd.drop(ctx, duplicates, before, dd.mayBeUnpacking)
 }
 
-// drop drops the duplicates that are merely cached, unless they were used since before or their image is busy.
+// drop deletes the node's copies of the given duplicates, which map to the time at which containerd stored them. It
+// keeps those that anything but a cached image needs, those that were used after the time before, and those of an image
+// for which isBusy is true.
 func (dd *deduplicator) drop(
 	ctx context.Context, duplicates map[digest.Digest]time.Time, before time.Time, isBusy func(*storedImage) bool,
 ) error {
@@ -143,7 +154,9 @@ func (dd *deduplicator) drop(
 	err := dd.dropper.Drop(ctx, dd.choose(s, duplicates, isBusy), before)
 	dd.gc.disk.listed.invalidate()
 	for _, u := range s.images {
-		if u.reason == pinnedImage && u.infohash == "" { // a platform that was pulled after the pin may have links
+		// A pinned image needs the node's own copies. But a platform that was pulled after the image was pinned may
+		// have layers that only containerd stores, so copy those back.
+		if u.reason == pinnedImage && u.infohash == "" {
 			err = errors.Join(err, deps.Pinner.restoreLayers(ctx, u.root))
 		}
 	}
@@ -178,8 +191,10 @@ func (dd *deduplicator) choose(
 	return chosen
 }
 
-// mayBeUnpacking reports whether containerd may still be pulling u, and could then discard its layers. It allows
-// StorageConfig.Settle after the last blob, and as much again for each GB. A wrong guess only costs a copy.
+// mayBeUnpacking reports whether containerd may still be pulling u. It can discard the layers once it has unpacked
+// them, so the node should keep its copies until then. The pull is assumed to last for StorageConfig.Settle after
+// containerd stored the last blob, and as long again for each GB of the image. If that is too short, the node only has
+// to copy the layer back.
 func (dd *deduplicator) mayBeUnpacking(u *storedImage) bool {
 	deps := dd.gc.deps
 	wait := deps.PinState.Cfg.Settle.Seconds() * (1 + float64(u.size)/1e9)
@@ -198,7 +213,7 @@ func (dd *deduplicator) manifestsOf(root digest.Digest) []digest.Digest {
 	return all
 }
 
-// document returns the manifest or index d. The result is empty unless both stores have d.
+// document parses the manifest or index d. The result is empty unless both containerd and the node have d.
 func (dd *deduplicator) document(d digest.Digest) image.Document {
 	if _, ok := dd.gc.deps.Layers.Committed(d); !ok {
 		return image.Document{}
@@ -222,10 +237,11 @@ func (s *liveSet) withoutCache() *liveSet {
 	return &rest
 }
 
-// restoreLayers gives the node its own durable copies of the cached layers of image root.
+// restoreLayers makes sure that the node has its own copy of each cached layer of image root, synced to the disk. It
+// copies back the layers that only containerd stores.
 func (pn *Pinner) restoreLayers(ctx context.Context, root digest.Digest) error {
 	if !pn.deps.Layers.IsEnabled() && len(pn.deps.Blobs.Unsynced()) == 0 {
-		return errdefs.SpaceError(pn.deps.Blobs.Sync()) // a running sync may not have finished
+		return errdefs.SpaceError(pn.deps.Blobs.Sync()) // there is nothing to copy, but a sync may still be running
 	}
 	var files []digest.Digest
 	if err := pn.WalkBlobs(root, func(d digest.Digest, _ int64) { files = append(files, d) }); err != nil {

@@ -8,8 +8,11 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// detachedReferrers returns the signatures and SBOMs whose subject is no release, as COSIGN_REPOSITORY makes them for
-// other registries' images. A rule must ask for them, because they may also describe an image that was never published.
+// detachedReferrers returns the wanted signatures and SBOMs whose subject is not among the author's releases. cosign
+// creates these when COSIGN_REPOSITORY makes it store the signatures of another registry's images here.
+//
+// Their subject could also be an image that was never published. So they are wanted only if a rule asks for them
+// explicitly: see followRule.keepsAllReferrers.
 func (f wantedFacts) detachedReferrers(tags []tagHistory) (wanted []wantedImage) {
 	isReleased := map[string]bool{}
 	for _, r := range f.releases {

@@ -15,7 +15,8 @@ type donatedSpace interface {
 	Usage() (count int, bytes int64)
 }
 
-// UserPulls downloads images that a user asked for. They no longer count as donated space, which is evicted first.
+// UserPulls wraps the pull service for downloads that the user asked for. If such an image was in donated space, it no
+// longer counts as donated afterwards. Otherwise it would be among the first images to be evicted.
 type UserPulls struct {
 	pullService
 	donor donatedSpace
@@ -24,7 +25,7 @@ type UserPulls struct {
 // NewUserPulls returns a UserPulls that downloads through pulls.
 func NewUserPulls(pulls pullService, donor donatedSpace) UserPulls { return UserPulls{pulls, donor} }
 
-// Fetch is [pull.Service.Fetch]. It sets opts.OnFetched.
+// Fetch calls [pull.Service.Fetch], and takes the fetched image out of donated space. It overwrites opts.OnFetched.
 func (p UserPulls) Fetch(ctx context.Context, req fetch.FetchRequest, opts pull.Options) (fetch.Fetched, error) {
 	opts.OnFetched = p.donor.Forget
 	return p.pullService.Fetch(ctx, req, opts)

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	// lowWater makes eviction free an extra 1/lowWater of the quota. A collection reads all images, so it should not run
-	// for each write. But space that stays empty lowers the hit ratio.
+	// lowWater makes eviction free an extra 1/lowWater of the quota. A collection reads all images, so without that
+	// margin a full node would run one for each write. The margin is small, because empty space lowers the cache's hit
+	// ratio.
 	lowWater = 50
 	// After a failed attempt to free space, further attempts fail at once for cooldownFactor times as long as it took,
 	// and at most for maxCooldown. That bounds the CPU time of a node that can evict nothing.
@@ -46,7 +47,9 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	inUse := func(u *storedImage) bool { return c.isInUse(s, u, before) }
 	victims := p.choose(cached, target, inUse)
 	if limit, _ := c.target(0); p.used > limit && len(replaced) > 0 && !c.forCache {
-		c.isUrgent = true // even recently used images go before these
+		// Evicting the idle images is not enough. Take recently used images next, and replaced releases only after
+		// those.
+		c.isUrgent = true
 		victims = append(victims, p.choose(slices.Concat(cached, replaced), limit, inUse)...)
 	}
 	if c.wantBytes > 0 && p.used > c.gc.deps.Blobs.Usage().Used()-c.wantBytes {
@@ -85,8 +88,9 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	return nil
 }
 
-// isInUse reports whether u was used within StorageConfig.Settle, or it or one of its manifests is leased. The blob
-// store knows of the leases and uses that came after s was built. Any use since c.usedBefore counts too.
+// isInUse reports whether u must not be evicted now. That is so if u was used at or after c.usedBefore, or within
+// StorageConfig.Settle unless the collection is urgent. It is also so if u or one of its children is leased. s has only
+// the leases that existed when it was built, so the blob store is asked about later leases and uses.
 func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool {
 	deps := &c.gc.deps
 	if !c.usedBefore.IsZero() && !u.lastUsed.Before(c.usedBefore) {
@@ -97,8 +101,8 @@ func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool 
 		isLeased(u) || slices.ContainsFunc(u.children, isLeased)
 }
 
-// dropEmpty deletes the records of cached images of which nothing is left. A full node adds one for each image that it
-// only passes on.
+// dropEmpty deletes the records of cached upstream images that have no files left, not even their root manifest. Such
+// records pile up on a full node, which writes one for each image that it streams to a client without storing it.
 func (c *collection) dropEmpty(ctx context.Context, s *liveSet, before time.Time) {
 	s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool {
 		if c.req.DryRun || u.reason != upstreamImage || len(u.files) > 1 || c.isInUse(s, u, before) {
@@ -121,7 +125,7 @@ func (c *collection) evictionReason(u *storedImage) string {
 	return strings.Join(parts, ", ")
 }
 
-// isWantedAgain reports whether u has been pinned, used or pulled since it was listed.
+// isWantedAgain reports whether u has been pinned, used or pulled since the collection marked the files in use.
 func (c *collection) isWantedAgain(u *storedImage) bool {
 	deps := &c.gc.deps
 	return deps.PinState.IsPinned(u.root) || deps.PinState.isKept(u.infohash) ||
@@ -129,8 +133,9 @@ func (c *collection) isWantedAgain(u *storedImage) bool {
 		slices.Contains(deps.Clients.LeasedImages(0), u.root)
 }
 
-// trim gives up the node's copies of u's large layers, and reports whether it did. u keeps its records and small blobs,
-// and the layers that containerd has.
+// trim evicts only the large layers of upstream image u, and reports whether it did. It takes them out of u.files, so
+// that the collection deletes the node's copies. u keeps its records and small blobs, and linkTrimmed keeps the layers
+// that containerd has available.
 func (c *collection) trim(u *storedImage, p *evictionPlan) bool {
 	if c.isWantedAgain(u) {
 		return false
@@ -142,7 +147,8 @@ func (c *collection) trim(u *storedImage, p *evictionPlan) bool {
 	return true
 }
 
-// linkTrimmed replaces the deleted copy of a trimmed layer with containerd's, if there is one.
+// linkTrimmed is called for each deleted file d. If d was a layer of a trimmed image and containerd has it, the node
+// serves it from containerd's store from now on.
 func (c *collection) linkTrimmed(d digest.Digest, size int64) {
 	if _, ok := c.gc.deps.Layers.Committed(d); !ok || !c.trimmed[d] || c.req.DryRun {
 		return
@@ -212,7 +218,8 @@ func (c *collection) evictUpstream(u *storedImage) error {
 	return err
 }
 
-// indexTags fills c.tags, once. A tag that it misses outlasts its image, which the next pull downloads again.
+// indexTags reads the cached upstream tags into c.tags, once per collection. A tag that is cached later, or cannot be
+// read, stays when its image is evicted. That is harmless: the next pull of the tag downloads the image again.
 func (c *collection) indexTags() {
 	if c.tags != nil {
 		return
@@ -226,8 +233,8 @@ func (c *collection) indexTags() {
 	}
 }
 
-// reclaimer returns the callback with which the blob store frees space when a write does not fit. The store makes one
-// call at a time.
+// reclaimer returns the callback with which the blob store frees space when a write does not fit. With forCache, the
+// callback evicts no replaced releases. Its state needs no lock, because the store makes one call at a time.
 func (gc *Collector) reclaimer(forCache bool) blobs.MakeRoom {
 	var retryAt time.Time
 	var failedBytes int64

@@ -15,11 +15,13 @@ import (
 type evictionPlan struct {
 	sizes    map[digest.Digest]int64  // sizes of the stored files
 	refCount map[digest.Digest]int    // number of references to each file
-	isIdle   func(digest.Digest) bool // whether the blob store would let a file go
+	isIdle   func(digest.Digest) bool // whether a file is unleased and was not used recently
 	used     int64                    // disk usage after the planned evictions
-	frees    map[*storedImage]int64   // the chosen images
+	frees    map[*storedImage]int64   // the chosen images, and the bytes that each frees
 
-	// While small blobs take less than reserve, a chosen image of a registry is only trimmed: it loses its large blobs.
+	// small is the total size of the small blobs, such as manifests and configs, and reserve is the space for them.
+	// While small is below reserve, a chosen upstream image is only trimmed: it loses its large blobs, and keeps the
+	// small ones.
 	small, reserve int64
 	trimmed        map[*storedImage]bool
 }
@@ -37,7 +39,7 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 		used:     store.Usage().Used(),
 	}
 	if c.req.To == nil {
-		p.reserve = store.Usage().SmallReserve * 3 / 4 // the rest is for new images
+		p.reserve = store.Usage().SmallReserve * 3 / 4 // leave a quarter for the small blobs of new images
 	}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose, s.leased, s.remains} {
 		for d := range set {
@@ -63,8 +65,9 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 		store.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
 }
 
-// choose takes images from the front of queue until disk usage falls to target bytes. A manifest follows the last
-// index that lists it.
+// choose adds images from the front of queue to the plan until disk usage falls to target bytes, and returns them. It
+// skips images that are protected or in use. An image with parents, such as one platform of an index, is chosen only
+// once all its parents are, and then directly after the last of them.
 func (p *evictionPlan) choose(queue []*storedImage, target int64, inUse func(*storedImage) bool) (out []*storedImage) {
 	stays := func(u *storedImage) bool {
 		_, chosen := p.frees[u]
@@ -112,7 +115,7 @@ func (p *evictionPlan) remove(u *storedImage) {
 
 func (p *evictionPlan) isLarge(d digest.Digest) bool { return p.sizes[d] > blobs.MaxSmallBlob }
 
-// evictionQueue sorts images by evictionClass, and then the least recently used first.
+// evictionQueue returns the images in the order of eviction: by evictionClass, and then the least recently used first.
 func evictionQueue(all []*storedImage, keepSeeders int, now time.Time) []*storedImage {
 	return slices.SortedStableFunc(slices.Values(all), func(a, b *storedImage) int {
 		return cmp.Or(
@@ -124,7 +127,8 @@ func evictionQueue(all []*storedImage, keepSeeders int, now time.Time) []*stored
 	})
 }
 
-// idleTime returns how long u has been unused. A use in the future comes from a wrong clock, and must not keep u.
+// idleTime returns how long u has been unused. A last use in the future comes from a wrong clock. It counts as equally
+// far in the past, so that it cannot protect u until that date.
 func (u *storedImage) idleTime(now time.Time) time.Duration { return now.Sub(u.lastUsed).Abs() }
 
 // evictionClass returns u's primary sort key for eviction; lower values are evicted first. It is 0 for images that

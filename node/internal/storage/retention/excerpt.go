@@ -15,8 +15,8 @@ type releaseIndex struct {
 	releases  []release
 	byTag     map[repoTag][]int
 	byDigest  map[digest.Digest][]int
-	bySubject map[string][]int // referrers, by the [image.ReferrersTag] of their subject
-	byRepo    map[string][]int // all other releases
+	bySubject map[string][]int // releases of referrers, by the [image.ReferrersTag] of their subject
+	byRepo    map[string][]int // all other releases, by repository
 }
 
 func newReleaseIndex() *releaseIndex {
@@ -43,15 +43,18 @@ func (x *releaseIndex) update(releases []release) {
 	x.releases = releases
 }
 
-// An excerpt is the part of a log that decides whether a few images are kept. For those images, wantedImages and
-// replacedImages give the same result as with the whole log. For others they may not.
+// An excerpt is the subset of an author's releases that decides whether a few given images are kept. A keeper uses it
+// during a publish, so that the cost does not grow with the log. For the given images, wantedImages and replacedImages
+// return the same result from the excerpt as from the whole log. For other images they may not.
 type excerpt struct {
-	log       *releaseIndex
-	facts     wantedFacts
-	images    map[digest.Digest]bool // the images that it decides
+	log    *releaseIndex
+	facts  wantedFacts
+	images map[digest.Digest]bool // the images for which the excerpt gives the right result
+	// positions are the indexes in log.releases of the releases in the excerpt.
 	positions map[int]bool
-	ranked    map[string][]int // the results of addRepo
-	isWhole   bool
+	ranked    map[string][]int // the result of addRepo, by repository
+	// isWhole is set if no subset is known to suffice, so that the excerpt is the whole log.
+	isWhole bool
 }
 
 func newExcerpt(log *releaseIndex, f wantedFacts) *excerpt {
@@ -75,7 +78,9 @@ func (e *excerpt) releases() (all []release) {
 	return all
 }
 
-// addForecast adds what forecast needs for a release of names: their subjects, and the images that they may displace.
+// addForecast adds the releases that the function forecast needs to judge a new release under names, each REPO:TAG.
+// These are the subject of each name that is a referrer's tag, and the images that the new release could push beyond a
+// rule's limit of tags.
 func (e *excerpt) addForecast(names []string) {
 	for _, name := range names {
 		repo, tag, _ := strings.Cut(name, ":")
@@ -105,7 +110,9 @@ func (e *excerpt) addWithReferrers(roots []digest.Digest) {
 	}
 }
 
-// addImage adds all releases of the image d, and whatever decides whether they are kept.
+// addImage adds all releases of the image d, and the other releases that decide whether d is kept: the latest ones of
+// the same tags, those that count towards a rule's limit in the same repositories, and those of d's subject if d is a
+// referrer.
 func (e *excerpt) addImage(d digest.Digest) {
 	if e.images[d] {
 		return
@@ -120,20 +127,23 @@ func (e *excerpt) addImage(d digest.Digest) {
 	}
 }
 
-// addSubject adds the image that a referrer's tag names, and those that have it as a platform.
+// addSubject adds the image that tag refers to, if tag is a referrer's, such as sha256-HEX.sig. It also adds the images
+// that contain that subject, such as an index that lists it as a platform.
 func (e *excerpt) addSubject(tag string) {
 	if !image.IsBesideTag(tag) {
 		return
 	}
 	name, _, _ := strings.Cut(tag, ".")
 	subject := digest.Digest(strings.Replace(name, "-", ":", 1))
-	e.isWhole = e.isWhole || subject.Algorithm() != digest.SHA256 // the tag has only a part of a longer digest
+	// A tag holds at most 64 hex digits, so a longer digest cannot be recovered from it. Use the whole log then.
+	e.isWhole = e.isWhole || subject.Algorithm() != digest.SHA256
 	for _, d := range append(e.facts.imagesWith(subject), subject) {
 		e.addImage(d)
 	}
 }
 
-// addTag adds and returns the releases of a tag, back to the newest that is valid and complete.
+// addTag adds the releases of a tag, from its current one back to the first that is unrevoked and completely stored. It
+// returns their positions in the log.
 func (e *excerpt) addTag(name repoTag) (added []int) {
 	for _, i := range slices.Backward(e.log.byTag[name]) {
 		e.positions[i], added = true, append(added, i)
@@ -146,14 +156,17 @@ func (e *excerpt) addTag(name repoTag) (added []int) {
 
 func (e *excerpt) isUsable(r release) bool { return !r.revoked && e.facts.isHere(r, nil) }
 
-// addRepo adds and returns the releases that count towards the limits of rules in repo.
+// addRepo adds the releases that decide which of repo's tags are within the limits of the follow rules, and returns
+// their positions in the log. For each rule with a limit, it adds matching tags, newest first, until enough of them are
+// unrevoked and stored. The tag latest does not count towards a limit.
 func (e *excerpt) addRepo(repo string) []int {
 	ranked, isAdded := e.ranked[repo]
 	all := e.log.byRepo[repo]
 	if isAdded || len(all) == 0 {
 		return ranked
 	}
-	e.addTag(e.log.releases[all[len(all)-1]].repoTag()) // shows that repo has images
+	// Always add the newest tag, so that the excerpt shows that repo has images and not only referrers.
+	e.addTag(e.log.releases[all[len(all)-1]].repoTag())
 	for _, rule := range e.facts.rules {
 		for n, left := len(all)-1, rule.limitIn(repo); n >= 0 && left > 0; n-- {
 			r := e.log.releases[all[n]]

@@ -47,7 +47,7 @@ type Fetches struct {
 	mu     sync.Mutex
 	runCtx context.Context                // the context passed to Run; nil unless Run is running
 	list   []*fetchEntry                  // the user's fetches, in the order requested
-	wanted [numWantedGroups][]*fetchEntry // see wantedFetch
+	wanted [numWantedGroups][]*fetchEntry // the fetches that the node queued itself; see wantedFetch
 	next   uint64                         // sequence number of the next entry
 }
 
@@ -84,7 +84,8 @@ func (f *Fetches) Run(ctx context.Context) {
 	}
 }
 
-// Connected shortens the backoff of waiting fetches, because a new peer may have their images.
+// Connected is called when a peer connects. It shortens the backoff of waiting fetches, because the new peer may have
+// their images.
 func (f *Fetches) Connected() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -30,7 +30,8 @@ func (f *Fetches) schedule() time.Duration {
 	return wait
 }
 
-// startDue is schedule for one list of fetches, which has its own slots.
+// startDue starts those fetches in list that are due, and returns the time until it should run again. The limits
+// maxActiveFetches and maxRunningFetches apply to each list separately. The caller holds mu.
 func (f *Fetches) startDue(list []*fetchEntry) time.Duration {
 	now, wait := time.Now(), maxFetchBackoff
 	busy, all := 0, 0
@@ -187,7 +188,9 @@ func (f *Fetches) fail(e *fetchEntry, err error) {
 func (f *Fetches) isTransient(err error) bool {
 	alone := len(f.deps.Net.Connected()) == 0
 	var rejected *errdefs.RejectedError
-	if errors.As(err, &rejected) { // a wrong clock makes cosignatures look expired or future-dated
+	// A release that lacks witnesses' cosignatures may still become acceptable. Without peers the node cannot get them,
+	// and a wrong clock makes them look expired or future-dated.
+	if errors.As(err, &rejected) {
 		return (alone || f.deps.Clock.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
 	}
 	if isNoSpace(err) {

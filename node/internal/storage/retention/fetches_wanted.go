@@ -10,24 +10,26 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// A wantedFetch gets an image of the wanted set. The queue repeats it, with backoff, until it is done or no longer
-// wanted. Such fetches are neither saved nor listed, and have their own slots, so they never hold up the user's.
+// A wantedFetch is a download that the node queues by itself, for an image of the wanted set or for the pull-through
+// cache. The queue repeats it, with backoff, until it is done or no longer wanted. Such fetches are neither saved nor
+// shown to the user. They have their own limit of concurrent downloads, so they never hold up the user's fetches.
 type wantedFetch struct {
 	key    string
 	isDone bool // no attempt is needed, but a running one may finish
 	run    func(context.Context, func(transfers.Progress)) error
 }
 
-// A wantedGroup is a set of wanted fetches with its own slots.
+// A wantedGroup is a class of wanted fetches. Each group has its own list and its own limit of concurrent downloads.
 type wantedGroup int
 
 const (
-	forPins wantedGroup = iota // also follow rules and replicas
+	forPins wantedGroup = iota // the wanted set: pins, follow rules and replicas
 	forCache
 	numWantedGroups
 )
 
-// setWanted replaces the fetches of a group. New ones go first, and the others keep their backoff.
+// setWanted replaces the fetches of a group with all. New fetches go to the front of the queue, and those that were
+// already queued keep their backoff. A running fetch that is not in all is canceled.
 func (f *Fetches) setWanted(group wantedGroup, all []wantedFetch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -78,8 +80,9 @@ func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
 	})
 }
 
-// preemptStalled cancels the wanted fetch that has stalled longest, if a new one waits for its slot. So releases that
-// nobody has do not hold up the others until they time out. The caller holds mu.
+// preemptStalled makes room for a wanted fetch that has never been tried, when maxRunningFetches are running. It
+// cancels the one that has made no progress for the longest time, if that is at least twice stallThreshold. Otherwise
+// releases that no peer has would block the others until they time out. The caller holds mu.
 func preemptStalled(wanted []*fetchEntry) {
 	running := slices.DeleteFunc(slices.Clone(wanted), (*fetchEntry).isWaiting)
 	isNew := func(e *fetchEntry) bool { return e.isWaiting() && e.lastAttempt.IsZero() }

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// followPatternKey is the key prefix for followed patterns, which earlier releases must not read as repositories.
+// followPatternKey is the database key prefix for followed patterns. It differs from followKey, because earlier
+// versions of dockchain would mistake a pattern for the name of a repository.
 const followPatternKey = "followset/"
 
 // wildcard stands for all repositories of an author, or for any part of a tag.
@@ -26,31 +27,36 @@ const wildcard = "*"
 //	AUTHOR/REPO:v*   the tags that match (a pattern)
 //	AUTHOR/*[:TAG]   the same in every repository (a pattern)
 type followRule struct {
-	key       string // one of the forms above, with the author's id
-	keep      int    // limits a pattern to latest and this many other tags of each repository; 0 for all
+	key string // one of the forms above, with the author's id
+	// keep limits a pattern to the tag latest and this many other tags of each repository, those released last. 0 means
+	// no limit.
+	keep      int
 	platforms platforms
 }
 
 func isPattern(name string) bool {
-	return strings.Contains(name, wildcard) && !strings.Contains(name, ":?") // a link may have any text
+	return strings.Contains(name, wildcard) && !strings.Contains(name, ":?") // a magnet link may contain * too
 }
 
 func (r followRule) isPattern() bool { return isPattern(r.key) }
 
-// tagIn returns the tag of r, which may be a pattern or "", and reports whether r applies to repo.
+// tagIn returns the tag part of r, and reports whether r applies to repo. The tag may contain wildcards, and is "" if r
+// names none.
 func (r followRule) tagIn(repo string) (tag string, ok bool) {
 	_, name, _ := strings.Cut(r.key, "/")
 	ruleRepo, tag, _ := strings.Cut(name, ":")
 	return tag, ruleRepo == wildcard || ruleRepo == repo
 }
 
-// keepsAllReferrers reports whether r asks for the signatures and SBOMs in repo, whatever their subjects.
+// keepsAllReferrers reports whether r asks for all signatures and SBOMs in repo, even those whose subject is not kept.
+// Only a rule with the tag sha256-* and no limit does.
 func (r followRule) keepsAllReferrers(repo string) bool {
 	tag, ok := r.tagIn(repo)
 	return ok && r.keep == 0 && tag == "sha256-*"
 }
 
-// limitIn returns how many of repo's newest tags r keeps, or 0 if their order does not matter to r.
+// limitIn returns how many of repo's most recently released tags r keeps. It returns 0 if r has no such limit, or does
+// not apply to repo.
 func (r followRule) limitIn(repo string) int {
 	switch tag, ok := r.tagIn(repo); {
 	case !ok:
@@ -61,19 +67,22 @@ func (r followRule) limitIn(repo string) int {
 	return r.keep
 }
 
-// matches reports whether r covers repo:tag. The tag of a signature matches only if r spells it out.
+// matches reports whether r covers repo:tag. A referrer's tag, such as sha256-HEX.sig, matches only if r names exactly
+// that tag. Wildcards skip it, because referrers are kept together with their subject.
 func (r followRule) matches(repo, tag string) bool {
 	ruleTag, ok := r.tagIn(repo)
 	if !ok {
 		return false
 	}
-	isMatch, _ := path.Match(ruleTag, tag) // a tag has no other special character
+	isMatch, _ := path.Match(ruleTag, tag) // a rule's tag can contain no special character other than *
 	return ruleTag == tag || (ruleTag == "" || isMatch) && !image.IsBesideTag(tag)
 }
 
 // parsePattern returns the canonical form of a pattern.
 func (pn *Pinner) parsePattern(pattern string) (string, error) {
-	const placeholder = "x" // valid as a repository and in a tag
+	// The pattern is validated as an ordinary name, with each * replaced by a letter that is valid in repositories and
+	// tags.
+	const placeholder = "x"
 	malformed := fmt.Errorf("%w: a pattern is AUTHOR/*, or has * in its tag as AUTHOR/REPO:v* has, "+
 		"and cannot name another registry", errdefs.ErrBadRequest)
 	dir, last := path.Split(strings.TrimSpace(pattern))
@@ -99,7 +108,8 @@ func (pn *Pinner) parsePattern(pattern string) (string, error) {
 	return name + ":" + tag, nil
 }
 
-// followPattern saves the rule key. The author's log and images are fetched in the background, and need not exist yet.
+// followPattern starts following the pattern key, and returns a summary of the images that it matches now. It does not
+// wait for downloads: the author's log and images are fetched in the background, and need not exist yet.
 func (pn *Pinner) followPattern(ctx context.Context, key string, req PinRequest) (Pin, error) {
 	if req.Load {
 		return Pin{}, fmt.Errorf("%w: a pattern cannot be loaded into Docker; follow one repository or tag",

@@ -13,15 +13,19 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A gateway (see package gateway) signs every build of a vendor, and its keeper is the repository of record. So the
-// gateway's copy of a confirmed release is only cache. Two things hold that copy: the record of the release, and the
-// registry's records of its push. A collection first lets the registry drop the latter, and may then evict the image.
+// A gateway (see package gateway) publishes every build that a vendor's jobs push to it. Its keeper stores the builds
+// for the long term. So once the keeper has confirmed a release, the gateway treats its own copy as cache.
+//
+// Two things keep the files of that copy on the disk: the record of the released image, and the local registry's
+// records of the push. A collection first lets the registry drop its records, and may then evict the image.
 
-// confirmedKey is the key prefix for the releases that a gateway's keeper has confirmed. Unlike copiedKey, such a record
-// stays when the keeper's rules drop the release. Otherwise the gateway would keep exactly the unwanted builds.
+// confirmedKey is the database key prefix for the releases that a gateway's keeper has confirmed storing. Unlike a
+// record under copiedKey, this one stays when the keeper's follow rules later drop the release. Otherwise the gateway
+// would protect exactly those builds that the keeper no longer wants.
 const confirmedKey = "confirmed/"
 
-// recordConfirmed saves that the keeper has stored the release ih, if this node must know that later.
+// recordConfirmed saves that the keeper has stored the release ih. Only a gateway needs that record, and only if it has
+// no key for CI: see isConfirmed.
 func (pn *Pinner) recordConfirmed(ih metainfo.Infohash) {
 	if len(pn.deps.Gateway) == 0 || pn.deps.HasCIKey {
 		return
@@ -32,8 +36,8 @@ func (pn *Pinner) recordConfirmed(ih metainfo.Infohash) {
 	}
 }
 
-// isConfirmed reports whether a keeper has stored the user's release ih. A key for CI signs only through a keeper, so
-// such a node never has the only copy.
+// isConfirmed reports whether a keeper has stored the user's release ih. That is always true on a node that signs with
+// a key for CI, because such a key can publish only through a keeper.
 func (pn *Pinner) isConfirmed(ih metainfo.Infohash) (bool, error) {
 	if pn.deps.HasCIKey {
 		return true, nil
@@ -48,8 +52,9 @@ func (pn *Pinner) isConfirmed(ih metainfo.Infohash) (bool, error) {
 	return err == nil, err
 }
 
-// gatewayNames returns the repositories of the user's image ih, such as "me/acme/app", if it is only cache. It returns nil
-// unless the keeper has confirmed it, and the gateway's patterns match all those repositories.
+// gatewayNames returns the repositories in which the user released image ih, such as "me/acme/app", if this node is a
+// gateway and may treat the image as cache. That requires that the keeper has confirmed the image, and that the
+// gateway's patterns match all those repositories. Otherwise it returns nil.
 func (pn *Pinner) gatewayNames(ih metainfo.Infohash) (names []string, _ error) {
 	if len(pn.deps.Gateway) == 0 {
 		return nil, nil
@@ -75,7 +80,9 @@ func (pn *Pinner) gatewayNames(ih metainfo.Infohash) (names []string, _ error) {
 	return names, nil
 }
 
-// cachedPushes returns the value of [Sweep.IsCached] for the images in s, or nil if none is a gateway's cache.
+// cachedPushes returns the function for [Sweep.IsCached], which tells the local registry which pushed files it can
+// forget. These are the idle files of the images in s that a gateway treats as cache. It returns nil if there are no
+// such images.
 func (gc *Collector) cachedPushes(s *liveSet) (func(name string, d digest.Digest) bool, error) {
 	type file struct {
 		name   string
@@ -103,14 +110,17 @@ func (gc *Collector) cachedPushes(s *liveSet) (func(name string, d digest.Digest
 	if len(cached) == 0 {
 		return nil, nil
 	}
-	settled := time.Now().Add(-gc.deps.PinState.Cfg.Settle) // a push that has just found a file may be about to list it
+	// Leave recently used files alone. A client may just have found that the registry has one, and be about to push a
+	// manifest that lists it.
+	settled := time.Now().Add(-gc.deps.PinState.Cfg.Settle)
 	return func(name string, d digest.Digest) bool {
 		return cached[file{name, d}] && gc.deps.Blobs.IsIdle(d, settled)
 	}, nil
 }
 
-// keepPushed exempts a gateway's releases from eviction while the registry still needs one of their manifests. Evicting
-// them would free nothing, and later collections could no longer tell that those pushes are released.
+// keepPushed protects a gateway's confirmed releases from eviction while the local registry still needs one of their
+// manifests. Evicting such an image would free nothing, because the registry keeps its files. It would also delete the
+// record by which cachedPushes recognises those files, so the registry could not drop them later.
 func (gc *Collector) keepPushed(s *liveSet) {
 	for _, u := range s.images {
 		if u.reason != gatewayImage {

@@ -116,8 +116,8 @@ type inventory struct {
 	sums   ImagesHere
 }
 
-// inventoryCache caches the list of local images and their disk usage. The longer the list took to build, the longer
-// it is cached, unless a release arrives or leaves.
+// inventoryCache caches the list of local images and their disk usage. The longer the list took to build, the longer it
+// is cached. It is rebuilt early if the number of seeded images changes.
 type inventoryCache struct {
 	mu      sync.Mutex
 	value   *inventory
@@ -325,7 +325,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 		for n, rec := range gc.sortOwnFirst(releases) {
 			name := gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
 			switch {
-			case slices.Contains(names, name): // its best release came first
+			case slices.Contains(names, name): // only the first, best release under a name decides how it is shown
 				continue
 			case rec.Revoked != "":
 				i.RevokedNames = append(i.RevokedNames, name)
@@ -368,8 +368,8 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 	return i
 }
 
-// sortOwnFirst sorts releases so that names that the user published or requested come first. Ties go to the user's own
-// releases, because earlier versions did not record such names.
+// sortOwnFirst sorts an image's releases for display. Those under whose name the user published or fetched the image
+// come first. Ties go to the user's own releases, because earlier versions of dockchain did not record such names.
 func (gc *Collector) sortOwnFirst(all []authorlog.Release) []authorlog.Release {
 	rank := func(r authorlog.Release) (rank int) {
 		if gc.deps.LocalImages.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {

@@ -10,7 +10,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// CreditReads turns the logged reads of blobs into uses of images. Call it before the access times are saved.
+// CreditReads updates the last use of the stored images from the blob reads that were logged since the last update.
+// Call it before the access times are saved, or they miss those reads.
 func (gc *Collector) CreditReads(ctx context.Context) error {
 	if gc.deps.Reads.IsEmpty() {
 		return nil
@@ -37,7 +38,8 @@ func (gc *Collector) updateLastUse(all []*storedImage) {
 	}
 }
 
-// linkIndexes connects the cached indexes of other registries with the manifests below them that have a record.
+// linkIndexes makes each cached upstream index the parent of its platform manifests that were recorded as images of
+// their own. byRoot holds all upstream images.
 func linkIndexes(byRoot map[digest.Digest]*storedImage) {
 	for _, u := range byRoot {
 		for _, d := range u.files {
@@ -48,18 +50,21 @@ func linkIndexes(byRoot map[digest.Digest]*storedImage) {
 	}
 }
 
-// maxAttachedBytes limits the signatures and other artifacts that stay with one image. Its registry can attach anything.
+// maxAttachedBytes limits the total size of the signatures and other artifacts that stay cached together with one
+// image. A limit is needed because a registry can attach artifacts of any size.
 const maxAttachedBytes = 32 << 20
 
-// linkAttachments makes the cached artifacts that are attached to an image its children, the smallest first. They then
-// stay as long as it does, and are evicted with it. attached holds their digests, by the image's.
+// linkAttachments makes the cached artifacts that are attached to an image its children, so that they stay as long as
+// it does and are evicted with it. It takes the smallest first, up to maxAttachedBytes for each image. attached maps an
+// image's digest to the digests of its artifacts.
 func linkAttachments(byRoot map[digest.Digest]*storedImage, attached map[digest.Digest][]digest.Digest) {
 	for _, root := range slices.Sorted(maps.Keys(attached)) {
 		subject := byRoot[root]
 		if subject == nil {
 			continue
 		}
-		above := subject.withAncestors() // images that keep each other could never be evicted
+		// An ancestor must not also become a child. Each image in such a cycle would wait for the other to be evicted.
+		above := subject.withAncestors()
 		var artifacts []*storedImage
 		for _, d := range slices.Compact(slices.Sorted(slices.Values(attached[root]))) {
 			if u := byRoot[d]; u != nil && !above[u] {
@@ -91,8 +96,11 @@ func (u *storedImage) withAncestors() map[*storedImage]bool {
 	return all
 }
 
-// creditReads counts each read as a use of one image: the most recently used of those that have the blob. So a base
-// layer stays while it is read, but does not keep every old build. An index and its manifests age together.
+// creditReads updates the images' last use from reads, which holds the time at which each blob was last read.
+//
+// Many images can contain the same blob, such as a base layer. If a read counted for all of them, that layer would keep
+// every old build on the disk. So it counts only for the most recently used one, which is enough to keep the layer. A
+// use of a child counts for its parent and the reverse, so an index and its manifests age together.
 func creditReads(all []*storedImage, reads map[digest.Digest]time.Time) {
 	for _, u := range all {
 		if len(u.parents) > 0 && u.lastUsed.After(reads[u.root]) {
@@ -107,14 +115,15 @@ func creditReads(all []*storedImage, reads map[digest.Digest]time.Time) {
 			}
 		}
 	}
-	// The least shared blobs come first, because they show best which image was meant.
+	// Handle the blobs that the fewest images share first, because they show best which image the client pulled.
 	bySharing := func(a, b digest.Digest) int {
 		return cmp.Or(cmp.Compare(len(owners[a]), len(owners[b])), cmp.Compare(a, b))
 	}
 	for _, d := range slices.SortedFunc(maps.Keys(owners), bySharing) {
 		slices.MaxFunc(owners[d], func(a, b *storedImage) int { return a.lastUsed.Compare(b.lastUsed) }).use(reads[d])
 	}
-	latest := map[digest.Digest]time.Time{} // by root, because an image may be both fetched and pulled
+	// latest is keyed by root digest, because one image may be listed twice: as seeded and as an upstream image.
+	latest := map[digest.Digest]time.Time{}
 	for _, u := range all {
 		for _, v := range append([]*storedImage{u}, u.children...) {
 			if u.lastUsed.After(latest[v.root]) {

@@ -11,8 +11,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// KeptBlobs returns the blobs of all images that once arrived and are exempt from eviction, or are replaced releases,
-// stored or not. It maps each blob for which match is true to the name of an image.
+// KeptBlobs returns the blobs that the node ought to have, whether or not they are still on the disk. These are the
+// blobs of the protected images and replaced releases that were once stored. The result has only the blobs for which
+// match is true, each with the name of an image that contains it.
 func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error) {
 	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
@@ -21,7 +22,9 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 	for _, hold := range gc.deps.Inventory.Partial() {
 		records = append(records, hold.Record)
 	}
-	matching := map[string][]digest.Digest{} // by infohash; usually empty, which spares judging each image
+	// matching holds each image's matching blobs, by infohash. Most images usually have none, and filtering those out
+	// first avoids the cost of deciding whether they are protected.
+	matching := map[string][]digest.Digest{}
 	for _, rec := range records {
 		matching[rec.Infohash] = slices.DeleteFunc(gc.heldBlobs(rec), func(d digest.Digest) bool { return !match(d) })
 	}
@@ -53,9 +56,10 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 	return found, ctx.Err()
 }
 
-// heldBlobs is BlobsOf for the platforms that this node holds. It reads no file if the image is in the inventory.
+// heldBlobs returns the torrent map and the blobs of image rec, for the platforms that this node stores. It answers
+// from memory if the image is in the inventory, and otherwise falls back to [Collector.BlobsOf].
 func (gc *Collector) heldBlobs(rec store.Held) []digest.Digest {
-	ih, _ := metainfo.ParseInfohash(rec.Infohash) // the inventory lacks the zero value
+	ih, _ := metainfo.ParseInfohash(rec.Infohash) // an error gives the zero infohash, which the inventory lacks
 	hold, ok := gc.deps.Inventory.Get(ih)
 	if !ok {
 		return gc.BlobsOf(rec)
@@ -88,7 +92,8 @@ func (gc *Collector) Protected(ctx context.Context, images []store.Held) (protec
 	return protected, nil
 }
 
-// NameOf returns a name by which commands find this image, and no other.
+// NameOf returns a name that identifies the image rec unambiguously in commands. If all its tags have moved to other
+// images, that name has the form AUTHOR/REPO@DIGEST.
 func (gc *Collector) NameOf(ctx context.Context, rec store.Held) string {
 	releases := gc.releasesOf(ctx, rec.Infohash)
 	if len(releases) == 0 || slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent }) {
@@ -128,8 +133,10 @@ func (gc *Collector) upstreamBlobs(ctx context.Context, pin pinRecord) []digest.
 	return all
 }
 
-// knownBlobs returns root and the blobs below it, up to the first damaged manifest.
+// knownBlobs returns root and the blobs that it references, as far as its manifests are readable.
 func (gc *Collector) knownBlobs(root digest.Digest) (all []digest.Digest) {
-	_ = gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { all = append(all, d) }) // it visits that one too
+	// A read error only ends the list early. The unreadable manifest itself is in the list, because it is visited
+	// first.
+	_ = gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { all = append(all, d) })
 	return all
 }

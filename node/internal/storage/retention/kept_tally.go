@@ -12,11 +12,12 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxRefreshed is the number of wanted images up to which a status computes them again. A larger keeper reports the
-// last wanted set plus the uploads since. Images that those have displaced then count until the next full update.
+// maxRefreshed limits the cost of a status request. Up to this many wanted and replaced images, the request computes
+// the wanted set again. With more, it reports the last computed set plus the images uploaded since. Images that those
+// uploads have pushed beyond a rule's limit then still count, until the whole set is next computed.
 const maxRefreshed = 2000
 
-// refreshWanted updates the wanted set for a status, unless it is large.
+// refreshWanted computes the wanted set again for a status request, unless it has more than maxRefreshed images.
 func (pn *Pinner) refreshWanted(ctx context.Context) error {
 	if pn.deps.PinState.wanted.Load().isLarge() {
 		return nil
@@ -27,14 +28,14 @@ func (pn *Pinner) refreshWanted(ctx context.Context) error {
 
 func (set *wantedSet) isLarge() bool { return len(set.images)+len(set.replaced) > maxRefreshed }
 
-// A keptTally sums up the images that follow rules keep.
+// A keptTally holds the number and size of the images that follow rules keep, for status requests.
 type keptTally struct {
 	images map[ledger.AuthorID]KeptImages
 	bytes  map[ledger.AuthorID]int64
 	total  int64
 
 	counted map[authorImage]bool
-	users   map[digest.Digest][]ledger.AuthorID // of each file
+	users   map[digest.Digest][]ledger.AuthorID // the authors whose images contain each file, so that it counts once
 }
 
 type authorImage struct {
@@ -42,11 +43,11 @@ type authorImage struct {
 	infohash metainfo.Infohash
 }
 
-// A tallyCache holds the tally of a wanted set, and the uploads that followed the set.
+// A tallyCache holds the keptTally of one wantedSet, and the images that were uploaded after that set was computed.
 type tallyCache struct {
 	mu      sync.Mutex
 	tally   *keptTally // nil until a status needs it
-	version uint64     // of the inventory, when the tally was last used
+	version uint64     // the version of the seed.Inventory when the tally was last used
 	uploads []wantedImage
 	added   int // how many of the uploads are in the tally
 }
@@ -57,8 +58,8 @@ func (c *tallyCache) addUploads(wanted []wantedImage) {
 	c.uploads = append(c.uploads, wanted...)
 }
 
-// withTally calls read with the tally of the wanted set. That of a large set is reused as long as only uploads have
-// changed the inventory.
+// withTally calls read with the tally of the current wanted set. Computing a tally visits every image. So for a large
+// set, the last tally is only extended, as long as uploads are the only change to the stored images.
 func (pn *Pinner) withTally(ctx context.Context, read func(*keptTally)) {
 	set := pn.deps.PinState.wanted.Load()
 	c := &set.tally

@@ -46,7 +46,7 @@ type storedImage struct {
 	lastUsed time.Time
 	refused  bool                 // no signed release of the image passes validation any more
 	part     *seed.PlatformSubset // the platforms stored on this node; nil if all are
-	linked   int64                // the part of size that only containerd stores
+	linked   int64                // the bytes of size that are only in containerd's store
 	holderInfo
 
 	// The parents of an upstream image are the cached indexes that list it, and the images to which it is attached.
@@ -67,15 +67,17 @@ func (u *storedImage) isProtected() bool {
 // liveSet is the result of the mark phase: the files in use, grouped by what uses them.
 type liveSet struct {
 	registry map[digest.Digest]bool // files that the local registry uses
-	loose    map[digest.Digest]bool // files needed by pins, releases awaiting signatures, or podman's mounts
+	loose    map[digest.Digest]bool // files of pins, releases awaiting signatures, podman's mounts or the KeepList
 	mounted  []digest.Digest        // the files in loose that podman has mounted
 	leased   map[digest.Digest]bool // the files of leased images
 	images   []*storedImage
 	stale    []store.Held // records of incomplete images
 	brief    bool         // build the set without looking up image names or validating releases
 
-	damaged []store.Held           // replaced releases that have lost files; they stay, so that a backup names the loss
-	remains map[digest.Digest]bool // their files
+	// damaged are the replaced releases that have lost files. Their records stay, so that a backup can report which
+	// releases were lost.
+	damaged []store.Held
+	remains map[digest.Digest]bool // the files of the damaged releases
 }
 
 func newLiveSet() *liveSet {
@@ -153,10 +155,12 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 	return nil
 }
 
-// A KeepList returns the files that must stay although no record needs them. It fails if the database is damaged.
+// A KeepList returns the files that must stay although no database record needs them. It fails if the database is
+// damaged, because records may then have been overlooked.
 type KeepList func() (map[digest.Digest]bool, error)
 
-// confirm must succeed after s is built, and before a file is deleted because s lacks it.
+// confirm adds the files of the KeepList to s, and fails if the database is damaged. s could then lack files that are
+// in use. So call confirm after building s, and delete no file unless it succeeds.
 func (gc *Collector) confirm(s *liveSet) error {
 	if gc.deps.MustKeep == nil {
 		return nil
@@ -171,7 +175,7 @@ func (gc *Collector) markLeased(s *liveSet, roots []digest.Digest) error {
 	slices.Sort(roots)
 	for _, root := range slices.Compact(roots) {
 		if image.CheckDigest(root) != nil {
-			continue // the operation is about to fail
+			continue // the operation that leased this invalid digest is about to fail
 		}
 		if err := gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.leased[d] = true }); err != nil {
 			return fmt.Errorf("reading a leased image: %w", err)
@@ -274,7 +278,8 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 		return nil
 	}
 	m, err := gc.deps.Content.ReadMap(rec.Map)
-	if err != nil { // the manifests list the same blobs
+	// The torrent map is unreadable, but the image's manifests list the same blobs.
+	if err != nil {
 		return gc.deps.Pinner.WalkBlobs(rec.Root.Digest, func(d digest.Digest, _ int64) { files[d] = true })
 	}
 	files[rec.Map] = true

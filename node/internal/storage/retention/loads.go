@@ -174,7 +174,9 @@ func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
 				log.Warn("cannot read what was loaded into Docker; it is loaded again", "name", key, "err", err)
 				rec = loadRecord{}
 			}
-			if _, followed := deps.PinState.Pins.followed(key); followed { // an older version may have unfollowed it
+			// Skip the records of names that are no longer followed. An earlier version of dockchain, which does not
+			// know these records, may have unfollowed a name and left its record behind.
+			if _, followed := deps.PinState.Pins.followed(key); followed {
 				l.records[key] = rec
 			}
 		}

@@ -65,7 +65,8 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, 
 }
 
 // unpackedSize estimates a layer's uncompressed size without decompressing it, which would cost as much as the load. A
-// gzip file ends with that size modulo 4 GiB (RFC 1952), but in a multi-member file this covers only the last member.
+// gzip file ends with that size modulo 4 GiB (RFC 1952). But if the file consists of several gzip members, the number
+// covers only the last one. So if it is implausibly small, and for zstd, the estimate uses defaultUnpackRatio.
 func unpackedSize(f io.ReaderAt, size int64) int64 {
 	var head, tail [4]byte
 	if _, err := f.ReadAt(head[:], 0); err != nil {

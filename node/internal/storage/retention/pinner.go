@@ -109,7 +109,7 @@ type Pinner struct {
 
 	wantedMu      sync.Mutex         // held during updateWanted, so that an older result never replaces a newer one
 	wantedChanged chan struct{}      // wakes the loop that runs the checks
-	wantedAdded   chan []wantedImage // gives that loop the images of an upload
+	wantedAdded   chan []wantedImage // passes the wanted images of an upload to that loop
 }
 
 // NewPinner returns a Pinner, and loads the images that this node holds for peers.

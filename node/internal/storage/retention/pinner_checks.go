@@ -17,20 +17,25 @@ import (
 const (
 	// maxParallelChecks is how many images are checked at a time.
 	maxParallelChecks = 4
-	// maxChecksPerRound and checkPause limit the load that counting puts on peers.
+	// At most maxChecksPerRound checks run in one round, and rounds are at least checkPause apart. That limits the
+	// requests that peers get when this node counts the holders of its images.
 	maxChecksPerRound, checkPause = 16, time.Second
-	// firstCountDelay is the time that other nodes get to fetch a new release before its author counts them.
+	// firstCountDelay is how long the node waits before it counts the holders of the user's new release, so that other
+	// nodes have time to fetch it.
 	firstCountDelay = 5 * time.Second
-	// maxUncheckedUploads limits the uploads that wait for their checks to be scheduled.
+	// maxUncheckedUploads is how many uploads can wait for runReplication to schedule the checks of their images.
+	// Further uploads get their checks when the whole wanted set is next computed.
 	maxUncheckedUploads = 64
 )
 
-// A check is periodic work for one kept image or log. Missing releases are left to the queue.
+// A check is a periodic task for one image or log, such as verifying that an image's files exist or counting its
+// holders. A check does not download missing releases; [Fetches] does that.
 type check struct {
-	delay time.Duration // before the first run
-	// run returns the time until its next run. tries counts the consecutive runs that found too few copies.
+	delay time.Duration // the time to wait before the first run
+	// run performs the check, and returns the time until it should run again. tries is kept between runs, and counts
+	// the consecutive runs that found too few holders.
 	run func(ctx context.Context, tries *int) time.Duration
-	end func() // called if the check is dropped while there are too few copies
+	end func() // called if the check is removed while tries is positive
 }
 
 type checkState struct {
@@ -43,7 +48,7 @@ type checkState struct {
 // A checkSchedule holds the state of each check.
 type checkSchedule struct {
 	byKey map[string]*checkState
-	queue []*checkState // the next one is last
+	queue []*checkState // sorted by due time, with the check that is due first at the end
 }
 
 // set replaces the checks. Those that stay keep their state.
@@ -132,7 +137,8 @@ func (pn *Pinner) imageChecks(ctx context.Context, wanted []wantedImage) map[str
 	return all
 }
 
-// checks returns a check for each wanted image, own release, pin of another registry's image and missing log.
+// checks returns all checks that should be scheduled, by key. They cover the wanted images, the user's own releases,
+// the user's keeper, the pins of images without a torrent, and the logs of followed authors that are still missing.
 func (pn *Pinner) checks(ctx context.Context) map[string]check {
 	cfg, all := pn.deps.PinState.Cfg, pn.imageChecks(ctx, pn.deps.PinState.wanted.Load().images)
 	own, err := pn.ownReleases(ctx)
@@ -164,7 +170,8 @@ func (pn *Pinner) checks(ctx context.Context) map[string]check {
 	return all
 }
 
-// upstreamCheckKey changes when a rule begins to need the pin's signatures, so that the check runs again at once.
+// upstreamCheckKey returns the key of the check for rec, a pin of an upstream image. The key includes whether a trust
+// rule needs the image's signatures. When that changes, the schedule sees a new check and runs it at once.
 func (pn *Pinner) upstreamCheckKey(rec pinRecord) string {
 	ref, err := upstream.ParseRef(rec.Name)
 	needs := err == nil && pn.deps.Metadata != nil && pn.deps.Metadata.NeedsSignatures(ref.Name(), rec.Digest)
@@ -178,7 +185,8 @@ func (pn *Pinner) holdersCheck(r release) check {
 	}
 }
 
-// checkFiles has the queue fetch r again if it lost files, and fetches its README if that is missing.
+// checkFiles verifies that the stored image r still has all its files. If not, it marks r as damaged, so that
+// keepWanted fetches it again. Otherwise it fetches r's README if that is missing.
 func (pn *Pinner) checkFiles(ctx context.Context, r release) {
 	hold, ok := pn.deps.Inventory.Get(r.infohash)
 	if !ok {

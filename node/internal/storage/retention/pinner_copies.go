@@ -11,13 +11,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// copiedKey is the key prefix for the user's releases that another node had when it was last asked. They are saved so
-// that commands know them without a running node.
+// copiedKey is the database key prefix for those of the user's releases that another node had at the last count. They
+// are saved so that commands can tell which releases exist only here, even if no node is running.
 const copiedKey = "copied/"
 
 type copyState struct {
-	mu        sync.Mutex
-	confirmed map[string]time.Time // by infohash; zero if that was before the node started
+	mu sync.Mutex
+	// confirmed holds when another node was last seen to have each of the user's releases, by infohash. The time is
+	// zero if that was before this node started.
+	confirmed map[string]time.Time
 }
 
 func (pn *Pinner) loadCopies() error {
@@ -40,7 +42,8 @@ func (pn *Pinner) RecordCopy(ih metainfo.Infohash) {
 	pn.atKeeper.set(ih, keeperAnswer{from: pn.keeper(), has: true, asked: time.Now()})
 }
 
-// setCopied saves whether another node had ih at the time asked, unless a later confirmation is known.
+// setCopied records whether another node had the user's release ih at the time asked. It ignores the answer if a copy
+// was confirmed after that time.
 func (pn *Pinner) setCopied(ih metainfo.Infohash, isCopied bool, asked time.Time) {
 	c, key := &pn.copies, ih.String()
 	c.mu.Lock()
@@ -82,7 +85,7 @@ func (pn *Pinner) ownTags(ctx context.Context) (own []release, _ error) {
 	return own, err
 }
 
-// ownReleases returns those of ownTags that are here.
+// ownReleases returns the current releases of the user's tags whose images are completely stored on this node.
 func (pn *Pinner) ownReleases(ctx context.Context) ([]release, error) {
 	own, err := pn.ownTags(ctx)
 	return slices.DeleteFunc(own, func(r release) bool { return !pn.hasPlatforms(ctx, r.infohash, nil) }), err
@@ -98,7 +101,7 @@ type TagCopies struct {
 	KeeperAsked time.Time // when the keeper gave that answer; zero if it has given none since the start
 }
 
-// OwnCopies returns the user's tags, newest first. It uses no network.
+// OwnCopies returns what is known about the copies of each of the user's tags, newest first. It uses no network.
 func (pn *Pinner) OwnCopies(ctx context.Context) ([]TagCopies, error) {
 	own, err := pn.ownTags(ctx)
 	all, keeper := make([]TagCopies, len(own)), pn.keeper()
@@ -117,13 +120,14 @@ func (pn *Pinner) OwnCopies(ctx context.Context) ([]TagCopies, error) {
 	return all, err
 }
 
-// onlyHere returns those of ownReleases that no other node is known to hold.
+// onlyHere returns the user's current releases that this node stores and no other node is known to hold.
 func (pn *Pinner) onlyHere(ctx context.Context) ([]release, error) {
 	own, err := pn.ownReleases(ctx)
 	return slices.DeleteFunc(own, pn.isCopied), err
 }
 
-// ownCheck counts the holders of the user's release r. While r is new and has none, it does so more often.
+// ownCheck returns the check that counts the holders of the user's release r, and records whether another node has it.
+// While none has, the check repeats after half of r's age at the latest, so a new release is counted more often.
 func (pn *Pinner) ownCheck(r release) check {
 	delay := pn.deps.PinState.Cfg.recheckEvery() // after a start, the node must first find its peers
 	if !pn.isCopied(r) {

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// keepWanted hands the wanted images to the queue whenever they may have changed, until ctx is done.
+// keepWanted computes the wanted set whenever it may have changed, and passes its images to queue, which fetches the
+// missing ones. It runs until ctx is done.
 func (pn *Pinner) keepWanted(ctx context.Context, queue *Fetches) {
 	for {
 		began := time.Now()
@@ -25,7 +26,9 @@ func (pn *Pinner) keepWanted(ctx context.Context, queue *Fetches) {
 		case pn.wantedChanged <- struct{}{}:
 		default: // a wake-up is already pending
 		}
-		retry.Sleep(ctx, min(cacheTTLFactor*time.Since(began), time.Second)) // each finished fetch asks for an update
+		// Each finished fetch asks for another update. Pause in proportion to the cost of this one, so that they are
+		// batched.
+		retry.Sleep(ctx, min(cacheTTLFactor*time.Since(began), time.Second))
 		select {
 		case <-ctx.Done():
 			return
@@ -54,7 +57,9 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 		}
 		job.run = func(ctx context.Context, report func(transfers.Progress)) error {
 			err := run(ctx, *w, report)
-			if err == nil || !w.rule.isPattern() { // each job that connects makes a keeper retry its missing images
+			// Update the wanted set after each attempt, except a failed one for a pattern. Those are frequent on a
+			// keeper, because each CI job that connects makes it retry all its missing images.
+			if err == nil || !w.rule.isPattern() {
 				pn.deps.PinState.Pins.wake()
 			}
 			return err
@@ -77,7 +82,9 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 	if w.pin != nil && !w.isReferrer {
 		pin := *w.pin
 		if !pn.isValidAs(ctx, pin.target()) {
-			pin.Name = "" // a pin keeps its image for as long as any name is valid
+			// The pinned name was revoked. Fetch the image without it, because a pin keeps its image as long as any of
+			// the image's releases is valid.
+			pin.Name = ""
 		}
 		req = fetch.FetchRequest{Target: pin.target()}
 	}
@@ -97,14 +104,17 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 func (pn *Pinner) advanceFollow(ctx context.Context, w wantedImage, report func(transfers.Progress)) error {
 	unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(w.rule.key)
 	if !ok {
-		return nil // a user's request is fetching it; a second fetch could undo a later removal
+		// A user's request is already fetching the release. Do not wait for the lock: the user may remove the image
+		// after that request, and a second fetch could bring it back.
+		return nil
 	}
 	defer unlock()
 	_, err := pn.pinNewest(ctx, w.rule.key, PinRequest{}, false, report)
 	return err
 }
 
-// isValidAs reports whether the release that a magnet link means is not known to be revoked.
+// isValidAs reports whether the release that the magnet link names is still valid, as far as the local logs show. An
+// unknown release counts as valid.
 func (pn *Pinner) isValidAs(ctx context.Context, link string) bool {
 	t, err := pn.deps.Catalog.ParseTarget(link)
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// followRecord is a repository, or one tag of it, whose newest release is kept
-// pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry. It may also be a
-// pattern, which needs no pins; see followRule.
+// followRecord is the saved state of a followed name. That is usually a repository or one of its tags, whose newest
+// release is kept pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry. The name may
+// also be a pattern, whose images are kept without pins; see followRule.
 type followRecord struct {
 	Added  time.Time     `json:"added"`
 	Digest digest.Digest `json:"digest,omitempty"` // the currently pinned image
@@ -179,7 +179,8 @@ func (pn *Pinner) FollowedAuthors() (authors []ledger.AuthorID) {
 func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
-	is := func() (bool, error) { // use the log, because the index may lag
+	// Look for the release in the author's log itself, because the search index may lag behind it.
+	is := func() (bool, error) {
 		if tagged {
 			_, err := pn.deps.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
 			if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
@@ -305,7 +306,9 @@ func (pn *Pinner) pinNewest(
 	if have, ok := pn.deps.PinState.Pins.followedPin(key, r.Digest); ok {
 		return have, nil
 	}
-	if !asked && pn.deps.LocalImages.IsRemoved(r.Infohash) { // checked after the pin, because Remove marks first and then unpins
+	// Look for the user's removal only after looking for the pin. Collector.Remove marks the image as removed and then
+	// unpins it, so if it took the pin away, the mark is visible by now.
+	if !asked && pn.deps.LocalImages.IsRemoved(r.Infohash) {
 		return rec, nil
 	}
 	defer pn.deps.Blobs.NewLease().AddImage(r.Digest).Release()
@@ -328,7 +331,7 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	if err != nil {
 		return rec, err
 	}
-	if rec.Infohash != "" && pn.deps.LocalImages.IsRemoved(rec.Infohash) { // removed since the fetch
+	if rec.Infohash != "" && pn.deps.LocalImages.IsRemoved(rec.Infohash) { // the user removed it after the fetch
 		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), pn.dropPin(rec.Digest))
 	}
 	err = pn.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })

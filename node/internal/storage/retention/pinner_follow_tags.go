@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// followTagKey is the key prefix for followed upstream tags. They are separate from followed authors' repositories,
-// because earlier releases reject unknown fields in those records.
+// followTagKey is the database key prefix for followed upstream tags. Their records have additional fields. They are
+// not under followKey, because earlier versions of dockchain reject unknown fields there.
 const followTagKey = "followtag/"
 
 // isThirdPartyKey reports whether key, the canonical name of a followed repository or tag, is a tag in another
@@ -143,7 +143,9 @@ func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
 	return keys
 }
 
-// isLimited reports whether host has asked a followed tag to wait. Unlike the client's own limits, that survives a restart.
+// isLimited reports whether the registry host rate-limited the poll of a followed tag, and the delay that it asked for
+// is not over. That delay is saved in the followRecord, so it survives a restart, unlike the limits that the registry
+// client tracks.
 func (p *pinList) isLimited(host string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -177,7 +179,7 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 		return now.Checked, nil
 	}
 	if f.Digest == now.Root.Digest {
-		return now.Checked, nil // checkUpstream fetches lost files
+		return now.Checked, nil // the tag has not moved; if the image lost files, checkUpstream fetches them
 	}
 	defer pn.deps.Blobs.NewLease().AddImage(now.Root.Digest).Release()
 	rec, err := pn.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)

@@ -10,8 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// PinStored pins one platform of the stored image root of another registry under name, whatever name's tag points to.
-// An import uses it to move the tag only after the image is safe.
+// PinStored pins one platform of the upstream image root under name, such as docker.io/library/redis:7. It downloads
+// nothing, and does not check which image the tag points to. So an import can protect the image from eviction first,
+// and move the tag to it afterwards.
 func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest, platform string) error {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
@@ -30,7 +31,8 @@ func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest
 	return err
 }
 
-// UnpinName takes the tag name of another registry from the pin of root, if it has it. The pin stays for other names.
+// UnpinName removes name, a tag of another registry, from the names under which the image root is pinned. It does
+// nothing if the pin lacks that name. The image stays pinned if the pin has other names.
 func (pn *Pinner) UnpinName(name string, root digest.Digest) error {
 	tags := pinNames{}.with(name).tags()
 	for _, rec := range pn.deps.PinState.Pins.List() {

@@ -27,10 +27,11 @@ type KeptImages struct {
 	Missing []string // REPO:TAG of those that are not on the disk
 }
 
-// Kept returns the images of each followed author. It uses no network.
+// Kept returns, for each followed author, how many images the follow rules want and which are missing. It uses no
+// network.
 func (pn *Pinner) Kept(ctx context.Context) (_ map[ledger.AuthorID]KeptImages, err error) {
 	if set := pn.deps.PinState.wanted.Load(); set.authors == nil || set.isStale.Load() {
-		err = pn.refreshWanted(ctx) // the authors are nil if the node is offline, or has just started
+		err = pn.refreshWanted(ctx) // set.authors is nil until the set is first computed, as on an offline node
 	}
 	all := map[ledger.AuthorID]KeptImages{}
 	pn.withTally(ctx, func(t *keptTally) {
@@ -54,7 +55,7 @@ func (pn *Pinner) KeptReleases(ctx context.Context) (names []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	delete(reasons, pn.deps.Me) // they need no rule
+	delete(reasons, pn.deps.Me) // the user's own releases are kept without a rule
 	for author, f := range reasons {
 		if f, err = pn.completeFacts(ctx, author, f); err != nil {
 			return nil, err
@@ -66,8 +67,9 @@ func (pn *Pinner) KeptReleases(ctx context.Context) (names []string, _ error) {
 	return compacted(names), nil
 }
 
-// keptReleases implements [Pinner.KeptReleases]. A rule for another tag of the same image does not count, because that
-// tag may move. Signatures are listed only in repositories without images.
+// keptReleases returns the current releases in f that a follow rule keeps, or whose image the user pinned explicitly. A
+// rule counts only for the tags that it selects. It does not count for other tags of the same image, because the
+// followed tag may move to another image. Referrers are listed only for repositories that contain nothing else.
 func keptReleases(f wantedFacts) (kept []release) {
 	isNamed, isPinned, hasImages := map[string]bool{}, map[digest.Digest]bool{}, map[string]bool{}
 	for _, w := range wantedImages(f) {

@@ -14,7 +14,7 @@ import (
 )
 
 // pinNamesKey is the database key prefix for the names under which the user pinned an image of another registry. They
-// have their own record because earlier releases reject unknown fields.
+// are not part of pinRecord, because earlier versions of dockchain reject unknown fields there.
 const pinNamesKey = "pinnames/"
 
 // pinNames are the canonical names of a pinned image of another registry, oldest first.
@@ -24,7 +24,7 @@ type pinNames []string
 func canonicalName(ref upstream.Ref) string {
 	repo := ref.Repository()
 	if host, _, _ := strings.Cut(repo, "/"); !upstream.IsHost(host) {
-		repo = ref.Name() // without its port, registry:443 would be the name of an author
+		repo = ref.Name() // keep the port: without it, registry:443 would look like an author's name
 	}
 	if ref.Digest != "" {
 		return repo + "@" + ref.Digest.String()
@@ -50,7 +50,8 @@ func (n pinNames) write(tx kv.Txn, root digest.Digest) error {
 	return tx.Set(pinNamesKey+root.String(), []byte(strings.Join(n, " ")))
 }
 
-// readPinNames returns the names of rec. Pins of earlier releases have at most the name in their record.
+// readPinNames returns the names under which rec was pinned. Earlier versions of dockchain saved no pinNames, so their
+// pins have at most the one name in rec itself.
 func readPinNames(tx kv.Txn, rec pinRecord) (names pinNames) {
 	if b, err := tx.Get(pinNamesKey + rec.Digest.String()); err == nil {
 		return names.with(strings.Fields(string(b))...)
@@ -124,7 +125,7 @@ func (pn *Pinner) unpinAs(rec pinRecord, target string) error {
 	return pn.dropPin(rec.Digest)
 }
 
-// Names returns the names of all pins, for the record of names in use.
+// Names returns each name under which an image is pinned, as an entry for the list of image names in use on this node.
 func (s *PinState) Names() (all []transfers.RecentImage) {
 	for _, rec := range s.Pins.List() {
 		names := rec.names

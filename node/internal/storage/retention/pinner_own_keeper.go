@@ -28,7 +28,8 @@ type keeperAnswers struct {
 	last map[metainfo.Infohash]keeperAnswer
 }
 
-// get returns the zero answer unless the last one came from keeper.
+// get returns the last answer about the release ih. It returns the zero value if there is none, or if it came from a
+// node other than keeper.
 func (k *keeperAnswers) get(ih metainfo.Infohash, keeper peer.ID) keeperAnswer {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -50,7 +51,8 @@ func (k *keeperAnswers) set(ih metainfo.Infohash, a keeperAnswer) {
 	}
 }
 
-// prune drops the answers for releases that were no longer current when those were listed.
+// prune forgets the answers about releases that are not in current, which was read from the log at the time listed. It
+// keeps later answers, because they may be about releases that were made after that time.
 func (k *keeperAnswers) prune(current []release, listed time.Time) {
 	isCurrent := map[metainfo.Infohash]bool{}
 	for _, r := range current {
@@ -70,8 +72,9 @@ func (pn *Pinner) keeper() peer.ID {
 	return pn.deps.Keeper()
 }
 
-// checkKeeper asks the user's keeper for the releases whose answers are due, also those that other machines signed. It
-// is a check. It never dials, so an absent keeper costs nothing and its last answers stay.
+// checkKeeper asks the user's keeper whether it has the user's current releases, including those that were signed on
+// other machines. It asks only about those for which isKeeperDue is true, and is the run function of a check. It never
+// dials the keeper. So an unreachable keeper costs nothing, and its last answers stay.
 func (pn *Pinner) checkKeeper(ctx context.Context, _ *int) time.Duration {
 	keeper, idle := pn.keeper(), pn.deps.PinState.Cfg.recheckEvery()/scarceSpeedup
 	if pn.deps.Pause.Active() || !slices.Contains(pn.deps.Net.Connected(), keeper) {
@@ -100,8 +103,9 @@ func (pn *Pinner) checkKeeper(ctx context.Context, _ *int) time.Duration {
 	return idle
 }
 
-// isKeeperDue reports whether to ask for r now. A new release that the keeper lacks is due more often, because it may
-// be on its way.
+// isKeeperDue reports whether it is time to ask keeper again whether it has r. The usual interval is
+// StorageConfig.CheckEvery. For a new release that the keeper lacked, it is half the release's age, because the keeper
+// may still be fetching it.
 func (pn *Pinner) isKeeperDue(r release, keeper peer.ID) bool {
 	last, age := pn.atKeeper.get(r.infohash, keeper), pn.deps.Clock.Now().Sub(r.created).Abs()
 	every := pn.deps.PinState.Cfg.CheckEvery
@@ -114,7 +118,7 @@ func (pn *Pinner) isKeeperDue(r release, keeper peer.ID) bool {
 	return time.Since(last.asked) >= every
 }
 
-// A peerRefusal is an error response, as opposed to no response.
+// A peerRefusal is an error that a peer sent as its response. Other errors mean that no response arrived.
 type peerRefusal interface {
 	error
 	Refusal()
@@ -129,7 +133,8 @@ func (pn *Pinner) askKeeper(ctx context.Context, r release, keeper peer.ID) bool
 	}
 	others, isCounted := pn.deps.PinState.otherHolders(r.infohash)
 	if err != nil && (!isCounted || others == 1 && pn.atKeeper.get(r.infohash, keeper).has) {
-		pn.setCopied(r.infohash, false, asked) // the known copy may have been the keeper's
+		// The keeper lacks r, and may have been the only other node that was known to have it.
+		pn.setCopied(r.infohash, false, asked)
 	}
 	pn.atKeeper.set(r.infohash, keeperAnswer{from: keeper, has: err == nil, asked: asked})
 	if err == nil && pn.hasPlatforms(ctx, r.infohash, nil) {

@@ -334,7 +334,8 @@ func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 	return pn.listPins(ctx, wanted)
 }
 
-// listPins implements [Pinner.Pins]. It uses wanted only to count the images of each rule.
+// listPins returns the pins and the followed names. It uses wanted only to count the images of each pattern, so wanted
+// may be nil if those counts are not needed.
 func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, error) {
 	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
 	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
@@ -373,7 +374,7 @@ func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, err
 			isNamed := func(img listing.CachedImage) bool { return slices.Contains(img.Names(), p.Ref) }
 			img := copies[max(0, slices.IndexFunc(copies, isNamed))]
 			p.Cached, _ = pn.deps.Cache.Describe(img)
-			p.Ref = cmp.Or(p.Ref, img.Ref()) // earlier releases saved no name
+			p.Ref = cmp.Or(p.Ref, img.Ref()) // earlier versions of dockchain saved no name in the pin
 		}
 		p.Docker = inDocker[rec.Digest]
 		all.Pins = append(all.Pins, p)

@@ -17,13 +17,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A node that lends space (--lend) keeps replicas of under-replicated images at its peers' request, and evicts them
-// like other fetched images. The space is fixed and each download gets one attempt, which bounds abuse.
+// A node that lends space (--lend) stores replicas of images that too few nodes hold, when peers ask it to. It evicts
+// them like other fetched images. Two things limit what a hostile peer can cost: the lent space has a fixed size, and
+// each download gets only one attempt.
 
 const (
 	// replicaRequestInterval is how long a peer must wait after a failed request for a replica.
 	replicaRequestInterval = 5 * time.Second
-	// maxReplicaRequesters bounds the peers for which this node remembers that.
+	// maxReplicaRequesters bounds the number of peers whose last failed request is remembered.
 	maxReplicaRequesters = 1024
 	// maxReplicaLookups bounds the requests that are handled at a time.
 	maxReplicaLookups = 2 * maxParallelChecks
@@ -173,8 +174,9 @@ func (pn *Pinner) resolveReplica(ctx context.Context, ih metainfo.Infohash, auth
 	return release{author: author, digest: c.Release.Image.Digest, infohash: ih, size: c.Release.Size}, nil
 }
 
-// reserveReplica records r as a replica, if it fits into the lent space. isRequested is false for the referrer of a
-// replica, which is wanted only together with that.
+// reserveReplica records r as a replica, if it fits into the lent space. isRequested is true if a peer asked for r,
+// which then joins the wanted set as a pending replica. It is false for a replica's referrer, which is in the wanted
+// set only as long as its subject is.
 func (pn *Pinner) reserveReplica(r release, isRequested bool) error {
 	l := &pn.replicas
 	l.mu.Lock()
@@ -194,7 +196,8 @@ func (pn *Pinner) reserveReplica(r release, isRequested bool) error {
 	return nil
 }
 
-// fetchReplica downloads a replica or its referrer. If that fails, it frees the space, and the peer must ask again.
+// fetchReplica downloads a replica or one of its referrers. It makes only one attempt: if the image is incomplete
+// afterwards, its reservation of lent space ends, and the peer must ask again.
 func (pn *Pinner) fetchReplica(ctx context.Context, w wantedImage, report func(transfers.Progress)) (err error) {
 	if w.isReferrer {
 		err = pn.reserveReplica(w.release, false)

@@ -125,7 +125,8 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 	return sha256.Sum256([]byte(ih.String() + "/" + string(p)))
 }
 
-// checkHolders counts the nodes that have r, and asks peers to store copies if there are too few. It is a check.
+// checkHolders counts the nodes that have r. If they are fewer than StorageConfig.KeepSeeders, it announces the image
+// again and asks peers to store replicas. It is the run function of a check.
 func (pn *Pinner) checkHolders(ctx context.Context, r release, tries *int) time.Duration {
 	cfg, ih := pn.deps.PinState.Cfg, r.infohash
 	n := pn.countHolders(ctx, ih, r.digest)
@@ -144,7 +145,9 @@ func (pn *Pinner) checkHolders(ctx context.Context, r release, tries *int) time.
 		pn.log.Info("too few nodes hold an image", "infohash", ih, "holders", n.others+1, "wanted", cfg.KeepSeeders)
 	}
 	pn.deps.Seeder.Announce(ctx, ih, hold.Map, pn.deps.Seeder.OwnRelease(ctx, ih))
-	if *tries > n.rank { // higher-ranked holders have had their rounds to request replicas
+	// All holders see the same shortage, so they take turns (see holderOrderKey). This node asks for replicas only
+	// after it has waited one round for each holder that comes before it.
+	if *tries > n.rank {
 		pn.requestReplicas(ctx, ih, r.author, need)
 	}
 	return cfg.recheckEvery()

@@ -58,7 +58,9 @@ func (pn *Pinner) pinThirdParty(
 		return got, err
 	}
 	resolved := got.Digest != "" && !req.NoFetch
-	if resolved { // a copy of what the tag was earlier is no substitute
+	// The registry has said which image the tag points to now. Accept a shared copy only of that image, and not of one
+	// that the tag pointed to earlier.
+	if resolved {
 		req.Target = ref.Name() + "@" + got.Digest.String()
 	}
 	if shared, ok, serr := pn.pinShared(ctx, rec, req, report); ok && (serr == nil || !resolved) {

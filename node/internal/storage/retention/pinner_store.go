@@ -66,7 +66,7 @@ type pinList struct {
 	byRoot  map[digest.Digest]pinRecord
 	named   map[string]int          // how many pins have each of the pinNames
 	follows map[string]followRecord // followed names, keyed by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
-	Changed chan struct{}           // wakes the loop that keeps the wanted images
+	Changed chan struct{}           // wakes keepWanted, which computes the wanted set again
 }
 
 // List returns all pins, oldest first.
@@ -185,7 +185,9 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	if old, known := p.byRoot[rec.Digest]; known {
 		rec.Added, rec.names = old.Added, old.names.with(rec.names...)
 		if old.Infohash == "" && old.platforms == nil {
-			old.platforms = rec.platforms // earlier releases chose none for another registry's image
+			// Earlier versions of dockchain saved no platform in the pin of an upstream image. Do not read that as a
+			// pin of all platforms.
+			old.platforms = rec.platforms
 		}
 		if rec.platforms != nil && old.platforms == nil {
 			rec.Size = old.Size // all platforms stay pinned

@@ -33,7 +33,7 @@ func (l *uploadList) add(u *upload) (remove func()) {
 	}
 }
 
-// has reports whether e releases an uploaded image.
+// has reports whether the log entry e releases an image of one of the uploads in l.
 func (l *uploadList) has(e *ledger.Entry) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -42,9 +42,12 @@ func (l *uploadList) has(e *ledger.Entry) bool {
 	})
 }
 
-// WouldKeep reports whether a follow rule would keep all platforms of the last of names, if author released one image
-// under all of them now. A name is REPO:TAG. The tag of a signature is kept if its subject is kept already. displaced
-// has the other names whose images would no longer be kept.
+// WouldKeep predicts what the follow rules would do if author released one new image under all of names now, each
+// REPO:TAG. A keeper asks this before it accepts a release.
+//
+// isKept reports whether a rule would keep all platforms of the image under the last of names. If that is a signature's
+// tag, it is kept if its subject is kept already. displaced lists the other names whose images would no longer be kept,
+// for example because a rule keeps only the newest tags.
 func (pn *Pinner) WouldKeep(
 	ctx context.Context, author ledger.AuthorID, names ...string,
 ) (isKept bool, displaced []string, err error) {
@@ -56,9 +59,12 @@ func (pn *Pinner) WouldKeep(
 	return isKept, displaced, nil
 }
 
-// Expect announces that author is about to release the uploaded images roots. Call keep once they are stored, or that
-// has failed. It protects the wanted ones from eviction, also by a collection that is running. It need not save
-// anything, because each collection starts by computing the wanted set from the rules and the whole log.
+// Expect tells a keeper's Pinner that author is about to release the uploaded images roots. The log entries of those
+// releases then do not cause the whole wanted set to be computed again.
+//
+// Call keep once the releases are stored, or storing them has failed. It protects the images that the rules want from
+// eviction, even by a collection that is already running. That protection need not be saved, because each collection
+// starts by computing the wanted set from the rules and the whole log.
 func (pn *Pinner) Expect(author ledger.AuthorID, roots []digest.Digest) (keep func(context.Context) error) {
 	u := &upload{author, roots}
 	remove := pn.uploads.add(u)
@@ -72,7 +78,8 @@ func (pn *Pinner) Expect(author ledger.AuthorID, roots []digest.Digest) (keep fu
 	}
 }
 
-// keepUpload adds u's images to the wanted set. It schedules a full update only if that has work for the queue.
+// keepUpload protects those of u's images that are wanted or replaced, using only an excerpt of the log. It asks for
+// the whole wanted set to be computed again only if a wanted image still has to be fetched.
 func (pn *Pinner) keepUpload(ctx context.Context, u *upload) error {
 	pn.wantedMu.Lock()
 	defer pn.wantedMu.Unlock()
@@ -98,12 +105,13 @@ func (pn *Pinner) keepUpload(ctx context.Context, u *upload) error {
 	}
 	select {
 	case pn.wantedAdded <- wanted:
-	default: // the next full update starts their checks
+	default: // the channel is full; the checks are scheduled when the whole set is next computed
 	}
 	return nil
 }
 
-// keptAmong returns those of the images that are wanted, and those that are replaced.
+// keptAmong computes the wanted images and the replaced releases from f, and returns only those whose digest is in
+// images.
 func keptAmong(f wantedFacts, images map[digest.Digest]bool) (wanted, replaced []wantedImage) {
 	wanted = wantedImages(f)
 	replaced = replacedImages(f, wanted)
@@ -111,7 +119,8 @@ func keptAmong(f wantedFacts, images map[digest.Digest]bool) (wanted, replaced [
 	return slices.DeleteFunc(wanted, isOther), slices.DeleteFunc(replaced, isOther)
 }
 
-// excerptFacts returns facts with the excerpt of author's log that fill selects, and the images that they decide.
+// excerptFacts returns the input of wantedImages for author, with only an excerpt of her log. fill selects that
+// excerpt. decided holds the images for which the excerpt gives the same result as the whole log.
 func (pn *Pinner) excerptFacts(
 	ctx context.Context, author ledger.AuthorID, fill func(*excerpt),
 ) (f wantedFacts, decided map[digest.Digest]bool, _ error) {

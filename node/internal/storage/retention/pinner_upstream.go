@@ -46,8 +46,8 @@ func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch
 // completePin downloads what is missing of rec, an image in ref's repository, and fills in its platforms and size. It
 // fails unless all of that is on the disk afterwards. With noFetch it only checks.
 //
-// If rec names no platform, it gets this machine's. If the image has none such, or noFetch forbids fetching it, it gets
-// those that clients have pulled.
+// If rec names no platform, completePin pins this machine's platform. The image may lack that platform, or noFetch may
+// forbid downloading it. completePin then pins the platforms that are already complete on the disk.
 func (pn *Pinner) completePin(
 	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(transfers.Progress),
 ) (pinRecord, error) {
@@ -79,7 +79,7 @@ func (pn *Pinner) completePlatforms(
 		}
 	}
 	if pn.indexEntries(rec.Digest) == nil {
-		rec.platforms = nil // there is nothing to choose from
+		rec.platforms = nil // the image is not an index, so it has no platforms to choose from
 	}
 	for _, platform := range rec.platforms.each() {
 		if noFetch {
@@ -90,7 +90,8 @@ func (pn *Pinner) completePlatforms(
 			return rec, err
 		}
 	}
-	if err := pn.restoreLayers(ctx, rec.Digest); err != nil { // also those of other platforms
+	// Copy back the layers that only containerd stores, including those of platforms that are not pinned.
+	if err := pn.restoreLayers(ctx, rec.Digest); err != nil {
 		return rec, err
 	}
 	var whole bool
@@ -147,14 +148,15 @@ func (pn *Pinner) cachedAs(root digest.Digest, prefixes ...string) (ref upstream
 	return ref, found && err == nil
 }
 
-// repairUpstream fetches the missing files of a pinned image of another registry. It also gives a name and a platform
-// to the pins of earlier releases, which fetched no layers.
+// repairUpstream fetches the missing files of a pinned image of another registry, or renews its signatures if it is
+// complete. It also upgrades the pins of earlier versions of dockchain, which fetched no layers, by giving them a name
+// and a platform.
 func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 	ref, err := upstream.ParseRef(rec.Name)
 	if err != nil {
 		var ok bool
 		if ref, ok = pn.cachedAs(rec.Digest, pulled.TagKey, pulled.ImageKey); !ok {
-			return nil // it was pushed to this node
+			return nil // no registry is known for it, because it was pushed to this node
 		}
 		if err := pn.updatePin(rec.Digest, func(p *pinRecord) { p.addName(ref) }); err != nil {
 			return err
@@ -169,7 +171,8 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 		}
 		return nil
 	}
-	ctx, report, stop := withStallTimeout(transfers.WithBackground(ctx), time.Minute, nil) // other pins are waiting
+	// Give up after a minute without progress, because the checks of other pins wait for this one.
+	ctx, report, stop := withStallTimeout(transfers.WithBackground(ctx), time.Minute, nil)
 	defer stop()
 	got, err := pn.completePin(ctx, ref, rec, false, report)
 	if err != nil || rec.platforms != nil {

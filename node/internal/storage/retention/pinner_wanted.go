@@ -13,20 +13,23 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A wantedSet is the last result of wantedImages for all authors. Only its last three fields change.
+// A wantedSet is the last result of wantedImages and replacedImages for all authors. Goroutines share it without a
+// lock, so only uploaded, isStale and tally may change after it is stored in PinState.
 type wantedSet struct {
 	images   []wantedImage
 	replaced []wantedImage // oldest first
 	authors  map[ledger.AuthorID]bool
-	// kept has the images that are safe from eviction without a pin of their own, with the keys of their rules.
+	// kept holds the images that are protected from eviction without a pin of their own, each with the keys of the
+	// follow rules that want it. The referrer of a pinned image may have no such keys.
 	kept map[metainfo.Infohash][]string
 
-	uploaded sync.Map    // the infohashes that keepUpload has protected since
-	isStale  atomic.Bool // a signer has appended to a log since
+	uploaded sync.Map    // the infohashes that keepUpload has protected since the set was computed
+	isStale  atomic.Bool // an author has written to a log through this keeper since the set was computed
 	tally    tallyCache
 }
 
-// keptBy reports whether a follow rule keeps an image, or a pin keeps it as a referrer. It also returns those rules.
+// keptBy reports whether an image is protected without a pin of its own, because a follow rule wants it or it is a
+// referrer of a pinned image. It also returns the keys of those rules.
 func (s *PinState) keptBy(infohash string) (rules []string, ok bool) {
 	ih, err := metainfo.ParseInfohash(infohash)
 	set := s.wanted.Load()
@@ -72,7 +75,8 @@ func (pn *Pinner) updateWanted(ctx context.Context) ([]wantedImage, error) {
 	return set.images, nil
 }
 
-// reasonsByAuthor returns facts that hold only the rules, pins and replicas. Pins of shared images have the author "".
+// reasonsByAuthor groups the follow rules, pins and replicas by author. The returned facts lack the author's log and
+// the state of the disk, which completeFacts adds. Pins of shared upstream images have no author, and are under "".
 func (pn *Pinner) reasonsByAuthor() (map[ledger.AuthorID]wantedFacts, error) {
 	named, err := pn.replicaImages()
 	for _, rec := range pn.deps.PinState.Pins.List() {
@@ -126,8 +130,8 @@ func (pn *Pinner) withDiskState(ctx context.Context, f wantedFacts) wantedFacts 
 	return f
 }
 
-// OnEntries schedules an update of the wanted images if the new log entries may change them. It leaves the releases of
-// uploaded images to [Pinner.Expect].
+// OnEntries is called with new entries of authors' logs. It schedules an update of the wanted set if they may change
+// it. It ignores the releases of images that were uploaded to this keeper, because [Pinner.Expect] handles those.
 func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 	needsUpdate := func(e *ledger.Entry) bool {
 		_, isAttest := e.Statement.(*ledger.Attest)
@@ -136,7 +140,8 @@ func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 	if !slices.ContainsFunc(entries, needsUpdate) {
 		return
 	}
-	// During an update, the set may lack the author of a new rule.
+	// If an update is running, the stored set may lack the author of a rule that was just added. So do not filter by
+	// its authors, and ask for another update.
 	if !pn.wantedMu.TryLock() {
 		pn.deps.PinState.Pins.wake()
 		return

@@ -15,10 +15,12 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A releaseCache holds the releases in authors' logs, so that a new release costs the reading of one entry.
+// A releaseCache holds the releases of authors' logs in memory. When a log grows, only its new entries are read.
 type releaseCache struct {
 	ledger *ledger.Ledger
-	ttl    time.Duration // bounds how long a revocation from outside the log goes unnoticed
+	// ttl is the time after which a log is read again from its start. It bounds how long a revocation goes unnoticed if
+	// no entry in that log announces it.
+	ttl time.Duration
 
 	mu   sync.Mutex
 	logs map[ledger.AuthorID]cachedLog
@@ -28,7 +30,7 @@ type cachedLog struct {
 	releases []release
 	index    *releaseIndex // nil until withIndex needs it
 	size     uint64
-	lastLeaf string // shows whether the history was replaced
+	lastLeaf string // the last entry read; if the log now has another there, its history was replaced
 	expires  time.Time
 }
 
@@ -45,8 +47,8 @@ func (c *releaseCache) of(ctx context.Context, author ledger.AuthorID) ([]releas
 	return log.releases, err
 }
 
-// withIndex calls read with the index of the author's releases. It leaves their expiry to the periodic calls of
-// [releaseCache.of], so that a publish does not read the whole log.
+// withIndex calls read with the index of the author's releases. It reads new entries, but ignores the ttl, so that a
+// publish does not have to read the whole log. The periodic calls of [releaseCache.of] enforce the ttl.
 func (c *releaseCache) withIndex(ctx context.Context, author ledger.AuthorID, read func(*releaseIndex)) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +105,10 @@ func (c *releaseCache) update(ctx context.Context, author ledger.AuthorID, isExp
 	return log, nil
 }
 
-// extend adds the entries that log lacks. It returns errLogChanged if those that it has may have lost their validity.
+// extend reads the entries that were appended since log was cached, and returns the updated log. It returns
+// errLogChanged if the whole log must be read again. That is so if its history was replaced, or if a new entry may
+// affect the validity of cached releases. The revocation of a single digest only causes that image's releases to be
+// read again.
 func (c *releaseCache) extend(ctx context.Context, author ledger.AuthorID, log cachedLog) (cachedLog, error) {
 	had, revoked := log.size, map[digest.Digest]bool{}
 	err := c.ledger.EntriesOf(ctx, author, max(had, 1)-1, func(e *ledger.Entry) error {
@@ -170,7 +175,9 @@ func (c *releaseCache) releaseIn(e *ledger.Entry) (release, error) {
 	if err == nil && standing.Revoked != "" {
 		var valid uint64
 		if valid, err = c.ledger.StandingSize(e.Author); e.Index >= valid {
-			standing.Revoked = "" // the log is frozen, and a recovery may restore this release
+			// The entry is invalid only because a fork has frozen the log. Keep its image, because the author's
+			// recovery of the log may make the release valid again.
+			standing.Revoked = ""
 		}
 	}
 	return release{ // copies, because the strings of e would keep the whole entry in memory

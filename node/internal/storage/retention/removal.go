@@ -241,7 +241,8 @@ func (gc *Collector) namesOf(ctx context.Context, rec store.Held) (names []strin
 	releases := gc.releasesOf(ctx, rec.Infohash)
 	hasTag := slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent })
 	for _, rel := range releases {
-		if rel.IsCurrent || !hasTag { // a tag that has moved names another image
+		// List a tag that has moved to another image only if this image has no current tag.
+		if rel.IsCurrent || !hasTag {
 			names = append(names, gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 		}
 	}

@@ -12,13 +12,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// usedNames is the record of names in use. [transfers.PullList] implements it.
+// usedNames lists the image names that count as in use on this node, such as those that clients pulled. A name stays
+// listed even if its image is not on the disk. [transfers.PullList] implements it.
 type usedNames interface {
 	Names() []transfers.RecentImage
 	RemoveName(name string)
 }
 
-// usesOf returns the names in use that text means, and those of the images with the given digests.
+// usesOf returns the entries of usedNames that a removal should delete. These are the pulled names that are the same
+// name as text, or that point to one of the images roots.
 func (gc *Collector) usesOf(text string, roots ...digest.Digest) []transfers.RecentImage {
 	if gc.deps.Names == nil {
 		return nil
@@ -31,7 +33,7 @@ func (gc *Collector) usesOf(text string, roots ...digest.Digest) []transfers.Rec
 		if name == text || err != nil || target.Author == "" {
 			return name == text
 		}
-		t, err := gc.deps.Catalog.ParseTarget(name) // an author has several names
+		t, err := gc.deps.Catalog.ParseTarget(name) // compare author ids, because one author can have several names
 		t.Ref.Author = target.Ref.Author
 		return err == nil && t.Author == target.Author && t.Ref == target.Ref
 	}
@@ -46,7 +48,8 @@ func (gc *Collector) endUses(all []transfers.RecentImage) {
 	}
 }
 
-// removeAbsent removes a name whose image is not on the disk, because it was evicted or has bypassed the node.
+// removeAbsent handles the removal of an image that is not on the disk, because it was evicted or a client pulled it
+// without the node storing it. It only deletes the name from usedNames, and fails if the name is not there either.
 func (gc *Collector) removeAbsent(ctx context.Context, req RemoveRequest) (Removed, error) {
 	uses, err := gc.usesOf(req.Image), gc.notFoundError(ctx, req.Image)
 	if len(uses) == 0 || !errors.Is(err, errNotOnDisk) {

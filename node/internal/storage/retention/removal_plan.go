@@ -58,8 +58,9 @@ func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, err
 	return r, nil
 }
 
-// removalGap is the silence after which a removal takes a pull for finished. It is shorter than for eviction, because
-// users remove images right after pulls that skipped layers.
+// removalGap is how long a client must have sent no request before a removal treats its pull as finished. A client
+// skips the layers that it already has, so the node cannot always see the end of a pull. The gap is shorter than
+// eviction's transfers.LeaseTimeout, because users often remove an image right after such a pull.
 const removalGap = time.Second
 
 // awaitPulls waits briefly for clients to finish pulling the image root, and reports whether they did.
@@ -202,7 +203,9 @@ func (r *removal) addAttachments(all []pulledImage) error {
 			if !isAttached || slices.ContainsFunc(p.otherTags, isOrdinary) {
 				continue
 			}
-			listed, err := r.gc.childManifests(p, all) // the index under a fallback tag lists the referrers
+			// In a registry without the referrers API, p is an index under the tag sha256-HEX that lists the actual
+			// referrers. Remove those too.
+			listed, err := r.gc.childManifests(p, all)
 			if err != nil {
 				return err
 			}

@@ -11,14 +11,15 @@ import (
 )
 
 // replacedImages returns the replaced releases of one author, oldest first. Each is followed by its referrers, which
-// have its time. wanted is the result of wantedImages.
+// are given its creation time so that they sort together with it. wanted is the result of wantedImages for f.
 func replacedImages(f wantedFacts, wanted []wantedImage) (replaced []wantedImage) {
 	seen := map[metainfo.Infohash]bool{}
 	for _, w := range wanted {
 		seen[w.infohash] = seen[w.infohash] || !w.isLent
 	}
 	bySubject := referrersBySubject(tagHistories(f.releases))
-	for _, r := range slices.Backward(f.releases) { // an image is as old as its last release
+	// Go from new to old, so that an image that was released several times gets the time of its last release.
+	for _, r := range slices.Backward(f.releases) {
 		i := slices.IndexFunc(f.rules, func(rule followRule) bool {
 			return !r.revoked && !seen[r.infohash] && rule.isPattern() && rule.keep == 0 && rule.matches(r.repo, r.tag) &&
 				(f.isHere(r, rule.platforms) || f.isLost(r))
@@ -51,13 +52,15 @@ func (pn *Pinner) WatchReplaced(author ledger.AuthorID) (evicted func() []string
 	}
 }
 
-// An evictedRelease is an element of the list of evicted replaced releases. Only watchers hold on to its earlier part.
+// An evictedRelease is a node in a linked list of the replaced releases that were evicted, oldest first. PinState
+// points only to the last node. So earlier nodes stay in memory only while a caller of WatchReplaced can reach them.
 type evictedRelease struct {
 	release
 	next atomic.Pointer[evictedRelease]
 }
 
-// recordEviction tells the watchers that an image of set.replaced was evicted.
+// recordEviction reports the eviction of the image root to the callers of WatchReplaced, if it is a replaced release in
+// set. Referrers are not reported.
 func (s *PinState) recordEviction(set *wantedSet, root digest.Digest) {
 	for _, w := range set.replaced {
 		if w.digest == root && !w.isReferrer {

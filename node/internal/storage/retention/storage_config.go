@@ -15,7 +15,8 @@ const (
 	replicaKey = "lent/"
 )
 
-// maxSmallReserve is enough for the manifests and configs of a few thousand images.
+// maxSmallReserve is the most space, in bytes, that is reserved for small blobs (see blobs.Limits.SmallReserve). It is
+// enough for the manifests and configs of a few thousand images.
 const maxSmallReserve = 64e6
 
 // StorageConfig controls a node's disk quota, garbage collection and replication.
@@ -74,7 +75,8 @@ func (c StorageConfig) withDefaults() StorageConfig {
 	return c
 }
 
-// recheckEvery is the interval between checks of something that was not in order.
+// recheckEvery returns the shorter interval at which a check repeats after it found a problem, such as too few holders
+// or a missing log.
 func (c StorageConfig) recheckEvery() time.Duration {
 	return max(c.CheckEvery/scarceSpeedup, 10*time.Millisecond)
 }
@@ -88,7 +90,9 @@ func (c StorageConfig) Limits(disk int64) blobs.Limits {
 		const records = 5 << 20 // space that the database needs to record downloads
 		l.KeepFree = min(1e9, max(disk/20, min(records, disk/8)))
 	}
-	if c.ContainerdContent != "" { // an image then needs only its small blobs here
+	// If containerd has an image's layers, the node needs only its manifests and config to serve it. Reserve space for
+	// such small blobs, which they may use even if less than KeepFree is left.
+	if c.ContainerdContent != "" {
 		l.SmallReserve = min(maxSmallReserve, disk/200, cmp.Or(l.Quota, disk)/16)
 	}
 	return l

@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// fullLinger is how long a node must have had space before the log says so. It keeps the log quiet near a limit.
+// fullLinger is how long the node must have had free space before SpaceLog reports that. Without this delay, a node
+// near its limit would log every change between full and not full.
 const fullLinger = time.Minute
 
 // A SpaceLog logs when the node runs out of space, and when it has space again. In between, each warning that a lack
@@ -25,7 +26,8 @@ type SpaceLog struct {
 // NewSpaceLog returns a SpaceLog that writes to log. [Collector.WatchSpace] tells it when there is space again.
 func NewSpaceLog(log *slog.Logger) *SpaceLog { return &SpaceLog{log: log} }
 
-// Logger returns the logger for services. It recognizes a lack of space by the error of a warning.
+// Logger returns the logger that services should use. It passes records on to l's logger, but turns a repeated warning
+// into a debug message if one of its attributes is an error that means a full disk or quota.
 func (l *SpaceLog) Logger() *slog.Logger { return slog.New(spaceHandler{l.log.Handler(), l}) }
 
 func (l *SpaceLog) observe(isFull bool) {
@@ -39,7 +41,7 @@ func (l *SpaceLog) observe(isFull bool) {
 	}
 }
 
-// markFull requires l.mu.
+// markFull records that the node is full now, and logs a warning if it was not before. The caller holds mu.
 func (l *SpaceLog) markFull() {
 	if l.last = time.Now(); l.warned == nil {
 		l.began, l.warned = l.last, map[string]bool{}

@@ -26,8 +26,9 @@ type Sweep struct {
 	Untagged bool      // also remove manifests that no tag references
 	// Stays reports whether an image must be kept because this node pinned or released it.
 	Stays func(root digest.Digest) bool
-	// IsCached reports whether a gateway has the idle file d in a release of the repository name that its keeper has
-	// confirmed. The repository can then do without it. It may be nil.
+	// IsCached reports whether the registry's repository name can drop the file d. That is so on a gateway if d is
+	// idle, and belongs to a release in that repository which the keeper has confirmed. The gateway then serves d from
+	// the release. IsCached may be nil.
 	IsCached func(name string, d digest.Digest) bool
 }
 

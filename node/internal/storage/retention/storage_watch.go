@@ -12,7 +12,7 @@ import (
 const (
 	// spaceInterval is the time between checks of the free disk space.
 	spaceInterval = 2 * time.Second
-	// busyInterval replaces spaceInterval while containerd writes.
+	// busyInterval is the time between checks of the free disk space while containerd is writing layers.
 	busyInterval = 250 * time.Millisecond
 	// maxSpaceBackoff is the longest pause between collections that leave too little space free.
 	maxSpaceBackoff = time.Minute
@@ -26,7 +26,8 @@ func diskShortfall(u blobs.Usage, need int64) int64 {
 	return max(need+u.Expected+u.KeepFree-u.Free, 0)
 }
 
-// WatchSpace frees space when something else fills the disk or is about to, and keeps log up to date, until ctx is done.
+// WatchSpace polls the free disk space until ctx is done. It frees space when another program, such as containerd, has
+// filled the disk or is about to. It also tells log whether the node is full.
 func (gc *Collector) WatchSpace(ctx context.Context, log *SpaceLog) {
 	store, forecast := gc.deps.Blobs, gc.deps.Layers.Forecast
 	w := spaceWatch{usage: store.Usage, collect: func() {
@@ -55,7 +56,8 @@ func (gc *Collector) WatchSpace(ctx context.Context, log *SpaceLog) {
 	}
 }
 
-// relieve frees disk space. It begins with the copies that containerd has too, which costs the cache nothing.
+// relieve frees disk space. It first drops the node's copies of layers that containerd has too, because the node can
+// still serve those afterwards. It runs a collection only if that is not enough.
 func (gc *Collector) relieve(ctx context.Context) error {
 	err := gc.duplicates.dropAll(ctx)
 	if diskShortfall(gc.deps.Blobs.Usage(), 0) == 0 {
@@ -65,8 +67,9 @@ func (gc *Collector) relieve(ctx context.Context) error {
 	return errors.Join(err, c.runExclusive(ctx, func(transfers.Progress) {}))
 }
 
-// IsFull reports whether a lack of space keeps images out of the cache. A copy that the store has refused does not count
-// if containerd's serves instead.
+// IsFull reports whether a lack of space keeps images out of the cache. The blob store may refuse a layer although
+// neither the quota nor KeepFree is reached yet. That does not count as full if the node can serve containerd's copy
+// instead.
 func (gc *Collector) IsFull() bool {
 	if !gc.deps.Blobs.IsFull() {
 		return false
@@ -84,8 +87,11 @@ type spaceWatch struct {
 	took, backoff time.Duration
 }
 
-// check collects if that is due, and returns the usage afterwards. It backs off while collections free nothing. While
-// containerd writes, each of its layers can make a copy needless, so the pause only limits the CPU time.
+// check runs a collection if the disk is short of space, and returns the usage afterwards. While collections free
+// nothing, it doubles the pause between them, up to maxSpaceBackoff.
+//
+// isWriting means that containerd is storing layers. Each of them may let the node drop its own copy, so the next
+// collection may well succeed. The pause is then only as long as is needed to limit the CPU time.
 func (w *spaceWatch) check(isWriting bool) blobs.Usage {
 	before, began := w.usage(), time.Now()
 	if diskShortfall(before, 0) == 0 {

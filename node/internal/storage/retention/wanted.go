@@ -34,14 +34,14 @@ func (r release) repoTag() repoTag { return repoTag{r.repo, r.tag} }
 type wantedFacts struct {
 	releases []release // the author's log or an excerpt, oldest first
 	rules    []followRule
-	named    []wantedImage // pins and replicas, which name their image themselves
-	lendable int64         // bytes left of the space lent to peers
+	named    []wantedImage // the images that pins and replicas name directly, without a rule
+	lendable int64         // unused bytes of the space that is lent to peers
 
 	isHere     func(release, platforms) bool
-	isRemoved  func(release) bool                       // by the user
-	blobsOf    func(release) []digest.Digest            // nil until the image is here
-	isLost     func(release) bool                       // it was complete, and has lost a file
-	imagesWith func(blob digest.Digest) []digest.Digest // the inverse of blobsOf
+	isRemoved  func(release) bool                       // whether the user removed the image
+	blobsOf    func(release) []digest.Digest            // the image's blobs; nil until it is stored
+	isLost     func(release) bool                       // whether the image was complete, and has lost a file
+	imagesWith func(blob digest.Digest) []digest.Digest // the stored images that contain blob
 }
 
 // A wantedImage is an image that the node should have, for one reason. An image may be wanted several times.
@@ -49,15 +49,16 @@ type wantedImage struct {
 	release
 	platforms platforms
 
-	// One of these three is set.
+	// Exactly one of rule, pin and isLent is set, and says why the image is wanted.
 	rule   followRule
 	pin    *pinRecord
-	isLent bool // it may be evicted
+	isLent bool // the image is a replica, which is fetched but not protected from eviction
 
-	isReferrer bool // the reason applies to its subject
+	isReferrer bool // the rule, pin or replica is for the image's subject, not for the image itself
 }
 
-// needsNoPin reports whether w is safe from eviction without a pin of its own.
+// needsNoPin reports whether w is protected from eviction without a pin of its own, because a follow rule wants it or
+// it is a referrer of a pinned image.
 func (w wantedImage) needsNoPin() bool { return w.rule.key != "" || w.pin != nil && w.isReferrer }
 
 // wantedImages returns the images that the pins, follow rules and replicas of one author name, and their referrers.
@@ -90,9 +91,12 @@ func tagHistories(releases []release) (tags []tagHistory) {
 	return slices.DeleteFunc(tags, func(h tagHistory) bool { return h[0].revoked })
 }
 
-// selectReleases returns the releases that rule keeps. With a limit, older tags stay until enough newer ones are here.
+// selectReleases returns the releases that rule keeps. tags must be sorted with the most recently released first. If
+// the rule keeps only the newest N tags, an older tag that is stored stays until N newer ones are stored. So the node
+// does not give up an image before its successor has arrived.
 func (f wantedFacts) selectReleases(rule followRule, tags []tagHistory) (kept []release) {
-	newer, newerHere := map[string]int{}, map[string]int{} // numbers of tags, by repository
+	// These count, by repository, the newer tags that match the rule, and how many of them are stored.
+	newer, newerHere := map[string]int{}, map[string]int{}
 	for _, h := range tags {
 		repo, tag := h[0].repo, h[0].tag
 		isLimited := rule.keep > 0 && tag != image.DefaultTag
@@ -100,7 +104,9 @@ func (f wantedFacts) selectReleases(rule followRule, tags []tagHistory) (kept []
 			continue
 		}
 		missing, here := f.imagesOf(h, rule.platforms)
-		if !rule.isPattern() { // its pin keeps the previous image
+		// A rule that is not a pattern wants only its newest release. The previous image need not be wanted meanwhile,
+		// because it stays pinned until the new one is complete.
+		if !rule.isPattern() {
 			return h[:min(1, len(missing)+len(here))]
 		}
 		if !isLimited || newer[repo] < rule.keep {
@@ -115,8 +121,9 @@ func (f wantedFacts) selectReleases(rule followRule, tags []tagHistory) (kept []
 	return kept
 }
 
-// imagesOf returns a tag's current release if that must be fetched, and its newest release that is here. So the old
-// image stays until the new one is complete. Both are empty if the user removed the current one.
+// imagesOf returns the releases to keep for one tag. missing holds its current release, if that is not stored yet. here
+// holds its newest unrevoked release that is stored, so that the old image stays until the new one is complete. Both
+// are empty if the user removed the current release.
 func (f wantedFacts) imagesOf(h tagHistory, p platforms) (missing, here []release) {
 	if f.isHere(h[0], p) {
 		return nil, h[:1]
@@ -143,7 +150,7 @@ func referrersBySubject(tags []tagHistory) map[string][]tagHistory {
 }
 
 // withReferrers appends the signatures and SBOMs of the wanted images, of their platforms, and of those referrers in
-// turn. Those of replicas must fit into the lent space.
+// turn. A missing referrer of a replica is added only if it fits into the remaining lent space.
 func (f wantedFacts) withReferrers(wanted []wantedImage, bySubject map[string][]tagHistory) []wantedImage {
 	type visit struct {
 		subject digest.Digest
@@ -176,10 +183,13 @@ func (f wantedFacts) withReferrers(wanted []wantedImage, bySubject map[string][]
 	return wanted
 }
 
-// forecast implements [Pinner.WouldKeep].
+// forecast computes the result of [Pinner.WouldKeep]. It compares the wanted images before and after a simulated
+// release under names.
 func forecast(f wantedFacts, names ...string) (isKept bool, displaced []string) {
 	f.named = slices.DeleteFunc(slices.Clone(f.named), func(w wantedImage) bool {
-		return w.isLent || w.pin.Follows != "" // such a pin moves with its rule
+		// Ignore replicas, which are not protected, and pins that a follow rule created, which move to its newest
+		// release.
+		return w.isLent || w.pin.Follows != ""
 	})
 	before := wantedImages(f)
 	var added []release

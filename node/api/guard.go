@@ -147,14 +147,22 @@ func isCrossOrigin(r *http.Request) bool {
 
 func guardToken(next http.Handler, token string, private bool) http.Handler {
 	want := sha256.Sum256([]byte(token))
+	isAuthorized := func(r *http.Request) bool {
+		given, hasBearer := bearer(r)
+		if !hasBearer || token == "" {
+			return false
+		}
+		got := sha256.Sum256([]byte(given))
+		isAPIToken := subtle.ConstantTimeCompare(got[:], want[:]) == 1
+		return isAPIToken || isSession(token, given, time.Now())
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isPublic(r.URL.Path) && (!private || !isContent(r.URL.Path)) {
+		isPrivateContent := private && isContent(r.URL.Path)
+		if isPublic(r.URL.Path) && !isPrivateContent {
 			next.ServeHTTP(w, r)
 			return
 		}
-		given, ok := bearer(r)
-		got := sha256.Sum256([]byte(given))
-		if !ok || token == "" || subtle.ConstantTimeCompare(got[:], want[:]) != 1 && !isSession(token, given, time.Now()) {
+		if !isAuthorized(r) {
 			w.Header().Set("WWW-Authenticate", `Bearer realm="dockchain"`)
 			writeError(w, ErrUnauthorized)
 			return

@@ -71,7 +71,11 @@ func (as *Approvals) Add(id login.Identity, ref upstream.Ref) {
 // Has reports whether id got an approval for ref.Digest less than maxAge ago, and its token has not expired.
 func (as *Approvals) Has(id login.Identity, ref upstream.Ref, maxAge time.Duration) bool {
 	s, ok := as.sessions.Get(keyOf(id, ref))
-	if !ok || id.Client.HasToken() && !as.now().Before(id.Client.TokenExpiry(s.firstUse)) {
+	if !ok {
+		return false
+	}
+	hasExpiredToken := id.Client.HasToken() && !as.now().Before(id.Client.TokenExpiry(s.firstUse))
+	if hasExpiredToken {
 		return false
 	}
 	at, ok := s.byDigest.Get(ref.Digest)

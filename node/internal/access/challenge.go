@@ -15,7 +15,8 @@ import (
 func Challenge(r Registries, who Requester, err error) string {
 	denied := upstream.IsAccessDenied(err) || errors.Is(err, login.ErrHelperFailed)
 	// Some registries hide private images behind 404, and logins have higher rate limits.
-	if !denied && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrRateLimited) {
+	loginMayHelp := denied || errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrRateLimited)
+	if !loginMayHelp {
 		return ""
 	}
 	client := who.Login

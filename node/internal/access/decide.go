@@ -18,20 +18,24 @@ func Decide(who Requester, repository string, origins ...Origin) Verdict {
 			return Allow
 		}
 	}
-	if who.Role == Member || repository != "" && who.Role != Stranger && who.Role != Neighbour {
+	mayProveInRepository := who.Role != Stranger && who.Role != Neighbour
+	if who.Role == Member || (repository != "" && mayProveInRepository) {
 		return Prove
 	}
 	return Refuse
 }
 
 func allows(o Origin, who Requester, repository string) bool {
-	sameRepository, sameHost := repository != "" && o.Repository == repository, o.isOnHostOf(repository)
-	needsNoLogin := (who.Waived || who.Copy) && (who.Role == Member || who.Role == Local)
+	sameRepository := repository != "" && o.Repository == repository
+	isMemberOrLocal := who.Role == Member || who.Role == Local
+	needsNoLogin := (who.Waived || who.Copy) && isMemberOrLocal
 	switch {
 	case o.Source == FromPush:
-		return (who.Role == Local || who.Role == User) && sameRepository
+		isClient := who.Role == Local || who.Role == User
+		return isClient && sameRepository
 	case o.Source == FromRelease:
-		return o.Scope == Public || o.Scope == Network && who.Role != Guest && who.Role != Served
+		isInNetwork := who.Role != Guest && who.Role != Served
+		return o.Scope == Public || (o.Scope == Network && isInNetwork)
 	case o.Source < FromOldVersion, o.Scope == 0:
 		return false
 	case needsNoLogin && sameRepository && o.Source != FromRedirect:
@@ -42,15 +46,22 @@ func allows(o Origin, who Requester, repository string) bool {
 	switch who.Role {
 	case Guest, Served:
 		// Their listeners decide which registries they may name.
-		return o.Scope == Public && o.Source >= FromSwarm || o.Scope == Intranet && o.IsConfirmed() && sameHost
+		isKnownPublic := o.Scope == Public && o.Source >= FromSwarm
+		isFromNamedIntranetHost := o.Scope == Intranet && o.IsConfirmed() && o.isOnHostOf(repository)
+		return isKnownPublic || isFromNamedIntranetHost
 	case Neighbour:
-		return o.Source >= FromNeighbour && (o.Scope > Intranet || o.Scope == Intranet && who.SameMachine)
+		sharesIntranet := o.Scope == Intranet && who.SameMachine
+		isWithinReach := o.Scope > Intranet || sharesIntranet
+		return o.Source >= FromNeighbour && isWithinReach
 	case Member:
-		return !o.NeedsLogin() || o.IsConfirmed() && sameRepository
+		permitCoversBlob := o.IsConfirmed() && sameRepository
+		return !o.NeedsLogin() || permitCoversBlob
 	case User:
-		return !o.NeedsLogin() || o.Source == FromOldMark && sameRepository
+		wasMarkedPublic := o.Source == FromOldMark && sameRepository
+		return !o.NeedsLogin() || wasMarkedPublic
 	case Local:
-		return !o.NeedsLogin() || sameRepository && (o.Scope == NodeLogin || who.Approved)
+		hasLogin := o.Scope == NodeLogin || who.Approved
+		return !o.NeedsLogin() || (sameRepository && hasLogin)
 	}
 	return false
 }

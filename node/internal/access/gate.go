@@ -34,7 +34,8 @@ func NewGate(files Files, lookups ...Lookup) *Gate { return &Gate{files: files, 
 // Decide calls [Decide] with the origins of blob d. It does not check that d is stored.
 func (g *Gate) Decide(ctx context.Context, who Requester, repository string, d digest.Digest) (v Verdict) {
 	for _, lookup := range g.lookups {
-		if v = Decide(who, repository, lookup(ctx, repository, d)...); v == Allow {
+		v = Decide(who, repository, lookup(ctx, repository, d)...)
+		if v == Allow {
 			break
 		}
 	}

@@ -33,10 +33,13 @@ const (
 
 // writeMarks makes the marks of blob d say no more than its origins do.
 func writeMarks(tx kv.Txn, d digest.Digest, origins []Origin) error {
-	isPublic, isForMembers := Decide(As(Guest), "", origins...) == Allow, false
+	isPublic := Decide(As(Guest), "", origins...) == Allow
+	isForMembers := false
 	var errs []error
 	for _, o := range origins {
-		isForMembers = isForMembers || !o.NeedsLogin() && o.Scope != Network
+		if !o.NeedsLogin() && o.Scope != Network {
+			isForMembers = true
+		}
 		if o.NeedsLogin() && o.IsConfirmed() {
 			errs = append(errs, tx.Set(loginMark+hostOf(o.Repository)+" "+d.String(), nil))
 		}
@@ -52,7 +55,8 @@ func (s *Origins) pruneLoginMarks() error {
 	return s.records.Update(func(tx kv.Txn) error {
 		var errs []error
 		for _, key := range slices.Collect(kv.Keys(tx, loginMark, "")) {
-			if _, d, _ := strings.Cut(key, " "); len(errs) < originsPerTransaction && s.Of(digest.Digest(d)) == nil {
+			_, d, _ := strings.Cut(key, " ")
+			if len(errs) < originsPerTransaction && s.Of(digest.Digest(d)) == nil {
 				errs = append(errs, tx.Delete(loginMark+key))
 			}
 		}
@@ -103,7 +107,8 @@ func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
 			if len(known) > 0 && old.shared[d] { // the blob is known to be private, whatever the earlier version made of it
 				o.Source, o.Scope = FromOldVersion, min(o.Scope, NodeLogin)
 			}
-			if s.insert(d, o) {
+			isNew := s.insert(d, o)
+			if isNew {
 				changed[d] = true
 			}
 		}
@@ -123,7 +128,8 @@ func (s *Origins) DropOldMarks(repositories ...string) error {
 	for d, origins := range s.stored {
 		for i, o := range origins {
 			if o.Source == FromOldMark && slices.Contains(repositories, o.Repository) {
-				s.stored[d], changed = slices.Clone(s.stored[d]), append(changed, d)
+				changed = append(changed, d)
+				s.stored[d] = slices.Clone(s.stored[d])
 				s.stored[d][i].Source = FromOldVersion
 			}
 		}
@@ -161,7 +167,8 @@ func (c *oldCache) originOf(d digest.Digest, r OldRepository, listedBy []OldRepo
 	var onSameHost int
 	var anyRestricted, anyLogin bool
 	for _, other := range listedBy {
-		anyRestricted, anyLogin = anyRestricted || other.Restricted, anyLogin || other.HadLogin
+		anyRestricted = anyRestricted || other.Restricted
+		anyLogin = anyLogin || other.HadLogin
 		if o.isOnHostOf(other.Name) {
 			onSameHost++
 		}

@@ -69,10 +69,12 @@ func Mix(a, b Origin) Origin {
 	if b.Scope < a.Scope {
 		a, b = b, a
 	}
+	areBothDownloads := min(a.Source, b.Source) >= FromOldVersion
+	needsTwoLogins := b.NeedsLogin() && a.Repository != b.Repository // a's scope is no wider, so it needs one too
 	switch {
 	case a == b:
 		return a
-	case min(a.Source, b.Source) < FromOldVersion, b.NeedsLogin() && a.Repository != b.Repository:
+	case !areBothDownloads, needsTwoLogins:
 		return Origin{}
 	case a.NeedsLogin() && !b.NeedsLogin():
 		b.Source = a.Source

@@ -99,7 +99,8 @@ func (s *Origins) All() map[digest.Digest][]Origin {
 
 // Add records an origin of blob d, whose digest has been verified. After an error, it counts until the node stops.
 func (s *Origins) Add(d digest.Digest, o Origin) error {
-	if isNew := s.insert(d, o); !isNew && !s.isLogged(d) {
+	isNew := s.insert(d, o)
+	if !isNew && !s.isLogged(d) {
 		return nil
 	}
 	return s.save(d)
@@ -130,7 +131,8 @@ func (s *Origins) OfPartial(d digest.Digest) (o Origin, ok bool) {
 
 // AddToPartial must succeed before bytes from o are written to d's partial file.
 func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
-	if done := s.tryLog(logEntry{digest: d, origin: o}); done {
+	done := s.tryLog(logEntry{digest: d, origin: o})
+	if done {
 		return nil
 	}
 	s.logMu.Lock()
@@ -140,7 +142,9 @@ func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
 		o = Mix(was, o)
 	}
 	s.partial[d] = o
-	mustSave := s.unsaved[d] || !ok && s.logged[d] || o != was && (isResumable(o) || isResumable(was))
+	restartsLoggedBlob := !ok && s.logged[d]
+	changesSavedOrigin := o != was && (isResumable(o) || isResumable(was))
+	mustSave := s.unsaved[d] || restartsLoggedBlob || changesSavedOrigin
 	s.mu.Unlock()
 	s.logMu.Unlock()
 	if !mustSave {
@@ -154,8 +158,10 @@ func (s *Origins) savePartial(all ...digest.Digest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range all {
-		if s.unsaved[d] = true; err == nil {
+		if err == nil {
 			delete(s.unsaved, d)
+		} else {
+			s.unsaved[d] = true
 		}
 	}
 	return err
@@ -181,7 +187,8 @@ func (s *Origins) ForgetPartial(d digest.Digest) error {
 // durable after [Origins.Sync].
 func (s *Origins) CommitPartial(d digest.Digest) error {
 	o, _ := s.OfPartial(d)
-	if done := s.tryLog(logEntry{digest: d, isStored: true, origin: o}); done {
+	done := s.tryLog(logEntry{digest: d, isStored: true, origin: o})
+	if done {
 		return nil
 	}
 	s.insert(d, o)

@@ -38,7 +38,8 @@ func (s *Origins) demote(matches func(host string) bool) (changed []digest.Diges
 				isMatch[o.Host()] = matches(o.Host())
 			}
 			if o.IsConfirmed() && !o.NeedsLogin() && isMatch[o.Host()] {
-				s.stored[d], changed = slices.Clone(s.stored[d]), append(changed, d)
+				changed = append(changed, d)
+				s.stored[d] = slices.Clone(s.stored[d])
 				s.stored[d][i].Source = FromOldVersion
 			}
 		}

@@ -44,7 +44,8 @@ func (s *Origins) OpenLog(path string) error {
 
 // AddUnsynced is [Origins.Add] with [kv.UpdateUnsynced].
 func (s *Origins) AddUnsynced(d digest.Digest, o Origin) error {
-	if isNew := s.insert(d, o); !isNew {
+	isNew := s.insert(d, o)
+	if !isNew {
 		return nil
 	}
 	if s.isLogged(d) {
@@ -61,9 +62,10 @@ func (s *Origins) apply(e logEntry) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, ok := s.partial[e.digest]; e.isStored {
+	_, hasPartial := s.partial[e.digest]
+	if e.isStored {
 		delete(s.partial, e.digest)
-	} else if !ok {
+	} else if !hasPartial {
 		s.partial[e.digest] = e.origin
 	}
 }
@@ -87,11 +89,13 @@ func (s *Origins) tryLog(e logEntry) bool {
 func (s *Origins) mayLog(e logEntry) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.log == "" || len(s.logged) >= maxLogged || !isResumable(e.origin) || s.unsaved[e.digest] {
+	hasRoom := s.log != "" && len(s.logged) < maxLogged
+	if !hasRoom || !isResumable(e.origin) || s.unsaved[e.digest] {
 		return false
 	}
 	_, hasPartial := s.partial[e.digest]
-	return e.isStored || !hasPartial && !s.logged[e.digest] && !e.origin.NeedsLogin()
+	isFirstOrigin := !hasPartial && !s.logged[e.digest]
+	return e.isStored || (isFirstOrigin && !e.origin.NeedsLogin())
 }
 
 // isLogged reports whether the log has any of the given blobs.

@@ -49,6 +49,7 @@ func canonicalPattern(text string) (pattern string, ok bool) {
 func (ps Patterns) Match(repository string) bool {
 	return repository != "" && slices.ContainsFunc(ps, func(pattern string) bool {
 		prefix, isPrefix := strings.CutSuffix(pattern, "*")
-		return pattern == repository || isPrefix && strings.HasPrefix(repository, prefix)
+		matchesPrefix := isPrefix && strings.HasPrefix(repository, prefix)
+		return pattern == repository || matchesPrefix
 	})
 }

@@ -87,7 +87,8 @@ func (r *Repositories) Add(ref upstream.Ref) error {
 	if err != nil {
 		return fmt.Errorf("saving that %s needs a login: %w", ref, err)
 	}
-	if r.canonical[ref.Repository()] = true; !isKnown {
+	r.canonical[ref.Repository()] = true
+	if !isKnown {
 		r.names = append(r.names, ref)
 	}
 	return nil

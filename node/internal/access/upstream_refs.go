@@ -23,8 +23,8 @@ func WithDigest(ref upstream.Ref, d digest.Digest) upstream.Ref {
 
 // IsRefusal reports whether a registry has denied a request, or does not have what it names.
 func IsRefusal(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) ||
-		errors.Is(err, upstream.ErrDenied) && !errors.Is(err, login.ErrHelperFailed)
+	isDeniedByRegistry := errors.Is(err, upstream.ErrDenied) && !errors.Is(err, login.ErrHelperFailed)
+	return errors.Is(err, upstream.ErrNotFound) || isDeniedByRegistry
 }
 
 // IsNode reports whether requests for who carry the node's own credentials.

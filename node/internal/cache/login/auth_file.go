@@ -36,7 +36,8 @@ func (r *Reader) Lookup(host, repo string) ([]Secret, error) {
 	var errs []error
 	if text := os.Getenv("DOCKER_AUTH_CONFIG"); text != "" {
 		f, err := decodeFile([]byte(text))
-		files, errs = append(files, f), append(errs, wrapError("DOCKER_AUTH_CONFIG", err))
+		files = append(files, f)
+		errs = append(errs, wrapError("DOCKER_AUTH_CONFIG", err))
 	}
 	for i, path := range authFilePaths(os.Getenv) {
 		f, err := readFile(path)
@@ -225,7 +226,8 @@ func findSecrets(files []authFile, host, repo string, ask func(helperKey) (Secre
 				continue
 			}
 			note(e.secret(), how)
-			if server != "" && !named && how == 0 && !e.secret().isSet() {
+			isEmptyHostEntry := how == 0 && !e.secret().isSet()
+			if server != "" && !named && isEmptyHostEntry {
 				server, named = name, true // spelled as it was passed to docker login
 			}
 		}
@@ -248,13 +250,15 @@ func findSecrets(files []authFile, host, repo string, ask func(helperKey) (Secre
 // (https://github.com/docker/cli/blob/v28.2.2/cli/command/registry/login.go).
 func (f authFile) names(host string) []string {
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Auths)), func(name string) bool {
-		k, name := parseAuthKey(name), strings.TrimRight(name, "/")
-		return k == parseAuthKey("docker.io") && (strings.HasSuffix(name, "/access-token") || strings.HasSuffix(name, "/refresh-token"))
+		isDockerHub := parseAuthKey(name) == parseAuthKey("docker.io")
+		name = strings.TrimRight(name, "/")
+		isCLIToken := strings.HasSuffix(name, "/access-token") || strings.HasSuffix(name, "/refresh-token")
+		return isDockerHub && isCLIToken
 	})
 	usual := serverName(host)
 	slices.SortStableFunc(all, func(a, b string) int {
 		switch {
-		case a == b || a != usual && b != usual:
+		case a == b, a != usual && b != usual:
 			return 0
 		case a == usual:
 			return -1

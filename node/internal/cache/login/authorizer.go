@@ -57,7 +57,8 @@ type Secret struct {
 }
 
 func (s Secret) isSet() bool {
-	return s.User != "" && s.Password != "" || s.Identity != "" || s.Bearer != ""
+	hasPassword := s.User != "" && s.Password != ""
+	return hasPassword || s.Identity != "" || s.Bearer != ""
 }
 
 // DockerName returns the host name under which docker login stores a registry's credentials. All of Docker Hub's host
@@ -304,7 +305,7 @@ func (k *Authorizer) isPrimary(p origin) bool {
 // read. It tries the registry's name as configured first, because docker login keeps an explicit default port.
 func (k *Authorizer) Logins(of *url.URL) ([]Secret, error) {
 	at := originOf(of)
-	if k.cfg.Secrets == nil || at.host == "" || at.scheme != "https" && !k.allowsHTTP(at.host) {
+	if k.cfg.Secrets == nil || at.host == "" || !k.maySendCredentials(at) {
 		return nil, nil
 	}
 	repo := repoOf(of.Path)
@@ -327,6 +328,11 @@ func repoOf(path string) string {
 	return ""
 }
 
+// maySendCredentials reports whether the origin to uses HTTPS, or may get credentials over plain HTTP.
+func (k *Authorizer) maySendCredentials(to origin) bool {
+	return to.scheme == "https" || k.allowsHTTP(to.host)
+}
+
 func (k *Authorizer) allowsHTTP(host string) bool {
 	return k.cfg.AllowHTTP != nil && (k.cfg.AllowHTTP(host) || k.cfg.AllowHTTP(host+defaultPorts["http"]))
 }
@@ -346,7 +352,8 @@ func (k *Authorizer) authorize(req *http.Request, u tokenKey, offered []challeng
 		case c.scheme == "bearer" && secret.Bearer != "":
 			return token{header: "Bearer " + secret.Bearer, expires: k.cfg.Now().Add(time.Hour)}, nil
 		case c.scheme == "bearer" && c.params["realm"] != "":
-			if t, err = k.fetchToken(req, u, c.params, secret, send); err == nil {
+			t, err = k.fetchToken(req, u, c.params, secret, send)
+			if err == nil {
 				return t, nil
 			}
 		}

@@ -61,7 +61,8 @@ func cutScheme(item string) (scheme, param string, ok bool) {
 		return item, "", item != ""
 	}
 	param = strings.TrimLeft(item[i:], " \t")
-	return item[:i], param, i > 0 && param != "" && param[0] != '=' && param[0] != '"'
+	isFollowedByParam := param != "" && param[0] != '=' && param[0] != '"'
+	return item[:i], param, i > 0 && isFollowedByParam
 }
 
 func unquote(s string) string {

@@ -72,7 +72,10 @@ func (c Client) TokenExpiry(firstUse time.Time) time.Time {
 		Expiry int64 `json:"exp"`
 	}
 	b, err := base64.RawURLEncoding.DecodeString(payload)
-	if err != nil || json.Unmarshal(b, &claims) != nil || claims.Expiry <= 0 {
+	if err == nil {
+		err = json.Unmarshal(b, &claims)
+	}
+	if err != nil || claims.Expiry <= 0 {
 		return firstUse.Add(defaultTokenTTL)
 	}
 	return time.Unix(claims.Expiry, 0)

@@ -79,7 +79,9 @@ func (s *registryState) queryHelper(key helperKey) (Secret, error) {
 	case a = <-a.next:
 	default:
 	}
-	if a.next == nil && (a.isRefused || !time.Now().Before(a.expires)) {
+	isRunning := a.next != nil
+	isOutdated := a.isRefused || !time.Now().Before(a.expires)
+	if !isRunning && isOutdated {
 		a = s.renew(key, a)
 	}
 	s.answers[key] = a
@@ -112,7 +114,8 @@ func (s *registryState) ask(key helperKey, afterRefusal bool) (a helperAnswer) {
 	pause := max(helperPauseFactor*now.Sub(began), minHelperPause)
 	switch {
 	case a.err != nil:
-		a.expires, a.hasHung = now.Add(minHelperPause), now.Sub(began) > helperTimeout/2
+		a.expires = now.Add(minHelperPause)
+		a.hasHung = now.Sub(began) > helperTimeout/2
 	case a.secret.isSet():
 		a.expires = now.Add(max(pause, helperLoginTTL))
 	default:

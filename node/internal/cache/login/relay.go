@@ -10,7 +10,7 @@ import (
 // the credentials. Requests to the targets of its redirects carry none.
 func (k *Authorizer) DoAs(c Client, req *http.Request, scope string, send Send) (*http.Response, error) {
 	to := originOf(req.URL)
-	if c.authorization == nil || !k.isPrimary(to) || to.scheme != "https" && !k.allowsHTTP(to.host) {
+	if c.authorization == nil || !k.isPrimary(to) || !k.maySendCredentials(to) {
 		return send(withAuthorization(req, ""))
 	}
 	res, err := send(withAuthorization(req, c.authorization()))
@@ -42,7 +42,8 @@ func (k *Authorizer) LearnChallenge(req *http.Request, scope string, send Send) 
 // credentials: Harbor answers so although its usual scheme is Bearer.
 func (k *Authorizer) recordChallenges(u tokenKey, offered []challenge, isRejection bool) {
 	header := formatChallenge(offered)
-	if header != "" && k.isPrimary(u.origin) && (!isRejection || strings.HasPrefix(header, "Bearer ")) {
+	showsUsualScheme := !isRejection || strings.HasPrefix(header, "Bearer ")
+	if header != "" && k.isPrimary(u.origin) && showsUsualScheme {
 		k.challenges.Set(u.scope, header)
 	}
 }

@@ -76,8 +76,13 @@ func newTokenError(res *http.Response, secret Secret) *TokenError {
 // Upgrade reports whether the http URL u should be switched to https. That is so if u came in a response from the
 // https URL by, and points to the same server. A registry behind a TLS proxy may generate such URLs.
 func Upgrade(u, by *url.URL) bool {
-	return strings.EqualFold(u.Scheme, "http") && by.Scheme == "https" && strings.EqualFold(u.Hostname(), by.Hostname()) &&
-		(u.Port() == "" || u.Port() == "80" || u.Port() == by.Port())
+	isDowngrade := strings.EqualFold(u.Scheme, "http") && by.Scheme == "https"
+	if !isDowngrade {
+		return false
+	}
+	isSameHost := strings.EqualFold(u.Hostname(), by.Hostname())
+	hasDefaultPort := u.Port() == "" || u.Port() == "80"
+	return isSameHost && (hasDefaultPort || u.Port() == by.Port())
 }
 
 // sendTokenRequest sends req to a token server, following redirects only within the same origin.

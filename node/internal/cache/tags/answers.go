@@ -38,7 +38,15 @@ func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagR
 	if who.IsOutsider() {
 		a.Image = ts.imageForOutsiders(ref, a)
 	}
-	if a.Image == nil || isRestricted && !ts.usesLogin(who, ref) || !who.Identity().Node && !ts.IsOpen(ref, *a.Image) {
+	if a.Image == nil {
+		return nil, r
+	}
+	lacksLogin := isRestricted && !ts.usesLogin(who, ref)
+	if lacksLogin {
+		return nil, r
+	}
+	mayKnowImage := who.Identity().Node || ts.IsOpen(ref, *a.Image)
+	if !mayKnowImage {
 		return nil, r
 	}
 	return a.Image, cmp.Or(ts.refusalIn(who, ref, ts.memory.get(imageName(ref, a.Image.Root.Digest))), r)
@@ -86,7 +94,8 @@ func (ts *Resolver) lift(who access.Requester, ref upstream.Ref, rec pulled.TagR
 
 // rememberImage records that the registry has resolved tag ref for who.
 func (ts *Resolver) rememberImage(who access.Requester, ref upstream.Ref, rec pulled.TagRecord) {
-	if isNewest := ts.setImage(ref, rec); !isNewest {
+	isNewest := ts.setImage(ref, rec)
+	if !isNewest {
 		return
 	}
 	ts.recordBan(who, access.WithDigest(ref, rec.Root.Digest), nil)
@@ -106,12 +115,14 @@ func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest b
 		// A new public image shows that the tag exists again. The same one may have been hidden behind a login.
 		isNew := a.Image == nil || a.Image.Root.Digest != rec.Root.Digest
 		isNewest = a.mergeImage(rec, ts.deps.Clock.Now())
-		if isNewest && isNew && rec.Anonymous && a.Anonymous != nil && a.Anonymous.Missing {
+		wasMissing := a.Anonymous != nil && a.Anonymous.Missing
+		if isNewest && isNew && rec.Anonymous && wasMissing {
 			a.Anonymous = nil
 		}
 	})
 	ts.memory.change(ref.Repository(), func(a *answer) {
-		if a.Image = &rec; rec.Anonymous {
+		a.Image = &rec
+		if rec.Anonymous {
 			a.PublicTag = cmp.Or(ref.Tag, image.DefaultTag)
 		}
 	})
@@ -136,7 +147,8 @@ func (ts *Resolver) RememberCachedTags() {
 
 // rememberRefusal records that the registry has refused tag ref to who, or does not have it.
 func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
-	if ts.recordTagBan(who, ref, sentAt, got); who.Login.IsFor(ref.Repository()) {
+	ts.recordTagBan(who, ref, sentAt, got)
+	if who.Login.IsFor(ref.Repository()) {
 		ts.memory.flush(kv.Bucket.Update)
 		return // it has lost its approvals, and other logins keep theirs
 	}
@@ -148,21 +160,24 @@ func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sent
 		r.Reason = res.Reason
 	}
 	last, names := ts.memory.get(canonicalTag(ref)).Image, []string{canonicalTag(ref)}
+	wasPublic := last != nil && last.Anonymous
+	wasPrivate := last != nil && !last.Anonymous
 	switch {
 	case r.Missing && res.FromMirror:
 		return // its own upstream may be down
-	case r.Missing && last != nil && last.Anonymous && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
+	case r.Missing && wasPublic && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
 		return // the tag was pushed again
 	case res.Refusal() == response.Unauthorized, res.FromTokenServer:
 		names = append(names, ref.Repository())
-	case last != nil && !last.Anonymous && !hasLogin && (last.Waived || ts.deps.Restricted.Has(ref)):
+	case wasPrivate && !hasLogin && (last.Waived || ts.deps.Restricted.Has(ref)):
 		last = nil // a private image is hidden from requests without a login
 	case res.Forbids() && last != nil:
 		names = append(names, imageName(ref, last.Root.Digest))
 	}
 	for _, name := range names {
 		ts.memory.change(name, func(a *answer) {
-			if a.Image = cmp.Or(a.Image, last); concernsNode {
+			a.Image = cmp.Or(a.Image, last)
+			if concernsNode {
 				a.Node = r
 			}
 			if !withLogin {

@@ -27,7 +27,8 @@ func (ts *Resolver) checkManifest(ctx context.Context, who access.Requester, ref
 // needsApproval reports whether ref's repository is restricted, or is about to be because it takes who's own login. A
 // rate limit or an outage does not show that it is private. Origins protect it if it is.
 func (ts *Resolver) needsApproval(ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind) bool {
-	if isRestricted := ts.deps.Restricted.Has(ref); isRestricted || !who.Login.IsFor(ref.Repository()) {
+	isRestricted := ts.deps.Restricted.Has(ref)
+	if isRestricted || !who.Login.IsFor(ref.Repository()) {
 		return isRestricted
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), ts.health.timeout(ref, ts.pullConfig.Soon))
@@ -110,7 +111,11 @@ func (ts *Resolver) Approve(
 	case !response.HostOf(err).IsStorage:
 		ts.recordHealth(who, ref, sentAt, result{outcome: outcomeOf(err), err: err})
 	}
-	if ts.isApproved(who, ref) || outcomeOf(err) == missing && ts.isPinnedFor(who, ref) { // a refusal ends an approval
+	if ts.isApproved(who, ref) { // a refusal ends an approval
+		return nil
+	}
+	isDeletedButPinned := outcomeOf(err) == missing && ts.isPinnedFor(who, ref)
+	if isDeletedButPinned {
 		return nil
 	}
 	return err
@@ -124,7 +129,8 @@ func (ts *Resolver) isPinnedFor(who access.Requester, ref upstream.Ref) bool {
 	parentsOf, above := ts.deps.Waivers.parentsIn(ref), map[digest.Digest]bool{}
 	for next := []digest.Digest{ref.Digest}; len(next) > 0; next = next[1:] {
 		if d := next[0]; !above[d] {
-			above[d], next = true, append(next, parentsOf(d)...)
+			above[d] = true
+			next = append(next, parentsOf(d)...)
 		}
 	}
 	for tag, rec := range ts.cachedTags(ref.Repository() + ":") {
@@ -154,15 +160,19 @@ func (ts *Resolver) Admit(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
 	who.Approved = false
-	defer ts.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
-	if isNeeded := ts.needsApproval(ctx, who, ref, kind); !isNeeded {
+	stopProbeTimer := ts.deps.Waivers.ProbeIfSilent(ctx, who, ref)
+	defer stopProbeTimer()
+	isNeeded := ts.needsApproval(ctx, who, ref, kind)
+	if !isNeeded {
 		return who, nil
 	}
 	waivers := ts.deps.Waivers
-	canLogIn, mayWaive := ts.loginRequest(who, ref) != nil, waivers.Concern(who, ref) && !waivers.isForbidden(ref)
+	canLogIn := ts.loginRequest(who, ref) != nil
+	mayWaive := waivers.Concern(who, ref) && !waivers.isForbidden(ref)
 	err := ts.Approve(ctx, who, ref, kind, canLogIn || mayWaive)
 	if mayWaive && (outcomeOf(err).isOutage() || mayBeErrorPage(err)) {
-		if isDown := waivers.outages.confirm(ctx, ref); isDown {
+		isDown := waivers.outages.confirm(ctx, ref)
+		if isDown {
 			who.Waived = who.Waived || waivers.Cover(who.Role, ref)
 			return who, nil // the blob's origins decide
 		}

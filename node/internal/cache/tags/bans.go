@@ -49,7 +49,8 @@ func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error)
 	default:
 		ban = &refusal{At: ts.deps.Clock.Now()}
 	}
-	if isChanged := ts.memory.change(imageName(ref, ref.Digest), func(a *answer) { a.Ban = ban }); isChanged {
+	isChanged := ts.memory.change(imageName(ref, ref.Digest), func(a *answer) { a.Ban = ban })
+	if isChanged {
 		ts.memory.write(kv.MakeRoom)
 	}
 }
@@ -62,7 +63,9 @@ func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt 
 		ts.recordBan(who, access.WithDigest(ref, d), got.err)
 	}
 	res, isMissing := response.Of(got.err), got.outcome == missing
-	if (res.Forbids() || isMissing && !res.FromMirror) && !res.FromTokenServer && ts.countsForAll(who, ref, d, res) {
+	isDeleted := isMissing && !res.FromMirror
+	concernsTag := (res.Forbids() || isDeleted) && !res.FromTokenServer
+	if concernsTag && ts.countsForAll(who, ref, d, res) {
 		ts.memory.change(canonicalTag(ref), func(a *answer) { a.Ban = &refusal{At: sentAt, Missing: isMissing} })
 	}
 }

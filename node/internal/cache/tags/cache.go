@@ -40,7 +40,8 @@ func (ts *Resolver) Cached(ref upstream.Ref) (a pulled.TagRecord, ok bool) {
 
 // IsOpen reports whether those who may not use the node's logins may know a, the record of a tag in ref's repository.
 func (ts *Resolver) IsOpen(ref upstream.Ref, a pulled.TagRecord) bool {
-	return a.Anonymous || a.FromMember != "" && !a.Waived || ts.deps.Source.IsOpenIn(ref, a.Root.Digest)
+	isPublicAtMember := a.FromMember != "" && !a.Waived
+	return a.Anonymous || isPublicAtMember || ts.deps.Source.IsOpenIn(ref, a.Root.Digest)
 }
 
 // cachedTags returns the cached tags whose names begin with prefix.
@@ -90,7 +91,8 @@ func (ts *Resolver) cache(ref upstream.Ref, rec pulled.TagRecord) {
 	last, _ := ts.Cached(ref)
 	newest := ts.memory.get(canonicalTag(ref)).Image
 	isNewest := newest != nil && newest.Root.Digest == rec.Root.Digest
-	if isNewest && (last.Root.Digest != rec.Root.Digest || last.Checked.Before(rec.Checked)) {
+	isCacheBehind := last.Root.Digest != rec.Root.Digest || last.Checked.Before(rec.Checked)
+	if isNewest && isCacheBehind {
 		ts.saveTag(ref, rec)
 	}
 }

@@ -39,7 +39,7 @@ func (ts *Resolver) classify(ctx context.Context, ref upstream.Ref, err error) r
 	case res.RejectsToken():
 		r.outcome, r.isDoubtful = ts.classifyRejection(ctx, ref)
 	case mayBeErrorPage(err):
-		if ts.deps.Source.Ping(ctx, ref) != nil {
+		if err := ts.deps.Source.Ping(ctx, ref); err != nil {
 			r.outcome = down
 		}
 	}

@@ -26,12 +26,14 @@ func (m *Answers) followClock() {
 	}
 	offset, slept := min(m.clockOffset(), m.clockOffset()), m.suspended() // preemption can spoil a reading
 	step := offset - m.offset - (slept - m.slept)
-	if m.offset, m.slept = offset, slept; step.Abs() < minClockStep {
+	m.offset, m.slept = offset, slept
+	if step.Abs() < minClockStep {
 		return
 	}
 	for name, a := range m.byName {
 		if !a.isAhead {
-			m.byName[name], m.unsaved[name] = a.afterStep(step), true
+			m.byName[name] = a.afterStep(step)
+			m.unsaved[name] = true
 		}
 	}
 }
@@ -45,7 +47,8 @@ func (m *Answers) current(name string) answer {
 		started := m.loaded.Add(m.offset)
 		a = a.afterStep(min(started.Sub(a.time()), 0))
 		a.isAhead = false
-		m.byName[name], m.unsaved[name] = a, true
+		m.byName[name] = a
+		m.unsaved[name] = true
 	}
 	return a
 }
@@ -55,7 +58,8 @@ func (a answer) afterRestart(now time.Time) answer {
 	isLimited := false
 	limited := a.withTimes(func(at *time.Time, slack *time.Duration) {
 		if most := max(now.Sub(*at), 0); *slack > most {
-			*slack, isLimited = most, true
+			*slack = most
+			isLimited = true
 		}
 	})
 	if isLimited {

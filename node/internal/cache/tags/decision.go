@@ -59,7 +59,10 @@ const (
 
 // decideTag says what a tag is. docs/mirrors.md summarizes it for users.
 func decideTag(f tagFacts) action {
-	isDeleted := f.refusal == nil && f.registry == missing || f.refusal != nil && f.refusal.Missing
+	isDeletedNow := f.refusal == nil && f.registry == missing
+	wasDeleted := f.refusal != nil && f.refusal.Missing
+	isDeleted := isDeletedNow || wasDeleted
+	loginMayHelp := f.registry == limited || f.registry == rejecting || f.registry == helperFailed
 	switch {
 	case f.registry == answered, f.registry == localFault, f.registry == refused, f.mayBeLoggedOut:
 		return passOn
@@ -67,9 +70,9 @@ func decideTag(f tagFacts) action {
 		return passOn
 	case f.registry == rejecting && f.rejectingFor > maxRejection:
 		return passOn
-	case f.mayLogIn && (f.registry == limited || f.registry == rejecting || f.registry == helperFailed):
+	case f.mayLogIn && loginMayHelp:
 		return passOn
-	case f.registry == missing && f.isFromMirror && f.refusal == nil && f.hasImage:
+	case isDeletedNow && f.isFromMirror && f.hasImage:
 		return serveOld
 	case isDeleted && f.hasImage && f.isPinned:
 		return servePinned
@@ -151,7 +154,8 @@ func faultOf(err error) fault {
 // mayBeErrorPage reports whether err may come from a proxy instead of the registry. A request for /v2/ tells which.
 func mayBeErrorPage(err error) bool {
 	res, o := response.Of(err), outcomeOf(err)
-	return o == missing || o == refused && res.Status == http.StatusForbidden && res.Form != response.JSON
+	isBareForbidden := o == refused && res.Status == http.StatusForbidden && res.Form != response.JSON
+	return o == missing || isBareForbidden
 }
 func mayBeLoggedOut(err error) bool { return errors.Is(err, login.ErrHelperHasNoLogin) }
 

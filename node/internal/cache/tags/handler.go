@@ -50,13 +50,15 @@ func (ts *Resolver) newestResponse(ctx context.Context, ref upstream.Ref, q answ
 	a := ts.answerForMember(ctx, ref, q.Refresh)
 	if q.Waive && a.Root == nil {
 		if private := ts.waivedAnswer(ref); private.isKnown() {
-			if isDown := ts.deps.Waivers.outages.confirm(ctx, ref); isDown {
+			isDown := ts.deps.Waivers.outages.confirm(ctx, ref)
+			if isDown {
 				a = ts.waivedAnswer(ref) // it has aged meanwhile
 			}
 		}
 	}
 	if a.isKnown() {
-		a.Direct, a.Verified = ts.isDirect(ref, ts.answerFor(ref).Image), !ts.isUnverified(ref)
+		a.Direct = ts.isDirect(ref, ts.answerFor(ref).Image)
+		a.Verified = !ts.isUnverified(ref)
 	}
 	if !a.Verified && !q.Insecure { // a mirror may have answered meanwhile
 		a = answerResponse{}
@@ -90,7 +92,9 @@ func (ts *Resolver) answerForMember(ctx context.Context, ref upstream.Ref, refre
 		_, _ = ts.ResolveUpstream(ctx, forMember(), ref) // the query records its own result
 	}
 	rec, r := ts.recall(forMember(), ref)
-	if r != nil && !r.Shared || r == nil && isPrivate {
+	isUnsharedRefusal := r != nil && !r.Shared
+	isPrivateImage := r == nil && isPrivate
+	if isUnsharedRefusal || isPrivateImage {
 		return answerResponse{}
 	}
 	return ts.responseOf(rec, r)
@@ -99,7 +103,8 @@ func (ts *Resolver) answerForMember(ctx context.Context, ref upstream.Ref, refre
 // waivedAnswer returns what a member may know of the private tag ref under a waiver.
 func (ts *Resolver) waivedAnswer(ref upstream.Ref) answerResponse {
 	rec, r := ts.recallWaived(ref)
-	isPublicRefusal := r != nil && (rec != nil && rec.Anonymous || r.Shared) && !ts.deps.Source.IsKnownPrivate(ref)
+	wasPublic := rec != nil && rec.Anonymous
+	isPublicRefusal := r != nil && (wasPublic || r.Shared) && !ts.deps.Source.IsKnownPrivate(ref)
 	if isPublicRefusal || !ts.deps.Waivers.patterns.Match(ref.Repository()) {
 		return answerResponse{}
 	}
@@ -114,7 +119,8 @@ func (ts *Resolver) responseOf(rec *pulled.TagRecord, r *refusal) answerResponse
 	var at time.Time
 	var slack time.Duration
 	if r != nil {
-		a, at, slack = answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason}, r.At, r.Slack
+		a = answerResponse{Missing: r.Missing, Refused: !r.Missing, Reason: r.Reason}
+		at, slack = r.At, r.Slack
 	} else if rec != nil {
 		a.Root = &image.Descriptor{MediaType: rec.Root.MediaType, Digest: rec.Root.Digest, Size: rec.Root.Size}
 		a.Mirror = rec.FromMirror
@@ -140,14 +146,16 @@ func (ts *Resolver) listForMember(ref upstream.Ref, q answerRequest) (names []st
 		tags = ts.storedTags(who, ref)
 	case q.List == listPublic:
 		var wasPublic bool
-		if tags, wasPublic = chooseControls(ref, ts.memory.publicTags(ref)); wasPublic {
+		tags, wasPublic = chooseControls(ref, ts.memory.publicTags(ref))
+		if wasPublic {
 			tags = append(tags, ref)
 		}
 	}
 	size := 0
 	for _, t := range tags {
 		name := canonicalTag(t)
-		if size += len(name) + len(`"",`); size > MaxAnswerResponse-MaxTagResponse {
+		size += len(name) + len(`"",`)
+		if size > MaxAnswerResponse-MaxTagResponse {
 			break
 		}
 		names = append(names, name)

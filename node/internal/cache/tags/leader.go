@@ -14,11 +14,18 @@ import (
 // query it.
 func (ts *Resolver) Leader(_ context.Context, ref upstream.Ref) peer.ID {
 	members := ts.rankedMembers(access.HostOf(ref))
-	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) || !ts.isShared(members[0], ref) ||
-		ts.alias(ref) != "" {
+	if len(members) < 2 {
 		return ""
 	}
-	return members[0]
+	leader := members[0]
+	if leader == ts.deps.Net.ID() || !ts.mayQueryMembers(ref) {
+		return ""
+	}
+	usesSameRegistry := ts.isShared(leader, ref) && ts.alias(ref) == ""
+	if !usesSameRegistry {
+		return ""
+	}
+	return leader
 }
 
 // MayDisclose reports whether this node answers peer p's questions about tag ref. It asks the registry for p only

@@ -53,18 +53,22 @@ func (ts *Resolver) pollMembers(ctx context.Context, ref upstream.Ref, timeout t
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if leader := ts.rankedMembers(access.HostOf(ref))[0]; leader != ts.deps.Net.ID() && ts.mayQueryMembers(ref) {
-		defer awaitClose(waiting, ts.askMember(leader, ref, true)) // it may reach the registry
+		leaderDone := ts.askMember(leader, ref, true) // it may reach the registry
+		defer awaitClose(waiting, leaderDone)
 	}
 	surveying, cancel := context.WithTimeout(ctx, timeout/2)
 	defer cancel()
 	pending := map[peer.ID]<-chan struct{}{}
 	for _, p := range ts.deps.Site.MembersWithTag(surveying, canonicalTag(ref)) {
-		if isLate, done := ts.isLate(p), ts.askMember(p, ref, false); !isLate {
+		wasLate := ts.isLate(p)
+		done := ts.askMember(p, ref, false)
+		if !wasLate {
 			pending[p] = done
 		}
 	}
 	for p, done := range pending {
-		if !awaitClose(waiting, done) && ctx.Err() == nil {
+		hasResponded := awaitClose(waiting, done)
+		if !hasResponded && ctx.Err() == nil {
 			ts.lateMembers.Set(string(p), time.Now().Add(memberCooldown))
 		}
 	}
@@ -81,7 +85,8 @@ func (ts *Resolver) pollAllMembers(ctx context.Context, ref upstream.Ref) (isCom
 		pending = append(pending, ts.askMember(p, ref, false))
 	}
 	for _, done := range pending {
-		isComplete = awaitClose(ctx, done) && isComplete
+		hasResponded := awaitClose(ctx, done)
+		isComplete = isComplete && hasResponded
 	}
 	return isComplete
 }
@@ -147,7 +152,8 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 	if !isSameTag || !ts.isShared(p, ref) {
 		return // the tag stands for other images on that machine
 	}
-	if said.Root == nil && said.Renamed != ts.Renamed(ref) && ts.alias(ref) != "" && ts.answerFor(ref).Image == nil {
+	lacksTagAtOtherSource := said.Root == nil && said.Renamed != ts.Renamed(ref)
+	if lacksTagAtOtherSource && ts.alias(ref) != "" && ts.answerFor(ref).Image == nil {
 		return // the tag may exist only at this machine's mirrors
 	}
 	at, now := ts.deps.Clock.At(sentAt).Add(-said.age()), ts.deps.Clock.Now()

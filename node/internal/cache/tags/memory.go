@@ -74,7 +74,8 @@ type answer struct {
 }
 
 func decodeAnswer(b []byte) (a answer, err error) {
-	if err = json.Unmarshal(b, &a); err == nil && a.Image != nil {
+	err = json.Unmarshal(b, &a)
+	if err == nil && a.Image != nil {
 		err = image.CheckDescriptor(a.Image.Root)
 	}
 	if err == nil && a.History.Before != nil {
@@ -100,9 +101,11 @@ func (a answer) time() time.Time {
 // refusalFor returns the refusal that stands for requests with or without the node's login, or nil.
 func (a answer) refusalFor(withLogin bool) (newest *refusal) {
 	all := []*refusal{a.Node}
+	isMissingForMember := a.Heard != nil && a.Heard.Missing
+	hasPrivateImage := a.Image != nil && !a.Image.Anonymous
 	if !withLogin {
 		all = append(all, a.Anonymous, a.Heard)
-	} else if a.Heard != nil && a.Heard.Missing && (a.Image == nil || a.Image.Anonymous) {
+	} else if isMissingForMember && !hasPrivateImage {
 		all = append(all, a.Heard) // for a private tag, it would only show that the member has no login
 	}
 	for _, r := range all {
@@ -120,8 +123,12 @@ func (a answer) isEmpty() bool { return a == answer{} }
 // confirmed tag, but no move and no refusal.
 func (a answer) mayRevertTo(last answer, name string) bool {
 	isRepository := !strings.Contains(path.Base(name), ":") // its image is that of any tag
-	if last.Image == nil || a.Image != nil && (isRepository || a.Image.Confirms(*last.Image)) {
-		last.Image, last.History, last.PublicTag = a.Image, a.History, a.PublicTag
+	isNew := last.Image == nil
+	isHarmlessUpdate := !isNew && a.Image != nil && (isRepository || a.Image.Confirms(*last.Image))
+	if isNew || isHarmlessUpdate {
+		last.Image = a.Image
+		last.History = a.History
+		last.PublicTag = a.PublicTag
 	}
 	return a == last
 }
@@ -136,14 +143,16 @@ func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) (isNewest bool)
 	case !isBetween(rec.Checked, last.Checked, now):
 		isNewest = true
 	case rec.Root.Digest == last.Root.Digest:
-		isNewest, rec.Checked = true, last.Checked
+		isNewest = true
+		rec.Checked = last.Checked
 	}
 	if isNewest {
 		before := a.registryAnswer()
 		if a.refusalFor(false) != nil {
 			before = nil // the registry has withdrawn it
 		}
-		a.Image, a.History = &rec, tagHistory{}
+		a.Image = &rec
+		a.History = tagHistory{}
 		a.keepForOutsiders(before)
 	} else if !rec.FromMirror {
 		a.keepForOutsiders(&rec)
@@ -158,11 +167,17 @@ func isBetween(sentAt, t, now time.Time) bool { return t.After(sentAt) && !t.Aft
 // hearImage adds a member's image, if it is newer. That ends a deletion, but only the registry itself lifts a refusal
 // to this node, because the member may have another login.
 func (a *answer) hearImage(rec pulled.TagRecord, now time.Time) {
-	if isNewer := a.mergeImage(rec, now); !isNewer {
+	isNewer := a.mergeImage(rec, now)
+	if !isNewer {
 		return
 	}
 	for _, r := range []**refusal{&a.Node, &a.Anonymous, &a.Heard} {
-		if *r != nil && (*r).At.Add((*r).Slack).Before(rec.Checked) && ((*r).Missing || r == &a.Heard) {
+		if *r == nil {
+			continue
+		}
+		isOlder := (*r).At.Add((*r).Slack).Before(rec.Checked)
+		memberMayLift := (*r).Missing || r == &a.Heard
+		if isOlder && memberMayLift {
 			*r = nil
 		}
 	}
@@ -170,7 +185,8 @@ func (a *answer) hearImage(rec pulled.TagRecord, now time.Time) {
 
 // hearRefusal adds a member's refusal, if it is newer than all else.
 func (a *answer) hearRefusal(r refusal) {
-	if r.At.After(a.time()) && (a.Image == nil || r.At.After(a.Image.Checked.Add(a.Image.Slack))) {
+	isNewerThanImage := a.Image == nil || r.At.After(a.Image.Checked.Add(a.Image.Slack))
+	if r.At.After(a.time()) && isNewerThanImage {
 		a.Heard = &r
 	}
 }
@@ -234,7 +250,8 @@ func (m *Answers) change(name string, f func(*answer)) bool {
 		m.urgent[name] = true
 	}
 	a.isAhead = a.isAhead && a.time().After(m.now())
-	m.byName[name], m.unsaved[name] = a, true
+	m.byName[name] = a
+	m.unsaved[name] = true
 	if a.isEmpty() {
 		delete(m.byName, name)
 	}
@@ -264,7 +281,8 @@ func (m *Answers) prune() {
 		for _, e := range all[min(len(all), limit):] {
 			delete(m.byName, e.name)
 			delete(m.urgent, e.name)
-			if m.unsaved[e.name] = true; len(m.unsaved) > 2*maxAnswers {
+			m.unsaved[e.name] = true
+			if len(m.unsaved) > 2*maxAnswers {
 				delete(m.unsaved, e.name) // the disk has long been full; the next start prunes it again
 			}
 		}
@@ -326,7 +344,8 @@ func (m *Answers) writeBatches(update updater, withUrgent bool, also []func(kv.T
 			m.log.Debug("cannot save the answer of a registry", "err", err)
 			return
 		}
-		if m.markSaved(batch); len(batch) < maxAnswersPerWrite {
+		m.markSaved(batch)
+		if len(batch) < maxAnswersPerWrite {
 			return
 		}
 		also = nil
@@ -341,7 +360,8 @@ func (m *Answers) nextBatch(withUrgent bool) map[string]answer {
 		if m.urgent[name] && !withUrgent {
 			continue
 		}
-		if batch[name] = m.byName[name]; len(batch) == maxAnswersPerWrite {
+		batch[name] = m.byName[name]
+		if len(batch) == maxAnswersPerWrite {
 			break
 		}
 	}

@@ -59,7 +59,8 @@ func (ts *Resolver) RecordLoginResult(who access.Requester, ref upstream.Ref, er
 			if coversRepository && !isDelayed && control.Repository() == ref.Repository() {
 				continue // each rejected password may count towards locking the account
 			}
-			if err := ts.logInFor(ctx, control); !ts.isRejection(control, err) {
+			err := ts.logInFor(ctx, control)
+			if !ts.isRejection(control, err) {
 				return
 			}
 		}

@@ -137,7 +137,8 @@ func (o *outageProber) runRound(ctx context.Context, ref upstream.Ref) error {
 			if !retry.Sleep(ctx, time.Duration(i)*outageProbeGap) {
 				return ctx.Err()
 			}
-			if scopes[i] = o.probe(ctx, ref); scopes[i] == noOutage {
+			scopes[i] = o.probe(ctx, ref)
+			if scopes[i] == noOutage {
 				return errOutageOver
 			}
 			return nil
@@ -165,7 +166,8 @@ func (o *outageProber) probe(ctx context.Context, ref upstream.Ref) outageScope 
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), outageProbeTimeout)
 	defer cancel()
 	ping := sync.OnceValue(func() fault { return faultOf(o.registry.ping(ctx, ref)) })
-	defer time.AfterFunc(outageProbeGap, func() { ping() }).Stop() // a silent request leaves no time for it
+	earlyPing := time.AfterFunc(outageProbeGap, func() { ping() }) // a silent request leaves no time for it
+	defer earlyPing.Stop()
 	anonymous := o.registry.askAnonymously(ctx, ref)
 	res := response.Of(anonymous)
 	mayNeedLogin := res.FromTokenServer && res.Status == http.StatusInternalServerError
@@ -180,10 +182,12 @@ func (o *outageProber) probe(ctx context.Context, ref upstream.Ref) outageScope 
 	case anonymous == nil:
 		return noOutage
 	}
-	switch withLogin := o.registry.askWithLogin(ctx, ref); {
+	withLogin := o.registry.askWithLogin(ctx, ref)
+	mayBeFromProxy := faultOf(anonymous) == errorPage || mayBeErrorPage(anonymous)
+	switch {
 	case faultOf(withLogin) == serverError:
 		return behindLogin
-	case withLogin == nil, res.Form == response.JSON, faultOf(anonymous) != errorPage && !mayBeErrorPage(anonymous):
+	case withLogin == nil, res.Form == response.JSON, !mayBeFromProxy:
 		return noOutage
 	}
 	if atRoot := ping(); atRoot == errorPage || atRoot == serverError { // some proxies send a page to all without a login

@@ -50,7 +50,8 @@ func BestForOutsiders(offers []Offer) digest.Digest {
 			continue
 		}
 		rec := pulled.TagRecord{Root: image.Descriptor{Digest: o.Digest}, Checked: time.Time{}.Add(-o.Age), FromMirror: o.Mirror}
-		if (o.Digest != "" || o.Refusal != "") && !o.Waived && rec.Outranks(best) {
+		isKnown := o.Digest != "" || o.Refusal != ""
+		if isKnown && !o.Waived && rec.Outranks(best) {
 			best = &rec // a refusal has no digest
 		}
 	}
@@ -134,7 +135,8 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	}
 	o := Outlook{NoWaivers: f.clients != access.Local || waivers.isForbidden(byDigest)}
 	isCovered := waivers.Cover(access.Member, byDigest)
-	if o.ToMembers = f.cache.WholePlatforms(access.As(access.Member), "", d); o.ToMembers == nil && isCovered {
+	o.ToMembers = f.cache.WholePlatforms(access.As(access.Member), "", d)
+	if o.ToMembers == nil && isCovered {
 		o.ToMembers = f.cache.WholePlatforms(access.Requester{Role: access.Member, Waived: true}, ref.Repository(), d)
 		o.Waived = o.ToMembers != nil
 	}
@@ -147,16 +149,22 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	last, r := ts.recall(who, ref)
 	switch {
 	case ref.Digest != "":
-		if r = nil; !who.Waived {
+		r = nil
+		if !who.Waived {
 			r = ts.refusalIn(who, ref, ts.memory.get(imageName(ref, d)))
 		}
 	case offer.Refusal != "" && (offer.Waived || ts.mayQueryMembers(ref)):
 		r = &refusal{Missing: offer.Refusal == Deleted}
-	case offer.Digest != "" && r != nil && (r.Missing || who.Waived) && ts.deps.Clock.Now().Sub(r.At)-r.Slack > offer.Age:
-		r = nil // see hearImage
+	case offer.Digest != "" && r != nil:
+		memberMayLift := r.Missing || who.Waived
+		isOfferNewer := ts.deps.Clock.Now().Sub(r.At)-r.Slack > offer.Age
+		if memberMayLift && isOfferNewer {
+			r = nil // see hearImage
+		}
 	}
 	action := decideTag(tagFacts{registry: down, hasImage: true, refusal: r, isPinned: ts.deps.IsPinned(ref, d)})
-	knowsName := ref.Digest != "" || last != nil && last.Root.Digest == d
+	remembersImage := last != nil && last.Root.Digest == d
+	knowsName := ref.Digest != "" || remembersImage
 	switch {
 	case waivers.isForbidden(byDigest) && (r != nil || ts.deps.Restricted.Has(ref)):
 		o.Obstacle = Refused
@@ -169,7 +177,12 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	case knowsName:
 		o.ToClients = f.cache.WholePlatforms(who, ref.Repository(), d)
 	}
-	if o.Obstacle == "" && (!who.Waived && ts.deps.Source.IsKnownPrivate(ref) || !knowsName && offer.Digest != d) {
+	if o.Obstacle != "" {
+		return o
+	}
+	isPrivateWithoutWaiver := !who.Waived && ts.deps.Source.IsKnownPrivate(ref)
+	cannotResolve := !knowsName && offer.Digest != d
+	if isPrivateWithoutWaiver || cannotResolve {
 		o.Obstacle = NeedsLogin // members tell it neither tag nor manifest
 	}
 	return o

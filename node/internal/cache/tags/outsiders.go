@@ -100,7 +100,11 @@ func (ts *Resolver) ConfirmMirrored(ctx context.Context) {
 	for ref, rec := range ts.memory.unconfirmed() {
 		host, key := access.HostOf(ref), canonicalTag(ref)+"@"+rec.Root.Digest.String()
 		_, wasAsked := ts.askedTags.Get(key)
-		if wasAsked || isDown[host] || !ts.deps.Documents().MayRead(ctx, who, ref, rec.Root.Digest) || ts.IsUnreachable(ref) {
+		if wasAsked || isDown[host] {
+			continue
+		}
+		isPublic := ts.deps.Documents().MayRead(ctx, who, ref, rec.Root.Digest)
+		if !isPublic || ts.IsUnreachable(ref) {
 			continue
 		}
 		asking, cancel := context.WithTimeout(upstream.Promptly(ctx), confirmTimeout)
@@ -130,7 +134,8 @@ func (ts *Resolver) DigestBehindMirror(ctx context.Context, ref upstream.Ref, d 
 	defer cancel()
 	current, _, err := ts.deps.Source.Head(ctx, access.As(access.Guest), ref)
 	last, isDown := a.History.Before, current == "" && !access.IsRefusal(err)
-	if isDown && last != nil && !last.FromMirror && last.Root.Digest != d {
+	hasNamedAnother := last != nil && !last.FromMirror && last.Root.Digest != d
+	if isDown && hasNamedAnother {
 		return "", fmt.Errorf("%w: it has last named %s, but your mirror has %s; name the digest to sign one of them",
 			errdefs.ErrUpstream, last.Root.Digest, d)
 	}
@@ -158,7 +163,8 @@ func (m *Answers) unconfirmed() map[upstream.Ref]pulled.TagRecord {
 	defer m.mu.Unlock()
 	all := map[upstream.Ref]pulled.TagRecord{}
 	for name, a := range m.byName {
-		if a.Image == nil || !a.Image.FromMirror || a.Image.FromMember != "" || a.refusalFor(false) != nil {
+		isFromOwnMirror := a.Image != nil && a.Image.FromMirror && a.Image.FromMember == ""
+		if !isFromOwnMirror || a.refusalFor(false) != nil {
 			continue
 		}
 		before := a.History.Before
@@ -182,7 +188,8 @@ func (ts *Resolver) outsidersResponse(ref upstream.Ref, isInsecure bool) *answer
 		return nil
 	}
 	a := ts.responseOf(rec, r)
-	a.Renamed, a.Direct = ts.Renamed(ref), r != nil || (rec != nil && ts.isDirect(ref, rec))
+	a.Renamed = ts.Renamed(ref)
+	a.Direct = r != nil || (rec != nil && ts.isDirect(ref, rec))
 	a.Verified = (rec == nil || !rec.Unverified) && ts.route(ref).VerifiesServer
 	if !a.isKnown() || (!a.Verified && !isInsecure) {
 		return nil

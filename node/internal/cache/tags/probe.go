@@ -66,7 +66,7 @@ func (ts *Resolver) probe(ctx context.Context, who access.Requester, ref upstrea
 	defer cancel()
 	if ref.Digest == "" {
 		_, _ = ts.query(ctx, who, ref) // it records its own result
-	} else if ts.deps.Source.Ping(ctx, ref) == nil {
+	} else if err := ts.deps.Source.Ping(ctx, ref); err == nil {
 		ts.health.succeed(ref)
 	}
 }

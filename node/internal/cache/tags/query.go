@@ -98,7 +98,8 @@ func (s *queryQueue) add(name, key string, t *querySlot) {
 	if before := s.byTag[name]; before != nil {
 		before.next = t
 	}
-	s.byTag[name], s.unsent[key] = t, t
+	s.byTag[name] = t
+	s.unsent[key] = t
 }
 
 // markSent records that the query with this key was sent, so that later callers start a new query instead of
@@ -143,7 +144,8 @@ func (ts *Resolver) runQuery(ctx context.Context, t *querySlot, q *tagQuery) err
 		q.byTag = t.task
 	}
 	close(q.sent)
-	defer ts.failAfter(q, ts.pullConfig.Patience).Stop()
+	timer := ts.failAfter(q, ts.pullConfig.Patience)
+	defer timer.Stop()
 	var err error
 	hasFallback := q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref) ||
 		ts.deps.Restricted.Has(q.ref)
@@ -158,7 +160,8 @@ func (ts *Resolver) runQuery(ctx context.Context, t *querySlot, q *tagQuery) err
 	if !hasFallback || isClosed(q.busy) {
 		err = ts.queryOnce(ctx, t, q, ts.pullConfig.Patience)
 	}
-	if q.result = ts.classify(ctx, q.ref, err); err != nil && ctx.Err() != nil {
+	q.result = ts.classify(ctx, q.ref, err)
+	if err != nil && ctx.Err() != nil {
 		q.result.outcome = localFault // all callers have left, or the node is stopping
 	}
 	ts.recordResult(t, q)
@@ -189,15 +192,18 @@ func (ts *Resolver) coalesce(ctx context.Context, q *tagQuery) {
 // isBusy reports whether err comes from a reachable registry and may go away with retries.
 func isBusy(ctx context.Context, err error) bool {
 	o := outcomeOf(err)
-	return o.isOutage() && o != helperFailed && o != unusable && ctx.Err() == nil && !access.IsRefusal(err) && !upstream.IsAway(err)
+	mayPass := o.isOutage() && o != helperFailed && o != unusable
+	return mayPass && ctx.Err() == nil && !access.IsRefusal(err) && !upstream.IsAway(err)
 }
 
 // queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,
 // and downloads the manifest only if it is neither stored nor being downloaded.
 func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, silentAfter time.Duration) (err error) {
-	ref, timer := q.ref, ts.failAfter(q, silentAfter) // until the first response
+	ref := q.ref
+	timer := ts.failAfter(q, silentAfter) // until the first response
 	defer timer.Stop()
-	if isNeeded := ts.needsApproval(ctx, q.who, ref, access.Resolve); isNeeded {
+	isNeeded := ts.needsApproval(ctx, q.who, ref, access.Resolve)
+	if isNeeded {
 		d, sent, err := ts.askApproval(ctx, q.who, ref, access.Resolve)
 		timer.Stop()
 		if err != nil {
@@ -207,15 +213,18 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 			return err
 		}
 		q.hasDigest.Store(true)
+		q.isOpen = sent.IsAnonymous()
+		q.via = sent
 		who := q.who
-		q.isOpen, q.via, who.Approved = sent.IsAnonymous(), sent, ts.deps.Restricted.Has(ref)
+		who.Approved = ts.deps.Restricted.Has(ref)
 		q.root, err = ts.deps.Documents().Document(ctx, who, access.WithDigest(ref, d))
 		return err
 	}
 	if q.byTag != t.task {
 		d, sent, err := ts.deps.Source.Head(ctx, q.who, ref)
 		timer.Stop()
-		q.isOpen, q.via = d != "" && sent.IsAnonymous(), sent
+		q.isOpen = d != "" && sent.IsAnonymous()
+		q.via = sent
 		if err != nil {
 			return errdefs.UpstreamError(err)
 		}
@@ -224,7 +233,8 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 			return nil
 		}
 		q.hasDigest.Store(d != "")
-		if ref.Digest = d; d != "" && q.byTag != nil { // d is empty if HEAD was inconclusive
+		ref.Digest = d
+		if d != "" && q.byTag != nil { // d is empty if HEAD was inconclusive
 			waiting, cancel := context.WithTimeout(ctx, ts.pullConfig.Soon)
 			awaitClose(waiting, q.byTag.Done) // that query may be downloading the same manifest
 			cancel()
@@ -244,7 +254,8 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	sentAt := ts.deps.Clock.At(q.at) // a slow answer is no newer than its request
 	switch q.result.outcome {
 	case answered:
-		if isOvertaken := ts.queue.markAnswered(t); !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
+		isOvertaken := ts.queue.markAnswered(t)
+		if !isOvertaken || q.who.Login.IsFor(q.ref.Repository()) {
 			rec := ts.recordOf(q.ref, q.root, sentAt, q.via)
 			rec.Anonymous = q.isOpen
 			ts.rememberImage(q.who, q.ref, rec)
@@ -257,8 +268,12 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 			return // this requester has no old answer to lose, and the mirrors' answers stand for the others
 		}
 		// A refusal to others neither outdates the node's own queries, nor is outdated by them.
-		isOwn := access.IsNode(q.who, q.ref) || !ts.deps.Source.HasLogin(q.ref) && q.hasLast
-		if !isOwn || !ts.queue.markAnswered(t) {
+		isOwn := access.IsNode(q.who, q.ref) || (!ts.deps.Source.HasLogin(q.ref) && q.hasLast)
+		isOvertaken := false
+		if isOwn {
+			isOvertaken = ts.queue.markAnswered(t)
+		}
+		if !isOvertaken {
 			ts.rememberRefusal(q.who, q.ref, sentAt, q.result)
 		}
 	}

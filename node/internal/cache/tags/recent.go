@@ -49,7 +49,8 @@ func (ts *Resolver) Recent(ctx context.Context, ref upstream.Ref, age time.Durat
 	}
 	if p := ts.Leader(ctx, ref); p != "" && age > 0 {
 		a, err := ts.recentFromMember(ctx, who, p, ref, age)
-		if err == nil || errors.Is(err, upstream.ErrRateLimited) && !ts.deps.Source.HasLogin(ref) {
+		sharesRateLimit := errors.Is(err, upstream.ErrRateLimited) && !ts.deps.Source.HasLogin(ref)
+		if err == nil || sharesRateLimit {
 			return a, err
 		}
 		ts.log.Debug("a site member cannot resolve a tag", "peer", p, "ref", ref, "err", err)
@@ -63,10 +64,11 @@ func (ts *Resolver) cachedWithin(who access.Requester, ref upstream.Ref, age tim
 	}
 	last, ok := ts.storedImage(who, ref)
 	since := ts.deps.Clock.Now().Sub(last.Checked)
-	if ok = ok && since >= 0 && since < age; ok {
+	isRecent := ok && since >= 0 && since < age
+	if isRecent {
 		ts.cache(ref, last)
 	}
-	return last, ok
+	return last, isRecent
 }
 
 // recentFromRegistry queries the registry unless the cached record is younger than age. Concurrent callers share the
@@ -124,7 +126,9 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 	if err != nil {
 		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if a.Age < 0 || a.Age > MaxAge.Milliseconds() || a.Root == nil && a.RetryAfter <= 0 {
+	hasValidAge := a.Age >= 0 && a.Age <= MaxAge.Milliseconds()
+	isEmpty := a.Root == nil && a.RetryAfter <= 0
+	if !hasValidAge || isEmpty {
 		return a, fmt.Errorf("%w: invalid tag response", errdefs.ErrMalformed)
 	}
 	a.RetryAfter = min(a.RetryAfter, maxRetryAfter.Milliseconds())
@@ -135,7 +139,9 @@ func decodeRecentRequest(b []byte) (ref upstream.Ref, q recentRequest, err error
 	if err := json.Unmarshal(b, &q); err != nil {
 		return ref, q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if ref, err = upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || q.Age <= 0 || q.Age > MaxAge.Milliseconds() {
+	ref, err = upstream.ParseRef(q.Ref)
+	hasValidAge := q.Age > 0 && q.Age <= MaxAge.Milliseconds()
+	if err != nil || ref.Tag == "" || !hasValidAge {
 		return ref, q, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
 	}
 	return ref, q, nil

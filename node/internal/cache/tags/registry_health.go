@@ -141,10 +141,12 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 		if s.symptom == healthy {
 			s.since, s.lastWanted = now, now
 		}
-		s.symptom, s.isRateLimited = how, errors.Is(err, upstream.ErrRateLimited)
+		s.symptom = how
+		s.isRateLimited = errors.Is(err, upstream.ErrRateLimited)
 		s.cause = transfers.CauseOf(access.HostOf(ref), errdefs.UpstreamError(err))
 		if !s.isLogged && now.Sub(s.lastWarning) >= outageLogInterval {
-			s.isLogged, s.lastWarning = true, now
+			s.isLogged = true
+			s.lastWarning = now
 			h.log.Warn("a registry does not answer; using older answers", "registry", access.HostOf(ref), "err", err)
 		}
 	})
@@ -157,7 +159,8 @@ func (h *registryHealth) succeed(ref upstream.Ref) {
 			h.log.Info("a registry answers again", "registry", access.HostOf(ref),
 				"elapsed", time.Since(s.since).Round(time.Second), "old_answers", s.staleServed)
 		}
-		s.outage, s.lastSuccess = outage{}, time.Now()
+		s.outage = outage{}
+		s.lastSuccess = time.Now()
 	})
 }
 
@@ -176,7 +179,10 @@ func (h *registryHealth) want(ref upstream.Ref) {
 
 // countStale counts a pull that got an old answer.
 func (h *registryHealth) countStale(ref upstream.Ref) {
-	h.update(ref, func(s *registryState) { s.staleServed, s.lastWanted = s.staleServed+1, time.Now() })
+	h.update(ref, func(s *registryState) {
+		s.staleServed++
+		s.lastWanted = time.Now()
+	})
 }
 
 // UnreachableRegistry is a recently used registry that does not respond, or returns only errors.
@@ -224,8 +230,11 @@ func (h *registryHealth) contacts(now time.Time) (all []RegistryContact) {
 			c.LastAnswer, c.AnsweredLately = onClock(s.lastSuccess), time.Since(s.lastSuccess) < recentSuccessTTL
 		}
 		if s.symptom != healthy && time.Since(s.lastWanted) <= outageIdleTTL {
-			c.Symptom, c.IsRateLimited, c.Cause = s.symptom.text(), s.isRateLimited, s.cause
-			c.FailingSince, c.OldAnswers = onClock(s.since), s.staleServed
+			c.Symptom = s.symptom.text()
+			c.IsRateLimited = s.isRateLimited
+			c.Cause = s.cause
+			c.FailingSince = onClock(s.since)
+			c.OldAnswers = s.staleServed
 		}
 		if c.Symptom != "" || c.RejectsLogin || !c.LastAnswer.IsZero() {
 			all = append(all, c)

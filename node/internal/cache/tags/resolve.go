@@ -45,15 +45,18 @@ func (ts *Resolver) resolve(ctx context.Context, who access.Requester, ref upstr
 		return transfers.Pulled{}, err
 	}
 	defer leave()
-	defer ts.deps.Waivers.ProbeIfSilent(ctx, who, ref)()
-	if awaitFirstTry(ctx, q, timeout); q.Value.hasDigest.Load() {
+	stopProbeTimer := ts.deps.Waivers.ProbeIfSilent(ctx, who, ref)
+	defer stopProbeTimer()
+	awaitFirstTry(ctx, q, timeout)
+	if q.Value.hasDigest.Load() {
 		awaitFirstTry(ctx, q, 2*ts.pullConfig.Soon) // silent members may delay the manifest, which is no outage
 	}
 	if ctx.Err() != nil {
 		return transfers.Pulled{}, context.Cause(ctx)
 	}
 	if r, _ := resultSoFar(q); ts.allowsOld(who, ref, r) {
-		if got, err := ts.resolveInOutage(ctx, who, ref, q); !errors.Is(err, errOutageOver) {
+		got, err := ts.resolveInOutage(ctx, who, ref, q)
+		if !errors.Is(err, errOutageOver) {
 			return got, err
 		}
 	}
@@ -129,10 +132,13 @@ func (ts *Resolver) awaitWaiver(ctx context.Context, who access.Requester, ref u
 	if !waivers.Concern(who, ref) {
 		return false
 	}
-	if last, r := ts.recall(who, ref); last != nil && r == nil && last.Anonymous && !ts.deps.Source.IsKnownPrivate(ref) {
+	last, r := ts.recall(who, ref)
+	hasPublicImage := last != nil && r == nil && last.Anonymous
+	if hasPublicImage && !ts.deps.Source.IsKnownPrivate(ref) {
 		return false
 	}
-	if isDown := waivers.outages.confirm(ctx, ref); !isDown {
+	isDown := waivers.outages.confirm(ctx, ref)
+	if !isDown {
 		return false
 	}
 	ts.pollAllMembers(ctx, ref) // they have probed meanwhile
@@ -148,7 +154,8 @@ func (ts *Resolver) withAccess(
 		newest = access.WithDigest(ref, last.Root.Digest)
 	}
 	isRestricted := ts.deps.Restricted.Has(ref)
-	who.Approved = isRestricted && (ts.isApproved(who, newest) || o == missing && ts.isPinnedFor(who, newest))
+	isDeletedButPinned := func() bool { return o == missing && ts.isPinnedFor(who, newest) }
+	who.Approved = isRestricted && (ts.isApproved(who, newest) || isDeletedButPinned())
 	who.Waived = who.Waived && newest.Digest != "" && ts.deps.Waivers.Cover(who.Role, newest)
 	last, refusal := ts.recall(who, ref)
 	if who.Approved || who.Waived {
@@ -194,9 +201,12 @@ func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstrea
 		}
 	}
 	if last != nil {
-		images, facts.isPinned = append(images, *last), ts.deps.IsPinned(ref, last.Root.Digest)
+		images = append(images, *last)
+		facts.isPinned = ts.deps.IsPinned(ref, last.Root.Digest)
 	}
-	facts.hasImage, facts.refusal, facts.isFromMirror = images != nil, refusal, response.Of(r.err).FromMirror
+	facts.hasImage = images != nil
+	facts.refusal = refusal
+	facts.isFromMirror = response.Of(r.err).FromMirror
 	action := decideTag(facts)
 	switch action {
 	case passOn:
@@ -218,7 +228,9 @@ func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstrea
 		return got, nil
 	}
 	isOpen := ts.IsOpen(ref, images[0]) && !who.IsOutsider() // it may be only a mirror's word
-	if images[0].By == nil && !isOpen && !ts.usesLogin(who, ref) && !who.Approved && !who.Waived {
+	isSharedByAuthors := images[0].By != nil
+	mayKnowDigest := isSharedByAuthors || isOpen || ts.usesLogin(who, ref) || who.Approved || who.Waived
+	if !mayKnowDigest {
 		return transfers.Pulled{}, r.err
 	}
 	newest := images[0].Root.Digest

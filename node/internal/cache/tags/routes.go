@@ -47,7 +47,10 @@ func (ts *Resolver) route(ref upstream.Ref) machine.Route {
 func (ts *Resolver) dependsOnNode(who access.Requester, ref upstream.Ref) bool {
 	// A node in a pod does not see its machine's containerd on loopback.
 	isHere := who.Fallback == access.LocalFallback || (ts.deps.Machine != "" && !who.IsOutsider())
-	return who.Fallback == access.NoFallback || (isHere && ts.deps.Routes != nil && ts.deps.Routes.ClientsVerify(ref))
+	if who.Fallback == access.NoFallback {
+		return true
+	}
+	return isHere && ts.deps.Routes != nil && ts.deps.Routes.ClientsVerify(ref)
 }
 
 // hasUnknownIssuer reports whether a certificate has the right name, unlike a captive portal's, but an unknown issuer.
@@ -60,7 +63,8 @@ func hasUnknownIssuer(err error) bool {
 // isUnverified reports whether somebody between this node and the registry could have chosen the answer for tag ref.
 func (ts *Resolver) isUnverified(ref upstream.Ref) bool {
 	last := ts.memory.get(canonicalTag(ref)).Image
-	return ((last != nil && last.Unverified) || !ts.route(ref).VerifiesServer) && !ts.isThisMachine(ref)
+	cameUnverified := last != nil && last.Unverified
+	return (cameUnverified || !ts.route(ref).VerifiesServer) && !ts.isThisMachine(ref)
 }
 
 // mayTell reports whether p may get this node's answers about ref. isInsecure means that p verifies no certificate there.
@@ -86,7 +90,8 @@ func (ts *Resolver) isDirect(ref upstream.Ref, last *pulled.TagRecord) bool {
 	if ts.Renamed(ref) == "" {
 		return true
 	}
-	return (last == nil || last.Alias == "") && !ts.route(ref).IsAlias && ts.deps.Machine.Renamed(ref.Repository()) == ""
+	cameFromAlias := last != nil && last.Alias != ""
+	return !cameFromAlias && !ts.route(ref).IsAlias && ts.deps.Machine.Renamed(ref.Repository()) == ""
 }
 
 // aliasOfHeard returns the alias to record with a member's answer for tag ref. renamed and isDirect are that member's

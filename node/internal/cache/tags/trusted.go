@@ -16,7 +16,8 @@ func (ts *Resolver) fallBackToTrusted(ref upstream.Ref) (agreed *pulled.TagRecor
 	if !ts.pullConfig.TrustPeople {
 		return nil, ""
 	}
-	if agreed, claims = ts.Trusted(canonicalTag(ref)); agreed != nil {
+	agreed, claims = ts.Trusted(canonicalTag(ref))
+	if agreed != nil {
 		return agreed, ""
 	}
 	return nil, claims

@@ -117,7 +117,8 @@ func (w *Waivers) Apply(
 	waived := who
 	waived.Waived = true
 	allows := func(r access.Requester) bool { return access.Decide(r, ref.Repository(), origins...) == access.Allow }
-	if !allows(who) && allows(waived) && w.Cover(who.Role, ref) {
+	needsWaiver := !allows(who) && allows(waived)
+	if needsWaiver && w.Cover(who.Role, ref) {
 		who.Waived = w.outages.confirm(ctx, ref)
 	}
 	return who

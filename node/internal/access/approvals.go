@@ -22,7 +22,8 @@ const (
 type Kind int
 
 const (
-	// Resolve begins a pull, by tag or by digest. It never reuses an answer while the registry is up.
+	// Resolve begins a pull, by tag or by digest. While the registry is up, it is asked every time, even if it has just
+	// approved the same request.
 	Resolve Kind = iota
 	// ReadManifest reads a manifest or an index.
 	ReadManifest

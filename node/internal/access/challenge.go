@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Challenge returns the WWW-Authenticate header with which to answer who, whose request failed with err. It
-// returns "" if logging in would not help. r is nil if the node is offline.
+// Challenge returns the WWW-Authenticate header that asks the requester to log in, after its request has failed with
+// err. It returns "" if logging in would not help. r is nil if the node is offline.
 func Challenge(r Registries, who Requester, err error) string {
 	denied := upstream.IsAccessDenied(err) || errors.Is(err, login.ErrHelperFailed)
 	// Some registries hide private images behind 404, and logins have higher rate limits.

@@ -10,8 +10,11 @@ const (
 	Allow
 )
 
-// Decide says whether who may read a blob with the given origins. repository is the one that the request names, or
-// for which a member has sent a permit. It is "" for a request by digest alone, and for a release.
+// Decide returns whether the requester may read a blob with the given origins. One origin that allows it is enough.
+// Otherwise, the verdict is Prove if the requester may give a proof, and Refuse if not.
+//
+// repository is the one that the request names, or for which a member has sent a permit. It is "" for a request by
+// digest alone, and for a release.
 func Decide(who Requester, repository string, origins ...Origin) Verdict {
 	for _, o := range origins {
 		if allows(o, who, repository) {
@@ -25,6 +28,7 @@ func Decide(who Requester, repository string, origins ...Origin) Verdict {
 	return Refuse
 }
 
+// allows reports whether origin o lets the requester read the blob. repository is as for [Decide].
 func allows(o Origin, who Requester, repository string) bool {
 	sameRepository := repository != "" && o.Repository == repository
 	isMemberOrLocal := who.Role == Member || who.Role == Local
@@ -42,10 +46,11 @@ func allows(o Origin, who Requester, repository string) bool {
 		return true
 	}
 
-	// An approval counts only in the repository that has sent the blob. Any other can answer with any bytes.
+	// An approval or a permit counts only for the repository that the blob came from. A registry can claim to have any
+	// digest, so access to another repository says nothing about these bytes.
 	switch who.Role {
 	case Guest, Served:
-		// Their listeners decide which registries they may name.
+		// The listeners for these roles have already checked which registries a request may name.
 		isKnownPublic := o.Scope == Public && o.Source >= FromSwarm
 		isFromNamedIntranetHost := o.Scope == Intranet && o.IsConfirmed() && o.isOnHostOf(repository)
 		return isKnownPublic || isFromNamedIntranetHost

@@ -1,14 +1,21 @@
 // Package access decides who may read a blob. Blobs are stored by digest, and anybody can list any digest in a
 // manifest, so neither a digest nor a manifest is a permission.
 //
-// An [Origin] says how this node came by a blob's bytes. Origins add up. A [Requester] says who asks: each listener and
-// peer protocol makes one, and passes it on as an argument. [Decide] compares the two, and a [Gate] opens stored blobs
-// accordingly. If no origin fits, the requester may give a proof: its registry supplies a sample of the bytes, or all
-// of them. That adds an origin. [Origins] stores them, and converts the marks of earlier versions.
+// An [Origin] records where this node got a blob's bytes, and which credentials that took. A blob can have several
+// origins, and one that fits is enough. A [Requester] says who asks: each listener and peer protocol makes one, and
+// passes it on as an argument. [Decide] compares the two, and a [Gate] opens stored blobs accordingly. If no origin
+// fits, the requester may give a proof: the registry that it names supplies a sample of the bytes, or all of them. That
+// adds an origin. [Origins] stores the origins, and converts the marks that earlier versions kept instead (marks.go).
+//
+// A member is a node that has the same site secret as this one. A permit is a member's claim that a registry lets it
+// read a private image. A waiver lets members and local clients read a private blob without a login while its registry
+// is down (see package tags). A passed-on mirror is one that "dockchain setup" found in the machine's settings, and
+// passed on to the node.
 //
 // # Clients with their own logins
 //
-// A registry decides which clients may read its private images, even if they are cached. [Approvals] has its answers.
+// A registry decides which clients may read its private images, even if they are cached. Its consent for one login and
+// one digest is called an approval. [Approvals] remembers them.
 //
 // The node relays the registry's challenge, and passes the client's answer back to that registry:
 //
@@ -26,6 +33,7 @@
 //
 // The restriction ends when the registry serves a manifest without a login. Earlier images keep their private origins.
 //
-// Only the names of restricted repositories are stored. Credentials live as long as their requests and downloads.
-// Only the last accepted one of a repository that opens in an outage stays in memory, for the probes of package tags.
+// Only the names of restricted repositories are stored on disk. A client's credentials live as long as its requests and
+// downloads, with one exception. If a repository can get waivers, the last login that its registry accepted stays in
+// memory, because package tags needs it to probe for an outage.
 package access

@@ -19,7 +19,8 @@ type Files interface {
 	Open(d digest.Digest) (*os.File, error)
 }
 
-// A Lookup returns the origins that one owner knows for blob d. It may omit those of other repositories.
+// A Lookup returns the origins of blob d that one part of the node knows, such as the cache or the store of pushed
+// images. It may omit the origins in repositories other than the given one.
 type Lookup func(ctx context.Context, repository string, d digest.Digest) []Origin
 
 // A Gate opens stored blobs for requesters. Code that serves others holds a Gate instead of the blob store.

@@ -12,26 +12,28 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Versions without origins keep marks, which are keys without values:
+// Earlier versions of dockchain record no origins. They keep marks instead, which are database keys without values:
 //
 //	open/sha256:…         any neighbour gets the blob
 //	inner/sha256:…        only members do
 //	login/HOST sha256:…   members with a permit for HOST do
 //
-// They inferred these marks, so old ones may be false. This version still writes them, for a downgrade.
+// Those versions inferred their marks, so a mark that they wrote may be false. This version still writes marks, so that
+// a user can downgrade.
 const (
 	publicMark   = "open/"
 	intranetMark = "inner/"
 	loginMark    = "login/"
 )
 
-// Those versions delete these keys as invalid. So a missing one shows that such a version has used the cache.
+// A migration ends by writing these sentinel keys. Versions without origins delete them as invalid. So a missing
+// sentinel shows that such a version may have used the cache since.
 const (
 	restrictedSentinel = restrictedKey + "-"
 	publicSentinel     = publicMark + "-"
 )
 
-// writeMarks makes the marks of blob d say no more than its origins do.
+// writeMarks writes the marks of blob d for earlier versions. They give no wider access than the blob's origins do.
 func writeMarks(tx kv.Txn, d digest.Digest, origins []Origin) error {
 	isPublic := Decide(As(Guest), "", origins...) == Allow
 	isForMembers := false
@@ -81,9 +83,11 @@ func (s *Origins) NeedsMigration() bool {
 	}) != nil
 }
 
-// Migrate gives local clients what the earlier version gave them, and everybody else no more than is certain.
-// wasStrict says whether that version demanded a mark even for local clients. After an error in writing, the result
-// counts until the node stops.
+// Migrate converts the marks of an earlier version into origins. Local clients keep the access that they had. Because
+// marks may be false, other requesters get only the access that is certain to be safe.
+//
+// wasStrict says whether that version demanded a mark even for local clients. If saving fails, the new origins still
+// apply in memory until the node stops.
 func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
 	old := oldCache{wasStrict: wasStrict}
 	if err := s.records.View(old.readMarks); err != nil {
@@ -121,7 +125,8 @@ func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
 	})
 }
 
-// DropOldMarks stops believing the old marks of repositories that have been asked for proofs.
+// DropOldMarks stops trusting an earlier version's "public" marks in the given repositories: their FromOldMark origins
+// become FromOldVersion. It is for repositories whose registry has since been asked for proofs.
 func (s *Origins) DropOldMarks(repositories ...string) error {
 	var changed []digest.Digest
 	s.mu.Lock()

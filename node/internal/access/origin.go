@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// An Origin says how this node came by a blob's bytes. The zero Origin allows nobody to read them.
+// An Origin records where this node got a blob's bytes, and which credentials that took. The zero Origin allows nobody
+// to read them.
 type Origin struct {
 	Source Source
 	Scope  Scope
@@ -26,11 +27,11 @@ const (
 	FromRedirect          // private bytes of another host or a private network; see also Origin.IsFromMirror
 	FromNeighbour         // a nearby node that is not a member, so its word does not count
 	FromSwarm             // peers that seed a release with the same blob, or several repositories together
-	FromMember            // a member, which has the bytes from the repository or from another member
+	FromMember            // a member, which got the bytes from the repository or from another member
 	FromRegistry          // the repository itself, or its configured mirror
 )
 
-// A Scope says what it took to get the bytes from their source.
+// A Scope says which credentials or network access were needed to get the bytes from their source.
 type Scope int
 
 // The scopes, from the narrowest to the widest.
@@ -48,8 +49,8 @@ func (o Origin) NeedsLogin() bool { return o.Scope <= NodeLogin }
 // IsConfirmed reports whether o's repository is known to have the bytes.
 func (o Origin) IsConfirmed() bool { return o.Source >= FromMember }
 
-// IsFromMirror reports whether a mirror that "dockchain setup" has passed on sent the bytes without a login. It may
-// hold one of its own, so only clients and members get them without a proof.
+// IsFromMirror reports whether the bytes came from a passed-on mirror, to which this node sent no login. The mirror may
+// use a login of its own, so the bytes may be private. Only clients and members get them without a proof.
 func (o Origin) IsFromMirror() bool { return o.Source == FromRedirect && !o.NeedsLogin() }
 
 // Host returns the registry of o's repository.
@@ -64,7 +65,9 @@ func hostOf(repository string) string {
 	return host
 }
 
-// Mix returns the origin of a file that has some bytes from a and some from b.
+// Mix returns the origin of a file that has some bytes from a and some from b, such as a download that was resumed from
+// another source. The result has the narrower of the two scopes. It is the zero Origin if a and b cannot be combined,
+// for example because they needed logins for different repositories.
 func Mix(a, b Origin) Origin {
 	if b.Scope < a.Scope {
 		a, b = b, a

@@ -14,8 +14,8 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// An originLog is the path of a file with the origins that are not in the database yet. Appends are not synced: it
-// survives the end of the process, and a power cut may lose any part. Each line ends with its CRC-32:
+// An originLog is the path of a file with the origins that are not in the database yet. Appends are not synced, so the
+// file survives a crash of the process, but a power cut may lose any part of it. Each line ends with its CRC-32:
 //
 //	sha256:…	partial	registry public quay.io/org/app	5c1e90aa
 //	sha256:…	stored	registry public quay.io/org/app	0b77d3f1

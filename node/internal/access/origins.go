@@ -25,14 +25,15 @@ const (
 )
 
 const (
-	// maxOrigins limits the origins of one blob. Beyond it, the oldest of the narrowest must be proven again.
+	// maxOrigins limits the origins of one blob. Beyond it, the node drops the origin with the narrowest scope and the
+	// least trusted source, the oldest first. A requester that relied on it must give a proof again.
 	maxOrigins = 256
 	// originsPerTransaction keeps a transaction below the store's limit, even with the longest names.
 	originsPerTransaction = 500
 )
 
-// Origins stores the origins of cached blobs and of partial files. Pushes and releases have their own records, and
-// their owners turn those into origins. It is safe for concurrent use.
+// Origins stores the origins of cached blobs and of partial files, which hold unfinished downloads. Pushed images and
+// releases are not recorded here: the packages that store them each supply a [Lookup]. It is safe for concurrent use.
 type Origins struct {
 	records kv.Bucket
 	network Scope
@@ -44,7 +45,7 @@ type Origins struct {
 	mu      sync.RWMutex
 	stored  map[digest.Digest][]Origin // the slices are never changed in place
 	partial map[digest.Digest]Origin
-	unsaved map[digest.Digest]bool // the saved origin of these partial files may be too wide
+	unsaved map[digest.Digest]bool // partial files whose origin in the database may allow too much
 }
 
 // LoadOrigins reads the origins in records. isPrivate says whether the node's network is private.
@@ -97,7 +98,8 @@ func (s *Origins) All() map[digest.Digest][]Origin {
 	return maps.Clone(s.stored)
 }
 
-// Add records an origin of blob d, whose digest has been verified. After an error, it counts until the node stops.
+// Add records an origin of blob d, whose digest has been verified. If saving fails, the origin still applies in memory
+// until the node stops.
 func (s *Origins) Add(d digest.Digest, o Origin) error {
 	isNew := s.insert(d, o)
 	if !isNew && !s.isLogged(d) {
@@ -129,7 +131,8 @@ func (s *Origins) OfPartial(d digest.Digest) (o Origin, ok bool) {
 	return o, ok
 }
 
-// AddToPartial must succeed before bytes from o are written to d's partial file.
+// AddToPartial records that d's partial file gets bytes from origin o. If the file already has another origin, the two
+// are combined with [Mix]. The call must succeed before those bytes are written.
 func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
 	done := s.tryLog(logEntry{digest: d, origin: o})
 	if done {
@@ -153,6 +156,8 @@ func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
 	return s.savePartial(d)
 }
 
+// savePartial saves the given blobs. If that fails, it notes them in unsaved, so that the next write to their partial
+// files tries again.
 func (s *Origins) savePartial(all ...digest.Digest) error {
 	err := s.save(all...)
 	s.mu.Lock()
@@ -167,11 +172,11 @@ func (s *Origins) savePartial(all ...digest.Digest) error {
 	return err
 }
 
-// isResumable reports whether the origin of a partial file must outlast a restart. A release verifies each piece
-// again.
+// isResumable reports whether o, the origin of a partial file, must be saved so that the download can resume after a
+// restart. That of a release need not be, because a release's download verifies each piece again.
 func isResumable(o Origin) bool { return o.Source >= FromOldVersion }
 
-// ForgetPartial forgets the origin of d's partial file. Nobody may be able to read its bytes any more.
+// ForgetPartial forgets the origin of d's partial file. Call it only when nobody can read that file's bytes any more.
 func (s *Origins) ForgetPartial(d digest.Digest) error {
 	s.mu.Lock()
 	was := s.partial[d]
@@ -195,8 +200,8 @@ func (s *Origins) CommitPartial(d digest.Digest) error {
 	return s.ForgetPartial(d)
 }
 
-// Prune forgets each blob for which whileGone calls forget. whileGone must do that only if the blob has no file, and
-// keep downloads of it from starting meanwhile.
+// Prune forgets the origins of blobs that have been deleted. It calls whileGone for each known blob. whileGone must
+// call forget only if the blob has no file, and must keep downloads of the blob from starting until forget returns.
 func (s *Origins) Prune(whileGone func(d digest.Digest, forget func())) error {
 	s.mu.RLock()
 	all := slices.AppendSeq(slices.Collect(maps.Keys(s.stored)), maps.Keys(s.partial))

@@ -11,8 +11,9 @@ import (
 // mirrorsMigratedKey exists once [Origins.MigrateMirrored] has run.
 const mirrorsMigratedKey = "mirrors-migrated"
 
-// MigrateMirrored corrects the origins of an earlier version, which took a passed-on mirror for its registry. Blobs of
-// registries with such mirrors then need a proof, except for clients and members. It runs once for each cache.
+// MigrateMirrored corrects the origins of an earlier version, which recorded bytes from a passed-on mirror as if the
+// registry itself had sent them. Such bytes may be private. For each registry that hasMirrors reports, requesters other
+// than clients and members must then give a proof. It runs once for each cache.
 func (s *Origins) MigrateMirrored(hasMirrors func(host string) bool) error {
 	err := s.records.View(func(tx kv.Txn) error {
 		_, err := tx.Get(mirrorsMigratedKey)
@@ -27,7 +28,8 @@ func (s *Origins) MigrateMirrored(hasMirrors func(host string) bool) error {
 	return kv.UpdateUnsynced(s.records, func(tx kv.Txn) error { return tx.Set(mirrorsMigratedKey, nil) })
 }
 
-// demote stops believing that the matching registries have sent blobs without a login, and returns those blobs.
+// demote lowers to FromOldVersion the origins which say that a matching registry has served a blob without a login. It
+// changes only the memory, and returns the affected blobs.
 func (s *Origins) demote(matches func(host string) bool) (changed []digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

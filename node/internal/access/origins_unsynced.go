@@ -13,13 +13,14 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// A download does not wait for the database where a lost change cannot widen access. There are two such changes:
+// Waiting for the database to sync would slow down every download. So a download does not wait if losing its change in
+// a power cut cannot give anybody more access. There are two such changes:
 //
 //   - The origin of a complete blob. Without it, the blob needs a proof.
 //   - The first origin of a partial file, if it needs no login. Without it, only local clients can resume the file.
 //
-// These go to the originLog. Any other change to such a blob first moves the whole log into the database, so that a
-// replay cannot undo it.
+// These changes are appended to the originLog. Any other change to a blob in the log first moves the whole log into the
+// database. Otherwise, replaying the log at the next start could undo that change.
 
 // maxLogged limits the blobs in the log.
 const maxLogged = 4096
@@ -42,7 +43,8 @@ func (s *Origins) OpenLog(path string) error {
 	return nil
 }
 
-// AddUnsynced is [Origins.Add] with [kv.UpdateUnsynced].
+// AddUnsynced is like [Origins.Add], but usually does not wait for the disk, so a power cut may lose the origin. See
+// [kv.UpdateUnsynced].
 func (s *Origins) AddUnsynced(d digest.Digest, o Origin) error {
 	isNew := s.insert(d, o)
 	if !isNew {
@@ -85,7 +87,8 @@ func (s *Origins) tryLog(e logEntry) bool {
 	return true
 }
 
-// mayLog reports whether a power cut may lose e. The caller holds logMu.
+// mayLog reports whether e may go to the log instead of the database. That requires room in the log, and that losing e
+// in a power cut is harmless. The caller holds logMu.
 func (s *Origins) mayLog(e logEntry) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -15,7 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Registries is the node's client for other registries. It sends no request without naming whose credentials to use.
+// Registries is the node's client for other registries. To send a request, a caller must first choose with As whose
+// credentials it may carry.
 type Registries interface {
 	// As returns a client that may send the credentials of id, and adds to trace what it really sent. trace may be nil.
 	As(id login.Identity, trace *login.Trace) Registry
@@ -56,7 +57,8 @@ type client struct{ *upstream.Client }
 
 func (c client) As(id login.Identity, trace *login.Trace) Registry { return c.Client.As(id, trace) }
 
-// OriginOf returns the origin of bytes that ref's repository has returned for requests which carried sent.
+// OriginOf returns the origin of bytes that were downloaded from ref's repository. sent says which credentials the
+// requests carried, and which endpoint answered them.
 func OriginOf(ctx context.Context, r Registries, ref upstream.Ref, sent login.Sent) Origin {
 	o := Origin{Source: FromRegistry, Scope: Public, Repository: ref.Repository()}
 	if sent&login.SentElsewhere != 0 {

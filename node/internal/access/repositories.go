@@ -15,10 +15,12 @@ import (
 //	restricted/HOST/REPO    spelled as in the pull; no value, or liftedMark
 const restrictedKey = "restricted/"
 
-// liftedMark ends a restriction. Versions without origins ignore it, and so keep the earlier images private.
+// liftedMark is the value of a record whose restriction has ended. Versions without origins ignore the value, so after
+// a downgrade they still keep the repository's earlier images private.
 const liftedMark = "lifted"
 
-// maxRepositories limits the restricted names. The node refuses further ones, because it must not forget any.
+// maxRepositories limits the restricted names. At the limit, Add fails instead of evicting a name, because the node
+// must not forget that a repository is private.
 const maxRepositories = 10_000
 
 // Repositories is the set of restricted repositories: those that were read with a client's login. It is safe for
@@ -94,7 +96,7 @@ func (r *Repositories) Add(ref upstream.Ref) error {
 	return nil
 }
 
-// Lift ends the restriction of ref's repository. After an error, it stands.
+// Lift ends the restriction of ref's repository. If it returns an error, the repository stays restricted.
 func (r *Repositories) Lift(ref upstream.Ref) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

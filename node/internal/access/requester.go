@@ -23,16 +23,18 @@ type Requester struct {
 	Login login.Client
 	// Approved means that the registry lets this requester's login read the requested blob in the requested repository.
 	Approved bool
-	// Waived means that the holder asks for no login for the requested blob, because its registry is down.
+	// Waived means that the node which has the requested blob asks for no login, because the blob's registry is down.
 	Waived bool
-	// Copy is like Waived, for a member that stores the blob ahead of an outage, and gives it to no client.
+	// Copy gives the same access as Waived. It is set for a member that stores the blob in preparation for an outage,
+	// and does not pass it on to a client.
 	Copy bool
 	// SameMachine is set for a Neighbour on this machine, which can reach the same intranet.
 	SameMachine bool
 	Fallback    Fallback
 }
 
-// A Fallback says from where a client asks the registry itself, if the node fails.
+// A Fallback says whether a client can ask the registry directly if the node fails its request, and from where it would
+// do so.
 type Fallback int
 
 // The fallbacks.

@@ -27,12 +27,14 @@ func IsRefusal(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || isDeniedByRegistry
 }
 
-// IsNode reports whether requests for who carry the node's own credentials.
+// IsNode reports whether requests to ref's repository on the requester's behalf use the node's own credentials, rather
+// than a client's login or none.
 func IsNode(who Requester, ref upstream.Ref) bool {
 	return who.Identity().Node && !who.Login.IsFor(ref.Repository())
 }
 
-// RequestKey is the same for requests that may share one answer.
+// RequestKey returns a key that is equal for requests with the same reference and credentials. Such requests may share
+// one answer from the registry.
 func RequestKey(who Requester, ref upstream.Ref) string {
 	return ref.String() + who.Identity().Key()
 }

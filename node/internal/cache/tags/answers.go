@@ -17,12 +17,14 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// usesLogin reports whether requests for who carry a login of the node.
+// usesLogin reports whether the node has a login for ref, and the requester may use it.
 func (ts *Resolver) usesLogin(who access.Requester, ref upstream.Ref) bool {
 	return who.Identity().Node && ts.deps.Source.HasLogin(ref)
 }
 
-// recall returns the newest image of tag ref if who may know it, and the refusal that stands for who. Each may be nil.
+// recall returns what the node remembers about tag ref for a requester: the newest image, and the refusal that applies
+// to this requester. The image is nil if there is none, or if the requester may not know it. The refusal is nil if none
+// applies.
 func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagRecord, *refusal) {
 	a := ts.answerFor(ref)
 	isRestricted := ts.deps.Restricted.Has(ref)
@@ -52,6 +54,7 @@ func (ts *Resolver) recall(who access.Requester, ref upstream.Ref) (*pulled.TagR
 	return a.Image, cmp.Or(ts.refusalIn(who, ref, ts.memory.get(imageName(ref, a.Image.Root.Digest))), r)
 }
 
+// refusalIn returns the refusal in a that applies to the requester, or nil.
 func (ts *Resolver) refusalIn(who access.Requester, ref upstream.Ref, a answer) *refusal {
 	if who.IsOutsider() {
 		return cmp.Or(a.refusalFor(false), a.Withdrawn)
@@ -64,7 +67,8 @@ func (ts *Resolver) refusalIn(who access.Requester, ref upstream.Ref, a answer) 
 
 func imageName(ref upstream.Ref, d digest.Digest) string { return ref.Repository() + "@" + d.String() }
 
-// storedImage returns the newest image of tag ref, if who may get its manifest from this node.
+// storedImage returns the newest image of tag ref, if no refusal applies, this node has the manifest, and the requester
+// may read it.
 func (ts *Resolver) storedImage(who access.Requester, ref upstream.Ref) (pulled.TagRecord, bool) {
 	if rec, refusal := ts.recall(who, ref); rec != nil && refusal == nil && ts.hasDocument(who, ref, rec.Root) {
 		return *rec, true
@@ -72,7 +76,8 @@ func (ts *Resolver) storedImage(who access.Requester, ref upstream.Ref) (pulled.
 	return pulled.TagRecord{}, false
 }
 
-// lift removes the refusals that rec, the answer to who's request, has outdated.
+// lift removes outdated refusals from the answers about names, after the registry has served rec to the requester. A
+// success with a client's own login removes none, because it says nothing about the node's access.
 func (ts *Resolver) lift(who access.Requester, ref upstream.Ref, rec pulled.TagRecord, names ...string) {
 	if who.Login.IsFor(ref.Repository()) && !rec.Anonymous {
 		return
@@ -109,8 +114,9 @@ func (ts *Resolver) rememberImage(who access.Requester, ref upstream.Ref, rec pu
 	})
 }
 
+// setImage remembers rec as the image of tag ref unless a newer one is known, and reports whether it did.
 func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest bool) {
-	rec.Anonymous = ts.IsOpen(ref, rec) // the origins that show it go with the image
+	rec.Anonymous = ts.IsOpen(ref, rec) // record it now, because an eviction deletes the origins that show it
 	ts.changeImage(ref, func(a *answer) {
 		// A new public image shows that the tag exists again. The same one may have been hidden behind a login.
 		isNew := a.Image == nil || a.Image.Root.Digest != rec.Root.Digest
@@ -129,7 +135,8 @@ func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest b
 	return isNewest
 }
 
-// RememberCachedTags adds the tags that earlier releases have cached.
+// RememberCachedTags copies cached tags into the remembered answers, where those are missing or older. Earlier releases
+// wrote only the cached tags.
 func (ts *Resolver) RememberCachedTags() {
 	isChanged := false
 	for ref, rec := range ts.cachedTags("") {
@@ -150,11 +157,11 @@ func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sent
 	ts.recordTagBan(who, ref, sentAt, got)
 	if who.Login.IsFor(ref.Repository()) {
 		ts.memory.flush(kv.Bucket.Update)
-		return // it has lost its approvals, and other logins keep theirs
+		return // only this client's login was refused, and it has already lost its approvals
 	}
 	res, hasLogin := response.Of(got.err), ts.deps.Source.HasLogin(ref)
 	withLogin := hasLogin && who.Identity().Node
-	concernsNode := withLogin || !hasLogin // what others are refused, the node's login may still get
+	concernsNode := withLogin || !hasLogin // the node's login may work where a request without it fails
 	r := &refusal{At: sentAt, Missing: got.outcome == missing, Shared: !got.isDoubtful}
 	if !withLogin {
 		r.Reason = res.Reason
@@ -164,7 +171,7 @@ func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sent
 	wasPrivate := last != nil && !last.Anonymous
 	switch {
 	case r.Missing && res.FromMirror:
-		return // its own upstream may be down
+		return // a mirror may also say 404 when the registry behind it is down
 	case r.Missing && wasPublic && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
 		return // the tag was pushed again
 	case res.Refusal() == response.Unauthorized, res.FromTokenServer:

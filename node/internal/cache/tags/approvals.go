@@ -24,8 +24,11 @@ func (ts *Resolver) checkManifest(ctx context.Context, who access.Requester, ref
 	return err
 }
 
-// needsApproval reports whether ref's repository is restricted, or is about to be because it takes who's own login. A
-// rate limit or an outage does not show that it is private. Origins protect it if it is.
+// needsApproval reports whether the registry must approve this request. That is so if ref's repository is restricted.
+// It is also so if the client has sent its own login, and a request without a login gets a refusal or a 404.
+//
+// A rate limit or an outage does not show that the repository is private, so the result is then false. If it is private
+// after all, the origins of its blobs still protect them.
 func (ts *Resolver) needsApproval(ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind) bool {
 	isRestricted := ts.deps.Restricted.Has(ref)
 	if isRestricted || !who.Login.IsFor(ref.Repository()) {
@@ -73,7 +76,8 @@ func (ts *Resolver) RecordApproval(who access.Requester, ref upstream.Ref, answe
 	ts.recordBan(who, ref, answer)
 }
 
-// restrict restricts ref's repository, if who has used its own login there.
+// restrict marks ref's repository as restricted if the client has used its own login there. If the repository is
+// already restricted, it records this spelling of its name too.
 func (ts *Resolver) restrict(who access.Requester, ref upstream.Ref) error {
 	if who.Login.IsFor(ref.Repository()) || ts.deps.Restricted.Has(ref) { // each spelling has a record
 		return ts.deps.Restricted.Add(ref)
@@ -81,7 +85,7 @@ func (ts *Resolver) restrict(who access.Requester, ref upstream.Ref) error {
 	return nil
 }
 
-// isApproved reports whether who has an approval for ref.Digest that counts in an outage.
+// isApproved reports whether the requester's approval for ref.Digest is recent enough to be used in an outage.
 func (ts *Resolver) isApproved(who access.Requester, ref upstream.Ref) bool {
 	return ts.approvals.Has(who.Identity(), ref, ts.deps.LoginValid)
 }
@@ -121,7 +125,8 @@ func (ts *Resolver) Approve(
 	return err
 }
 
-// isPinnedFor reports whether who asks with the node's login for a part of a pinned tag. That outlives its deletion.
+// isPinnedFor reports whether ref.Digest is part of the image of a pinned tag, and the requester uses the node's login.
+// A pinned image stays readable after the registry has deleted it.
 func (ts *Resolver) isPinnedFor(who access.Requester, ref upstream.Ref) bool {
 	if who.Login.IsFor(ref.Repository()) || !ts.usesLogin(who, ref) {
 		return false
@@ -141,8 +146,9 @@ func (ts *Resolver) isPinnedFor(who access.Requester, ref upstream.Ref) bool {
 	return false
 }
 
-// loginRequest returns the error that makes who try again with a login for a restricted repository. That login may
-// count even in an outage. It returns nil if who has sent one, or cannot.
+// loginRequest returns an error that makes the client retry with a login, if ref's repository is restricted. That helps
+// even in an outage, because the login may have an earlier approval. It returns nil if the client has already sent a
+// login, or cannot answer a challenge.
 func (ts *Resolver) loginRequest(who access.Requester, ref upstream.Ref) error {
 	if !ts.deps.Restricted.Has(ref) || who.Login.IsFor(ref.Repository()) {
 		return nil
@@ -154,8 +160,10 @@ func (ts *Resolver) loginRequest(who access.Requester, ref upstream.Ref) error {
 	return errdefs.UpstreamError(err)
 }
 
-// Admit returns an error if ref's repository is restricted, and who may not ask for ref.Digest. Serve the request for
-// the returned requester, which is Approved if the registry had to agree.
+// Admit checks a request for ref.Digest. It returns an error if the repository is restricted and the request gets no
+// approval. In a confirmed outage of a repository with waivers, it returns no error, and the blob's origins decide.
+//
+// The caller must serve the request as the returned requester, which has Approved or Waived set if it got either.
 func (ts *Resolver) Admit(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) (access.Requester, error) {
@@ -188,7 +196,7 @@ func (ts *Resolver) Admit(
 	return who, err
 }
 
-// HasApproval reports whether the registry has let who read ref within MaxAge.
+// HasApproval reports whether the registry has let who read ref.Digest within maxAge.
 func (ts *Resolver) HasApproval(who access.Requester, ref upstream.Ref, maxAge time.Duration) bool {
 	return ts.approvals.Has(who.Identity(), ref, maxAge)
 }

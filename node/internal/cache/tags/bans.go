@@ -13,8 +13,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A ban is a refusal or deletion that neither a missing login nor a client's own explains. Unlike other refusals, it
-// stands against a waiver. It ends when the registry serves the same name to anybody.
+// A waiver serves private images without a login, so it must ignore refusals that only mean "log in first". But it must
+// not serve an image that the registry has forbidden or deleted for everybody. A ban records the second kind: a refusal
+// or deletion that is explained neither by a missing login nor by one client's own login. It applies even under a
+// waiver, and ends when the registry serves the same name to anybody.
 
 // imageBan returns the ban in an answer about a digest, or nil.
 func (a answer) imageBan() *refusal {
@@ -24,7 +26,8 @@ func (a answer) imageBan() *refusal {
 	return a.Ban
 }
 
-// countsForAll reports whether res, the answer to who's request for blob d, is about the image and not about who.
+// countsForAll reports whether res, the registry's negative response about digest d, applies to everybody. It does not
+// if the requester's credentials, or their absence, could explain it.
 func (ts *Resolver) countsForAll(who access.Requester, ref upstream.Ref, d digest.Digest, res response.Error) bool {
 	switch {
 	case res.Status == http.StatusPreconditionFailed:
@@ -35,7 +38,8 @@ func (ts *Resolver) countsForAll(who access.Requester, ref upstream.Ref, d diges
 	return ts.usesLogin(who, ref) || ts.deps.Source.IsOpenIn(ref, d) // many registries say 403 or 404 instead of 401
 }
 
-// recordBan updates the ban of ref.Digest with the registry's answer to who.
+// recordBan updates the ban of ref.Digest after a request with the result err. A success ends the ban. A refusal begins
+// one if it forbids the image to everybody.
 func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error) {
 	var ban *refusal
 	switch res := response.Of(err); {
@@ -44,7 +48,7 @@ func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error)
 		return
 	case !ts.countsForAll(who, ref, ref.Digest, res):
 		return
-	case !ts.deps.Source.HasOrigin(ref.Digest): // made-up digests must displace nothing
+	case !ts.deps.Source.HasOrigin(ref.Digest): // bans of made-up digests must not evict real answers
 		return
 	default:
 		ban = &refusal{At: ts.deps.Clock.Now()}
@@ -55,7 +59,7 @@ func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error)
 	}
 }
 
-// recordTagBan records the ban of tag ref and its image, if got, the registry's negative answer to who, is one.
+// recordTagBan bans tag ref and its last known image, if the registry's negative answer, got, applies to everybody.
 func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
 	var d digest.Digest
 	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
@@ -70,7 +74,8 @@ func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt 
 	}
 }
 
-// recallWaived is [Resolver.recall] under a waiver.
+// recallWaived returns the newest image of tag ref and the refusal that applies under a waiver. Each may be nil. For a
+// private image, only a ban applies. For a public one, a newer ordinary refusal does too.
 func (ts *Resolver) recallWaived(ref upstream.Ref) (*pulled.TagRecord, *refusal) {
 	a := ts.answerFor(ref)
 	if a.Image == nil {

@@ -38,7 +38,8 @@ func (ts *Resolver) Cached(ref upstream.Ref) (a pulled.TagRecord, ok bool) {
 	return a, err == nil
 }
 
-// IsOpen reports whether those who may not use the node's logins may know a, the record of a tag in ref's repository.
+// IsOpen reports whether the tag record a is public, so that requesters without the node's logins may see it. That is
+// so if this node or a member got it without credentials, or if ref's repository has served its manifest without them.
 func (ts *Resolver) IsOpen(ref upstream.Ref, a pulled.TagRecord) bool {
 	isPublicAtMember := a.FromMember != "" && !a.Waived
 	return a.Anonymous || isPublicAtMember || ts.deps.Source.IsOpenIn(ref, a.Root.Digest)
@@ -62,7 +63,7 @@ func (ts *Resolver) cachedTags(prefix string) map[upstream.Ref]pulled.TagRecord 
 	return all
 }
 
-// saveTag stores rec as the cached tag ref, and runs also in the same transaction.
+// saveTag stores rec as the cached tag ref. It runs the functions in also in the same transaction.
 func (ts *Resolver) saveTag(ref upstream.Ref, rec pulled.TagRecord, also ...func(kv.Txn) error) {
 	key, isNew := pulled.TagKey+canonicalTag(ref), false
 	save := ts.memory.save
@@ -86,7 +87,8 @@ func (ts *Resolver) saveTag(ref upstream.Ref, rec pulled.TagRecord, also ...func
 	}
 }
 
-// cache lists rec among the cached tags. It is missing there if a member supplied it, or if its image was removed.
+// cache saves rec as the cached tag ref, if it is the newest known image and the cached tag is missing or outdated. A
+// remembered answer has no cached tag if a member supplied it, or if its image was removed.
 func (ts *Resolver) cache(ref upstream.Ref, rec pulled.TagRecord) {
 	last, _ := ts.Cached(ref)
 	newest := ts.memory.get(canonicalTag(ref)).Image

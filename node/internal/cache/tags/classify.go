@@ -13,8 +13,9 @@ import (
 const (
 	// classifyTimeout limits the requests that show what an error response means.
 	classifyTimeout = 5 * time.Second
-	// A registry counts as rejecting if minControls of up to maxControls other public repositories reject their
-	// tokens too. That finding is reused for rejectionTTL.
+	// A broken registry may answer 401 to its own tokens, which looks like a repository that has become private. To
+	// tell the two apart, the node asks for up to maxControls other public repositories, the controls. The registry
+	// counts as rejecting if it serves none and rejects at least minControls. That finding is reused for rejectionTTL.
 	minControls, maxControls = 2, 4
 	rejectionTTL             = 5 * time.Second
 )

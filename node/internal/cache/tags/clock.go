@@ -6,9 +6,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 )
 
-// A step back of the wall clock moves the times of answers with it. A step forward may be a correction, or the end of
-// a virtual machine's pause. So it moves no time, and adds slack: an answer may be that much newer than its time says.
-// A member's answer replaces another only if it is newer for certain.
+// Answers are ordered by wall-clock times, but that clock can jump. When it steps back, the times of all answers move
+// back with it, so that they keep their age.
+//
+// A step forward is ambiguous. If the clock was corrected, no time has passed; if a virtual machine was paused, it has.
+// So the times stay, and the step is added to each answer's slack: the answer may be that much newer than its time
+// says. A member's answer replaces another only if it is newer even with that slack.
 
 // minClockStep is the smallest step of the wall clock that changes the times of answers.
 const minClockStep = 100 * time.Millisecond
@@ -38,8 +41,11 @@ func (m *Answers) followClock() {
 	}
 }
 
-// current returns the answer about name. If that was dated in the future when the node started, either the clock was
-// wrong then, or when the answer came. Once its time has come, it shows which. The caller holds mu.
+// current returns the answer about name, with its times corrected for steps of the clock. The caller holds mu.
+//
+// An answer may have been dated in the future when the node started. The clock was then wrong either at the start or
+// when the answer came, so the answer is left alone until the clock reaches its time. If that time is still later than
+// the node's start, by the corrected clock, the answer is moved back to the start.
 func (m *Answers) current(name string) answer {
 	m.followClock()
 	a := m.byName[name]
@@ -53,7 +59,8 @@ func (m *Answers) current(name string) answer {
 	return a
 }
 
-// afterRestart returns the saved answer a as it is at a start. A step back may not have been saved.
+// afterRestart adjusts a saved answer when the node starts. The clock may have stepped back without that being saved.
+// So it cuts any slack that reaches into the future, and notes whether the answer itself is dated there.
 func (a answer) afterRestart(now time.Time) answer {
 	isLimited := false
 	limited := a.withTimes(func(at *time.Time, slack *time.Duration) {
@@ -76,7 +83,7 @@ func (a answer) afterStep(step time.Duration) answer {
 	})
 }
 
-// withTimes returns a copy of a whose times follow has changed.
+// withTimes returns a copy of a in which the function follow has adjusted each time and its slack.
 func (a answer) withTimes(follow func(at *time.Time, slack *time.Duration)) answer {
 	for _, rec := range []**pulled.TagRecord{&a.Image, &a.History.Before} {
 		if *rec != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A Copy goes with the copy of an image from one member to another. Its times are as in answerResponse.
+// A Copy describes a tag of an image that one member copies to another, so that the receiver can resolve the tag in an
+// outage. Age and Slack are in milliseconds, as in answerResponse.
 type Copy struct {
 	Tag        string `json:"tag"`
 	Age        int64  `json:"age"`
@@ -21,7 +22,8 @@ type Copy struct {
 	Direct     bool   `json:"direct,omitempty"`     // see Resolver.isDirect
 }
 
-// Describe returns tag ref for a copy of image d, unless the tag now means something else.
+// Describe returns the Copy of tag ref to send along with image d. ok is false if the tag no longer points to d, or if
+// the registry has refused or deleted it.
 func (ts *Resolver) Describe(ref upstream.Ref, d digest.Digest) (_ Copy, ok bool) {
 	rec, r := ts.recallWaived(ref)
 	a := ts.responseOf(rec, r)
@@ -38,8 +40,9 @@ func (ts *Resolver) Describe(ref upstream.Ref, d digest.Digest) (_ Copy, ok bool
 	}, true
 }
 
-// AddCopy remembers that tag t of ref's repository meant root at the time checked, unless it knows a newer answer.
-// renamed is the holder's result of [Resolver.Renamed].
+// AddCopy remembers that tag t of ref's repository pointed to root at the time checked, unless this node knows a newer
+// answer. holder is the member that sent the copy, and renamed is its result of [Resolver.Renamed]. The copy is ignored
+// if the tag may mean another image there, or if it is unverified and this node verifies the registry.
 func (ts *Resolver) AddCopy(
 	ref upstream.Ref, renamed string, t Copy, root image.Descriptor, holder peer.ID, checked time.Time,
 ) {

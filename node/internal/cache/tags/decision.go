@@ -57,7 +57,7 @@ const (
 	repeatRefusal               // the remembered refusal or deletion
 )
 
-// decideTag says what a tag is. docs/mirrors.md summarizes it for users.
+// decideTag chooses how to answer a pull by tag. docs/mirrors.md summarizes the rules for users.
 func decideTag(f tagFacts) action {
 	isDeletedNow := f.refusal == nil && f.registry == missing
 	wasDeleted := f.refusal != nil && f.refusal.Missing
@@ -86,7 +86,8 @@ func decideTag(f tagFacts) action {
 	return passOn
 }
 
-// isOutage reports whether the registry has said nothing about the tag.
+// isOutage reports whether o means that the registry gave no usable answer about the tag: neither an image, nor a
+// refusal, nor a deletion.
 func (o outcome) isOutage() bool {
 	return o == down || o == limited || o == rejecting || o == helperFailed || o == unusable
 }

@@ -2,8 +2,14 @@
 // remembers the newest answer for each tag (memory.go), and lets decideTag choose what a pull gets. An answer is
 // an image, a deletion or a refusal. A request that a pull no longer waits for continues, for the next pull.
 //
-// Pulls with an old answer wait only briefly for a silent registry. A hash selects one member, the leader, to keep
-// probing it. The others poll the leader, and probe once it has a response.
+// A pull that could use an old answer waits only briefly for a silent registry. Members are the nodes that share a site
+// secret. For each registry, a hash selects one member, the leader, to keep probing it while it is silent. The others
+// poll the leader, and probe the registry themselves once the leader has had a response.
+//
+// In this package, a parameter named who is the requester on whose behalf the node acts. Outsiders are the requesters
+// that are neither local clients nor members, such as guests. Package access defines origins, approvals, restricted
+// repositories and passed-on mirrors. An alias identifies the other servers that resolve a registry's tags on this
+// machine (see [upstream.Client.Alias]).
 //
 // In an outage, members exchange their answers:
 //
@@ -16,11 +22,14 @@
 // Earlier releases know only the request "tag", which has no lists, deletions or refusals.
 //
 // Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
-// local network who can delay the registry could choose which image runs. Tags of private repositories are
-// revealed only under a waiver. A member gets no answer about a registry on another machine's loopback. It gets one from
-// an unverified connection only if it asks with "insecure":true. Members with different mirrors share only the
-// answers of the registry itself, which have "direct":true. The answer of a passed-on mirror has "mirror":true, and
-// comes with a second one, "outsiders":{…}, for machines that may not use such mirrors (outsiders.go).
+// local network who can delay the registry could choose which image runs. Tags of private repositories are revealed
+// only under a waiver (see below).
+//
+// A name such as localhost:5001 means another registry on each machine, so members on other machines get no answer
+// about it. An answer that came over plain HTTP or with an unchecked certificate goes only to members that ask with
+// "insecure":true. Members with different mirrors share only the answers of the registry itself, which have
+// "direct":true. The answer of a passed-on mirror has "mirror":true, and comes with a second one, "outsiders":{…}, for
+// machines that may not use such mirrors (outsiders.go).
 //
 // Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
 // resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
@@ -49,8 +58,9 @@
 //
 // # Waivers
 //
-// A waiver lets members and local clients read a private blob without a login. A holder gives one if its patterns match
-// the blob's origin, the registry has not forbidden the image, and its own probes show an outage. A member asks with
+// A waiver lets members and local clients read a private blob without a login while its registry is down. A node that
+// has the blob gives a waiver on three conditions: its configured patterns match the repository that the blob came
+// from, the registry has not forbidden the image, and the node's own probes show an outage. A member asks with
 // "waive":true, in a download or an answer request. It stores the bytes as private, and gives them to its client only
 // if its own probes fail too.
 package tags

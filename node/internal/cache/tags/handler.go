@@ -17,8 +17,8 @@ import (
 // delegatedQueryTimeout is how long this node waits for the registry when it resolves a tag at a member's request.
 const delegatedQueryTimeout = 200 * time.Millisecond
 
-// forMember is the requester for members' questions about tags. They come without a permit, so they get what a user
-// without the node's logins does.
+// forMember returns the requester as which this node answers members' questions about tags. Those questions carry no
+// permit, so a member sees only what a local user without the node's logins would.
 func forMember() access.Requester { return access.As(access.User) }
 
 // HandleAnswer responds to a member with this node's newest answer for a tag, or with a list of tags.
@@ -113,7 +113,8 @@ func (ts *Resolver) waivedAnswer(ref upstream.Ref) answerResponse {
 	return a
 }
 
-// responseOf returns the response for refusal r, or else for image rec. A time in the future gives an empty one.
+// responseOf builds the response that tells a member about refusal r or, if r is nil, about image rec. The response is
+// empty if both are nil, or if the answer is dated in the future.
 func (ts *Resolver) responseOf(rec *pulled.TagRecord, r *refusal) answerResponse {
 	var a answerResponse
 	var at time.Time

@@ -35,7 +35,7 @@ func (ts *Resolver) MayDisclose(p peer.ID, ref upstream.Ref) bool {
 	return isVerified && ts.mayTell(p, ref, false) && !ts.deps.Source.IsKnownPrivate(ref)
 }
 
-// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that it took no credentials.
+// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that no login was needed.
 func (ts *Resolver) Head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (d digest.Digest, isOpen bool, err error) {

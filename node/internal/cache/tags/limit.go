@@ -10,18 +10,20 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// The node keeps the maxCachedTags tags that were confirmed last. It deletes the others once for tagsPerTrim new tags.
+// The node keeps the maxCachedTags most recently confirmed tags. It deletes the rest after every tagsPerTrim new tags.
 const maxCachedTags, tagsPerTrim = 10_000, 1000
 
-// A tagLimit bounds the records under TagKey. Finding the oldest takes a scan, so many new tags share one, and the scan
-// holds no lock. It keeps no copy of the records, so others may delete them.
+// A tagLimit limits the number of cached tags, the records under pulled.TagKey. Finding the oldest takes a scan of all
+// of them, so it scans only once for a batch of new tags, and holds no lock meanwhile. It keeps no copy of the records,
+// so other code may delete them.
 type tagLimit struct {
 	records     kv.Bucket
 	keep, batch int
 	added       atomic.Int64
 }
 
-// noteNewTag counts a new record. It trims after the first, because a node may restart often, and after each batch.
+// noteNewTag counts a new cached tag, and deletes the surplus after each batch. It also does so for the first tag after
+// a start, because a node that restarts often might never complete a batch.
 func (l *tagLimit) noteNewTag() error {
 	earlier := l.added.Add(1) - 1
 	if earlier%int64(l.batch) != 0 {

@@ -44,8 +44,8 @@ func (ts *Resolver) rankedMembers(host string) []peer.ID {
 
 func (ts *Resolver) isLate(p peer.ID) bool { return ts.lateMembers.Active(string(p), time.Now()) }
 
-// pollMembers adds the members' answers for tag ref to the memory. It waits up to timeout for those that have not been
-// late, and the others' answers are added when they arrive.
+// pollMembers asks members about tag ref, and remembers their answers. It waits up to timeout, but not for members that
+// were recently late. Answers that arrive after it returns are still remembered.
 func (ts *Resolver) pollMembers(ctx context.Context, ref upstream.Ref, timeout time.Duration) {
 	if len(ts.deps.Site.Members()) == 0 {
 		return
@@ -74,8 +74,8 @@ func (ts *Resolver) pollMembers(ctx context.Context, ref upstream.Ref, timeout t
 	}
 }
 
-// pollAllMembers is like pollMembers, but relies on no tracker, and waits for late members too. It reports whether all
-// have responded.
+// pollAllMembers is like pollMembers, but asks every member instead of only those that [Members.MembersWithTag]
+// selects, and waits for late members too. It reports whether all have responded.
 func (ts *Resolver) pollAllMembers(ctx context.Context, ref upstream.Ref) (isComplete bool) {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
@@ -146,7 +146,8 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 	return task.Done
 }
 
-// hear adds the answer for tag ref that member p gave to a request of sentAt, a result of time.Now.
+// hear remembers said, the answer of member p about tag ref. sentAt is the result of time.Now when this node sent its
+// request. The answer's age is counted back from then.
 func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
 	alias, isSameTag := ts.aliasOfHeard(ref, said.Renamed, said.Direct)
 	if !isSameTag || !ts.isShared(p, ref) {
@@ -179,7 +180,8 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 	}
 }
 
-// hearForOutsiders is hear for [answerResponse.Outsiders], whose image is public even if it is a mirror's.
+// hearForOutsiders remembers the answer that member p has sent in [answerResponse.Outsiders]. Unlike in hear, the image
+// is known to be public, so outsiders may get it even if it came from a mirror.
 func (ts *Resolver) hearForOutsiders(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
 	alias, isSameTag := ts.aliasOfHeard(ref, said.Renamed, said.Direct)
 	if !isSameTag || !ts.isShared(p, ref) {
@@ -205,7 +207,8 @@ func (ts *Resolver) hearForOutsiders(p peer.ID, ref upstream.Ref, said answerRes
 	}
 }
 
-// heardRecord returns the record for the image that member p has named to a request of sentAt.
+// heardRecord converts said, the answer of member p, into a tag record. said.Root must not be nil. sentAt is when this
+// node sent its request.
 func (ts *Resolver) heardRecord(
 	p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time, alias string,
 ) pulled.TagRecord {
@@ -222,7 +225,7 @@ func (ts *Resolver) heardRecord(
 	}
 }
 
-// tagsAtMembers returns the tags that members have in q.List for ref.
+// tagsAtMembers asks the members for the list of tags that q.List selects for ref, and returns all their tags.
 func (ts *Resolver) tagsAtMembers(ctx context.Context, ref upstream.Ref, q answerRequest) (tags []upstream.Ref) {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()

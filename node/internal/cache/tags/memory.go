@@ -58,7 +58,9 @@ func (r *refusal) err() error {
 	return errdefs.UpstreamError(fmt.Errorf("%w; that was its answer of %s, and now it does not answer", err, at))
 }
 
-// An answer is what a registry last said about a name. Its pointers lead to values that never change.
+// An answer is what a registry last said about a tag, an image, a repository or itself (see answerKey). It holds the
+// newest image, and separate refusals according to who was refused. The values behind its pointers are never modified,
+// so an answer can be copied and compared with ==.
 type answer struct {
 	Image     *pulled.TagRecord `json:"image,omitempty"`
 	Node      *refusal          `json:"node,omitempty"`      // to this node, with its login if it has one
@@ -119,8 +121,9 @@ func (a answer) refusalFor(withLogin bool) (newest *refusal) {
 // isEmpty reports whether a says nothing.
 func (a answer) isEmpty() bool { return a == answer{} }
 
-// mayRevertTo reports whether a power cut may turn a, the answer about name, back into last. It may lose a new or
-// confirmed tag, but no move and no refusal.
+// mayRevertTo reports whether it is harmless if a power cut turns a, the answer about name, back into last. Such a
+// change need not be synced at once. Losing a new tag, or the confirmation of a known one, is harmless. Losing a tag's
+// move to another image, or a refusal, is not.
 func (a answer) mayRevertTo(last answer, name string) bool {
 	isRepository := !strings.Contains(path.Base(name), ":") // its image is that of any tag
 	isNew := last.Image == nil
@@ -133,7 +136,7 @@ func (a answer) mayRevertTo(last answer, name string) bool {
 	return a == last
 }
 
-// mergeImage makes rec the image of a, unless that would move the tag back, and reports whether it did.
+// mergeImage makes rec the image of a, unless a already has a newer answer. It reports whether it did.
 func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) (isNewest bool) {
 	a.updateWithdrawn(rec, now)
 	switch last := a.Image; {
@@ -160,12 +163,14 @@ func (a *answer) mergeImage(rec pulled.TagRecord, now time.Time) (isNewest bool)
 	return isNewest
 }
 
-// isBetween reports whether t is after a request was sent. A time in the future stems from a wrong clock, and must
-// not outrank what the registry says now.
+// isBetween reports whether t is after sentAt, but not after now. Callers use it to find out whether a remembered
+// answer is newer than a request. A time in the future comes from a wrong clock, and must not outrank what the registry
+// says now.
 func isBetween(sentAt, t, now time.Time) bool { return t.After(sentAt) && !t.After(now) }
 
-// hearImage adds a member's image, if it is newer. That ends a deletion, but only the registry itself lifts a refusal
-// to this node, because the member may have another login.
+// hearImage records an image that a member has reported, if it is newer than a's. That clears older deletions, and
+// older refusals heard from members. A refusal that this node got itself stays until the registry lifts it, because the
+// member may have another login.
 func (a *answer) hearImage(rec pulled.TagRecord, now time.Time) {
 	isNewer := a.mergeImage(rec, now)
 	if !isNewer {
@@ -183,7 +188,7 @@ func (a *answer) hearImage(rec pulled.TagRecord, now time.Time) {
 	}
 }
 
-// hearRefusal adds a member's refusal, if it is newer than all else.
+// hearRefusal records a refusal that a member has reported, if it is newer than a's image and other refusals.
 func (a *answer) hearRefusal(r refusal) {
 	isNewerThanImage := a.Image == nil || r.At.After(a.Image.Checked.Add(a.Image.Slack))
 	if r.At.After(a.time()) && isNewerThanImage {
@@ -290,8 +295,8 @@ func (m *Answers) prune() {
 	m.pruneAt = len(m.byName) + maxEmptyAnswers/10
 }
 
-// save writes the changed answers, and runs also in the first transaction. A failure must not fail a pull. It waits
-// for the disk only if a change is urgent.
+// save writes the changed answers, and runs the functions in also in the first transaction. It waits for the disk only
+// if a change is urgent (see mayRevertTo). It only logs errors, because they must not fail a pull.
 func (m *Answers) save(also ...func(kv.Txn) error) {
 	m.mu.Lock()
 	isUrgent := len(m.urgent) > 0
@@ -305,7 +310,8 @@ func (m *Answers) save(also ...func(kv.Txn) error) {
 
 func (m *Answers) saveSynced(also ...func(kv.Txn) error) { m.write(kv.Bucket.Update, also...) }
 
-// An updater runs a write transaction, with or without the database's reserve.
+// An updater runs a write transaction. It decides whether the write is synced, and whether it may use the space that
+// the database reserves for a full disk, as [kv.MakeRoom] does.
 type updater func(kv.Bucket, func(kv.Txn) error) error
 
 // flush writes the answers that a full disk has refused, or whose times were corrected.
@@ -379,8 +385,8 @@ func (m *Answers) markSaved(batch map[string]answer) {
 	}
 }
 
-// setRejecting records that ref's registry rejects all tokens, unless it has since an earlier time. The zero time
-// means that it does not.
+// setRejecting records since when ref's registry has rejected all tokens. If a time is already recorded, it stays. The
+// zero time clears the record.
 func (m *Answers) setRejecting(ref upstream.Ref, since time.Time) {
 	isChanged := m.change(access.HostOf(ref), func(a *answer) {
 		if since.IsZero() != a.Rejecting.IsZero() {

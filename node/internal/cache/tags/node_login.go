@@ -19,8 +19,9 @@ import (
 // loginCheckInterval limits how often pulls cause a check of the node's login.
 const loginCheckInterval = 10 * time.Second
 
-// RecordPrivateRead records that the registry has let who read the private image ref.Digest. If the node's login counts
-// as rejected, it is checked again: the read is no proof, because a token outlives its login.
+// RecordPrivateRead records that the registry has let the requester read the private image ref.Digest. It ignores reads
+// that did not use the node's credentials. If the node's login is reported as rejected, it starts a new check. The read
+// itself does not prove that the login works, because a cached token can outlive a revoked login.
 func (ts *Resolver) RecordPrivateRead(who access.Requester, ref upstream.Ref) {
 	if !access.IsNode(who, ref) {
 		return
@@ -36,8 +37,10 @@ func (ts *Resolver) RecordPrivateRead(who access.Requester, ref upstream.Ref) {
 	})
 }
 
-// RecordLoginResult checks the node's login if err, the result of who's request for ref, is a rejection. That is no
-// proof either: registries also refuse mistyped names, quarantined images and single repositories.
+// RecordLoginResult starts a check of the node's login if err, the result of a request for ref, looks like a rejection
+// of it. One rejection does not prove that the login is bad: registries also refuse mistyped names, quarantined images
+// and single repositories. So the check tries images that the login could read before, and reports the login as
+// rejected only if those fail too.
 func (ts *Resolver) RecordLoginResult(who access.Requester, ref upstream.Ref, err error) {
 	if state := ts.health.state(ref); state.rejectsLogin() {
 		if access.IsNode(who, ref) && !ts.deps.Source.HasLogin(state.rejectedFor) {
@@ -68,7 +71,7 @@ func (ts *Resolver) RecordLoginResult(who access.Requester, ref upstream.Ref, er
 	})
 }
 
-// isRejection reports whether err may refuse the credentials of a request for ref.
+// isRejection reports whether err may mean that the registry has rejected the credentials of a request for ref.
 func (ts *Resolver) isRejection(ref upstream.Ref, err error) bool {
 	switch res := response.Of(err); outcomeOf(err) {
 	case missing:
@@ -103,8 +106,8 @@ func (ts *Resolver) logInFor(ctx context.Context, ref upstream.Ref) error {
 	return err
 }
 
-// loginControls returns up to two private images that the node's login has recently read at ref's registry, if possible
-// in different repositories.
+// loginControls returns the images with which to test the node's login: up to two private ones that it has recently
+// read at ref's registry, if possible in different repositories.
 func (ts *Resolver) loginControls(ref upstream.Ref) []upstream.Ref {
 	all := slices.DeleteFunc(ts.memory.privateImages(ref), ts.deps.Restricted.Has)
 	if last := ts.health.state(ref).lastPrivate; last.Digest != "" {

@@ -26,14 +26,16 @@ const (
 	outageProbeTimeout = 5 * time.Second
 	// outageProbeTime is the longest that they take together.
 	outageProbeTime = outageProbes*outageProbeGap + outageProbeTimeout
-	// outageTTL is how long after the last failed probe one more is enough.
+	// outageTTL is how long an outage counts as known after its last failed probe. During that time, one more failed
+	// probe confirms it, instead of outageProbes.
 	outageTTL = time.Minute
 	// outageProbeDelay is how long a client's request may be silent before the probes begin.
 	outageProbeDelay = time.Second
 )
 
-// An outageProber finds out with requests of its own whether a repository's registry cannot be asked. Unlike
-// [registryHealth] it decides about access, so the failures of clients and members do not count.
+// An outageProber sends its own requests, the probes, to find out whether a repository's registry is down. Its result
+// permits waivers, and so decides who may read private images. That is why, unlike [registryHealth], it does not count
+// the failed requests of clients and members.
 type outageProber struct {
 	registry probeTarget
 	rounds   *transfers.Tasks[time.Time]   // by repository, with their start
@@ -54,7 +56,7 @@ type outageScope int
 
 const (
 	noOutage    outageScope = iota
-	behindLogin             // those for a repository that pass the check of logins
+	behindLogin             // only a repository's requests that carry a valid login
 	ofRepository
 	ofHost
 )
@@ -87,13 +89,15 @@ func (o *outageProber) has(ref upstream.Ref, scopes ...outageScope) bool {
 	})
 }
 
-// isDeciding reports whether this node, and then a member, may still be probing ref's repository for the first time.
+// isDeciding reports whether the first probes of a possible outage of ref's repository began so recently that a waiver
+// may still follow. The period covers this node's probes, and then those of a member.
 func (o *outageProber) isDeciding(ref upstream.Ref) bool {
 	at, _ := o.beganAt.Get(ref.Repository())
 	return time.Since(at) < 3*outageProbeTime
 }
 
-// noteAnswer ends the outages that an answer about ref disproves. A mere refusal disproves none behind the login.
+// noteAnswer records that the registry has answered about ref, which ends an outage of the host or the repository. Only
+// a success also ends one of scope behindLogin, because the registry can still refuse requests during that.
 func (o *outageProber) noteAnswer(ref upstream.Ref, isSuccess bool) {
 	o.failedAt.Delete(ofHost.key(ref))
 	o.failedAt.Delete(ofRepository.key(ref))
@@ -103,7 +107,8 @@ func (o *outageProber) noteAnswer(ref upstream.Ref, isSuccess bool) {
 	}
 }
 
-// confirm probes ref's repository, and then calls isDown. In a known outage, it waits only for a quick answer.
+// confirm probes ref's repository, and reports whether it is down. Concurrent calls share a round of probes. If the
+// outage is already known, it waits at most RecoveryTimeout for a sign of recovery.
 func (o *outageProber) confirm(ctx context.Context, ref upstream.Ref) (isDown bool) {
 	ref.Tag, ref.Digest = image.DefaultTag, "" // no client may choose a name on which the registry fails
 	round, leave, err := o.rounds.Join(ref.Repository(), time.Now,
@@ -161,12 +166,14 @@ func (o *outageProber) runRound(ctx context.Context, ref upstream.Ref) error {
 	return nil
 }
 
-// probe tries the ways to ref's repository once.
+// probe tests ref's repository once, and returns which requests fail. It asks without a login first. If that is
+// inconclusive, it also asks with a login, or pings the registry's /v2/ endpoint.
 func (o *outageProber) probe(ctx context.Context, ref upstream.Ref) outageScope {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), outageProbeTimeout)
 	defer cancel()
 	ping := sync.OnceValue(func() fault { return faultOf(o.registry.ping(ctx, ref)) })
-	earlyPing := time.AfterFunc(outageProbeGap, func() { ping() }) // a silent request leaves no time for it
+	// If the request below hangs, it uses up the whole timeout. So the ping starts alongside it after a short delay.
+	earlyPing := time.AfterFunc(outageProbeGap, func() { ping() })
 	defer earlyPing.Stop()
 	anonymous := o.registry.askAnonymously(ctx, ref)
 	res := response.Of(anonymous)

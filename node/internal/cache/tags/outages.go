@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// IsPartOfOutage reports whether err says nothing about ref, as far as that is known without a further request.
+// IsPartOfOutage reports whether err is caused by an outage of the registry, rather than being its decision about ref.
+// It uses only what is already known, and sends no request.
 func (m *Answers) IsPartOfOutage(ref upstream.Ref, err error) bool {
 	if response.Of(err).RejectsToken() {
 		return m.rejectingFor(ref) <= maxRejection && m.get(ref.Repository()).Anonymous == nil

@@ -21,7 +21,7 @@ const (
 	NeedsLogin Obstacle = "login"
 	Refused    Obstacle = "refused" // by the registry
 	Deleted    Obstacle = "deleted"
-	OtherImage Obstacle = "other" // it takes another image for the newest, or distrusts the offer
+	OtherImage Obstacle = "other" // the member has a newer answer, or does not accept the offer
 	Blocked    Obstacle = "blocked"
 )
 
@@ -61,18 +61,19 @@ func BestForOutsiders(offers []Offer) digest.Digest {
 	return best.Root.Digest
 }
 
-// Whole says for which platforms somebody could get all blobs of an image. An artifact has the platform "".
+// Whole lists the platforms of an image for which all blobs are available. An artifact has the platform "".
 type Whole []string
 
 // An Outlook is what one member would do about an image in an outage.
 type Outlook struct {
-	ToMembers Whole    `json:"members,omitempty"`  // it sends these without a permit
-	ToClients Whole    `json:"clients,omitempty"`  // its clients get these without another member
-	Waived    bool     `json:"waived,omitempty"`   // ToMembers takes a waiver
-	Obstacle  Obstacle `json:"obstacle,omitempty"` // for its clients, if other members would send the image
+	ToMembers Whole    `json:"members,omitempty"`  // the platforms that it sends to members without a permit
+	ToClients Whole    `json:"clients,omitempty"`  // the platforms that its clients get from its own cache
+	Waived    bool     `json:"waived,omitempty"`   // it sends ToMembers only under a waiver
+	Obstacle  Obstacle `json:"obstacle,omitempty"` // why its clients would fail even with other members' help
 	// NoWaivers means that its clients get nothing under a waiver.
 	NoWaivers bool `json:"no_waivers,omitempty"`
-	// Withheld are those of ToMembers that it does not know to be public, so that served machines cannot get them.
+	// Withheld lists the platforms in ToMembers that the member does not know to be public. Served machines, which have
+	// no node of their own, cannot get them.
 	Withheld Whole `json:"withheld,omitempty"`
 }
 
@@ -81,8 +82,9 @@ type storedImages interface {
 	WholePlatforms(who access.Requester, repository string, d digest.Digest) []string
 }
 
-// A Forecaster asks the decisions of pulls what they would be in an outage. It sends and changes nothing. It counts on
-// no approval or permit, because those expire, and a new token or machine has none.
+// A Forecaster predicts how this node would answer pulls in an outage, with the same rules that real pulls use. It
+// sends no request and changes nothing. It assumes that there is no approval or permit, because those expire, and a new
+// token or machine has none.
 type Forecaster struct {
 	tags    *Resolver
 	cache   storedImages
@@ -127,7 +129,8 @@ func (f *Forecaster) Newest(ref upstream.Ref) digest.Digest {
 	return ""
 }
 
-// Outlook returns this node's outlook for a pull of ref that means image d. offer is the site's newest for a tag.
+// Outlook predicts what this node would do in an outage about a pull of ref, which should yield image d. If ref is a
+// tag, offer is the newest offer for it among the site's members.
 func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Outlook {
 	ts, waivers, byDigest := f.tags, f.tags.deps.Waivers, access.WithDigest(ref, d)
 	if waivers.deps.Pulled.BlockOf(ref.Name(), d) != nil {

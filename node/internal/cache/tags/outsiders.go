@@ -24,7 +24,7 @@ import (
 // answered, outsiders get the mirror's last image that is known to be public. If its last answer was a refusal or a
 // deletion, that stands for outsiders, whatever a mirror says.
 
-// tagHistory is what outsiders get for a tag whose newest answer is a mirror's.
+// tagHistory holds the image that outsiders get while a tag's newest answer came from a mirror.
 type tagHistory struct {
 	Before *pulled.TagRecord `json:"before,omitempty"`
 }
@@ -48,7 +48,9 @@ func (a *answer) keepForOutsiders(rec *pulled.TagRecord) {
 	}
 }
 
-// updateWithdrawn is called before rec ends the refusals in a. It keeps them for outsiders if rec is a mirror's answer.
+// updateWithdrawn maintains a.Withdrawn, the refusal that applies to outsiders. Call it before the new image rec clears
+// a's other refusals. If rec came from a mirror, the current refusal is kept for outsiders. If the registry itself has
+// served rec without a login since the refusal, Withdrawn is cleared.
 func (a *answer) updateWithdrawn(rec pulled.TagRecord, now time.Time) {
 	switch {
 	case rec.FromMirror:
@@ -93,8 +95,9 @@ func (ts *Resolver) changeImage(ref upstream.Ref, f func(*answer)) bool {
 const confirmTimeout = 10 * time.Second
 
 // ConfirmMirrored asks the registries whether they agree with the public images that passed-on mirrors have named to
-// this node. It asks once for each image of a tag, with a HEAD request, and records only an agreement: another image
-// would be one that nobody has, and would take the tag from outsiders in an outage.
+// this node. It sends one HEAD request for each image of a tag. It records the answer only if the registry names the
+// same image. A different image would not have been downloaded, so recording it would leave outsiders with a tag that
+// they cannot pull in an outage.
 func (ts *Resolver) ConfirmMirrored(ctx context.Context) {
 	who, isDown := access.As(access.Guest), map[string]bool{}
 	for ref, rec := range ts.memory.unconfirmed() {
@@ -122,9 +125,10 @@ func (ts *Resolver) ConfirmMirrored(ctx context.Context) {
 	}
 }
 
-// DigestBehindMirror returns the image that tag ref means at the registry itself, where d may be a passed-on mirror's
-// answer. If the registry names none, d stands, because a node may reach only the mirror. But it fails if the registry
-// is down, and has last named another image.
+// DigestBehindMirror returns the digest of tag ref at the registry itself, for a caller that is about to sign it. d is
+// the digest that the caller has resolved, perhaps through a passed-on mirror. If the registry gives no digest, it
+// returns d, because a node may be able to reach only the mirror. But it fails if the registry is down and its last
+// answer was another image.
 func (ts *Resolver) DigestBehindMirror(ctx context.Context, ref upstream.Ref, d digest.Digest) (digest.Digest, error) {
 	a := ts.answerFor(ref)
 	if a.Image == nil || !a.Image.FromMirror {
@@ -176,8 +180,9 @@ func (m *Answers) unconfirmed() map[upstream.Ref]pulled.TagRecord {
 	return all
 }
 
-// outsidersResponse returns what a member's outsiders may get for tag ref, or nil unless this node's newest answer is a
-// mirror's. isInsecure means that the member verifies no certificate of the registry.
+// outsidersResponse returns the answer about tag ref that a member may pass on to outsiders. It is needed only if this
+// node's newest answer came from a mirror, and is nil otherwise. isInsecure means that the member verifies no
+// certificate of the registry, and so accepts unverified answers.
 func (ts *Resolver) outsidersResponse(ref upstream.Ref, isInsecure bool) *answerResponse {
 	last := ts.answerFor(ref).Image
 	if last == nil || !last.FromMirror || ts.deps.Source.IsKnownPrivate(ref) {

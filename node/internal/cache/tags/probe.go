@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// roundsPerOwnProbe is how often, in retry rounds, a node tests an unreachable registry itself. In the other rounds it
-// relies on the leader, whose own route to the registry may be broken.
+// roundsPerOwnProbe makes a node probe an unreachable registry itself in one of this many retry rounds. In the other
+// rounds it relies on the leader. It cannot always do so, because the leader's own route to the registry may be broken.
 const roundsPerOwnProbe = 4
 
 // recordFailure records that a request for ref, a tag or a digest, has failed. If the registry is unreachable, it

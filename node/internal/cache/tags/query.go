@@ -168,7 +168,8 @@ func (ts *Resolver) runQuery(ctx context.Context, t *querySlot, q *tagQuery) err
 	return err
 }
 
-// failAfter marks q's registry as silent unless the returned timer is stopped in time.
+// failAfter starts a timer that records q's registry as silent after timeout. The caller stops it when the registry
+// responds.
 func (ts *Resolver) failAfter(q *tagQuery, timeout time.Duration) *time.Timer {
 	return time.AfterFunc(timeout, func() { ts.recordFailure(q.who, q.ref, silent, q.at, ErrRegistrySilent) })
 }
@@ -267,7 +268,8 @@ func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 		if response.Of(q.result.err).SkippedMirrors && !q.hasLast {
 			return // this requester has no old answer to lose, and the mirrors' answers stand for the others
 		}
-		// A refusal to others neither outdates the node's own queries, nor is outdated by them.
+		// Only the node's own queries are ordered against each other here. A refusal to another requester is always
+		// recorded, and does not keep an earlier query's result from being recorded.
 		isOwn := access.IsNode(q.who, q.ref) || (!ts.deps.Source.HasLogin(q.ref) && q.hasLast)
 		isOvertaken := false
 		if isOwn {

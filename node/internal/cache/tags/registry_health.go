@@ -152,7 +152,7 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 	})
 }
 
-// succeed ends the outage of ref's registry, if it has one.
+// succeed records a response of ref's registry, and ends its outage if it has one.
 func (h *registryHealth) succeed(ref upstream.Ref) {
 	h.update(ref, func(s *registryState) {
 		if s.isLogged {
@@ -207,7 +207,7 @@ type RegistryContact struct {
 	Host           string
 	LastAnswer     time.Time
 	AnsweredLately bool
-	RejectsLogin   bool // it refuses the node's login the images that the login has read
+	RejectsLogin   bool // the node's login is refused for images that it could read before
 
 	// These are zero unless the registry has an outage.
 	Symptom       string

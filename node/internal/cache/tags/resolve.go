@@ -20,9 +20,10 @@ import (
 // While a pull waits, members are asked again after pauses that double from minPollPause to maxPollPause.
 const minPollPause, maxPollPause = 250 * time.Millisecond, 4 * time.Second
 
-// Resolve returns what tag ref is for who, as [decideTag] says.
+// Resolve resolves tag ref to an image for the requester. It asks the registry, unless it has an answer within
+// PullConfig.Fresh. If that fails, [decideTag] chooses between the error, an old answer and a remembered refusal.
 func (ts *Resolver) Resolve(ctx context.Context, who access.Requester, ref upstream.Ref) (transfers.Pulled, error) {
-	who.Approved, who.Waived = false, false // they hold for one digest
+	who.Approved, who.Waived = false, false // both apply to one digest, which is not known yet
 	got, err := ts.resolve(ctx, who, ref)
 	if err != nil && ctx.Err() == nil {
 		err = cmp.Or(ts.loginRequest(who, ref), err)
@@ -126,7 +127,9 @@ func (ts *Resolver) resolveInOutage(
 	}
 }
 
-// awaitWaiver reports whether who needs and gets a waiver for tag ref. It then has the members' private answers too.
+// awaitWaiver reports whether the requester may use waivers for tag ref: it is eligible, it has no public answer, and
+// probes confirm an outage. Before it returns true, it asks all members again, to collect the private answers that they
+// reveal under a waiver.
 func (ts *Resolver) awaitWaiver(ctx context.Context, who access.Requester, ref upstream.Ref) bool {
 	waivers := ts.deps.Waivers
 	if !waivers.Concern(who, ref) {
@@ -145,7 +148,8 @@ func (ts *Resolver) awaitWaiver(ctx context.Context, who access.Requester, ref u
 	return true
 }
 
-// withAccess returns who with the approval and the waiver that count for the newest image of tag ref, and that image.
+// withAccess sets the requester's Approved and Waived for the newest known image of tag ref. It returns the updated
+// requester, that image if the requester may get it, and the refusal that applies. o is the outcome of the query.
 func (ts *Resolver) withAccess(
 	who access.Requester, ref upstream.Ref, o outcome,
 ) (access.Requester, *pulled.TagRecord, *refusal) {
@@ -180,14 +184,15 @@ func (ts *Resolver) registryFacts(who access.Requester, ref upstream.Ref, r resu
 	}
 }
 
-// allowsOld reports whether who would get an old answer after r, if there were one.
+// allowsOld reports whether the query result r lets the requester fall back to an old answer, assuming that one exists.
 func (ts *Resolver) allowsOld(who access.Requester, ref upstream.Ref, r result) bool {
 	facts := ts.registryFacts(who, ref, r)
 	facts.hasImage = true
 	return decideTag(facts) == serveOld
 }
 
-// apply carries out the decision for r, a failed query, with the answers that are in the memory now.
+// apply answers a pull whose query has failed with r. It lets [decideTag] choose, given the answers remembered so far,
+// and then returns an old image, a remembered refusal or r's error.
 func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstream.Ref, r result) (transfers.Pulled, error) {
 	facts := ts.registryFacts(who, ref, r)
 	who, last, refusal := ts.withAccess(who, ref, r.outcome)
@@ -197,7 +202,7 @@ func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstrea
 		var agreed *pulled.TagRecord
 		agreed, said = ts.fallBackToTrusted(ref)
 		if agreed != nil && agreed.Checked.After(ts.memory.get(canonicalTag(ref)).time()) {
-			images = append(images, *agreed) // only the authors' word, so the registry's own answer may stand in
+			images = append(images, *agreed) // tried first; the registry's last answer is the fallback
 		}
 	}
 	if last != nil {

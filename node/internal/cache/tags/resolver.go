@@ -79,8 +79,8 @@ type Deps struct {
 	Machine    machine.Dir
 	Routes     Routes // nil if the node is offline
 	IsPinned   func(tag upstream.Ref, d digest.Digest) bool
-	// These record, in the transaction of a tag, that the node's login may read an image, or no longer may. An empty root
-	// stands for the whole repository.
+	// SavePermit records that the node's login may read the image root, and DropPermits that it no longer may. Both run
+	// in the transaction that saves or deletes a tag. An empty root stands for the whole repository.
 	SavePermit, DropPermits func(tx kv.Txn, ref upstream.Ref, root digest.Digest, at time.Time) error
 }
 
@@ -137,7 +137,8 @@ func NewResolver(deps Deps, log *slog.Logger) *Resolver {
 // flushInterval is how often unsaved answers are tried again.
 const flushInterval = 10 * time.Second
 
-// Run saves the answers that a full disk has refused, once it has space. It returns when ctx ends.
+// Run periodically retries saving the answers that could not be written, for example because the disk was full. It
+// returns when ctx ends.
 func (ts *Resolver) Run(ctx context.Context) {
 	for retry.Sleep(ctx, flushInterval) {
 		ts.memory.flush(kv.Bucket.Update)

@@ -43,9 +43,12 @@ func (ts *Resolver) route(ref upstream.Ref) machine.Route {
 	return ts.deps.Routes.Route(context.Background(), ref)
 }
 
-// dependsOnNode reports whether who cannot get ref from a server whose certificate this node rejects.
+// dependsOnNode reports whether the client has no other way to get ref, when this node rejects the registry's
+// certificate. That is so if the client cannot fall back to the registry, or if it runs on this machine and would
+// verify the certificate too.
 func (ts *Resolver) dependsOnNode(who access.Requester, ref upstream.Ref) bool {
-	// A node in a pod does not see its machine's containerd on loopback.
+	// A node in a pod gets the requests of its machine's containerd from another address than loopback. So a node that
+	// knows its machine's settings treats every client but an outsider as local.
 	isHere := who.Fallback == access.LocalFallback || (ts.deps.Machine != "" && !who.IsOutsider())
 	if who.Fallback == access.NoFallback {
 		return true
@@ -79,13 +82,15 @@ func (ts *Resolver) alias(ref upstream.Ref) string {
 	return ts.deps.Routes.Alias(ref)
 }
 
-// Renamed says what ref's repository stands for on this machine. Only members with the same result share its tags.
+// Renamed returns a string that identifies how this machine's mirrors rename or replace ref's repository, or "" if they
+// do not. Members with different results may mean different images by one tag, so they share only the answers of the
+// registry itself (see isDirect).
 func (ts *Resolver) Renamed(ref upstream.Ref) string {
 	return ts.deps.Machine.Renamed(ref.Repository()) + ts.alias(ref)
 }
 
-// isDirect reports whether the answer for tag ref is that of the registry with this name, whatever mirrors are listed.
-// last is the tag's newest image, or nil.
+// isDirect reports whether the answer for tag ref comes from the registry that ref names, rather than from an alias or
+// a renamed repository. That can be so even if mirrors are configured. last is the tag's newest image, or nil.
 func (ts *Resolver) isDirect(ref upstream.Ref, last *pulled.TagRecord) bool {
 	if ts.Renamed(ref) == "" {
 		return true
@@ -94,8 +99,9 @@ func (ts *Resolver) isDirect(ref upstream.Ref, last *pulled.TagRecord) bool {
 	return !cameFromAlias && !ts.route(ref).IsAlias && ts.deps.Machine.Renamed(ref.Repository()) == ""
 }
 
-// aliasOfHeard returns the alias to record with a member's answer for tag ref. renamed and isDirect are that member's
-// results. ok is false if the tag may stand for other images there.
+// aliasOfHeard decides whether a member's answer for tag ref applies on this machine, and returns the alias to record
+// with it. renamed and isDirect are the member's results of [Resolver.Renamed] and [Resolver.isDirect]. ok is false if
+// the tag may mean another image on the member's machine.
 func (ts *Resolver) aliasOfHeard(ref upstream.Ref, renamed string, isDirect bool) (alias string, ok bool) {
 	if (isDirect || renamed == "") && ts.isDirect(ref, ts.answerFor(ref).Image) {
 		return "", true
@@ -103,7 +109,8 @@ func (ts *Resolver) aliasOfHeard(ref upstream.Ref, renamed string, isDirect bool
 	return ts.alias(ref), renamed == ts.Renamed(ref)
 }
 
-// answerFor returns what is known about tag ref, without an image that came from a former alias.
+// answerFor returns the remembered answer about tag ref. It leaves out an image that came through an alias which this
+// machine no longer uses.
 func (ts *Resolver) answerFor(ref upstream.Ref) answer {
 	a := ts.memory.get(canonicalTag(ref))
 	if a.Image != nil && a.Image.Alias != "" && a.Image.Alias != ts.alias(ref) {

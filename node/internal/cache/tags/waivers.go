@@ -13,8 +13,9 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A member's waiver for a blob counts here for memberWaiverTTL. For memberWaiverHintTTL, members are then asked for the
-// repository's other blobs too.
+// After a member has given this node a waiver for a blob, local clients may use it for memberWaiverTTL. For
+// memberWaiverHintTTL, the node also expects that members may give waivers for the repository's other blobs, and asks
+// them.
 const memberWaiverTTL, memberWaiverHintTTL = time.Minute, time.Hour
 
 // maxRepositories limits each cache of outages and of members' waivers.
@@ -28,7 +29,8 @@ type WaiversDeps struct {
 	Pulled     *pulled.Index
 }
 
-// Waivers supplies the fact [access.Requester.Waived]. See "Waivers" in the package comment.
+// Waivers decides when a requester may read a private blob without a login, which sets [access.Requester.Waived]. See
+// "Waivers" in the package comment.
 type Waivers struct {
 	deps     WaiversDeps
 	patterns access.Patterns
@@ -37,7 +39,7 @@ type Waivers struct {
 	received *cache.LRU[string, time.Time] // members' waivers, by HOST/REPO@DIGEST and by HOST/REPO
 }
 
-// NewWaivers returns the Waivers of a node that opens the given repositories in an outage.
+// NewWaivers returns the Waivers of a node that, in an outage, gives waivers for the repositories that match patterns.
 func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
 	client := probeClient{deps.Registries, deps.Answers, cache.New[string, acceptedLogin](maxRepositories)}
 	return &Waivers{
@@ -52,24 +54,26 @@ func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
 // Stop cancels all probes.
 func (w *Waivers) Stop() { w.outages.rounds.StopAll() }
 
-// Opens reports whether this node's settings open a repository in an outage.
+// Opens reports whether this node's settings allow waivers for repository in an outage.
 func (w *Waivers) Opens(repository string) bool { return w.patterns.Match(repository) }
 
 // IsDown reports whether the last probes of ref's repository have shown an outage.
 func (w *Waivers) IsDown(ref upstream.Ref) bool { return w.outages.isDown(ref) }
 
-// ConfirmOutage probes ref's repository, and then calls IsDown.
+// ConfirmOutage probes ref's repository, and reports whether it is down.
 func (w *Waivers) ConfirmOutage(ctx context.Context, ref upstream.Ref) bool {
 	return w.outages.confirm(ctx, ref)
 }
 
-// IsDeciding reports whether probes may be about to open the repository HOST/REPO. Its clients should keep waiting.
+// IsDeciding reports whether probes of the repository HOST/REPO have just begun, and may soon lead to a waiver. Its
+// clients should keep waiting.
 func (w *Waivers) IsDeciding(repository string) bool {
 	ref, err := upstream.ParseRef(repository)
 	return err == nil && w.outages.isDeciding(ref)
 }
 
-// ProbeIfSilent starts the probes that a waiver for who would need, unless stop is called soon.
+// ProbeIfSilent starts probing ref's repository after outageProbeDelay, if the requester could get a waiver there. A
+// waiver is then ready sooner if the registry stays silent. Call stop when the request ends.
 func (w *Waivers) ProbeIfSilent(ctx context.Context, who access.Requester, ref upstream.Ref) (stop func() bool) {
 	return time.AfterFunc(outageProbeDelay, func() {
 		if w.Concern(who, ref) {
@@ -97,7 +101,8 @@ func (w *Waivers) Concern(who access.Requester, ref upstream.Ref) bool {
 	return who.Role == access.Local && (w.patterns.Match(ref.Repository()) || time.Since(at) < memberWaiverHintTTL)
 }
 
-// Cover reports whether role would get a waiver for ref.Digest in an outage.
+// Cover reports whether a requester with the given role would get a waiver for ref.Digest in an outage. It does not
+// check that there is one.
 func (w *Waivers) Cover(role access.Role, ref upstream.Ref) bool {
 	isOpen := w.patterns.Match(ref.Repository())
 	switch role {
@@ -110,7 +115,8 @@ func (w *Waivers) Cover(role access.Role, ref upstream.Ref) bool {
 	return false
 }
 
-// Apply returns who with a waiver for ref.Digest, if it needs one for a blob with these origins, and gets it.
+// Apply returns the requester with Waived set if three things hold: only a waiver would let it read a blob with these
+// origins, a waiver covers ref.Digest, and probes confirm an outage. It may wait for those probes.
 func (w *Waivers) Apply(
 	ctx context.Context, who access.Requester, ref upstream.Ref, origins ...access.Origin,
 ) access.Requester {
@@ -124,7 +130,7 @@ func (w *Waivers) Apply(
 	return who
 }
 
-// isForbidden reports whether the registry has forbidden ref.Digest, or every image that has it.
+// isForbidden reports whether the registry has banned ref.Digest itself, or every cached image that contains it.
 func (w *Waivers) isForbidden(ref upstream.Ref) bool {
 	parentsOf := w.parentsIn(ref)
 	seen := map[digest.Digest]bool{} // nested indexes may list a document many times

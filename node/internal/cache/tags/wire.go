@@ -29,7 +29,7 @@ const MaxAnswerResponse = 64 << 10
 // The lists of tags that a member can request.
 const (
 	listCached = "cached" // the repository's cached tags
-	listPublic = "public" // a tag of the repository if it was public, and of some other such repositories
+	listPublic = "public" // one tag each of a few public repositories, and of this one if it was public
 )
 
 // answerRequest asks a member for its newest answer for a tag, or for a list.
@@ -89,7 +89,8 @@ func (a answerResponse) Validate() error {
 func (a answerResponse) isKnown() bool      { return a.Root != nil || a.Missing || a.Refused }
 func (a answerResponse) age() time.Duration { return time.Duration(a.Age) * time.Millisecond }
 
-// requestAnswer sends q to member p. If p refuses it, as earlier releases do, it sends their request.
+// requestAnswer sends q to member p. Earlier releases do not know that request, so after an error it retries with their
+// tagRequest, unless q asks for a list.
 func requestAnswer(ctx context.Context, net peers.Network, p peer.ID, q answerRequest) (answerResponse, error) {
 	b, err := net.Request(ctx, p, peers.OpAnswer, peers.Encode(q))
 	if err != nil && ctx.Err() == nil && q.List == "" {

@@ -28,7 +28,10 @@ func (s *server) backupsRoutes(mux *router) {
 	}
 }
 
-// LostBlobs describes the blobs of own, kept and pushed images that the node once had, and that are missing.
+// LostBlobs is the result of [Client.LostBlobs]. It describes the blobs of own, kept and pushed images that the node
+// once had, and that are missing.
+//
+// See [health.LostBlobs] for its fields.
 type LostBlobs = health.LostBlobs
 
 // LostBlobs looks for missing blobs. It hashes none.

@@ -9,11 +9,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
-// Types for the blocklist: content that the node neither serves nor fetches.
-type (
-	Block        = authorlog.Block
-	BlockRequest = retention.BlockRequest
-)
+// Block is an entry of the blocklist: an image, repository or author that the node neither serves nor fetches.
+//
+// See [authorlog.Block] for its fields.
+type Block = authorlog.Block
+
+// BlockRequest asks [Client.Block] to add an entry to the blocklist. Set Target to an image, a repository or an author.
+// Reason is shown to clients whose request is refused.
+//
+// See [retention.BlockRequest] for its fields.
+type BlockRequest = retention.BlockRequest
 
 // Blocks manages the blocklist of images, repositories and authors. [Client] implements it.
 type Blocks interface {

@@ -10,7 +10,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 )
 
-// CacheDetails are the signatures of a cached image, and the members that have it.
+// CacheDetails describes a cached image of another registry: how many signatures the node has stored for it, and which
+// members of the site have it. [Client.CacheDetails] returns it.
+//
+// See [authorlog.CacheDetails] for its fields.
 type CacheDetails = authorlog.CacheDetails
 
 type cacheDetailsRequest struct {

@@ -8,13 +8,27 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trust/claims"
 )
 
+// ClaimRequest names the claim that [Client.Claim] makes or [Client.EndClaim] withdraws. Set Name to a domain,
+// github.com/ACCOUNT or REGISTRY/NAMESPACE.
+//
+// See [claims.ClaimRequest] for its fields.
+type ClaimRequest = claims.ClaimRequest
+
+// Claimed is the result of [Client.Claim]: the log entry that claims the name, and the claim's status.
+//
+// See [claims.Claimed] for its fields.
+type Claimed = claims.Claimed
+
+// OwnClaim is a domain, account or registry namespace that the node's author claims to own, with the state of its
+// proof. [Client.Claims] lists these claims.
+//
+// See [claims.OwnClaim] for its fields.
+type OwnClaim = claims.OwnClaim
+
 // Types for name claims, which link an author to a domain or an account.
 type (
-	Name         = authorlog.Name
-	ClaimRequest = claims.ClaimRequest
-	Claimed      = claims.Claimed
-	OwnClaim     = claims.OwnClaim
-	ChangedName  = claims.ChangedName
+	Name        = authorlog.Name
+	ChangedName = claims.ChangedName
 )
 
 // Claims manages the names, such as domains, that the node's author claims. [Client] implements it.

@@ -7,15 +7,33 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/imagediff"
 )
 
-// Types for comparing and rebuilding images.
+// DiffRequest names the two images that [Client.Diff] compares. Most callers set only From and To.
+//
+// See [imagediff.DiffRequest] for its fields.
+type DiffRequest = imagediff.DiffRequest
+
+// Diff is the result of [Client.Diff]. It describes how the second of two images differs from the first.
+//
+// See [imagediff.Diff] for its fields.
+type Diff = imagediff.Diff
+
+// RebuildRequest asks [Client.Rebuild] for a script that rebuilds an image. Set Target to the image. Source and
+// Revision override the git repository and commit that the image's provenance names.
+//
+// See [imagediff.RebuildRequest] for its fields.
+type RebuildRequest = imagediff.RebuildRequest
+
+// Rebuild is the result of [Client.Rebuild]: a shell script that builds an image again from its source, and compares
+// the result with the original.
+//
+// See [imagediff.Rebuild] for its fields.
+type Rebuild = imagediff.Rebuild
+
+// Parts of a [Diff].
 type (
-	DiffRequest    = imagediff.DiffRequest
-	Diff           = imagediff.Diff
-	PlatformDiff   = imagediff.PlatformDiff
-	FileDiff       = imagediff.FileDiff
-	Setting        = imagediff.Setting
-	RebuildRequest = imagediff.RebuildRequest
-	Rebuild        = imagediff.Rebuild
+	PlatformDiff = imagediff.PlatformDiff
+	FileDiff     = imagediff.FileDiff
+	Setting      = imagediff.Setting
 )
 
 // Possible outcomes of a [Diff].

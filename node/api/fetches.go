@@ -9,11 +9,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
-// Types for background fetches.
-type (
-	FetchRecord = retention.Record
-	FetchAsked  = retention.Request
-)
+// FetchRecord describes a background fetch and its progress, as [Client.Fetches] lists it.
+//
+// See [retention.Record] for its fields.
+type FetchRecord = retention.Record
+
+// FetchAsked asks [Client.AskFetch] to fetch an image in the background. Set Target to a name or a magnet link.
+//
+// See [retention.Request] for its fields.
+type FetchAsked = retention.Request
 
 // States of a FetchRecord.
 const (

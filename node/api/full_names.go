@@ -9,7 +9,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
-// FullName is an image or author that matches an abbreviated name.
+// FullName is an image or author that matches an abbreviated name. [Client.FullImages] and [Client.FullAuthors] return
+// it.
+//
+// See [trustpolicy.FullName] for its fields.
 type FullName = trustpolicy.FullName
 
 // FullNames expands abbreviated image and author names. [Client] implements it.

@@ -11,15 +11,35 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
-// Types for listing and removing local images, and for disk usage.
+// ImagesHere is the result of [Client.Images]: a page of the images on the node's disk, largest first, with the disk
+// usage of each kind.
+//
+// See [retention.ImagesHere] for its fields.
+type ImagesHere = retention.ImagesHere
+
+// ImagesRequest selects the page of local images that [Client.Images] returns. The zero value selects the 100 largest.
+// Set Limit and Offset for other pages, or Kind to list only one kind, such as "pinned".
+//
+// See [retention.ImagesRequest] for its fields.
+type ImagesRequest = retention.ImagesRequest
+
+// RemoveRequest asks [Client.Remove] to delete an image from the node's disk. Set Image to a name, digest or magnet
+// link. Set Yes to confirm the removal of an image that you published, share or pinned.
+//
+// See [retention.RemoveRequest] for its fields.
+type RemoveRequest = retention.RemoveRequest
+
+// RemovedImage is the result of [Client.Remove]: the names that were removed, the names that remain, and the bytes
+// freed.
+//
+// See [retention.Removed] for its fields.
+type RemovedImage = retention.Removed
+
+// Types that describe local images and their disk usage.
 type (
-	ImageHere     = retention.ImageHere
-	ImagesHere    = retention.ImagesHere
-	ImagesRequest = retention.ImagesRequest
-	KindHere      = retention.KindHere
-	RevokedImage  = retention.RevokedImage
-	RemoveRequest = retention.RemoveRequest
-	RemovedImage  = retention.Removed
+	ImageHere    = retention.ImageHere
+	KindHere     = retention.KindHere
+	RevokedImage = retention.RevokedImage
 )
 
 // MissingReleases describes the user's own releases that are not on the disk.

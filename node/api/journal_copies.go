@@ -10,12 +10,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
-// Types for journal replication: its status, and the merged entries of several machines.
+// HostEntries is the result of [Client.AllJournals]: journal entries of several machines, sorted by time, and the
+// cursor for the next request.
+//
+// See [journalcopies.HostEntries] for its fields.
+type HostEntries = journalcopies.HostEntries
+
+// Types for journal replication: its status, and an entry of [HostEntries].
 type (
 	JournalCopiedTo = views.JournalCopiedTo
 	JournalCopy     = views.JournalCopy
 	HostEntry       = journalcopies.HostEntry
-	HostEntries     = journalcopies.HostEntries
 )
 
 // AllJournals reads the node's journal together with its copies of other machines' journals. [Client] implements it.

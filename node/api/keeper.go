@@ -13,11 +13,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
-// The request and the result of [Client.Sync].
-type (
-	SyncRequest = publish.SyncRequest
-	Synced      = publish.Synced
-)
+// SyncRequest asks [Client.Sync] whether another node has the entries that you signed. A keeper, the node that stores
+// your log for you, first gets the entries that it lacks. Set Keeper to use another keeper than the node's own, as in
+// [Way].
+//
+// See [publish.SyncRequest] for its fields.
+type SyncRequest = publish.SyncRequest
+
+// Synced is the result of [Client.Sync]. It says whether the keeper or a connected peer has all of your log.
+//
+// See [publish.Synced] for its fields.
+type Synced = publish.Synced
 
 // KeeperStatus describes the releases that a keeper stores for others.
 type KeeperStatus = views.KeeperStatus

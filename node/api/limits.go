@@ -9,13 +9,23 @@ import (
 	"github.com/dockchains/dockchain/node/bandwidth"
 )
 
-// Types for the bandwidth limits on peer traffic.
+// LimitsStatus holds the node's current bandwidth limits and traffic. [Client.LimitsStatus] and [Client.SetLimits]
+// return it.
+//
+// See [bandwidth.Status] for its fields.
+type LimitsStatus = bandwidth.Status
+
+// LimitsRequest asks [Client.SetLimits] to change the bandwidth limits of a running node. Most callers set Pause or
+// Resume, or Upload and Download of the embedded [LimitsChange], in bytes per second.
+//
+// See [bandwidth.Request] for its fields.
+type LimitsRequest = bandwidth.Request
+
+// Parts of a [LimitsStatus] or a [LimitsRequest].
 type (
-	LimitsStatus  = bandwidth.Status
-	LimitsClass   = bandwidth.Class
-	LimitsRequest = bandwidth.Request
-	LimitsChange  = bandwidth.Change
-	LimitsBudget  = bandwidth.Budget
+	LimitsClass  = bandwidth.Class
+	LimitsChange = bandwidth.Change
+	LimitsBudget = bandwidth.Budget
 )
 
 var (

@@ -7,14 +7,28 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
+// Loader describes a program that calls [Client.NextLoad] to get images to load into Docker. Set Registry to the
+// host:port at which that Docker reaches the node's registry.
+//
+// See [retention.Loader] for its fields.
+type Loader = retention.Loader
+
+// LoadJob is the result of [Client.NextLoad]. It tells a loader program which image to load into Docker.
+//
+// See [retention.LoadJob] for its fields.
+type LoadJob = retention.LoadJob
+
+// LoadReport tells the node the progress or result of a [LoadJob], through [Client.ReportLoad]. Set ID to the job's ID,
+// and State to how far the job has come.
+//
+// See [retention.LoadReport] for its fields.
+type LoadReport = retention.LoadReport
+
 // Types for loading the images of followed repositories into Docker.
 type (
 	InDocker    = retention.InDocker
 	LoadProblem = retention.LoadProblem
-	Loader      = retention.Loader
-	LoadJob     = retention.LoadJob
 	LoadLayer   = retention.LoadLayer
-	LoadReport  = retention.LoadReport
 	Loaded      = retention.Loaded
 )
 

@@ -11,12 +11,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/private/multinet"
 )
 
-// Types for finding which of a node's networks has a digest or an id.
-type (
-	LocateRequest = multinet.LocateRequest
-	Location      = multinet.Location
-	Purpose       = multinet.Purpose
-)
+// LocateRequest asks [Client.Locate] which of the node's networks an image, author or discussion thread belongs to.
+// Most callers set only Target.
+//
+// See [multinet.LocateRequest] for its fields.
+type LocateRequest = multinet.LocateRequest
+
+// Location is the result of [Client.Locate]: the network that the target belongs to, and what the target is called
+// there.
+//
+// See [multinet.Location] for its fields.
+type Location = multinet.Location
+
+// Purpose says what the caller of [Client.Locate] will do with the target.
+type Purpose = multinet.Purpose
 
 // Values of LocateRequest.Purpose, which says what the caller will do with the image or ID that it looks up.
 const (

@@ -8,7 +8,9 @@ import (
 )
 
 // MissingImage is an image that a member of a private network has validly released, but that this node has not fully
-// downloaded.
+// downloaded. [Client.MissingImages] lists such images.
+//
+// See [members.MissingImage] for its fields.
 type MissingImage = members.MissingImage
 
 // MemberImages finds the images that could be lost if a member leaves a private network. [Client] implements it.

@@ -11,18 +11,52 @@ import (
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
 
-// Layers that are mounted for early starts.
+// ChainRequest asks [Client.MountChain] for a layer that containerd lacks, so that a container can start before the
+// layer has arrived. The mount service sets Chain to the layer's chain ID.
+//
+// See [lazypull.ChainRequest] for its fields.
+type ChainRequest = lazypull.ChainRequest
+
+// Mount describes a layer that the mount service should mount, so that a container can start before the layer has
+// arrived. [Client.MountChain] returns it.
+//
+// See [lazypull.Mount] for its fields.
+type Mount = lazypull.Mount
+
+// MountSource is the result of [Client.MountSource]: the index and the files from which the mount service mounts a
+// layer.
+//
+// See [lazypull.MountSource] for its fields.
+type MountSource = lazypull.MountSource
+
+// MountsPlan is the result of [Client.SyncMounts]. It lists all layers that the mount service should mount.
+//
+// See [lazypull.MountsPlan] for its fields.
+type MountsPlan = lazypull.MountsPlan
+
+// MountsReport is the state that the mount service sends to the node with [Client.SyncMounts]. Its field Mounts
+// describes the layers that the service has mounted.
+//
+// See [lazypull.MountsReport] for its fields.
+type MountsReport = lazypull.MountsReport
+
+// MountsStatus is the result of [Client.Mounts]. It says whether the mount service is running, and which layers are
+// mounted from this node.
+//
+// See [lazypull.MountsStatus] for its fields.
+type MountsStatus = lazypull.MountsStatus
+
+// PieceRequest names the piece of a mounted layer that [Client.ReadPiece] waits for. Set Digest to the layer's digest,
+// and Piece to the piece's index.
+//
+// See [lazypull.PieceRequest] for its fields.
+type PieceRequest = lazypull.PieceRequest
+
+// Types that describe the layers that are mounted for early starts.
 type (
-	ChainRequest = lazypull.ChainRequest
-	FalseClaim   = lazypull.FalseClaim
-	Mount        = lazypull.Mount
-	MountState   = lazypull.MountState
-	MountSource  = lazypull.MountSource
-	MountStatus  = lazypull.MountStatus
-	MountsPlan   = lazypull.MountsPlan
-	MountsReport = lazypull.MountsReport
-	MountsStatus = lazypull.MountsStatus
-	PieceRequest = lazypull.PieceRequest
+	FalseClaim  = lazypull.FalseClaim
+	MountState  = lazypull.MountState
+	MountStatus = lazypull.MountStatus
 )
 
 // States of an image layer that is mounted for early starts.

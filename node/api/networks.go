@@ -12,14 +12,33 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// The networks of a node, and the members of private ones.
-type (
-	Network             = members.Network
-	NetworkMember       = members.Member
-	InviteRequest       = members.InviteRequest
-	Invited             = members.Invited
-	RemoveMemberRequest = members.RemoveRequest
-)
+// Network describes a public or private network that the node takes part in, as [Client.Networks] lists it.
+//
+// See [members.Network] for its fields.
+type Network = members.Network
+
+// NetworkMember is somebody who was invited to a private network, as [Client.Members] lists them.
+//
+// See [members.Member] for its fields.
+type NetworkMember = members.Member
+
+// InviteRequest asks [Client.Invite] to let somebody into a private network. Set Name to what the members will call the
+// newcomer. ReadOnly and Until limit the membership.
+//
+// See [members.InviteRequest] for its fields.
+type InviteRequest = members.InviteRequest
+
+// Invited is the result of [Client.Invite]. Its field Invitation is the secret text that the new member needs to join.
+// The node does not store that text.
+//
+// See [members.Invited] for its fields.
+type Invited = members.Invited
+
+// RemoveMemberRequest asks [Client.RemoveMember] to remove a member from a private network. Set Name to the member's
+// name.
+//
+// See [members.RemoveRequest] for its fields.
+type RemoveMemberRequest = members.RemoveRequest
 
 // Errors of private networks.
 var (

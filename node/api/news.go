@@ -11,12 +11,21 @@ import (
 	"github.com/dockchains/dockchain/node/internal/events/news"
 )
 
+// NewsList is the result of [Client.News]: the current news about local images, most urgent first.
+//
+// See [news.List] for its fields.
+type NewsList = news.List
+
+// NewsRequest selects the items that [Client.News] returns. The zero value selects all current items. To wait for newer
+// ones, set From to the field Next of an earlier [NewsList], and set Wait.
+//
+// See [news.Request] for its fields.
+type NewsRequest = news.Request
+
 // Types for news about local images, such as revocations and newer versions.
 type (
-	NewsItem    = news.Item
-	NewsList    = news.List
-	NewsRequest = news.Request
-	NewsCounts  = news.Counts
+	NewsItem   = news.Item
+	NewsCounts = news.Counts
 )
 
 // Kinds of news items, which report events such as the revocation or update of a local image.

@@ -10,10 +10,16 @@ import (
 // Overview describes one node, or the cache of its site.
 type Overview = overview.Overview
 
-// ForecastRequest selects the images of a [Forecast].
+// ForecastRequest selects the images of a [Forecast]. Set Images to their names. The zero value selects those that the
+// site used in the last week.
+//
+// See [overview.ForecastRequest] for its fields.
 type ForecastRequest = overview.ForecastRequest
 
-// Forecast says which images all members could pull while their registries are down.
+// Forecast is the result of [Client.Forecast]. It says which images all members of a site could still pull if their
+// registries were down.
+//
+// See [overview.Forecast] for its fields.
 type Forecast = overview.Forecast
 
 // Forecast returns the forecast for the node and its site. It contacts no registry.

@@ -227,11 +227,16 @@ func isSession(apiToken, given string, now time.Time) bool {
 	return ok && err == nil && apiToken != "" && now.Before(until) && hmac.Equal([]byte(given), []byte(sessionToken(apiToken, until)))
 }
 
-// Types that describe an image's layers and configuration.
-type (
-	Contents        = fetch.Contents
-	ContentsRequest = fetch.ContentsRequest
-)
+// Contents is the result of [Client.Contents]: the layers and runtime settings of one platform of an image.
+//
+// See [fetch.Contents] for its fields.
+type Contents = fetch.Contents
+
+// ContentsRequest selects the image that [Client.Contents] describes. Set Target to the image, and Platform if you want
+// another platform than that of the node's machine.
+//
+// See [fetch.ContentsRequest] for its fields.
+type ContentsRequest = fetch.ContentsRequest
 
 // Looker looks up images that may not be stored locally.
 type Looker interface {

@@ -7,11 +7,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/preheat"
 )
 
-// Types for preheating, which prefetches images on the nodes of a site.
-type (
-	PreheatRequest = preheat.Request
-	Preheated      = preheat.Preheated
-)
+// PreheatRequest asks [Client.Preheat] to have nodes fetch images before clients pull them. Set Images, and either Site
+// for all nodes of the site or Members for some of them.
+//
+// See [preheat.Request] for its fields.
+type PreheatRequest = preheat.Request
+
+// Preheated is the result of prefetching one image on one node. [Client.Preheat] returns a list of them.
+//
+// See [preheat.Preheated] for its fields.
+type Preheated = preheat.Preheated
 
 // Preheating prefetches images on the nodes of the site, and waits until they finish. [Client] implements it.
 type Preheating interface {

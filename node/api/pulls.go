@@ -10,11 +10,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Types for the history of pulls through the node's registry.
-type (
-	PullRecord   = transfers.PullRecord
-	PullsRequest = transfers.PullsRequest
-)
+// PullRecord describes one pull by a client of the node's registry, and where its bytes came from. [Client.Pulls] and
+// [Client.SitePulls] list these records.
+//
+// See [transfers.PullRecord] for its fields.
+type PullRecord = transfers.PullRecord
+
+// PullsRequest selects the pulls that [Client.Pulls] and [Client.SitePulls] list. The zero value selects the latest 20.
+// Set Limit for more, or Running for only those in progress.
+//
+// See [transfers.PullsRequest] for its fields.
+type PullsRequest = transfers.PullsRequest
 
 // States of a PullRecord.
 const (

@@ -9,7 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
-// Readme is an image's README, signed by the image's author.
+// Readme is an image's README, signed by the image's author. [Client.Readme] returns it.
+//
+// See [documents.Readme] for its fields.
 type Readme = documents.Readme
 
 // Readmes looks up the READMEs of images. [Client] implements it.

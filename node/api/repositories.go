@@ -11,12 +11,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
-// Types for the repositories of the local registry.
-type (
-	Repository         = views.Repository
-	RepositoryTag      = views.RepositoryTag
-	RepositorySettings = views.RepositorySettings
-)
+// Repository describes a repository of the node's local registry. [Client.Repo] returns it with its tags, and
+// [Client.Repos] without them.
+//
+// See [views.Repository] for its fields.
+type Repository = views.Repository
+
+// RepositorySettings holds the changes that [Client.SetRepo] makes to a repository. A nil field leaves its setting
+// unchanged. Set PublishOnPush to choose whether the node publishes every tag that is pushed.
+//
+// See [views.RepositorySettings] for its fields.
+type RepositorySettings = views.RepositorySettings
+
+// RepositoryTag is a tag of a [Repository].
+type RepositoryTag = views.RepositoryTag
 
 // Shelf manages the repositories of the local registry.
 type Shelf interface {

@@ -10,12 +10,21 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Types for pull statistics, including the traffic saved at upstream registries.
-type (
-	PullFigures     = transfers.PullFigures
-	RegistryFigures = transfers.RegistryFigures
-	FiguresRequest  = transfers.FiguresRequest
-)
+// RegistryFigures holds the pull statistics of one registry, for one day or for all requested days. [Client.Savings]
+// and [Client.SiteFigures] return it.
+//
+// See [transfers.RegistryFigures] for its fields.
+type RegistryFigures = transfers.RegistryFigures
+
+// FiguresRequest selects the days of the pull statistics that [Client.Savings] and [Client.SiteFigures] return. The
+// zero value selects the last 30 days. Set From and To for other days, and Daily to get one row for each registry and
+// day.
+//
+// See [transfers.FiguresRequest] for its fields.
+type FiguresRequest = transfers.FiguresRequest
+
+// PullFigures holds the pull statistics in a [RegistryFigures], including the traffic saved at upstream registries.
+type PullFigures = transfers.PullFigures
 
 // Savings reports pull statistics by upstream registry and day. [Client] implements it.
 type Savings interface {

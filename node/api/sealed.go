@@ -11,20 +11,59 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
+// ReaderKeyRequest asks [Client.ReaderKey] to announce the key with which you read sealed (encrypted) documents. Most
+// callers pass the zero value. Set Replace if the file of your announced key is lost.
+//
+// See [sealing.ReaderKeyRequest] for its fields.
+type ReaderKeyRequest = sealing.ReaderKeyRequest
+
+// SealRequest asks [Client.Seal] to attach a statement to an image that only some people can read. Put the statement
+// into the embedded [AttestRequest], and set For to the readers.
+//
+// See [sealing.SealRequest] for its fields.
+type SealRequest = sealing.SealRequest
+
+// OpenRequest asks [Client.Open] to decrypt a sealed document, or for the keys to days of a journal. Most callers set
+// Author, and Entry to the document's index in that author's log.
+//
+// See [sealing.OpenRequest] for its fields.
+type OpenRequest = sealing.OpenRequest
+
+// Opened is the result of [Client.Open]: a decrypted document, its encrypted file, or the keys to days of a journal.
+//
+// See [sealing.Opened] for its fields.
+type Opened = sealing.Opened
+
+// DiscloseRequest asks [Client.Disclose] to let more people read a sealed (encrypted) document, or days of a journal. A
+// disclosure cannot be taken back. Set Author, To (the new readers), and either Entry for a document or Since for a
+// journal.
+//
+// See [sealing.DiscloseRequest] for its fields.
+type DiscloseRequest = sealing.DiscloseRequest
+
+// Disclosed is the result of [Client.Disclose]: who gets the key, and the log entries that give it to them.
+//
+// See [sealing.Disclosed] for its fields.
+type Disclosed = sealing.Disclosed
+
+// StretchRequest asks [Client.ProveStretch] for a proof of all journal entries in a time range. Set Since, and Until if
+// the range ends before now. Set Host for another machine's journal.
+//
+// See [journalcopies.StretchRequest] for its fields.
+type StretchRequest = journalcopies.StretchRequest
+
+// Stretch is the result of [Client.ProveStretch]: a proof of all journal entries in a time range, and the periods that
+// are missing or encrypted.
+//
+// See [journalcopies.Stretch] for its fields.
+type Stretch = journalcopies.Stretch
+
 // Types for sealed (encrypted) documents and journals.
 type (
-	Sealed           = authorlog.Sealed
-	Trustees         = sealing.Trustees
-	ReaderKeyRequest = sealing.ReaderKeyRequest
-	SealRequest      = sealing.SealRequest
-	OpenRequest      = sealing.OpenRequest
-	Opened           = sealing.Opened
-	DiscloseRequest  = sealing.DiscloseRequest
-	Disclosed        = sealing.Disclosed
-	StretchRequest   = journalcopies.StretchRequest
-	Stretch          = journalcopies.Stretch
-	ProvedStretch    = journal.ProvedStretch
-	JournalKeys      = journal.Keys
+	Sealed        = authorlog.Sealed
+	Trustees      = sealing.Trustees
+	ProvedStretch = journal.ProvedStretch
+	JournalKeys   = journal.Keys
 )
 
 // Errors for sealed data that cannot be decrypted.

@@ -11,9 +11,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
 )
 
-// Types of search results.
+// SearchPage is the result of [Client.SearchPage]: one page of matching images, the total number of matches, and
+// whether any may be missing.
+//
+// See [imagesearch.SearchPage] for its fields.
+type SearchPage = imagesearch.SearchPage
+
+// Parts of search results.
 type (
-	SearchPage   = imagesearch.SearchPage
 	RemoteSearch = imagesearch.RemoteSearch
 	Cached       = authorlog.Cached
 	CacheHolder  = authorlog.CacheHolder

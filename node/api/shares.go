@@ -10,11 +10,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/share"
 )
 
-// Types for the images from other registries that the node seeds to peers.
-type (
-	ShareRequest = share.ShareRequest
-	SharedImage  = share.Shared
-)
+// ShareRequest asks [Client.Share] to seed an image of another registry to the network. Set Name to the image, such as
+// "postgres:17". Set Follow to also share the tag's later images.
+//
+// See [share.ShareRequest] for its fields.
+type ShareRequest = share.ShareRequest
+
+// SharedImage is an image of another registry that the node seeds to the network. [Client.Share] and [Client.Shares]
+// return it.
+//
+// See [share.Shared] for its fields.
+type SharedImage = share.Shared
 
 // Shares seeds images from other registries to the network. [Client] implements it.
 type Shares interface {

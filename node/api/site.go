@@ -10,12 +10,19 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 )
 
-// Types that describe the members of a site.
-type (
-	SiteMember   = site.Member
-	MemberStatus = site.MemberStatus
-	RateLimit    = site.RateLimit
-)
+// SiteMember identifies one node of a site. [Client.SitePulls] and [Client.SiteFigures] use it to list the nodes that
+// did not answer, and why.
+//
+// See [site.Member] for its fields.
+type SiteMember = site.Member
+
+// MemberStatus is the status of one node of a site, as [Client.SiteMembers] lists it.
+//
+// See [site.MemberStatus] for its fields.
+type MemberStatus = site.MemberStatus
+
+// RateLimit describes a registry's rate limit, as a [MemberStatus] reports it.
+type RateLimit = site.RateLimit
 
 // SiteView aggregates data from all nodes of the site. Where a method has a result named silent, it lists the members
 // that were missed. [Client] implements it.

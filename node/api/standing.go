@@ -9,17 +9,37 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
+// Standings is the result of [Client.Standings]: the people whose reports about images count for you, and the scores of
+// the requested author's images.
+//
+// See [trustpolicy.Standings] for its fields.
+type Standings = trustpolicy.Standings
+
+// JudgementRequest asks [Client.TrustJudgement] to trust another author's reports about images. Set Author, and Until
+// to the time when the trust expires.
+//
+// See [trustpolicy.JudgementRequest] for its fields.
+type JudgementRequest = trustpolicy.JudgementRequest
+
+// Reports holds the reports about images that ran on the node's machine, and says whether the node publishes them.
+// [Client.Reports] and [Client.ShareReports] return it.
+//
+// See [trustpolicy.Reports] for its fields.
+type Reports = trustpolicy.Reports
+
+// ReportsRequest asks [Client.ShareReports] to start or stop publishing reports about the images that ran on the node's
+// machine. Set On to start.
+//
+// See [trustpolicy.ReportsRequest] for its fields.
+type ReportsRequest = trustpolicy.ReportsRequest
+
 // Types for standing: the score that an image gets from the reports of people whom the user trusts.
 type (
 	Standing           = runs.Standing
 	RanSaid            = runs.Said
-	Standings          = trustpolicy.Standings
 	Counted            = trustpolicy.Counted
 	RepositoryStanding = trustpolicy.RepositoryStanding
-	JudgementRequest   = trustpolicy.JudgementRequest
 	RanReport          = trustpolicy.RanReport
-	Reports            = trustpolicy.Reports
-	ReportsRequest     = trustpolicy.ReportsRequest
 )
 
 // Judgements manages whose opinion of images the user trusts, and the node's own reports on how images ran. [Client]

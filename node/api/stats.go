@@ -14,15 +14,28 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
-// Request and response types for repository statistics.
+// StatsRequest selects the page of statistics that [Client.Repositories] returns. The zero value selects the 100
+// repositories with the most pulls. Set Sort for another order, Query to filter by name, or Last for further pages.
+//
+// See [views.StatsRequest] for its fields.
+type StatsRequest = views.StatsRequest
+
+// StatsPage is the result of [Client.Repositories]: a page of repositories with their statistics.
+//
+// See [views.StatsPage] for its fields.
+type StatsPage = views.StatsPage
+
+// RepositoryDetail is the result of [Client.Repository]: the statistics of one repository, by day, tag and user.
+//
+// See [views.RepositoryDetail] for its fields.
+type RepositoryDetail = views.RepositoryDetail
+
+// Parts of a [StatsPage] or a [RepositoryDetail].
 type (
-	StatsRequest     = views.StatsRequest
-	StatsPage        = views.StatsPage
-	RepositoryStats  = views.RepositoryStats
-	RepositoryDetail = views.RepositoryDetail
-	StatsDay         = views.StatsDay
-	StatsTag         = views.StatsTag
-	StatsActor       = views.StatsActor
+	RepositoryStats = views.RepositoryStats
+	StatsDay        = views.StatsDay
+	StatsTag        = views.StatsTag
+	StatsActor      = views.StatsActor
 )
 
 // Statistics provides repository statistics collected from registry notifications. [Client] implements it.

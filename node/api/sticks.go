@@ -7,17 +7,26 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/stick"
 )
 
-// StickExportRequest asks to write images to a stick: an OCI layout that also has their signatures, and the logs of
-// their authors.
+// StickExportRequest asks [Client.ExportStick] to write images to a stick: an OCI layout that also has their
+// signatures, and the logs of their authors. Set Targets to the images, and Export to "oci:DIR" or "oci-archive:FILE",
+// with an absolute path.
+//
+// See [stick.ExportRequest] for its fields.
 type StickExportRequest = stick.ExportRequest
 
 // StickTarget is an image in a StickExportRequest.
 type StickTarget = stick.Target
 
-// StickImportRequest asks to import and pin the images of a stick, or of another tool's layout.
+// StickImportRequest asks [Client.ImportStick] to import and pin the images of a stick (see [StickExportRequest]), or
+// of another tool's layout. Most callers set only Source, such as "oci:DIR" with an absolute path.
+//
+// See [stick.ImportRequest] for its fields.
 type StickImportRequest = stick.ImportRequest
 
-// StickResult says which images and logs were written or imported, and why the others were not.
+// StickResult is the result of [Client.ExportStick] and [Client.ImportStick]. It says which images and logs were
+// written or imported, and why the others were not.
+//
+// See [stick.Result] for its fields.
 type StickResult = stick.Result
 
 // sticks serves /api/v1/sticks.

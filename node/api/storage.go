@@ -10,16 +10,38 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
+// PinRequest asks [Client.Pin] to keep an image, regardless of the disk quota. Set Target to a name, a magnet link or
+// the digest of a local image. Set Follow to keep the newest image of a repository or tag pinned.
+//
+// See [retention.PinRequest] for its fields.
+type PinRequest = retention.PinRequest
+
+// Pin is a pinned image, which garbage collection does not remove. [Client.Pin] returns it.
+//
+// See [retention.Pin] for its fields.
+type Pin = retention.Pin
+
+// Pins is the result of [Client.Pins]: the pinned images and the followed repositories.
+//
+// See [retention.Pins] for its fields.
+type Pins = retention.Pins
+
+// CollectRequest holds the options of [Client.Collect]. The zero value collects garbage with the node's own settings.
+// Set DryRun to list what would be removed, or To to evict images until at most that many bytes are used.
+//
+// See [retention.CollectRequest] for its fields.
+type CollectRequest = retention.CollectRequest
+
+// Collected is the result of [Client.Collect]: the items that garbage collection removed, and the bytes that it freed.
+//
+// See [retention.Collected] for its fields.
+type Collected = retention.Collected
+
 // Types for pins, garbage collection and disk usage.
 type (
-	PinRequest     = retention.PinRequest
-	Pin            = retention.Pin
-	Pins           = retention.Pins
-	Followed       = retention.Followed
-	CollectRequest = retention.CollectRequest
-	Collected      = retention.Collected
-	CollectedItem  = retention.CollectedItem
-	StorageStatus  = retention.StorageStatus
+	Followed      = retention.Followed
+	CollectedItem = retention.CollectedItem
+	StorageStatus = retention.StorageStatus
 )
 
 // ErrStorageQuota means that retained images fill the storage quota.

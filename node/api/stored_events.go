@@ -10,12 +10,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
-// Types for stored registry notifications.
-type (
-	KeptEventsRequest = views.KeptEventsRequest
-	KeptEvent         = views.KeptEvent
-	KeptEventsPage    = views.KeptEventsPage
-)
+// KeptEventsRequest selects the stored registry notifications that [Client.KeptEvents] returns. Set Kind to [OddEvents]
+// for unreadable ones, or to [DeadEvents] for undeliverable ones. Set After for further pages.
+//
+// See [views.KeptEventsRequest] for its fields.
+type KeptEventsRequest = views.KeptEventsRequest
+
+// KeptEventsPage is the result of [Client.KeptEvents]: a page of the registry notifications that the node stored
+// because it could not read or deliver them.
+//
+// See [views.KeptEventsPage] for its fields.
+type KeptEventsPage = views.KeptEventsPage
+
+// KeptEvent is one stored registry notification of a [KeptEventsPage].
+type KeptEvent = views.KeptEvent
 
 // Kinds of stored notifications: unrecognized and undeliverable.
 const (

@@ -11,16 +11,40 @@ import (
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
+// TalkRequest selects the discussion threads that [Client.Threads] returns. Set Repo for the threads of a repository,
+// or Thread for one thread. The zero value selects your inbox.
+//
+// See [talk.Request] for its fields.
+type TalkRequest = talk.Request
+
+// Threads is the result of [Client.Threads]: the discussion threads that you can see.
+//
+// See [talk.Threads] for its fields.
+type Threads = talk.Threads
+
+// SayRequest asks [Client.Say] to start a discussion thread, or to change which messages you accept. To start a thread,
+// set Repo and Text.
+//
+// See [talk.SayRequest] for its fields.
+type SayRequest = talk.SayRequest
+
+// ReplyRequest asks [Client.Reply] to answer a discussion thread, or to change its state. Set exactly one of Text,
+// Read, Close and Hide.
+//
+// See [talk.ReplyRequest] for its fields.
+type ReplyRequest = talk.ReplyRequest
+
+// TalkDone is the result of [Client.Say], [Client.Reply] and [Client.TakeBack]: the discussion thread, and what
+// happened to it.
+//
+// See [talk.Done] for its fields.
+type TalkDone = talk.Done
+
 // Types for discussion threads about repositories.
 type (
-	TalkRequest  = talk.Request
-	Threads      = talk.Threads
-	Thread       = talk.Thread
-	TalkText     = talk.Text
-	TalkCounts   = talk.Counts
-	SayRequest   = talk.SayRequest
-	ReplyRequest = talk.ReplyRequest
-	TalkDone     = talk.Done
+	Thread     = talk.Thread
+	TalkText   = talk.Text
+	TalkCounts = talk.Counts
 )
 
 // ErrNoQuestions means that a repository or thread does not currently accept the user's messages.

@@ -10,11 +10,14 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Types for statistics on how images ran on the node's machine.
-type (
-	TopRequest = tally.Request
-	RanImage   = tally.Image
-)
+// TopRequest filters and orders the ranking that [Client.Top] returns. By default, the images with the most days
+// without a failure come first. Set Worst to list those that failed, Image to filter by name, or Limit.
+//
+// See [tally.Request] for its fields.
+type TopRequest = tally.Request
+
+// RanImage holds the statistics on how one image ran on the node's machine.
+type RanImage = tally.Image
 
 // Top ranks images by how well they ran on this machine, according to the journal. [Client] implements it.
 type Top interface {

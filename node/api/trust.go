@@ -12,13 +12,28 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
+// TrustStatus lists the people whom you trust, and the signatures that images need. [Client.Trusted] returns it, and so
+// do the methods that change either.
+//
+// See [trustpolicy.TrustStatus] for its fields.
+type TrustStatus = trustpolicy.TrustStatus
+
+// TrustRequest asks [Client.Trust] to add keys to a person whom you trust. Set Name to what you call the person, and
+// Keys to author IDs, aliases, or OpenPGP or cosign public keys.
+//
+// See [trustpolicy.TrustRequest] for its fields.
+type TrustRequest = trustpolicy.TrustRequest
+
+// TrustRule says how many signatures some images need. For [Client.Require], set Images to a repository, or to a prefix
+// followed by /*, and Signatures to the number. Of limits whose signatures count.
+//
+// See [trustpolicy.TrustRule] for its fields.
+type TrustRule = trustpolicy.TrustRule
+
 // Types for the user's trust policy: trusted people and signature rules.
 type (
-	TrustStatus   = trustpolicy.TrustStatus
 	TrustedPerson = trustpolicy.TrustedPerson
 	TrustedKey    = trustpolicy.TrustedKey
-	TrustRequest  = trustpolicy.TrustRequest
-	TrustRule     = trustpolicy.TrustRule
 )
 
 // Errors of the trust policy.

@@ -8,12 +8,19 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
 )
 
-// Request and response types for verifying images.
-type (
-	VerifyRequest = trustpolicy.VerifyRequest
-	Checked       = trustpolicy.Checked
-	CheckedAll    = trustpolicy.CheckedAll
-)
+// VerifyRequest asks [Client.VerifyImage] to verify one image. Set Target to a name, a magnet link, or a source as in a
+// [PublishRequest]. Set Quick to skip rehashing a release that the node has stored.
+//
+// See [trustpolicy.VerifyRequest] for its fields.
+type VerifyRequest = trustpolicy.VerifyRequest
+
+// CheckedAll is the result of [Client.VerifyAll]. It has one verification result for each image in the Docker Engine.
+//
+// See [trustpolicy.CheckedAll] for its fields.
+type CheckedAll = trustpolicy.CheckedAll
+
+// Checked is the verification result for one image of a [CheckedAll].
+type Checked = trustpolicy.Checked
 
 // Images verifies images in any location, such as an archive or the Docker Engine. [Client] implements it.
 type Images interface {

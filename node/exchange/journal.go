@@ -24,6 +24,8 @@ const (
 )
 
 // KeepJournal has the witnesses of this author's log cosign a journal, until ctx ends.
+//
+// Deprecated: Nothing replaces it. A node from package node has its witnesses cosign its journal by itself.
 func (x *Exchange) KeepJournal(ctx context.Context, j Journal) {
 	x.services().Witnesses.RunJournalCosigning(ctx, j)
 }
@@ -43,7 +45,13 @@ func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySi
 // JournalCosignedBy summarizes the witnesses' responses in seen. size is the largest number of journal entries that at
 // least two witnesses have cosigned. If only one witness has cosigned, it is that witness's number. by is how many
 // witnesses have cosigned at least size entries.
+//
+// Deprecated: Use [github.com/dockchains/dockchain/node/api.Client.VerifyJournal], whose result has these numbers in
+// Cosigned and CosignedBy.
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
 // HasWitnesses reports whether any witnesses are configured.
+//
+// Deprecated: Use [github.com/dockchains/dockchain/node/api.Client.WitnessStatus] to get the node's witness policy, and
+// [github.com/dockchains/dockchain/node/api.Client.ExplainPolicy] to list its witnesses.
 func (x *Exchange) HasWitnesses() bool { return len(x.services().Witnesses.Set.Clients) > 0 }

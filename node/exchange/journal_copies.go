@@ -14,12 +14,21 @@ import (
 type JournalCopying = journalcopies.Config
 
 // CheckJournalPeer returns an error unless text is a peer ID or a multiaddr that ends in a peer ID.
+//
+// Deprecated: Use [github.com/dockchains/dockchain/node.Config.Validate], which checks each address in JournalCopy in
+// the same way.
 func CheckJournalPeer(text string) error { return journalcopies.CheckPeer(text) }
 
 // JournalCopier returns the service that replicates journals between nodes.
+//
+// Deprecated: The service is internal. Set JournalCopy in [github.com/dockchains/dockchain/node.Config] to replicate a
+// journal, and read the copies with [github.com/dockchains/dockchain/node/api.Client.AllJournals].
 func (x *Exchange) JournalCopier() *compat.Copier { return compat.NewCopier(x.services()) }
 
 // CopyJournal replicates j to the nodes listed in to, until ctx ends.
+//
+// Deprecated: Set JournalCopy in [github.com/dockchains/dockchain/node.Config]. The node then replicates its journal by
+// itself.
 func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []string) error {
 	return x.services().Copier.Bring(ctx, j, to)
 }
@@ -27,6 +36,9 @@ func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []str
 // JournalsCopied returns the status of journal replication. The result to lists the nodes that hold a copy of this
 // node's journal, and here lists the other nodes' journals stored on this one. size is the current number of entries
 // in this node's journal.
+//
+// Deprecated: Use [github.com/dockchains/dockchain/node/api.Client.Status], whose result has these lists in
+// JournalCopiedTo and JournalCopies.
 func (x *Exchange) JournalsCopied(size uint64) (to []JournalCopiedTo, here []JournalCopy) {
 	return x.services().StatusReader.JournalCopies(size)
 }

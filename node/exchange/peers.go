@@ -58,6 +58,8 @@ func (x *Exchange) Operations() []peers.Operation {
 }
 
 // GiveNeighbour serves a blob download on a stream that peer p opened, and closes the stream.
+//
+// Deprecated: Nothing replaces it. A node from package node serves these streams by itself.
 func (x *Exchange) GiveNeighbour(ctx context.Context, p peer.ID, c net.Conn) {
 	x.services().Site.ServeStream(ctx, p, c)
 }

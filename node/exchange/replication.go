@@ -56,6 +56,8 @@ func (x *Exchange) Judge(ctx context.Context, from peer.ID, data []byte) Judgeme
 }
 
 // JudgeEvidence validates gossiped evidence that an author misbehaved, for example by forking their log.
+//
+// Deprecated: Nothing replaces it. A node from package node validates gossiped evidence by itself.
 func (x *Exchange) JudgeEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
 	return x.services().Syncer.ValidateEvidence(ctx, from, data)
 }

@@ -19,6 +19,9 @@ func (x *Exchange) Savings(ctx context.Context, req FiguresRequest) ([]RegistryF
 }
 
 // SavingsSince returns the pull statistics of each registry since the node started, for metrics.
+//
+// Deprecated: Use [Exchange.Savings] or [github.com/dockchains/dockchain/node/api.Client.Savings], which count by day.
+// The totals since the start are in the node's /metrics.
 func (x *Exchange) SavingsSince() map[string]PullFigures {
 	return x.services().Transfers.Savings.Totals()
 }

@@ -48,6 +48,8 @@ func (x *Exchange) Standings(ctx context.Context, author string) (Standings, err
 }
 
 // CountRuns includes the container runs recorded in j in the reliability scores of images. Call it before Run.
+//
+// Deprecated: Nothing replaces it. A node from package node counts the runs in its own journal by itself.
 func (x *Exchange) CountRuns(j trustpolicy.Journal) {
 	x.runs = j
 	x.services().Rater.SetJournal(j)
@@ -55,6 +57,9 @@ func (x *Exchange) CountRuns(j trustpolicy.Journal) {
 
 // LoadedAs returns the manifest digest of an image that this node loaded into Docker, or "" if it is not known. name
 // is the image's name in Docker, and config is the digest of its config.
+//
+// Deprecated: Nothing replaces it. A node from package node does this lookup internally, for its run statistics and
+// news.
 func (x *Exchange) LoadedAs(name, config string) string {
 	return fetch.LoadedManifest(x.Store.Storage(), x.Index, name, config)
 }

@@ -46,6 +46,9 @@ func (x *Exchange) Unrequire(ctx context.Context, images string) (TrustStatus, e
 }
 
 // TrustBroken returns the error that makes the trust file unusable, or nil.
+//
+// Deprecated: Use [Exchange.Trusted] or [github.com/dockchains/dockchain/node/api.Client.Trusted], whose result has the
+// error's text in Problem.
 func (x *Exchange) TrustBroken() error { return x.services().Approver.PolicyError() }
 
 // Unnamed lists the trusted authors without an alias.

@@ -29,6 +29,8 @@ const (
 
 // Contradicted handles theirs, a signed checkpoint of the log named origin that conflicts with one that this node
 // cosigned as a witness. It freezes the author's log as forked.
+//
+// Deprecated: Nothing replaces it. A node from package node handles the conflicts that its witness finds by itself.
 func (x *Exchange) Contradicted(ctx context.Context, origin string, theirs []byte) {
 	x.services().Witnesses.OnContradiction(ctx, origin, theirs)
 }

@@ -136,7 +136,7 @@ func (index *Index) considerNewest(newest map[string]Record, id string, r Record
 	if r.Index < index.logs[r.Author].Top {
 		other, err := index.record(r.Ref())
 		switch {
-		case err == nil && (other.Index > r.Index || other.Index == r.Index && other.Revoked == r.Revoked):
+		case err == nil && (other.Index > r.Index || (other.Index == r.Index && other.Revoked == r.Revoked)):
 			return nil
 		case err != nil && !errors.Is(err, ErrNotFound):
 			return err

@@ -57,7 +57,7 @@ func (t *topCollector) add(c *candidate) {
 		}
 		*last = rank
 	}
-	if t.full && t.compare(c, &t.top[t.size-1]) > 0 || t.exclude[c.key(t.grouped)] {
+	if (t.full && t.compare(c, &t.top[t.size-1]) > 0) || t.exclude[c.key(t.grouped)] {
 		return
 	}
 	if t.top = append(t.top, *c); len(t.top) >= 2*t.size {

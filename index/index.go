@@ -163,7 +163,7 @@ var pauseCallback = sync.OnceValue(func() string {
 // own files inside.
 func removeIndex(dir string) error {
 	info, err := os.Stat(dir)
-	if err != nil || !info.IsDir() || !dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(filepath.Dir(dir), dir) {
+	if err != nil || !info.IsDir() || (!dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(filepath.Dir(dir), dir)) {
 		return dirtree.Remove(dir)
 	}
 	return errors.Join(os.RemoveAll(filepath.Join(dir, "index_meta.json")), dirtree.Remove(filepath.Join(dir, "store")))

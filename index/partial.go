@@ -94,7 +94,7 @@ func (r *reader) groupByWeight(ctx context.Context, words []string, matches docS
 		if err != nil {
 			return nil, err
 		}
-		if isFiller(w) || mentions >= minCommon && 4*mentions > total { // as a whole name, it still outweighs a rare word
+		if isFiller(w) || (mentions >= minCommon && 4*mentions > total) { // as a whole name, it still outweighs a rare word
 			groups = groups.raise(having, commonWeight).raise(named, rareWeight+nameBonus/2)
 		} else {
 			groups = groups.raise(having, rareWeight).raise(named, nameBonus)

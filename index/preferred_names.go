@@ -111,7 +111,7 @@ func (r *reader) resembled(name spelling, preferred [][]spelling) (Repo, error) 
 				continue
 			}
 			n, err := r.docFrequency(fieldPreferredRepo, names[i].repo.term())
-			if err != nil || n > 0 && names[i].base == name.base {
+			if err != nil || (n > 0 && names[i].base == name.base) {
 				return Repo{}, err
 			}
 			if n > 0 {

@@ -111,7 +111,7 @@ func (index *Index) reindexStandings(was, now map[Repo]int) error {
 	for _, sets := range [][2]map[Repo]int{{was, now}, {now, was}} {
 		for repo, n := range sets[0] {
 			other, both := sets[1][repo]
-			if other == n || both && n < other { // handle a repository that is in both maps only once
+			if other == n || (both && n < other) { // handle a repository that is in both maps only once
 				continue
 			}
 			of := exact(fieldAuthor, string(repo.Author))

@@ -53,7 +53,7 @@ func (l *Ledger) extend(ctx context.Context, s *logState, first uint64, leaves [
 		if err != nil {
 			return nil, err
 		}
-		if at < min(s.head.Size, c.Size) || s.frozen && c.Size > s.head.Size {
+		if at < min(s.head.Size, c.Size) || (s.frozen && c.Size > s.head.Size) {
 			return l.resolveDivergence(ctx, s, at, leaves[at-first:], n, c, checkpoint)
 		}
 	}

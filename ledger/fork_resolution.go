@@ -109,7 +109,7 @@ func (l *Ledger) stateAt(s *logState, size uint64) (*logState, error) {
 // change of keys at that index then counts as coming after the fault, and unfreezes the log.
 func (l *Ledger) lowerFault(ctx context.Context, s *logState, index uint64) error {
 	f, err := l.store.Fault(s.author)
-	if errors.Is(err, ErrNotFound) || err == nil && f.Common <= index {
+	if errors.Is(err, ErrNotFound) || (err == nil && f.Common <= index) {
 		return nil
 	}
 	if err != nil {

@@ -59,7 +59,7 @@ func (in *Inception) check() error {
 		return err
 	}
 	w := in.Work
-	return checkField(w == Work{} || w.Bits >= 1 && w.Bits <= maxWork && w.Nonce <= maxSafeInteger && in.workBits(w.Nonce) >= w.Bits,
+	return checkField(w == Work{} || (w.Bits >= 1 && w.Bits <= maxWork && w.Nonce <= maxSafeInteger && in.workBits(w.Nonce) >= w.Bits),
 		"proof of work is not worth the %d bits that it claims", w.Bits)
 }
 

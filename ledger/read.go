@@ -130,7 +130,7 @@ func (l *Ledger) Range(ctx context.Context, author AuthorID, from, to uint64, ma
 	if err != nil {
 		return nil, fmt.Errorf("reading log of %s: %w", author, err)
 	}
-	if from > to || from > head.Size || from == head.Size && from < to {
+	if from > to || from > head.Size || (from == head.Size && from < to) {
 		return nil, fmt.Errorf("reading entries %d to %d of %s: %w: it has %d", from, to, author, ErrNotFound, head.Size)
 	}
 	to = min(to, head.Size)

@@ -23,7 +23,7 @@ func (e *Entry) IsRestriction() bool {
 		member, isMember := MemberIn(e)
 		_, isWithdrawal := WithdrawalIn(e)
 		claim, err := NameClaimIn(s)
-		return isMember && member.Removed || isWithdrawal || err == nil && claim.End
+		return (isMember && member.Removed) || isWithdrawal || (err == nil && claim.End)
 	}
 	return false
 }

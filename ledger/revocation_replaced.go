@@ -54,7 +54,7 @@ func (c revocationCheck) needsTagHistory(r *Release) (bool, error) {
 		return false, nil
 	}
 	movesTag := func(e *Entry) bool { return e.Release != nil && e.Release.Tag == r.Tag && e.Index > c.entry.Index }
-	if err != nil || latest <= c.entry.Index && !slices.ContainsFunc(c.others, movesTag) {
+	if err != nil || (latest <= c.entry.Index && !slices.ContainsFunc(c.others, movesTag)) {
 		return false, err
 	}
 	revokesTag := func(e *Entry) bool { return e.Release == nil && taggedRepo(e) == r.Repo }

@@ -64,7 +64,7 @@ func (p *Signed) Verify() ([]Signature, error) {
 	found := make([][]Signature, len(p.Logs))
 	for i := range p.Logs {
 		log := &p.Logs[i]
-		if log.Last == nil || i > 0 && log.Last.Author() <= p.Logs[i-1].Last.Author() {
+		if log.Last == nil || (i > 0 && log.Last.Author() <= p.Logs[i-1].Last.Author()) {
 			return nil, fmt.Errorf("%w: the logs are not in their order", ErrBadProof)
 		}
 		var err error

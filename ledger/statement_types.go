@@ -86,7 +86,7 @@ func (s *Revoke) Check() error {
 	for _, err := range []error{
 		checkField(n == 1, "want one of a digest, a tag and a key to revoke"),
 		checkField(s.Digest == "" || isDigest(s.Digest), "revoked digest: use sha256 or sha512"),
-		checkField(s.Repo == "" && s.Tag == "" || isRepo(s.Repo) && isTag(s.Tag), "revoked tag: use repo and tag"),
+		checkField((s.Repo == "" && s.Tag == "") || (isRepo(s.Repo) && isTag(s.Tag)), "revoked tag: use repo and tag"),
 		checkField(s.Key == "" || isHex(s.Key, fingerprintLen), "revoked key: use a fingerprint"),
 		checkField(s.LastValid <= maxLogSize, "last valid entry %d", s.LastValid),
 		checkField(isText(s.Reason, MaxReason), "reason: use one line of at most %d bytes", MaxReason),
@@ -148,7 +148,7 @@ func (s *Revoke) readFields(r *jsonReader) {
 // checkRemarks validates a signature's optional role and comment.
 func checkRemarks(role, comment string) error {
 	return cmp.Or(
-		checkField(role == "" || len(role) <= MaxRole && isRepoComponent(role),
+		checkField(role == "" || (len(role) <= MaxRole && isRepoComponent(role)),
 			"role %q: use lower-case words joined by . _ or -, at most %d bytes", clip(role), MaxRole),
 		checkField(isText(comment, MaxReason), "comment: use one line of at most %d bytes", MaxReason),
 	)

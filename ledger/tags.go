@@ -176,7 +176,7 @@ func ItemsAfter(all []Item, prefix, after string, limit int) []Item {
 	var out []Item
 	for _, it := range all {
 		key, ok := strings.CutPrefix(it.Key, prefix)
-		if !ok || after != "" && key <= after {
+		if !ok || (after != "" && key <= after) {
 			continue
 		}
 		if len(out) == limit {

@@ -114,7 +114,7 @@ func CheckTalkURL(text string) error {
 	u, err := url.Parse(text)
 	isOdd := func(r rune) bool { return r <= ' ' || r > '~' }
 	if err != nil || len(text) > maxTalkURL || strings.ContainsFunc(text, isOdd) || u.User != nil ||
-		u.Scheme != "mailto" && (u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+		(u.Scheme != "mailto" && (u.Host == "" || (u.Scheme != "https" && u.Scheme != "http"))) {
 		return fmt.Errorf("%w: want an https, http or mailto URL of at most %d ASCII characters", ErrBadTalk, maxTalkURL)
 	}
 	return nil
@@ -147,7 +147,7 @@ func (t TalkText) Encode() []byte {
 
 // DecodeTalkText parses a comment document and validates its text with CheckTalk.
 func DecodeTalkText(b []byte) (t TalkText, err error) {
-	if len(b) > MaxTalkDocument || !utf8.Valid(b) || json.Unmarshal(b, &t) != nil || t.Image != "" && t.Image.Validate() != nil {
+	if len(b) > MaxTalkDocument || !utf8.Valid(b) || json.Unmarshal(b, &t) != nil || (t.Image != "" && t.Image.Validate() != nil) {
 		return TalkText{}, fmt.Errorf("%w: it is not a valid comment in JSON and UTF-8", ErrBadTalk)
 	}
 	return t, CheckTalk(t.Text)
@@ -167,7 +167,7 @@ func CheckTalk(text string) error {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
 			return fmt.Errorf("%w: the text has the control character %U, as coloured output does", ErrBadTalk, r)
 		}
-		if r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
+		if (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) {
 			return fmt.Errorf("%w: the text has %U, which turns the direction of writing", ErrBadTalk, r)
 		}
 	}

@@ -29,12 +29,12 @@ const (
 )
 
 func isHex(s string, length int) bool {
-	return len(s) == length && allBytes(s, func(c byte) bool { return isDigit(c) || c >= 'a' && c <= 'f' })
+	return len(s) == length && allBytes(s, func(c byte) bool { return isDigit(c) || (c >= 'a' && c <= 'f') })
 }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
-func isLower(c byte) bool { return c >= 'a' && c <= 'z' || isDigit(c) }
-func isWord(c byte) bool  { return isLower(c) || c >= 'A' && c <= 'Z' || c == '_' }
+func isLower(c byte) bool { return (c >= 'a' && c <= 'z') || isDigit(c) }
+func isWord(c byte) bool  { return isLower(c) || (c >= 'A' && c <= 'Z') || c == '_' }
 
 func allBytes(s string, ok func(byte) bool) bool {
 	for i := range len(s) {
@@ -137,7 +137,7 @@ func isText(s string, limit int) bool {
 
 func isUnprintable(r rune) bool {
 	return unicode.IsControl(r) || r == '\u2028' || r == '\u2029' ||
-		r >= '\u202a' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069'
+		(r >= '\u202a' && r <= '\u202e') || (r >= '\u2066' && r <= '\u2069')
 }
 
 // checkField returns nil if ok, and otherwise ErrBadEntry with the formatted message.

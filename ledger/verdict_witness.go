@@ -42,7 +42,7 @@ func (t *evaluation) checkWitnessed() (bool, string) {
 func (t *evaluation) candidateCheckpoints() ([][]byte, error) {
 	notes := [][]byte{t.claim.Proved.Checkpoint}
 	head, err := t.ledger.Head(t.entry.Author)
-	if errors.Is(err, ErrUnknownAuthor) || err == nil && (!t.isGrown || head.Size <= t.entry.Index) {
+	if errors.Is(err, ErrUnknownAuthor) || (err == nil && (!t.isGrown || head.Size <= t.entry.Index)) {
 		return notes, nil
 	}
 	if err != nil {

@@ -41,7 +41,7 @@ func (w Withdrawal) Covers(e *Entry) bool {
 	if r == nil || e.Author != w.Author || e.Index <= w.LastValid {
 		return false
 	}
-	return r.Image.Digest == w.Digest || r.Repo == w.Repo && r.Tag == w.Tag && e.Index <= w.Through
+	return r.Image.Digest == w.Digest || (r.Repo == w.Repo && r.Tag == w.Tag && e.Index <= w.Through)
 }
 
 // Attest encodes w as a statement for the log of founder, the author who created the private network.

@@ -23,7 +23,7 @@ func (n actionsAdapter) Undelete(name string, d digest.Digest) error {
 }
 
 func (n actionsAdapter) CheckAlias(ctx context.Context, a authorlog.Alias) error {
-	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || name != "" && name == n.prefix() {
+	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || (name != "" && name == n.prefix()) {
 		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", errdefs.ErrBadRequest, name)
 	}
 	if n.services.Names.HasNoRegistry(a.Name) {

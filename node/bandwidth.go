@@ -74,7 +74,7 @@ func (c Config) validateBandwidth() error {
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("limits: %w", err)
 	}
-	if c.Budget.Peers < 0 || c.Budget.Peers > 0 && c.Budget.Peers < minPeers {
+	if c.Budget.Peers < 0 || (c.Budget.Peers > 0 && c.Budget.Peers < minPeers) {
 		return fmt.Errorf("limits: %d peers: use at least %d", c.Budget.Peers, minPeers)
 	}
 	return nil

@@ -119,7 +119,7 @@ func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string,
 		return "", err
 	}
 	i, err := members.Parse(text)
-	if err != nil || !IsNew(cfg.Home) || cfg.Network != "" && cfg.Network != i.Network {
+	if err != nil || !IsNew(cfg.Home) || (cfg.Network != "" && cfg.Network != i.Network) {
 		return text, err
 	}
 	if err := cfg.checkPrivateOptions(); err != nil {

@@ -60,7 +60,7 @@ func secondaryNames(home string) ([]string, error) {
 func holdsNetwork(dir string) bool {
 	_, noInvitation := os.Stat(filepath.Join(dir, invitationFile))
 	_, notPrivate := os.Stat(filepath.Join(dir, "db", "format"))
-	return noInvitation == nil || notPrivate == nil && !dirtree.IsEmpty(filepath.Join(dir, "db", "records"))
+	return noInvitation == nil || (notPrivate == nil && !dirtree.IsEmpty(filepath.Join(dir, "db", "records")))
 }
 
 // secondaries manages the networks that a node has joined in addition to its primary one.
@@ -116,7 +116,7 @@ func (f *secondaries) find(name string) *secondaryNode {
 
 // node returns the node of the primary or secondary network with the given local name, opening it if needed.
 func (f *secondaries) node(name string) (*Node, error) {
-	if name == f.primary.prefix() || f.primary.private == nil && name == f.primary.cfg.Network {
+	if name == f.primary.prefix() || (f.primary.private == nil && name == f.primary.cfg.Network) {
 		return f.primary, nil
 	}
 	if known := f.find(name); known != nil && known.node != nil {

@@ -58,7 +58,7 @@ func (n *Node) rateLimits() (all []site.RateLimit) {
 func (c Config) validateSite() error {
 	site := c.Site
 	_, err := os.Stat(filepath.Join(c.Home, invitationFile))
-	if err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork {
+	if err == nil || (c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork) {
 		site.NetworkSecret = "of the invitation"
 	}
 	if c.Early.Site && !site.HasMembers() {

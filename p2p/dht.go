@@ -149,7 +149,7 @@ func (f peerRouter) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, er
 			return peer.AddrInfo{ID: id, Addrs: addrs}, nil
 		}
 		// Also retry if the routing table just lost its only peer.
-		if ctx.Err() != nil || !errors.Is(err, routing.ErrNotFound) && f.h.dht.RoutingTable().Size() > 0 {
+		if ctx.Err() != nil || (!errors.Is(err, routing.ErrNotFound) && f.h.dht.RoutingTable().Size() > 0) {
 			break
 		}
 	}

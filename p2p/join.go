@@ -130,9 +130,9 @@ func (h *Host) joinLoop(ctx context.Context) error {
 // needsJoin reports whether the node has too few peers, or is isolated and has no bootstrap peer beyond its subnets.
 // One is enough, because a bootstrap name may list every node of a cluster.
 func (h *Host) needsJoin(c census) bool {
-	return c.hasFew() || c.isIsolated() && !slices.ContainsFunc(h.base.Network().Conns(), func(conn network.Conn) bool {
+	return c.hasFew() || (c.isIsolated() && !slices.ContainsFunc(h.base.Network().Conns(), func(conn network.Conn) bool {
 		return h.IsNamed(conn.RemotePeer()) && h.isOffLink(conn.RemoteMultiaddr())
-	})
+	}))
 }
 
 // joinAddrs returns the bootstrap addresses without a peer ID, and those with this node's ID, where a copy may run.
@@ -193,7 +193,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (round joinRound) {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if c := h.census(); !h.needsJoin(c) || c.isIsolated() && !h.isOffLink(a) {
+			if c := h.census(); !h.needsJoin(c) || (c.isIsolated() && !h.isOffLink(a)) {
 				return
 			}
 			way := ByBootstrap

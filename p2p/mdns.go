@@ -105,7 +105,7 @@ func parseNeighbour(text []string) (info peer.AddrInfo, ok bool) {
 			continue
 		}
 		one, err := ParseAddr(s)
-		if err != nil || info.ID != "" && one.ID != info.ID {
+		if err != nil || (info.ID != "" && one.ID != info.ID) {
 			continue
 		}
 		info.ID, info.Addrs = one.ID, append(info.Addrs, one.Addrs...)

@@ -61,7 +61,7 @@ func (h *Host) candidates(which selection) map[peer.ID]candidate {
 		if h.cfg.Visitors == nil || h.IsNamed(info.ID) {
 			isVisitor, isClassified = false, true
 		}
-		if isVisitor && which != allPeers || taken[isVisitor] == maxCandidates {
+		if (isVisitor && which != allPeers) || taken[isVisitor] == maxCandidates {
 			continue
 		}
 		// Neighbours that have left also list relays, and the private addresses of their other interfaces.

@@ -56,12 +56,12 @@ func (h *Host) seeksStrangers() bool { return h.cfg.Find != nil && h.cfg.Members
 // because they do not show that the node has reached the internet.
 func (h *Host) IsOutside(id peer.ID) bool {
 	conns := h.base.Network().ConnsToPeer(id)
-	if len(conns) == 0 || h.seeksStrangers() && h.isFavoured(id) {
+	if len(conns) == 0 || (h.seeksStrangers() && h.isFavoured(id)) {
 		return false
 	}
 	return !slices.ContainsFunc(conns, func(c network.Conn) bool {
 		ip, relayed := remoteIP(c.RemoteMultiaddr())
-		return !relayed && (h.isOnLink(ip) || h.seeksStrangers() && isPrivateIP(ip))
+		return !relayed && (h.isOnLink(ip) || (h.seeksStrangers() && isPrivateIP(ip)))
 	})
 }
 

@@ -180,7 +180,7 @@ func (s *memberFinder) initialDelay() time.Duration {
 }
 
 func (h *Host) knowsPeers() bool {
-	return len(h.cfg.Bootstrap) > 0 || h.cfg.Known != nil && len(h.cfg.Known()) > 0
+	return len(h.cfg.Bootstrap) > 0 || (h.cfg.Known != nil && len(h.cfg.Known()) > 0)
 }
 
 // lookup searches the BitTorrent DHT once for nodes of this network, and dials some of the results as they arrive.

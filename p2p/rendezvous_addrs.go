@@ -47,7 +47,7 @@ var globalUnicast = netip.MustParsePrefix("2000::/3")
 // unprivileged port, so that attackers cannot aim nodes at private networks or system services.
 func isSafeToDial(at netip.AddrPort) bool {
 	ip := at.Addr()
-	if !ip.IsValid() || ip.Zone() != "" || ip.Is6() && !globalUnicast.Contains(ip) {
+	if !ip.IsValid() || ip.Zone() != "" || (ip.Is6() && !globalUnicast.Contains(ip)) {
 		return false
 	}
 	return (at.Port() >= 1024 || at.Port() == 443) &&

@@ -47,7 +47,7 @@ type reachEvidence struct {
 func (e reachEvidence) ports() publicPorts {
 	// A home with a firewall for IPv6 has the same addresses as a cloud server with IPv6 and 1:1 NAT.
 	mayBeHome := e.routesIPv4 && publicVersions(e.unrefuted) == ipV6
-	isServer := e.detected == ReachPublic || e.detected == ReachAuto && e.isFirstServer
+	isServer := e.detected == ReachPublic || (e.detected == ReachAuto && e.isFirstServer)
 	switch {
 	case e.setting == ReachPrivate:
 		return publicPorts{}

@@ -70,7 +70,7 @@ func (p *probeHistory) isDue(at netip.AddrPort, c census) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, hasFailed := p.failed[at]
-	return !hasFailed || time.Since(f.at) >= f.delay(c) && len(p.retries) < max(1, maxRetries/c.stride())
+	return !hasFailed || (time.Since(f.at) >= f.delay(c) && len(p.retries) < max(1, maxRetries/c.stride()))
 }
 
 // spend counts a dial, and reports whether the rate limit allows it. votes is the number of DHT nodes that returned the

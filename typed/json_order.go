@@ -16,7 +16,7 @@ func Members(b []byte, names []string) []byte { return orderMembers(b, names, ma
 func orderMembers(b []byte, names []string, depth int) []byte {
 	d := json.NewDecoder(bytes.NewReader(b))
 	begin, err := d.Token()
-	if depth == 0 || err != nil || begin != json.Delim('{') && begin != json.Delim('[') {
+	if depth == 0 || err != nil || (begin != json.Delim('{') && begin != json.Delim('[')) {
 		return b
 	}
 	type member struct {

@@ -70,7 +70,7 @@ func Saved(b []byte) ([]byte, error) {
 
 // isBlank reports whether r is white space or an invisible zero-width character.
 func isBlank(r rune) bool {
-	return unicode.IsSpace(r) || r == '\ufeff' || r >= '\u200b' && r <= '\u200f' || r == '\u2060'
+	return unicode.IsSpace(r) || r == '\ufeff' || (r >= '\u200b' && r <= '\u200f') || r == '\u2060'
 }
 
 // Decode converts UTF-8 or UTF-16 text, with or without a byte order mark, to UTF-8 with \n line endings. Invalid
@@ -98,7 +98,7 @@ func decode(b []byte, commentOf func(line string) int) (string, error) {
 	}
 	for _, k := range nonTextFormats {
 		begin := s[:min(len(s), len(k.begins))]
-		if begin == k.begins || utf8.ValidString(begin) && strings.EqualFold(begin, k.begins) { // EqualFold equates all invalid bytes
+		if begin == k.begins || (utf8.ValidString(begin) && strings.EqualFold(begin, k.begins)) { // EqualFold equates all invalid bytes
 			return "", fmt.Errorf("%w: it is %s; save it as plain text", ErrNotText, k.is)
 		}
 	}

@@ -135,7 +135,7 @@ func (e localEntry) isCalled(name, ref string) bool {
 	tagged, digest, hasDigest := strings.Cut(ref, "@")
 	repo, tag, _ := strings.Cut(tagged, ":")
 	if hasDigest {
-		return name == ref || digest == e.digest && strings.HasPrefix(name, repo+":")
+		return name == ref || (digest == e.digest && strings.HasPrefix(name, repo+":"))
 	}
 	return name == ref || name == repo+":"+cmp.Or(tag, "latest")
 }

@@ -94,9 +94,9 @@ func (kind nameKind) mayBeShort(name string) bool {
 	case shortAuthor:
 		return short
 	case shortEither:
-		return short || !several && strings.Contains(name, ":") && isBare(name)
+		return short || (!several && strings.Contains(name, ":") && isBare(name))
 	}
-	return short && several || !several && kind != shortImage && isBare(name)
+	return (short && several) || (!several && kind != shortImage && isBare(name))
 }
 
 // isBare reports whether name is a plain image name, rather than a magnet link, a .torrent file or a source with a
@@ -114,7 +114,7 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 	}
 	var found []api.FullName
 	var err error
-	if kind == shortAuthor || kind == shortEither && !strings.ContainsAny(name, "/:") {
+	if kind == shortAuthor || (kind == shortEither && !strings.ContainsAny(name, "/:")) {
 		found, err = c.FullAuthors(ctx, name)
 	} else {
 		found, err = c.FullImages(ctx, name, kind == bareFetched)

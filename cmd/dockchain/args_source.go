@@ -198,7 +198,7 @@ func ownRef(repo, tag string) string {
 	var parts []string
 	for _, part := range strings.Split(strings.ToLower(repo), "/") {
 		part = strings.Map(func(r rune) rune {
-			if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {
+			if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') || strings.ContainsRune("._-", r) {
 				return r
 			}
 			return '-'

@@ -29,7 +29,7 @@ type audience struct {
 // newAudience describes who can read data published in the network called name, one of networks. An empty name selects
 // the node's first network.
 func newAudience(networks []api.Network, name string) (audience, error) {
-	i := slices.IndexFunc(networks, func(n api.Network) bool { return n.Name == name || name == "" && n.First })
+	i := slices.IndexFunc(networks, func(n api.Network) bool { return n.Name == name || (name == "" && n.First) })
 	if i < 0 {
 		return audience{}, fmt.Errorf("%w: this node does not take part in %.64q", api.ErrNoNetwork, name)
 	}

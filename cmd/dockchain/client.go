@@ -83,7 +83,7 @@ var errMountNotWritable = errors.New("the mounted folder belongs to another user
 // containers, where volumes have arbitrary owners, and if root already owns the database.
 func (g *global) rejectForeignDataDir() error {
 	db := filepath.Join(g.home, "db")
-	if _, err := os.Stat(db); os.Geteuid() != 0 || inContainer() || err == nil && !belongsToAnother(db) {
+	if _, err := os.Stat(db); os.Geteuid() != 0 || inContainer() || (err == nil && !belongsToAnother(db)) {
 		return nil
 	}
 	dir := g.home

@@ -51,7 +51,7 @@ func withEngineState(ctx context.Context, c *api.Client, do func(c *api.Client, 
 type noEngineError struct{ error }
 
 func (e noEngineError) Is(target error) bool {
-	return target == api.ErrNoEngine || target == api.ErrEngineDenied && errors.Is(e.error, engine.ErrNotAllowed)
+	return target == api.ErrNoEngine || (target == api.ErrEngineDenied && errors.Is(e.error, engine.ErrNotAllowed))
 }
 
 // isInEngine reports whether source refers to an image in the Docker Engine, judging by its transport prefix.

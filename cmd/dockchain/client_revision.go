@@ -64,7 +64,7 @@ func checkVerifyRevision(ctx context.Context, c *api.Client, target string, res 
 	if failure != nil {
 		_, _, _, isPath := splitPath(target)
 		host, _, hasHost := strings.Cut(target, "/")
-		if errors.Is(failure, api.ErrNotFound) && (isPath || hasHost && strings.ContainsAny(host, ".:")) {
+		if errors.Is(failure, api.ErrNotFound) && (isPath || (hasHost && strings.ContainsAny(host, ".:"))) {
 			return refusal
 		}
 		return nil
@@ -137,7 +137,7 @@ func explainUnsupported(ctx context.Context, c *api.Client, err error) error {
 		return err
 	}
 	has, revisionErr := c.Revision(ctx)
-	if revisionErr != nil || has >= revision.Current && olderNodeFix(ctx, c) == "" {
+	if revisionErr != nil || (has >= revision.Current && olderNodeFix(ctx, c) == "") {
 		return err // a current node omits the routes of features that are off
 	}
 	return olderNodeError(has)

@@ -144,7 +144,7 @@ func (g *global) adoptCIKey(cmd *cobra.Command) error {
 		parts := strings.SplitN(strings.ToLower(name), "/", 3) // a network may come first
 		return slices.Contains(parts[:len(parts)-1], "me")
 	})
-	if wantsNode && (g.needsOwnLog || !g.useService && !cfg.HasAuthor()) {
+	if wantsNode && (g.needsOwnLog || (!g.useService && !cfg.HasAuthor())) {
 		return g.chooseJobHome()
 	}
 	if g.useService || !cfg.AcceptsCIKey() {

@@ -68,7 +68,7 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 	networks, _ := c.Networks(ctx) // nodes of early releases lack the route, and have one open network
 	var lines []string
 	for _, n := range networks {
-		switch isChanged := n.Name == g.network || g.network == "" && n.First; {
+		switch isChanged := n.Name == g.network || (g.network == "" && n.First); {
 		case !isChanged:
 			lines = append(lines, "your author in "+n.Name+" has its own keys; to change them: "+
 				g.commandLine("author rotate --network "+n.Name))

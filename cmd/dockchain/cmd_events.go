@@ -63,7 +63,7 @@ func listStoredEvents(ctx context.Context, c *api.Client, kind string, limit int
 			return nil, err
 		}
 		list = append(list, page.Events...)
-		if page.Next == "" || limit > 0 && len(list) >= limit {
+		if page.Next == "" || (limit > 0 && len(list) >= limit) {
 			return list, nil
 		}
 		req.After = page.Next

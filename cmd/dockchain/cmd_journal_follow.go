@@ -65,7 +65,7 @@ func (g *global) retryAfterRestart(ctx context.Context, c *api.Client, ask func(
 			if gone == nil && n == shutdownPolls {
 				// The node never appeared to be down, but a restart can fit between two polls. Retry once after an
 				// EOF.
-				if unnoticed || !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+				if unnoticed || (!errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF)) {
 					return err
 				}
 				unnoticed = true

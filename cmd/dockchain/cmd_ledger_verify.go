@@ -95,7 +95,7 @@ func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyN
 		text, err = loadFile(o.stdin, name, people.MaxFile)
 	}
 	switch {
-	case name == "" || o.trust == "" && errors.Is(err, fs.ErrNotExist):
+	case name == "" || (o.trust == "" && errors.Is(err, fs.ErrNotExist)):
 	case err != nil:
 		return by, err
 	default:

@@ -60,7 +60,7 @@ func writeManual(c *cobra.Command, dir string) (n int, err error) {
 // manChildren returns the visible subcommands and help topics of c.
 func manChildren(c *cobra.Command) (subs []*cobra.Command) {
 	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() && !sub.Hidden && sub.Name() != "help" && sub.Name() != allTopic {
+		if sub.IsAvailableCommand() || (sub.IsAdditionalHelpTopicCommand() && !sub.Hidden && sub.Name() != "help" && sub.Name() != allTopic) {
 			subs = append(subs, sub)
 		}
 	}

@@ -183,7 +183,7 @@ func promptInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
 			return "", context.Canceled
 		}
 		isWhole := strings.Contains(strings.Join(strings.Fields(string(text[max(0, len(text)-64):])), ""), "sum=")
-		if err != nil || b == end || (b == '\r' || b == '\n') && in.Buffered() == 0 && (isWhole || len(text) == 0 || text[len(text)-1] == b) {
+		if err != nil || b == end || ((b == '\r' || b == '\n') && in.Buffered() == 0 && (isWhole || len(text) == 0 || text[len(text)-1] == b)) {
 			break
 		}
 		text = append(text, b)

@@ -91,7 +91,7 @@ func offerMemberImages(ctx context.Context, g *global, c *api.Client, o networkR
 	for _, img := range missing {
 		g.ui.note("  %s/%s", g.network, img.Ref)
 	}
-	if o.fetch || o.ask && askFetchFirst() {
+	if o.fetch || (o.ask && askFetchFirst()) {
 		return pinMemberImages(ctx, g.ui, c, missing)
 	}
 	g.ui.note("They are not fetched without --fetch. To get one from another member: dockchain pin NAME")

@@ -52,7 +52,7 @@ func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.C
 	if first && !isInteractive() {
 		g.warnPublic(a, name)
 	}
-	if ask := first && isInteractive() && !g.yes || g.shouldAsk(a, o.mode()); !ask {
+	if ask := (first && isInteractive() && !g.yes) || g.shouldAsk(a, o.mode()); !ask {
 		return nil
 	}
 	what := strings.TrimPrefix(name, "me/")

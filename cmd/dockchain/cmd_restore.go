@@ -156,7 +156,7 @@ func (g *global) installConfig() (string, error) {
 	to := g.configPath()
 	usual, homeErr := g.dataHome()
 	c, err := decodeConfig(string(b))
-	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || c.Home != nil && g.expandPath(*c.Home) != g.home {
+	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || (c.Home != nil && g.expandPath(*c.Home) != g.home) {
 		return from, nil //nolint:nilerr // an unusable file stays in the data directory
 	}
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {

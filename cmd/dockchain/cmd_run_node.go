@@ -71,7 +71,7 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 	next := awaitRestart()
 	waiter = cmp.Or(next, waiter)
 	err = errors.Join(err, n.Close(), removeReadyFile(o.readyFile))
-	if err != nil || next == nil && !mustRestart || ctx.Err() != nil {
+	if err != nil || (next == nil && !mustRestart) || ctx.Err() != nil {
 		return err
 	}
 	g.ui.note("Restarting the node.")

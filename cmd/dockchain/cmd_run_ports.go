@@ -45,13 +45,13 @@ func (g *global) isSecondNode() bool {
 func (g *global) isContainerNode() bool {
 	program, _ := os.Executable() // the image has it in the root directory
 	home, _ := g.env("DOCKCHAIN_HOME")
-	return os.Getpid() == 1 || filepath.Dir(program) == "/" || g.absPath(home) == g.home && inContainer()
+	return os.Getpid() == 1 || filepath.Dir(program) == "/" || (g.absPath(home) == g.home && inContainer())
 }
 
 func isSameDir(a, b string) bool {
 	infoA, errA := os.Stat(a)
 	infoB, errB := os.Stat(b)
-	return a == b || errA == nil && errB == nil && os.SameFile(infoA, infoB)
+	return a == b || (errA == nil && errB == nil && os.SameFile(infoA, infoB))
 }
 
 // plan returns the ports that replace those in c, which was configured with file. held are the node's open listeners.
@@ -62,7 +62,7 @@ func (p portPolicy) plan(ctx context.Context, c node.Config, file fileConfig, he
 	planner := ports.Planner{Home: c.Home, Wanted: listenersOf(c), Defaults: listenersOf(node.DefaultConfig()), Held: held}
 	for _, l := range planner.Wanted {
 		k := p.sources.keys[p.sources.keys.index("", l.Setting)]
-		if p.sources.override(k) != "" || p.named && valueAt(file.values, k.path) != nil {
+		if p.sources.override(k) != "" || (p.named && valueAt(file.values, k.path) != nil) {
 			planner.Fixed = append(planner.Fixed, l.Setting)
 		}
 	}

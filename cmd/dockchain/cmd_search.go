@@ -121,10 +121,10 @@ func (o searchOptions) request(words []string, onTerminal bool) api.SearchReques
 		Author:   o.author,
 		Limit:    o.limit,
 		Offset:   o.offset,
-		Group:    o.group || onTerminal && !o.allTags,
+		Group:    o.group || (onTerminal && !o.allTags),
 		Line:     onTerminal && o.allTags,
 		Remote:   o.remote,
-		Cached:   o.cached || onTerminal && !o.cachedSet,
+		Cached:   o.cached || (onTerminal && !o.cachedSet),
 	}
 	if !o.remoteSet {
 		req.Remote = onTerminal && strings.TrimSpace(req.Query+req.Author) != ""

@@ -17,7 +17,7 @@ import (
 func (o *setupOptions) provideMirror(ctx context.Context, g *global, p *setup.Plan) {
 	i := slices.Index(p.Notes, setup.MirrorNote(o.Mirror))
 	host, _, _ := net.SplitHostPort(o.Mirror)
-	if i < 0 || o.Root != systemRoot || host != "localhost" && !net.ParseIP(host).IsLoopback() {
+	if i < 0 || o.Root != systemRoot || (host != "localhost" && !net.ParseIP(host).IsLoopback()) {
 		return
 	}
 	statusCtx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)

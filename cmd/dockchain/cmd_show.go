@@ -147,7 +147,7 @@ func sharedLines(u *ui, s *api.Shared) []string {
 		return nil
 	}
 	lines := []string{s.Summary(u.now())}
-	if s.People == 1 || len(s.Digests)+s.More == 1 && len(s.Trusted) == 0 {
+	if s.People == 1 || (len(s.Digests)+s.More == 1 && len(s.Trusted) == 0) {
 		return lines
 	}
 	for _, d := range s.Digests {

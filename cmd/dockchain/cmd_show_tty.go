@@ -50,7 +50,7 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	}
 	v.ttyHeader = append(v.ttyHeader, ttyLine{})
 	v.rows = slices.DeleteFunc(v.rows, func(row []string) bool {
-		return slices.Contains([]string{"image", "revoked", "unmet rules", "available"}, row[0]) || row[0] == "file" && !files
+		return slices.Contains([]string{"image", "revoked", "unmet rules", "available"}, row[0]) || (row[0] == "file" && !files)
 	})
 	switch {
 	case accepted && s.NoHolder && s.Shared == nil:

@@ -115,7 +115,7 @@ func allStats(ctx context.Context, c *api.Client, o statsOptions) ([]api.Reposit
 			return nil, err
 		}
 		list = append(list, page.Repositories...)
-		if page.Next == "" || o.req.Limit > 0 && len(list) >= o.req.Limit {
+		if page.Next == "" || (o.req.Limit > 0 && len(list) >= o.req.Limit) {
 			return list, nil
 		}
 		req.Last = page.Next

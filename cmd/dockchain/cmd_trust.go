@@ -98,7 +98,7 @@ func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 	}
 	text, err := loadFile(cmd.InOrStdin(), expandTilde(arg), people.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(arg, "/\\") {
-		if _, err := people.ReadKeys([]byte(arg)); err == nil || people.CheckName(strings.ToLower(typed.Word(arg))) == nil && !strings.Contains(arg, ".") {
+		if _, err := people.ReadKeys([]byte(arg)); err == nil || (people.CheckName(strings.ToLower(typed.Word(arg))) == nil && !strings.Contains(arg, ".")) {
 			return []string{arg}, nil // an id, or a name that the node knows
 		}
 	}

@@ -142,7 +142,7 @@ func browserCommand() []string {
 	case "windows":
 		return []string{"rundll32", "url.dll,FileProtocolHandler"}
 	}
-	if os.Geteuid() == 0 || os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "" {
+	if os.Geteuid() == 0 || (os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "") {
 		return nil
 	}
 	if path, err := exec.LookPath("xdg-open"); err == nil {

@@ -132,7 +132,7 @@ func (s configSources) save(ctx context.Context, changes []configChange) (change
 		f.sharedWith = s.home
 	}
 	for _, c := range changes {
-		f.secret = f.secret || c.key.String() == "proxy" && strings.Contains(fmt.Sprint(c.value), "@")
+		f.secret = f.secret || (c.key.String() == "proxy" && strings.Contains(fmt.Sprint(c.value), "@"))
 	}
 	return f.update(ctx, func(text string) (string, error) {
 		text, err := s.edit(text, changes)

@@ -66,13 +66,13 @@ func checkNotImageFile(cmd command, arg string) error {
 	first, _, hasSlash := strings.Cut(arg, "/")
 	isPath := filepath.IsAbs(arg) || first == "." || first == ".."
 	switch {
-	case !exists && (strings.ContainsAny(arg, ":@") || hasSlash && !isPath && upstream.IsHost(first)):
+	case !exists && (strings.ContainsAny(arg, ":@") || (hasSlash && !isPath && upstream.IsHost(first))):
 		return nil
 	case exists && info.Mode().IsRegular() && readLinkFile(arg) != arg: // a saved magnet link
 		return nil
 	case ext == ".yaml", ext == ".yml":
 	case slices.Contains([]string{".json", ".txt", ".list", ".lst"}, ext) && (exists || isPath || !hasSlash):
-	case !cmd.readsLocalImages && (arg == "-" || exists && info.Mode().IsRegular() && isPath && ext != ".torrent"):
+	case !cmd.readsLocalImages && (arg == "-" || (exists && info.Mode().IsRegular() && isPath && ext != ".torrent")):
 	default:
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 func (g *global) expandPaths(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if name, _ := pflag.UnquoteUsage(f); err != nil || f.Value.Type() != "string" || name != "file" && name != "directory" {
+		if name, _ := pflag.UnquoteUsage(f); err != nil || f.Value.Type() != "string" || (name != "file" && name != "directory") {
 			return
 		}
 		if typed := f.Value.String(); typed != "" {
@@ -32,7 +32,7 @@ func (g *global) expandPath(typed string) string {
 	path := strings.TrimSpace(typed)
 	home, _ := g.env("HOME")
 	rest, tilde := strings.CutPrefix(path, "~")
-	if !tilde || home == "" || rest != "" && !os.IsPathSeparator(rest[0]) {
+	if !tilde || home == "" || (rest != "" && !os.IsPathSeparator(rest[0])) {
 		return path
 	}
 	return filepath.Join(home, rest)

@@ -60,7 +60,7 @@ func parseRelativeDay(text string, now time.Time) (time.Time, bool) {
 	minutes := 0
 	if !named || clock != "" {
 		var err error
-		if minutes, err = typed.Clock(strings.TrimPrefix(clock, "at ")); err != nil || !named && !strings.Contains(clock, ":") {
+		if minutes, err = typed.Clock(strings.TrimPrefix(clock, "at ")); err != nil || (!named && !strings.Contains(clock, ":")) {
 			return time.Time{}, false
 		}
 	}

@@ -60,7 +60,7 @@ func execute(ctx context.Context, args []string, ui *ui, env func(string) (strin
 		}
 	}
 	var permanent permanentError
-	if (!g.started && g.commands[cmd].runsNode || errors.As(err, &permanent)) && g.isService() {
+	if ((!g.started && g.commands[cmd].runsNode) || errors.As(err, &permanent)) && g.isService() {
 		return exitPermanent
 	}
 	return exitCode(err)

@@ -83,7 +83,7 @@ func (g *global) chooseNode() {
 
 // usesService reports whether the command's node is the service, by default or because --home names its directory.
 func (g *global) usesService() bool {
-	return g.useService || g.home == g.service.home && g.service.installed()
+	return g.useService || (g.home == g.service.home && g.service.installed())
 }
 
 // useUserHome switches from the system service back to the user's own data directory. Commands that create a data

@@ -127,7 +127,7 @@ func writeJSON(b *bytes.Buffer, v any, indent string) error {
 	// only occur inside strings. Versions of Go differ in whether they escape the replacement for invalid UTF-8.
 	for _, r := range raw.String() {
 		switch {
-		case r == '\n' || unicode.IsPrint(r) && r != unicode.ReplacementChar:
+		case r == '\n' || (unicode.IsPrint(r) && r != unicode.ReplacementChar):
 			b.WriteRune(r)
 		case r > 0xffff:
 			hi, lo := surrogates(r)

@@ -58,7 +58,7 @@ func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) 
 	if isOnlyCached(shown.Found) || isNotCached(err) { // its registry has it
 		return false
 	}
-	if err == nil && shown.Local || err != nil && !errors.Is(err, api.ErrNotFound) {
+	if (err == nil && shown.Local) || (err != nil && !errors.Is(err, api.ErrNotFound)) {
 		return false
 	}
 	for _, n := range notes {
@@ -80,7 +80,7 @@ func (e *noPeersError) Unwrap() error { return e.error }
 
 // wrapNoPeers adds advice on finding peers to a not-found or timeout error if the node has no peers.
 func (g *global) wrapNoPeers(ctx context.Context, c *api.Client, target string, err error) error {
-	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isOwnName(target) {
+	if (!errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout)) || isOwnName(target) {
 		return err
 	}
 	if errors.Is(err, sentinel.ErrNotMet) { // its own hint says more

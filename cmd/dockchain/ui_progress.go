@@ -87,7 +87,7 @@ func newProgressBars(w io.Writer, after time.Duration) *progressBars {
 
 func (b *progressBars) show(p api.Progress) {
 	if p.Done == 0 && p.Total <= 0 {
-		if b.image.hideIfDone(false) && (b.first == nil || p.Step != "find" && p.Step != "import") {
+		if b.image.hideIfDone(false) && (b.first == nil || (p.Step != "find" && p.Step != "import")) {
 			b.showWait(elapsedMessage(stepWaitMessage(p)))
 		}
 		return

@@ -61,7 +61,7 @@ func (b *progressBars) showImage(p api.Progress) {
 func (i *imageBar) hideIfDone(always bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.line != nil && (always || i.last.Total > 0 && i.last.Done >= i.last.Total) {
+	if i.line != nil && (always || (i.last.Total > 0 && i.last.Done >= i.last.Total)) {
 		i.line.Abort(true)
 		i.line = nil
 	}

@@ -69,7 +69,7 @@ func (u *ui) writeFitted(v view, width int, paints bool) string {
 		switch line = sanitize(line); {
 		case isQuoted(line):
 			paragraphs = append(paragraphs, wrapQuoted(line, width))
-		case v.noWrap || v.header == nil && v.rows == nil && !v.shortIDs:
+		case v.noWrap || (v.header == nil && v.rows == nil && !v.shortIDs):
 			paragraphs = append(paragraphs, []string{line})
 		default:
 			paragraphs = append(paragraphs, fitLine(line, width))

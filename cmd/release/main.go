@@ -145,7 +145,7 @@ func (o options) makePackages(ctx context.Context, root string) ([]string, error
 		}
 		files := append(slices.Clip(docs), docFile{licenses.FileName, thirdParty})
 		for _, kind := range o.kinds {
-			if kind == "chart" || kind != "tar" && p.os != "linux" {
+			if kind == "chart" || (kind != "tar" && p.os != "linux") {
 				continue
 			}
 			name := fmt.Sprintf("dockchain_%s_%s_%s.%s", strings.TrimPrefix(o.version, "v"), p.os, p.name(), kind)

@@ -28,7 +28,7 @@ func In(err error) *Error {
 // invalid, missing or on a bad sector. It returns nil and other errors of the system unchanged.
 func Classify(path string, err error, fix string) error {
 	errno, isSystem := errors.AsType[syscall.Errno](err)
-	if err == nil || isSystem && errno != syscall.ENOENT && errno != syscall.EIO {
+	if err == nil || (isSystem && errno != syscall.ENOENT && errno != syscall.EIO) {
 		return err
 	}
 	return &Error{Path: path, Cause: err, Fix: fix}

@@ -27,7 +27,7 @@ func NoPeersCause(s api.Status) string {
 // noPeers warns if the node is alone although its work needs others. A cache without a site needs none.
 func noPeers(f Facts) found {
 	s := f.Status
-	needsPeers := f.Publishes || f.Follows || s.Site != nil && s.Site.Name != ""
+	needsPeers := f.Publishes || f.Follows || (s.Site != nil && s.Site.Name != "")
 	if !f.Running || s.Peers > 0 || !needsPeers {
 		return nil
 	}

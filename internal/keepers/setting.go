@@ -55,7 +55,7 @@ func Check(values []string) error {
 // For returns the address that values give for a network, or "".
 func For(values []string, network string, isFirst bool) string {
 	for _, value := range values {
-		if name, address := Split(value); name == "" && isFirst || name != "" && name == network {
+		if name, address := Split(value); (name == "" && isFirst) || (name != "" && name == network) {
 			return address
 		}
 	}

@@ -39,7 +39,7 @@ func ParseWithoutID(s string) (ma.Multiaddr, error) {
 	}
 	first, rest := ma.SplitFirst(a)
 	_, noID := a.ValueForProtocol(ma.P_P2P)
-	if noID == nil || first.Protocol().Code != ma.P_DNSADDR && len(rest) == 0 {
+	if noID == nil || (first.Protocol().Code != ma.P_DNSADDR && len(rest) == 0) {
 		return nil, fmt.Errorf("%w %q: use a host and a port", ErrInvalid, s)
 	}
 	return a, nil

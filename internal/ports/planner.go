@@ -35,7 +35,7 @@ func (p Planner) Plan(ctx context.Context) (moves Moves) {
 	// Some listeners, such as BitTorrent's, do not identify themselves. They count as a node's if one is running.
 	nodeRuns := sync.OnceValue(func() bool { return slices.ContainsFunc(slices.Concat(p.Wanted, p.Defaults), isNode) })
 	givesWay := func(l Listener) bool {
-		return p.inUse(l) && (slices.Contains(p.Defaults, l) || isNode(l) || !l.canProbe() && nodeRuns())
+		return p.inUse(l) && (slices.Contains(p.Defaults, l) || isNode(l) || (!l.canProbe() && nodeRuns()))
 	}
 	for _, l := range p.Wanted {
 		applies := func(m Move) bool { return m.appliesTo(l) }
@@ -59,7 +59,7 @@ func (p Planner) inUse(l Listener) bool { return errors.Is(l.try(nil, p.Held), s
 // isFree reports whether all listeners that m moves can have its new port.
 func (p Planner) isFree(m Move) bool {
 	return !slices.ContainsFunc(p.Wanted, func(l Listener) bool {
-		return l.port() == int(m.To) || m.appliesTo(l) && p.inUse(l.withPort(int(m.To)))
+		return l.port() == int(m.To) || (m.appliesTo(l) && p.inUse(l.withPort(int(m.To))))
 	})
 }
 

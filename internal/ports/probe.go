@@ -19,7 +19,7 @@ const multistreamHeader = "\x13/multistream/1.0.0\n"
 // canProbe reports whether a node can be recognized by its response on l.
 func (l Listener) canProbe() bool {
 	s, _ := l.socket()
-	return l.Setting == "registry" || l.Setting == "mirror" || l.Setting == "api" || l.Setting == "peer" && !s.isUDP()
+	return l.Setting == "registry" || l.Setting == "mirror" || l.Setting == "api" || (l.Setting == "peer" && !s.isUDP())
 }
 
 // isNode reports whether a node responds on l, an address of this machine. Unlike the process table, a probe also

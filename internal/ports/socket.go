@@ -97,7 +97,7 @@ func (s socket) covers(other socket) bool {
 	}
 	ip, otherIP := s.ip(), other.ip()
 	dualStack := s.network == "tcp" || s.network == "udp"
-	return ip.Equal(otherIP) || ip.IsUnspecified() && (dualStack || (ip.To4() == nil) == (otherIP.To4() == nil))
+	return ip.Equal(otherIP) || (ip.IsUnspecified() && (dualStack || (ip.To4() == nil) == (otherIP.To4() == nil)))
 }
 
 func (l Listener) overlaps(other Listener) bool {

@@ -33,7 +33,7 @@ const (
 // Location returns the URL to which a request with the given value of [Header] is redirected.
 func Location(registry string, request *url.URL) (*url.URL, error) {
 	to, err := url.Parse(registry)
-	if err != nil || to.Host == "" || registry != "http://"+to.Host && registry != "https://"+to.Host {
+	if err != nil || to.Host == "" || (registry != "http://"+to.Host && registry != "https://"+to.Host) {
 		return nil, fmt.Errorf("the header %s must be https://HOST or http://HOST", Header)
 	}
 	to.Path, to.RawPath = strings.TrimPrefix(request.Path, Prefix), strings.TrimPrefix(request.RawPath, Prefix)

@@ -27,7 +27,7 @@ type Limits struct {
 func (l Limits) Validate() error {
 	var errs []error
 	check := func(what string, rate int64) {
-		if rate < 0 || rate > 0 && rate < MinRate {
+		if rate < 0 || (rate > 0 && rate < MinRate) {
 			errs = append(errs, fmt.Errorf("%s of %d bytes a second: use 0 for no limit, or at least %d", what, rate, MinRate))
 		}
 	}

@@ -47,7 +47,7 @@ func componentsOf(e *pgp.Entity) []componentKey {
 		case latest == nil || s.CreationTime.After(latest.CreationTime):
 			latest, primary.expires = s, expiryOf(e.PrimaryKey, s)
 		case s.CreationTime.Equal(latest.CreationTime): // on a tie, the earlier expiry wins
-			if at := expiryOf(e.PrimaryKey, s); primary.expires.IsZero() || !at.IsZero() && at.Before(primary.expires) {
+			if at := expiryOf(e.PrimaryKey, s); primary.expires.IsZero() || (!at.IsZero() && at.Before(primary.expires)) {
 				primary.expires = at
 			}
 		}

@@ -160,7 +160,7 @@ func readKey(group []*packet.OpaquePacket) (*Key, error) {
 		if p.Tag != tagSignature {
 			picture = p.Tag == tagUserAttribute
 		}
-		if picture || p.Tag == tagSignature && !isSelfSignature(p, primary) {
+		if picture || (p.Tag == tagSignature && !isSelfSignature(p, primary)) {
 			continue
 		}
 		if err := p.Serialize(&own); err != nil {

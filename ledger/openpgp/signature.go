@@ -111,7 +111,7 @@ func Over(signatures ...*Signature) *Data {
 	salted := 0
 	for _, s := range signatures {
 		how := s.hashParams()
-		if _, known := d.sums[how]; known || weakHash(how.hash) || how.salt != "" && salted >= maxSalted {
+		if _, known := d.sums[how]; known || weakHash(how.hash) || (how.salt != "" && salted >= maxSalted) {
 			continue
 		}
 		h, err := s.packet.PrepareVerify()

@@ -112,7 +112,7 @@ func malformed(format string, args ...any) error {
 
 func (p *parser) line(line string) error {
 	for _, c := range []byte(line) {
-		if c < 0x20 && c != '\t' || c == 0x7f {
+		if (c < 0x20 && c != '\t') || c == 0x7f {
 			return malformed("control character 0x%02x", c)
 		}
 	}

@@ -146,7 +146,7 @@ func (s *Stock) Admit(a Author, asked bool, cost Cost, regard func(author string
 	} else {
 		authors = 0
 	}
-	if a.Exempt || authors <= 0 && bytes <= 0 {
+	if a.Exempt || (authors <= 0 && bytes <= 0) {
 		return nil, Decision{OK: true}
 	}
 	now := s.cfg.Now()
@@ -227,13 +227,13 @@ func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, n
 			continue
 		}
 		its := rank{
-			requested: r.Asked || !l.Used.IsZero() && now.Sub(l.Used) < s.cfg.Unused, vouches: r.Vouches, bits: l.WorkBits, last: l.Since,
+			requested: r.Asked || (!l.Used.IsZero() && now.Sub(l.Used) < s.cfg.Unused), vouches: r.Vouches, bits: l.WorkBits, last: l.Since,
 		}
 		if l.Used.After(its.last) {
 			its.last = l.Used
 		}
 		c := mine.compare(its)
-		if c > 0 || c == 0 && now.Sub(its.last) >= s.cfg.Unused {
+		if c > 0 || (c == 0 && now.Sub(its.last) >= s.cfg.Unused) {
 			ranks[id] = its
 			order = append(order, id)
 		}

@@ -67,7 +67,7 @@ func (p Pull) Encode() ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrBadPull, err)
 		}
-		if w.From > maxSize || w.Size > maxSize || w.Size > 0 && w.From >= w.Size {
+		if w.From > maxSize || w.Size > maxSize || (w.Size > 0 && w.From >= w.Size) {
 			return nil, fmt.Errorf("%w: entries from %d of %d", ErrBadPull, w.From, w.Size)
 		}
 		b = append(b, id[:]...)

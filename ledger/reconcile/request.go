@@ -132,7 +132,7 @@ func (d *decoder) group(depth uint8, last *span) group {
 	if header&depthFlag != 0 {
 		g.depth = d.byte()
 	}
-	if g.depth > maxDepth || g.kind != tagList && g.depth+g.kind.width() > maxDepth {
+	if g.depth > maxDepth || (g.kind != tagList && g.depth+g.kind.width() > maxDepth) {
 		d.fail("too deep")
 		return g
 	}

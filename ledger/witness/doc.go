@@ -91,5 +91,5 @@ func (e *SizeError) Error() string {
 
 // Is reports whether target is ErrStale, or ErrFork when e.Fork is set.
 func (e *SizeError) Is(target error) bool {
-	return target == ErrStale || e.Fork && target == ErrFork
+	return target == ErrStale || (e.Fork && target == ErrFork)
 }

@@ -87,7 +87,7 @@ func Authors(p AuthorProver) Logs {
 		if ok && err != nil {
 			author, _, journal = ParseJournal(c.Origin)
 		}
-		if !ok || err != nil && !journal {
+		if !ok || (err != nil && !journal) {
 			return ErrUnknownLog
 		}
 		known, err := p.Prove(ctx, author, 0)

@@ -60,7 +60,7 @@ func (c *Certificate) Current() (*tls.Certificate, error) {
 // reload loads the certificate and key files if they changed since they were last loaded. The caller holds mu.
 func (c *Certificate) reload() error {
 	changed, err := modTimes(c.certFile, c.keyFile)
-	if err != nil || c.cert != nil && changed == c.modTimes {
+	if err != nil || (c.cert != nil && changed == c.modTimes) {
 		return err
 	}
 	cert, err := keypair.Load(c.certFile, c.keyFile)

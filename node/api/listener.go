@@ -78,7 +78,7 @@ func (d Door) isKnownHost(host string) bool {
 	if host == "" {
 		return false
 	}
-	return d.hasHost(host) || d.Certificate != nil && d.Certificate.coversHost(host)
+	return d.hasHost(host) || (d.Certificate != nil && d.Certificate.coversHost(host))
 }
 
 // Listen wraps ln in TLS if d has a certificate.

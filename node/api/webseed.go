@@ -111,7 +111,7 @@ func webSeedURL(r *http.Request) string {
 	if r.TLS != nil || strings.EqualFold(r.Header.Get("X-Forwarded-Proto"), "https") {
 		u.Scheme = "https"
 	}
-	if port, err := strconv.ParseUint(u.Port(), 10, 16); len(r.Host) > maxHost || u.Port() != "" && (err != nil || port == 0) {
+	if port, err := strconv.ParseUint(u.Port(), 10, 16); len(r.Host) > maxHost || (u.Port() != "" && (err != nil || port == 0)) {
 		return ""
 	}
 	if again, err := url.Parse(u.String()); err != nil || again.Host != u.Host {

@@ -116,7 +116,7 @@ func sign(ctx context.Context, file, key string) (string, error) {
 
 // containsImage reports whether s.File exists and contains s.Image.
 func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
-	if st, err := os.Stat(s.File); errors.Is(err, fs.ErrNotExist) || err == nil && st.Size() == 0 {
+	if st, err := os.Stat(s.File); errors.Is(err, fs.ErrNotExist) || (err == nil && st.Size() == 0) {
 		return false, nil
 	}
 	f, err := os.Open(s.File)

@@ -76,7 +76,7 @@ func findSidecars(file string) (found signatures, err error) {
 	}
 	for _, e := range entries {
 		name := e.Name()
-		if e.IsDir() || !isSignature(name) || !strings.HasPrefix(name, base+".") && !strings.HasPrefix(name, unpackedName(base)+".") {
+		if e.IsDir() || !isSignature(name) || (!strings.HasPrefix(name, base+".") && !strings.HasPrefix(name, unpackedName(base)+".")) {
 			continue
 		}
 		b, err := readFile(filepath.Join(dir, name))

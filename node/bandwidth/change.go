@@ -97,7 +97,7 @@ func (r Request) Validate() error {
 	switch {
 	case r.Pause && r.Resume:
 		return fmt.Errorf("%w: choose either pause or resume", ErrBadLimit)
-	case r.For < 0 || r.For > 0 && !r.Pause:
+	case r.For < 0 || (r.For > 0 && !r.Pause):
 		return fmt.Errorf("%w: a time of %v works only with a pause", ErrBadLimit, r.For)
 	}
 	return r.Change.validate()

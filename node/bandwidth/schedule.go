@@ -104,7 +104,7 @@ func (w Window) contains(t time.Time) bool {
 		return w.Days.has(t.Weekday()) && w.From <= now && now < w.To
 	}
 	yesterday := (t.Weekday() + 6) % 7
-	return w.Days.has(t.Weekday()) && w.From <= now || w.Days.has(yesterday) && now < w.To
+	return (w.Days.has(t.Weekday()) && w.From <= now) || (w.Days.has(yesterday) && now < w.To)
 }
 
 // A Schedule is a list of windows. The first that contains the current time applies.

@@ -54,7 +54,7 @@ func (s *syncer) isDue(n int64) bool {
 	if s.since.IsZero() {
 		s.since = time.Now()
 	}
-	return n-s.synced >= syncStep || n-s.synced >= slowSyncStep && time.Since(s.since) >= slowSyncAfter
+	return n-s.synced >= syncStep || (n-s.synced >= slowSyncStep && time.Since(s.since) >= slowSyncAfter)
 }
 
 // wait waits for a running sync, and returns the first sync error.

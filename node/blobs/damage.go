@@ -127,7 +127,7 @@ func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if current, err := os.Stat(s.Path(d)); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(info, current) {
+	if current, err := os.Stat(s.Path(d)); errors.Is(err, fs.ErrNotExist) || (err == nil && !os.SameFile(info, current)) {
 		return false, nil
 	}
 	if exists(s.Partial(d)) || damaged.Chmod(0o600) != nil {

@@ -46,7 +46,7 @@ func (s *Store) recordRefusal(shortfall int64) {
 // not fit. Usage alone does not show that, because the store refuses a write before it exceeds a limit.
 func (s *Store) IsFull() bool {
 	u := s.Usage()
-	if u.headroom() <= 0 || u.Disk > 0 && u.Free < max(u.KeepFree, minFreeBytes) {
+	if u.headroom() <= 0 || (u.Disk > 0 && u.Free < max(u.KeepFree, minFreeBytes)) {
 		return true
 	}
 	s.mu.Lock()

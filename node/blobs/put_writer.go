@@ -36,7 +36,7 @@ func (w *putWriter) draw(n int64) bool {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	r := w.s.reserved[w.blob]
-	if r == nil || r.size < n || w.from != nil && w.from != r {
+	if r == nil || r.size < n || (w.from != nil && w.from != r) {
 		return false
 	}
 	r.size -= n

@@ -153,7 +153,7 @@ func (s *Store) Stat(d digest.Digest) (int64, error) {
 	}
 	info, err := atPath(s, d, os.Lstat)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode().IsRegular():
+	case errors.Is(err, fs.ErrNotExist) || (err == nil && !info.Mode().IsRegular()):
 		return 0, fmt.Errorf("%s: %w", d, ErrNotFound)
 	case err != nil:
 		return 0, fmt.Errorf("finding blob %s: %w", d, err)

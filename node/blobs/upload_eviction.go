@@ -84,7 +84,7 @@ func (u *Uploads) oldest(empty bool) (oldest *upload) {
 		return up.lastWrite.Load() < oldest.lastWrite.Load()
 	}
 	for _, up := range u.open {
-		if up.size.Load() == 0 && !empty || up.size.Load() > 0 && up.lastWrite.Load() > before || len(up.lock) > 0 {
+		if (up.size.Load() == 0 && !empty) || (up.size.Load() > 0 && up.lastWrite.Load() > before) || len(up.lock) > 0 {
 			continue
 		}
 		if oldest == nil || goes(up) {

@@ -85,7 +85,7 @@ func Decode(b []byte, size int64) (List, error) {
 	l := make(List, 0, len(b)/(hashSize+1))
 	for len(b) > 0 {
 		length, n := binary.Uvarint(b)
-		if n <= 0 || length == 0 || length > MaxChunk || n > 1 && b[n-1] == 0 || len(b) < n+hashSize {
+		if n <= 0 || length == 0 || length > MaxChunk || (n > 1 && b[n-1] == 0) || len(b) < n+hashSize {
 			return nil, fmt.Errorf("%w: chunk %d is cut short, or of a wrong length", ErrBadList, len(l))
 		}
 		l = append(l, Chunk{Hash: binary.BigEndian.Uint64(b[n:]), Len: uint32(length)})

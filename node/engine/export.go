@@ -53,7 +53,7 @@ func (x export) isComplete() bool {
 	if x.only != nil {
 		return x.only.complete
 	}
-	return x.img.classic || len(x.img.variants) > 0 && !x.img.lacksBlobs()
+	return x.img.classic || (len(x.img.variants) > 0 && !x.img.lacksBlobs())
 }
 
 // dockerSave requests the image in x as docker save does, and returns the unmodified tar, which may lack blobs.

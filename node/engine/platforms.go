@@ -110,7 +110,7 @@ func (e *Engine) isForeign(ctx context.Context, img Image) bool {
 
 // needsPlatform reports whether the image can be imported or hashed only one platform at a time.
 func (e *Engine) needsPlatform(ctx context.Context, img Image) bool {
-	return img.sparse && len(img.variants) > 1 || e.isForeign(ctx, img)
+	return (img.sparse && len(img.variants) > 1) || e.isForeign(ctx, img)
 }
 
 // platform returns the Engine's own platform.

@@ -93,7 +93,7 @@ func IsBuildCache(doc *Document) bool {
 	isCache := func(d Descriptor) bool {
 		return strings.HasPrefix(baseMediaType(d.MediaType), "application/vnd.buildkit.cacheconfig.")
 	}
-	return doc.Config != nil && isCache(*doc.Config) || slices.ContainsFunc(doc.Layers, isCache) || slices.ContainsFunc(doc.Manifests, isCache)
+	return (doc.Config != nil && isCache(*doc.Config)) || slices.ContainsFunc(doc.Layers, isCache) || slices.ContainsFunc(doc.Manifests, isCache)
 }
 
 func isDocument(mediaType string) bool { return IsManifest(mediaType) || IsIndex(mediaType) }

@@ -96,7 +96,7 @@ func MeantDigest(s string) (digest.Digest, bool) {
 // BareDigest reports whether s is a digest or digest prefix with no image name, and returns it as "alg:hex".
 func BareDigest(s string) (begins string, ok bool) {
 	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(typed.Word(s)))
-	if m == nil || m[1] == "" && len(m[2]) < 64 { // a short hex string could be a name
+	if m == nil || (m[1] == "" && len(m[2]) < 64) { // a short hex string could be a name
 		return "", false
 	}
 	return cmp.Or(m[1], "sha256") + ":" + m[2], true

@@ -129,7 +129,7 @@ func checkBlobs(blobs []TorrentBlob) (total int64, err error) {
 			return 0, badManifest("%s is in the torrent map twice", b.Digest)
 		}
 		seen[b.Digest] = struct{}{}
-		if b.Size == 0 && b.Infohash != "" || b.Size > 0 && !isInfohash(b.Infohash) {
+		if (b.Size == 0 && b.Infohash != "") || (b.Size > 0 && !isInfohash(b.Infohash)) {
 			return 0, badManifest("infohash %q of %s", clip(b.Infohash), b.Digest)
 		}
 		if total += b.Size; total > MaxSize {

@@ -59,7 +59,7 @@ func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error
 		next++
 		return nil
 	})
-	if errors.Is(err, errStopIteration) || err == nil && next == v.size {
+	if errors.Is(err, errStopIteration) || (err == nil && next == v.size) {
 		return p, nil
 	}
 	if err == nil {

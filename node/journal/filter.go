@@ -127,7 +127,7 @@ func (w matcher) isRelated(e runs.Event) bool {
 	if e.Kind != runs.Image {
 		return w.related.containers[e.ID]
 	}
-	return w.related.images[e.ID] && (e.Name == "" || w.byDigest() && w.mayBeDigest(e, e.Name))
+	return w.related.images[e.ID] && (e.Name == "" || (w.byDigest() && w.mayBeDigest(e, e.Name)))
 }
 
 // mayBeDigest reports whether e, which calls its image ref, has no digest or repository that contradicts the filter.
@@ -136,10 +136,10 @@ func (w matcher) mayBeDigest(e runs.Event, ref string) bool {
 }
 
 func (w matcher) isContainer(e runs.Event) bool {
-	if e.Kind != runs.Container && (e.Kind != runs.Watch || e.Action != runs.Found && e.Action != daylist.Running) {
+	if e.Kind != runs.Container && (e.Kind != runs.Watch || (e.Action != runs.Found && e.Action != daylist.Running)) {
 		return false
 	}
-	return e.Name == strings.TrimPrefix(w.Container, "/") || slices.Contains(w.ids, e.ID) || isHex(w.Container) && strings.HasPrefix(e.ID, w.Container)
+	return e.Name == strings.TrimPrefix(w.Container, "/") || slices.Contains(w.ids, e.ID) || (isHex(w.Container) && strings.HasPrefix(e.ID, w.Container))
 }
 
 func (w matcher) isImage(e runs.Event) bool {
@@ -164,7 +164,7 @@ func (w matcher) isImage(e runs.Event) bool {
 	case w.image.digest != "":
 		return w.image.digest == name.digest || w.image.digest == e.Digest || w.image.digest == id
 	case w.image.tag != "":
-		return w.image.tag == name.tag || name.tag == "" && name.digest == "" && w.image.tag == "latest"
+		return w.image.tag == name.tag || (name.tag == "" && name.digest == "" && w.image.tag == "latest")
 	}
 	return true
 }

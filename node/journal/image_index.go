@@ -93,7 +93,7 @@ func (s *containerSearch) update(ctx context.Context, v *view, w matcher, images
 		}
 	}
 	return v.scan(ctx, &s.next, w.mayMatch, func(e runs.Event) {
-		isOfImage := w.isImage(e) || images[e.Config] && w.mayBeDigest(e, e.Image)
+		isOfImage := w.isImage(e) || (images[e.Config] && w.mayBeDigest(e, e.Image))
 		if e.Kind == runs.Image || e.ID == "" || !isOfImage {
 			return
 		}

@@ -30,7 +30,7 @@ func (p *Period) doubtRunning() { p.Running, p.Possible = nil, append(p.Running,
 // events are being recorded, so that nothing has happened since the last entry.
 func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, error) {
 	v := j.view()
-	if f.Since.IsZero() && f.Until.IsZero() || v.size == 0 || !f.Until.IsZero() && f.Until.Before(f.Since) {
+	if (f.Since.IsZero() && f.Until.IsZero()) || v.size == 0 || (!f.Until.IsZero() && f.Until.Before(f.Since)) {
 		return nil, nil
 	}
 	w, err := f.compile(ctx, j)

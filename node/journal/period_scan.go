@@ -176,8 +176,8 @@ func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
 		return
 	}
 	starts := daylist.Starts(e)
-	isBefore := e.At.Before(s.since) || e.Action == daylist.Running && e.At.Equal(s.since)
-	wasRunning := e.Action == runs.Die || starts && e.Action != runs.Start
+	isBefore := e.At.Before(s.since) || (e.Action == daylist.Running && e.At.Equal(s.since))
+	wasRunning := e.Action == runs.Die || (starts && e.Action != runs.Start)
 	ranInGap := e.Action == runs.Found && e.Why == "exited" && len(s.gaps) > 0
 	isUnlisted := e.At.After(s.until) || e.Action == daylist.Running
 	switch {

@@ -75,7 +75,7 @@ func (q *query) segment(ctx context.Context, v *view, s *segment) error {
 }
 
 func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error) {
-	if q.buf, err = s.read(file, k, q.buf); err != nil || len(q.ciphers) == 0 && !q.mayMatch(q.buf) {
+	if q.buf, err = s.read(file, k, q.buf); err != nil || (len(q.ciphers) == 0 && !q.mayMatch(q.buf)) {
 		return err
 	}
 	var here []Entry

@@ -214,7 +214,7 @@ func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err e
 		return nil, c, fmt.Errorf("it has %d hashes, and needs %d", len(s.Others), len(others))
 	}
 	for _, b := range s.Entries {
-		if len(b) <= tlog.HashSize || b[0] == otherEntry && len(b) != 1+tlog.HashSize || !slices.Contains([]byte{plainEntry, sealedEntry, otherEntry}, b[0]) {
+		if len(b) <= tlog.HashSize || (b[0] == otherEntry && len(b) != 1+tlog.HashSize) || !slices.Contains([]byte{plainEntry, sealedEntry, otherEntry}, b[0]) {
 			return nil, c, errBadEntry
 		}
 	}

@@ -41,7 +41,7 @@ type block struct {
 
 // covers reports whether the block may contain an entry between since and until.
 func (b block) covers(since, until int64) bool {
-	return b.unreadable || b.newest >= since && b.oldest <= until
+	return b.unreadable || (b.newest >= since && b.oldest <= until)
 }
 
 func (b *block) addTime(at int64, first bool) {
@@ -153,7 +153,7 @@ func scan(first uint64, b []byte, sure uint64) *segment {
 	s, last := &segment{first: first}, lastBatch(b)
 	for {
 		r, ok := nextRecord(b[s.end:])
-		if !ok || s.end >= last && s.next() >= sure && !r.isIntact() {
+		if !ok || (s.end >= last && s.next() >= sure && !r.isIntact()) {
 			return s
 		}
 		e, err := DecodeEntry(r.leaf)

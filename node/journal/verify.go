@@ -92,7 +92,7 @@ func (c *verifier) block(s *segment, k int) error {
 		hash := tlog.RecordHash(r.leaf)
 		leaves = append(leaves, hash)
 		e, err := DecodeEntry(r.leaf)
-		if err != nil || hash != r.hash || want != nil && int(n-first) < len(want) && want[n-first] != hash {
+		if err != nil || hash != r.hash || (want != nil && int(n-first) < len(want) && want[n-first] != hash) {
 			c.add(n, n+1, Changed)
 		}
 		if err == nil && e.Kind == runs.Watch && e.Action == Removed {

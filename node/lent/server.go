@@ -61,7 +61,7 @@ func (all Places) Serve(ctx context.Context, c Conn) {
 }
 
 func (q request) targets(p Place) bool {
-	return (&serverConn{Place: p}).allows(q) || q.Do == "split" && q.Path == p.Path+":"+p.Name
+	return (&serverConn{Place: p}).allows(q) || (q.Do == "split" && q.Path == p.Path+":"+p.Name)
 }
 
 type serverConn struct {
@@ -156,7 +156,7 @@ func (s *serverConn) split(text string) (path, name string) {
 // the index.json or oci-layout file of an OCI layout, it may also read that layout's directory.
 func (s *serverConn) allows(q request) bool {
 	dir, ok := transport.LayoutOf(s.Path)
-	return q.Path == s.Path || ok && (q.Do == "dir" || q.Do == "stat") && !s.Write && q.Path == dir
+	return q.Path == s.Path || (ok && (q.Do == "dir" || q.Do == "stat") && !s.Write && q.Path == dir)
 }
 
 func (s *serverConn) stat(ctx context.Context, path string) (response, error) {

@@ -116,7 +116,7 @@ type boundedParser struct {
 
 func (b boundedParser) Parse(parent ast.Node, block text.Reader, pc parser.Context) ast.Node {
 	line, _ := block.PeekLine()
-	if addUsage(pc, scannedKey, len(line)) > maxScanned || b.counts && addUsage(pc, marksKey, 1) > maxMarks {
+	if addUsage(pc, scannedKey, len(line)) > maxScanned || (b.counts && addUsage(pc, marksKey, 1) > maxMarks) {
 		return nil
 	}
 	return b.InlineParser.Parse(parent, block, pc)

@@ -82,7 +82,7 @@ func Parse(document string) []Node {
 // runs on the tree, because the source can spell them as entities.
 func replaceOverrides(nodes []Node) {
 	replace := func(r rune) rune {
-		if r >= '\u202a' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069' {
+		if (r >= '\u202a' && r <= '\u202e') || (r >= '\u2066' && r <= '\u2069') {
 			return unicode.ReplacementChar
 		}
 		return r

@@ -107,7 +107,7 @@ func (t *treeBuilder) add(l *inlineBuffer, n Node) {
 }
 
 func (t *treeBuilder) write(l *inlineBuffer, s string) {
-	if s == "" || l.text.Len() == 0 && !t.reserve(Node{Kind: Text}) || t.text < len(s) {
+	if s == "" || (l.text.Len() == 0 && !t.reserve(Node{Kind: Text})) || t.text < len(s) {
 		return
 	}
 	t.text -= len(s)
@@ -146,7 +146,7 @@ func (t *treeBuilder) addInline(l *inlineBuffer, in ast.Node, depth int) {
 			n.Kind = Strong
 		}
 	}
-	if n.Kind == "" || n.Kind == Link && n.Link == "" || depth >= MaxDepth || !t.reserve(n) {
+	if n.Kind == "" || (n.Kind == Link && n.Link == "") || depth >= MaxDepth || !t.reserve(n) {
 		t.addChildren(l, in, depth) // for an image, this is its alt text
 		return
 	}
@@ -219,7 +219,7 @@ func isBreak(tag []byte) bool {
 // safeLink returns the normalized link, or "" if it is invalid, too long or has a disallowed scheme.
 func safeLink(link string) string {
 	u, err := url.Parse(strings.TrimSpace(link))
-	if err != nil || !slices.Contains(Schemes, u.Scheme) || strings.HasPrefix(u.Scheme, "http") && u.Hostname() == "" {
+	if err != nil || !slices.Contains(Schemes, u.Scheme) || (strings.HasPrefix(u.Scheme, "http") && u.Hostname() == "") {
 		return ""
 	}
 	if link = u.String(); len(link) > MaxLink {

@@ -33,7 +33,7 @@ func (b *batch) count(it item, key string) error {
 // repository returns a repository's record, creating it if needed. It returns errFull at the repository limit.
 func (b *batch) repository(name string) (*repoRecord, error) {
 	r, found, err := b.repos.get(b.tx, name)
-	if err != nil || found && r.Name != "" {
+	if err != nil || (found && r.Name != "") {
 		return r, err
 	}
 	if b.meta.Repos >= b.s.cfg.Repositories {

@@ -154,7 +154,7 @@ func (b *batch) evictIDs() error {
 	for queued, value := range b.tx.Each(idQueuePrefix, seqKey(b.meta.IDLow)) {
 		at, key, _ := strings.Cut(string(value), " ")
 		seen, _ := strconv.ParseInt(at, 10, 64)
-		if len(gone) == limit || b.meta.IDs-len(gone) <= b.s.cfg.IDs && seen >= oldest {
+		if len(gone) == limit || (b.meta.IDs-len(gone) <= b.s.cfg.IDs && seen >= oldest) {
 			break
 		}
 		gone = append(gone, entry{queued, key})

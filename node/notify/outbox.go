@@ -44,7 +44,7 @@ func (b *batch) addToOutboxes(e Event) error {
 	}
 	for _, ep := range b.s.endpoints {
 		if ep.Disabled || slices.Contains(ep.IgnoredActions, e.Action) ||
-			e.Target.MediaType != "" && slices.Contains(ep.IgnoredMediaTypes, e.Target.MediaType) {
+			(e.Target.MediaType != "" && slices.Contains(ep.IgnoredMediaTypes, e.Target.MediaType)) {
 			continue
 		}
 		body := plain

@@ -125,9 +125,9 @@ func (w *pullWindow) compact() {
 	var gone time.Time // time of the last dropped request
 	for i, a := range w.Asks {
 		last, waits := heads[a.Digest]
-		explains := i == index || a.Head && waits && last == i
-		if age := newest.Sub(a.Time); age <= reorderTolerance || explains && age <= samePullWindow {
-			a.Fixed = a.Fixed || !gone.IsZero() && a.Time.Sub(gone) <= samePullWindow
+		explains := i == index || (a.Head && waits && last == i)
+		if age := newest.Sub(a.Time); age <= reorderTolerance || (explains && age <= samePullWindow) {
+			a.Fixed = a.Fixed || (!gone.IsZero() && a.Time.Sub(gone) <= samePullWindow)
 			kept = append(kept, a)
 			continue
 		}

@@ -30,7 +30,7 @@ func (s *Service) Handler(token string) http.Handler {
 			given = password
 		}
 		got := sha256.Sum256([]byte(strings.TrimSpace(given)))
-		if token != "" && (!basic && !strings.EqualFold(scheme, "Bearer") || subtle.ConstantTimeCompare(got[:], want[:]) != 1) {
+		if token != "" && ((!basic && !strings.EqualFold(scheme, "Bearer")) || subtle.ConstantTimeCompare(got[:], want[:]) != 1) {
 			w.Header().Set("WWW-Authenticate", `Bearer realm="dockchain events"`)
 			http.Error(w, "the token for events is missing or wrong", http.StatusUnauthorized)
 			return

@@ -64,7 +64,7 @@ func lookUpAlias(list []registryAlias, key string) string {
 func registryName(host string) string {
 	host = strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(host), ":443"), ":80")
 	fits := len(host) <= maxRegistryName && !strings.Contains(host, "/") && checkRepository(host+"/a") == nil
-	if host == "" || fits && host != ownRegistry {
+	if host == "" || (fits && host != ownRegistry) {
 		return host
 	}
 	return "registry-" + hashKey(host)[:12]

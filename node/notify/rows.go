@@ -20,7 +20,7 @@ type rowOwner struct {
 
 // matches reports whether o and other may be the same. Events without a registry fit any but the node's own.
 func (o rowOwner) matches(other rowOwner) bool {
-	isUnknown := o.Registry == "" && other.Registry != ownRegistry || other.Registry == "" && o.Registry != ownRegistry
+	isUnknown := (o.Registry == "" && other.Registry != ownRegistry) || (other.Registry == "" && o.Registry != ownRegistry)
 	return o.Repository == other.Repository && (o.Registry == other.Registry || isUnknown)
 }
 

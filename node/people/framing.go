@@ -19,7 +19,7 @@ func isTruncated(text string) bool {
 		begins = begins || line == firstLine
 		ends = ends || line == lastLine
 	}
-	return begins && !ends || len(text) < len(firstLine) && strings.HasPrefix(firstLine, text)
+	return (begins && !ends) || (len(text) < len(firstLine) && strings.HasPrefix(firstLine, text))
 }
 
 // addFrame adds the header comment and the closing line that let a reader detect a truncated trust file. It replaces

@@ -69,7 +69,7 @@ func (k Key) matchesID(id string) bool {
 		return len(begins) >= len("openpgp:")+8 && strings.HasPrefix(k.ID(), begins)
 	}
 	short := strings.TrimPrefix(strings.ToUpper(id), "0X")
-	return strings.EqualFold(id, k.ID()) || bare != "" && strings.EqualFold(id, bare) || k.OpenPGP != nil && len(short) >= 8 && strings.HasSuffix(bare, short)
+	return strings.EqualFold(id, k.ID()) || (bare != "" && strings.EqualFold(id, bare)) || (k.OpenPGP != nil && len(short) >= 8 && strings.HasSuffix(bare, short))
 }
 
 // Require adds r, replacing any rule for the same images and role. Enough of its signers must have valid keys.

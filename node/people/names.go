@@ -204,17 +204,17 @@ func (p pattern) matches(repository string) bool {
 }
 
 func (p pattern) covers(name, repository string) bool {
-	return repository == name || p.wildcard && strings.HasPrefix(repository, name)
+	return repository == name || (p.wildcard && strings.HasPrefix(repository, name))
 }
 
 func isLoopback(host string) bool {
 	host = (&url.URL{Host: host}).Hostname()
 	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
+	return host == "localhost" || (err == nil && ip.IsLoopback())
 }
 
 // outranks reports whether p takes precedence over q. The longer name wins; at equal length, an exact name beats a
 // wildcard.
 func (p pattern) outranks(q pattern) bool {
-	return len(p.name) > len(q.name) || len(p.name) == len(q.name) && !p.wildcard
+	return len(p.name) > len(q.name) || (len(p.name) == len(q.name) && !p.wildcard)
 }

@@ -54,7 +54,7 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 			s.Word, s.Why = f.Word, f.Why
 		}
 		for _, one := range said {
-			if by, _, ok := t.Owner(one.Key); !ok || by != p.Name || r.As != "" && one.Role != r.As {
+			if by, _, ok := t.Owner(one.Key); !ok || by != p.Name || (r.As != "" && one.Role != r.As) {
 				continue
 			}
 			if one.Fault == nil {
@@ -77,7 +77,7 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 	}
 	slices.SortStableFunc(a.Signers, func(a, b Signer) int {
 		switch {
-		case a.Word == b.Word || a.Word != Good && b.Word != Good:
+		case a.Word == b.Word || (a.Word != Good && b.Word != Good):
 			return 0
 		case a.Word == Good:
 			return -1

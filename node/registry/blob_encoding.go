@@ -243,7 +243,7 @@ func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *codin
 	x.w.WriteHeader(http.StatusOK)
 	client := clientOf(x.req)
 	last, known := r.encoder.linkTo(client, r.Now())
-	a := encodedResponse{coding: c, link: press.Link{Quick: !known && c.maxLinkRate > 0 || last.fast}}
+	a := encodedResponse{coding: c, link: press.Link{Quick: (!known && c.maxLinkRate > 0) || last.fast}}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ func (r *Registry) prepareLazyPull(x *requestState, manifest image.Descriptor) e
 	client, ok := lazypull.ClientOf(x.req.UserAgent())
 	from, err := netip.ParseAddrPort(x.req.RemoteAddr)
 	isHere := err == nil && from.Addr().Unmap().IsLoopback()
-	if !ok || client != lazypull.Containerd && (x.req.Method != http.MethodGet || !isHere) {
+	if !ok || (client != lazypull.Containerd && (x.req.Method != http.MethodGet || !isHere)) {
 		return nil
 	}
 	ctx := lazypull.WithClient(x.req.Context(), client)

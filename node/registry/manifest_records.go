@@ -165,7 +165,7 @@ func references(doc *image.Document) []image.Descriptor {
 // registry does not serve a published image with that tag instead.
 func (s *repoStore) untag(name, tag string, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
-		if ok, err = has(tx, tagKey(name, tag)); err != nil || !ok && !tombstone {
+		if ok, err = has(tx, tagKey(name, tag)); err != nil || (!ok && !tombstone) {
 			return err
 		}
 		errs := []error{tx.Delete(tagKey(name, tag)), tx.Delete(pendingKey(name, tag))}
@@ -188,7 +188,7 @@ func (s *repoStore) remove(name string, d digest.Digest, tombstone bool) (ok boo
 		err = s.writes.free(func(tx kv.Txn) error {
 			var m manifestRecord
 			var tags []string
-			if ok, err = load(tx, manifestKey(name, d), &m); err != nil || !ok && !tombstone {
+			if ok, err = load(tx, manifestKey(name, d), &m); err != nil || (!ok && !tombstone) {
 				more = false
 				return err
 			}

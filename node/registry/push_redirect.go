@@ -18,7 +18,7 @@ func (r *Registry) withPushRedirects(next http.Handler, slots chan struct{}) htt
 			return
 		}
 		to, err := pushredirect.Location(registry, req.URL)
-		if err == nil && to.Path == req.URL.Path && (to.Host == req.Host || r.IsOwn != nil && r.IsOwn(to.Host)) {
+		if err == nil && to.Path == req.URL.Path && (to.Host == req.Host || (r.IsOwn != nil && r.IsOwn(to.Host))) {
 			next.ServeHTTP(w, req) // the client was redirected here, and still sends the header
 			return
 		}

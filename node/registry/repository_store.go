@@ -218,7 +218,7 @@ func firstSource(tx kv.Txn, d digest.Digest, mayRead func(string) bool) string {
 // repository had d.
 func (s *repoStore) unlink(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
-		if ok, err = has(tx, linkKey(name, d)); err != nil || !ok && !tombstone {
+		if ok, err = has(tx, linkKey(name, d)); err != nil || (!ok && !tombstone) {
 			return err
 		}
 		errs := []error{tx.Delete(linkKey(name, d)), tx.Delete(usedKey(d, name))}
@@ -276,7 +276,7 @@ func (s *repoStore) referrers(name string, subject digest.Digest, last string, n
 			if err != nil {
 				return err
 			}
-			if !ok || artifactType != "" && m.ArtifactType != artifactType {
+			if !ok || (artifactType != "" && m.ArtifactType != artifactType) {
 				continue
 			}
 			if more = len(all) == n; more {

@@ -208,7 +208,7 @@ func (r *Registry) denied(x *requestState) *Error {
 // registry itself, ns is "" and own is true.
 func (r *Registry) namespaceOf(req *http.Request) (ns string, own bool) {
 	ns = req.URL.Query().Get("ns")
-	if ns != "" && (ns == req.Host || isSameListener(ns, req.Host) || r.IsOwn != nil && r.IsOwn(ns)) {
+	if ns != "" && (ns == req.Host || isSameListener(ns, req.Host) || (r.IsOwn != nil && r.IsOwn(ns))) {
 		return "", true
 	}
 	return ns, false
@@ -219,7 +219,7 @@ func (r *Registry) namespaceOf(req *http.Request) (ns string, own bool) {
 func isSameListener(a, b string) bool {
 	port := func(hostport string) string {
 		host, port, err := net.SplitHostPort(strings.ToLower(hostport))
-		if ip := net.ParseIP(host); err != nil || host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+		if ip := net.ParseIP(host); err != nil || (host != "localhost" && (ip == nil || !ip.IsLoopback())) {
 			return ""
 		}
 		return port

@@ -51,7 +51,7 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 			return err
 		}
 		for key, item := range each(txn, "", "", true) {
-			if kind := recordkind.Of(key); kind.Has(recordkind.NoBackup) || !images && kind.Has(recordkind.NeedsFiles) {
+			if kind := recordkind.Of(key); kind.Has(recordkind.NoBackup) || (!images && kind.Has(recordkind.NeedsFiles)) {
 				continue
 			}
 			value, err := item.ValueCopy(nil)

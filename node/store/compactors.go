@@ -27,7 +27,7 @@ type profile struct {
 // apply returns the options for a database with tables of this size. isTight says that disk space is low.
 func (p profile) apply(o badger.Options, tableBytes int64, isTight bool) badger.Options {
 	o.MemTableSize = max(o.MemTableSize, p.memTable)
-	if isTight || p.isQuiet && tableBytes < maxQuietTables {
+	if isTight || (p.isQuiet && tableBytes < maxQuietTables) {
 		return o.WithNumCompactors(0).WithNumLevelZeroTablesStall(math.MaxInt32)
 	}
 	return o

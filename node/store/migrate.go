@@ -60,7 +60,7 @@ func (s *Store) migrate(l schema) error {
 	if found != 0 && found == l.compatible && !underway {
 		return nil
 	}
-	if found == 0 || found >= l.format && !underway {
+	if found == 0 || (found >= l.format && !underway) {
 		return s.setFormat(l.format)
 	}
 	if underway {

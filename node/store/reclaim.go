@@ -108,7 +108,7 @@ func (s *Store) reclaim(ctx context.Context) error {
 	size, err := dirUsage(records)
 	deleted, discardRatio := s.hasDeletedMuch(), gcDiscardRatio
 	hasGrown := size-s.compactedSize >= max(compactMinGrowth, s.compactedSize/compactGrowthDivisor)
-	if err != nil || !deleted && !hasGrown && !s.hasBacklog() {
+	if err != nil || (!deleted && !hasGrown && !s.hasBacklog()) {
 		return err
 	}
 	// Compaction needs space for a second copy of the tables, and for part of one value log.

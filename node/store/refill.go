@@ -56,7 +56,7 @@ func (s *Store) addMissing(records []ledger.Item) (added []string, err error) {
 	err = s.updateDisposable(func(txn *badger.Txn) error {
 		for _, r := range records {
 			present, err := getBytes(txn, r.Key)
-			if errors.Is(err, ErrNotFound) || err == nil && timeOf(r.Key, present).Before(timeOf(r.Key, r.Value)) {
+			if errors.Is(err, ErrNotFound) || (err == nil && timeOf(r.Key, present).Before(timeOf(r.Key, r.Value))) {
 				added = append(added, r.Key)
 				err = errors.Join(s.beforeSet(r.Key, r.Value), txn.Set([]byte(r.Key), r.Value))
 			}

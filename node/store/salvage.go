@@ -55,7 +55,7 @@ func (s *Store) salvage(dir string) (lost loss.Loss, err error) {
 
 func isKept(r fsck.Record) bool {
 	return r.State < fsck.Outdated ||
-		r.State == fsck.Outdated && recordkind.Of(r.Key).Has(recordkind.Restricts|recordkind.Verified)
+		(r.State == fsck.Outdated && recordkind.Of(r.Key).Has(recordkind.Restricts|recordkind.Verified))
 }
 
 // writeSalvaged creates a database whose newest version is given. Records keep their versions, to which the
@@ -75,7 +75,7 @@ func (s *Store) writeSalvaged(records string, old *fsck.Salvage, lost loss.Set, 
 		if author, isLog := logOf(key); isLog && isDamaged(author) {
 			key, value = asSalvaged(key, value)
 		}
-		if key == "" || !isKept(r) || dropsLookups && recordkind.Of(key).Has(recordkind.Lookup) {
+		if key == "" || !isKept(r) || (dropsLookups && recordkind.Of(key).Has(recordkind.Lookup)) {
 			return nil
 		}
 		return batch.SetEntryAt(badger.NewEntry([]byte(key), value), r.Version)

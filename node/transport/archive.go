@@ -90,7 +90,7 @@ func hasRootFS(config []byte) bool {
 	var c struct {
 		RootFS json.RawMessage `json:"rootfs"`
 	}
-	return json.Unmarshal(config, &c) != nil || len(c.RootFS) > 0 && string(c.RootFS) != "null"
+	return json.Unmarshal(config, &c) != nil || (len(c.RootFS) > 0 && string(c.RootFS) != "null")
 }
 
 // parseDiffIDs reads the digests of the uncompressed layers from a config.

@@ -125,7 +125,7 @@ func (l *layoutAttachments) open(_ context.Context, d image.Descriptor) (io.Read
 // for them. It does nothing if path cannot be read twice, such as a pipe.
 func AttachLayout(ctx context.Context, path string, root image.Descriptor, dst Blobs, attach Attach) error {
 	fi, err := DiskOf(ctx).Stat(ctx, path)
-	if err != nil || !fi.IsDir() && !fi.Mode().IsRegular() {
+	if err != nil || (!fi.IsDir() && !fi.Mode().IsRegular()) {
 		return err
 	}
 	if dir, ok := LayoutOf(path); ok && !fi.IsDir() {

@@ -100,7 +100,7 @@ type countingReader struct {
 func (c *countingReader) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
 	c.n += int64(n)
-	c.failed = c.failed || err != nil && !errors.Is(err, io.EOF)
+	c.failed = c.failed || (err != nil && !errors.Is(err, io.EOF))
 	return n, err
 }
 

@@ -51,7 +51,7 @@ func (h *Hasher) check(
 ) error {
 	// Clients choose by platform, so an annotation cannot exempt a manifest that has a real one.
 	cannotRun := isAttestation(d) && d.Platform != nil && d.Platform.OS == "unknown"
-	if depth > image.MaxDepth || cannotRun || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) {
+	if depth > image.MaxDepth || cannotRun || (!image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType)) {
 		return nil
 	}
 	key := checkedDocument{d.Digest, d.MediaType, depth}

@@ -104,7 +104,7 @@ func (o *Opened) hasOtherImage(ctx context.Context, p Passed, todo ...image.Desc
 	for ; len(todo) > 0; todo = todo[1:] {
 		d := todo[0]
 		key := checkedDocument{digest: d.Digest, mediaType: d.MediaType}
-		if seen[key] || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) || !o.hasBlob(d) {
+		if seen[key] || (!image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType)) || !o.hasBlob(d) {
 			continue
 		}
 		seen[key] = true

@@ -218,7 +218,7 @@ func walkOnlyPlatform(ctx context.Context, t tree, root image.Descriptor) (*imag
 // isAttestation reports whether d is a BuildKit attestation manifest.
 func isAttestation(d image.Descriptor) bool {
 	return d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" ||
-		d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown"
+		(d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown")
 }
 
 // copyImage copies all blobs to dst. The root is stored last, so its presence implies a complete image.

@@ -99,7 +99,7 @@ type referrerSearch struct {
 
 func (s *referrerSearch) scan(ctx context.Context, all []image.Descriptor, depth int) error {
 	for _, d := range all {
-		if s.seen[d.Digest] || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) {
+		if s.seen[d.Digest] || (!image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType)) {
 			continue
 		}
 		if s.seen[d.Digest] = true; len(s.seen) > maxReferrerDocs {

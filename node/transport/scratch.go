@@ -58,7 +58,7 @@ func (s *Scratch) Put(ctx context.Context, d digest.Digest, size int64, r io.Rea
 		return nil
 	}
 	got, n, err := s.Ingest(ctx, d.Algorithm(), r)
-	if err == nil && (got != d || size >= 0 && n != size) {
+	if err == nil && (got != d || (size >= 0 && n != size)) {
 		err = fmt.Errorf("%s: %w", d, ErrCorrupt)
 	}
 	return err

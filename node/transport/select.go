@@ -23,7 +23,7 @@ const maxNamesShown = 8
 
 // sameName reports whether Docker treats a and b as equal, like debian and docker.io/library/debian:latest.
 func sameName(a, b string) bool {
-	return a == b || fullName(a) != "" && fullName(a) == fullName(b)
+	return a == b || (fullName(a) != "" && fullName(a) == fullName(b))
 }
 
 // localName reports whether a is b with the prefix localhost/, which Podman gives to local images.

@@ -90,7 +90,7 @@ func (v *request) sendAuthorized(req *http.Request, isOwn bool, send login.Send)
 		do = v.keys.DoFresh
 	}
 	res, loggedIn, err := do(req, v.scope, send)
-	if loggedIn || isOwn && v.hasFixedCredentials(v.to) {
+	if loggedIn || (isOwn && v.hasFixedCredentials(v.to)) {
 		v.sent |= login.SentNode
 		if !isOwn {
 			v.sent |= login.SentElsewhere

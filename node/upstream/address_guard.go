@@ -50,7 +50,7 @@ func (g *addressGuard) checkTarget(host string, addr netip.AddrPort) error {
 	return g.check(host, addr, func(d reach.Distance) bool {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		return d == reach.Public || g.widest != reach.Link && d >= g.widest
+		return d == reach.Public || (g.widest != reach.Link && d >= g.widest)
 	})
 }
 

@@ -87,7 +87,7 @@ func (c *Client) Allowances() []Allowance {
 	defer c.allowances.mu.Unlock()
 	least := map[string]Allowance{}
 	for by, a := range c.allowances.byKey.All() {
-		if age := now.Sub(a.Checked); a.Window > 0 && age > a.Window || age > 24*time.Hour {
+		if age := now.Sub(a.Checked); (a.Window > 0 && age > a.Window) || age > 24*time.Hour {
 			continue
 		}
 		if other, ok := least[by.registry]; !ok || a.Remaining < other.Remaining {

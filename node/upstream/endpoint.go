@@ -183,7 +183,7 @@ func (c *Client) isInsecure(host string) bool { return isLoopback(host) || c.isL
 // isInsecureWith is isInsecure for a host with the given settings. containerd verifies the hosts that a hosts.toml
 // names even on loopback.
 func (c *Client) isInsecureWith(host string, settings machine.Host) bool {
-	return settings.URL == nil && isLoopback(host) || c.isListedInsecure(host)
+	return (settings.URL == nil && isLoopback(host)) || c.isListedInsecure(host)
 }
 
 // isListedInsecure reports whether Config.Insecure covers host.
@@ -201,7 +201,7 @@ func (c *Client) isListedInsecure(host string) bool {
 // credentials returns the Authorizer for requests to a registry and its redirect targets. plain allows credentials to
 // be sent to host over HTTP.
 func (c *Client) credentials(host string, plain bool) *login.Authorizer {
-	cfg := login.Config{Registry: host, AllowHTTP: func(h string) bool { return plain && h == host || c.isInsecure(h) }, Now: c.cfg.Now, Secrets: c.cfg.Logins}
+	cfg := login.Config{Registry: host, AllowHTTP: func(h string) bool { return (plain && h == host) || c.isInsecure(h) }, Now: c.cfg.Now, Secrets: c.cfg.Logins}
 	if c.cfg.Credentials != nil {
 		cfg.Secrets = func(host, _ string) ([]login.Secret, error) {
 			if user, password := c.cfg.Credentials(host); user+password != "" {

@@ -28,5 +28,5 @@ func IsAway(err error) bool {
 		return false // there is no such host
 	}
 	var late net.Error
-	return isDial(err) || errors.As(err, &late) && late.Timeout()
+	return isDial(err) || (errors.As(err, &late) && late.Timeout())
 }

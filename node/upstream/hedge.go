@@ -94,7 +94,7 @@ func (v *request) isFinal(req *http.Request, a attempt) bool {
 		return a.n == 0 && IsAway(a.err)
 	}
 	isBusy := isTransient(a.res, nil) || a.res.StatusCode == http.StatusTooManyRequests
-	return a.n == 0 || !isBusy && !v.isUsedUp(req, a)
+	return a.n == 0 || (!isBusy && !v.isUsedUp(req, a))
 }
 
 var errUsedUp = errors.New("its storage does not answer, and refuses a second request")

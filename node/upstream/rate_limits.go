@@ -276,7 +276,7 @@ func (v *request) awaitRateLimit(deadline time.Time, isFirstTry bool) error {
 			}
 			return nil
 		}
-		if x.Until.After(deadline) || x.backoff > 0 && v.isForManifest() {
+		if x.Until.After(deadline) || (x.backoff > 0 && v.isForManifest()) {
 			if x.backoff > 0 && isFirstTry && x.probes.AllowN(now, 1) {
 				return nil
 			}

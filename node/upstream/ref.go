@@ -135,7 +135,7 @@ func (r Ref) path() string {
 func isLoopback(host string) bool {
 	host = bareHost(host)
 	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
+	return host == "localhost" || (err == nil && ip.IsLoopback())
 }
 
 // bareHost returns host without its port and IPv6 brackets.

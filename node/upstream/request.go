@@ -49,7 +49,7 @@ type request struct {
 // doAt sends call for a repository to endpoint p. It authenticates, follows redirects, and converts error statuses to
 // errors.
 func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall) (*http.Response, error) {
-	if h := p.settings(); !h.Pull || !h.Resolve && !call.byDigest() {
+	if h := p.settings(); !h.Pull || (!h.Resolve && !call.byDigest()) {
 		return nil, fmt.Errorf("%w: the capabilities of %s in hosts.toml exclude this request", ErrUnreachable, p.host)
 	}
 	v := &request{
@@ -246,7 +246,7 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 		kind = v.ranged.kind
 	}
 	// Content requested by digest is verified, so it may come from a storage backend without TLS.
-	clear := u.Scheme == "http" && (scheme == "http" || v.byDigest && req.Header.Get("Authorization") == "")
+	clear := u.Scheme == "http" && (scheme == "http" || (v.byDigest && req.Header.Get("Authorization") == ""))
 	switch {
 	case v.c.cfg.Transport != nil:
 		return v.c.cfg.Transport.RoundTrip(req)

@@ -68,7 +68,7 @@ func (c *Client) ping(ctx context.Context, p endpoint, ref Ref) error {
 	defer discard(res)
 	form := response.Read(res).Form
 	asksForLogin := res.StatusCode == http.StatusUnauthorized && res.Header.Get("WWW-Authenticate") != ""
-	if asksForLogin || res.StatusCode == http.StatusOK && form != response.Page {
+	if asksForLogin || (res.StatusCode == http.StatusOK && form != response.Page) {
 		return nil
 	}
 	err = fmt.Errorf("%w: %s/v2/ answers %s, and not as a registry", ErrUnreachable, v.host, res.Status)

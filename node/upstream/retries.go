@@ -58,7 +58,7 @@ func (v *request) doWithRetry() (*http.Response, error) {
 func isTransient(res *http.Response, err error) bool {
 	if res == nil {
 		_, isCut := errors.AsType[*bodyError](err)
-		return isCut && !IsAway(err) ||
+		return (isCut && !IsAway(err)) ||
 			errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
 	}
 	switch res.StatusCode {

@@ -81,7 +81,7 @@ func (c *Client) IsThisMachine(ctx context.Context, ref Ref) bool {
 	}
 	isLocal := func(p endpoint) bool { return c.locate(ctx, p.host).isLoopback }
 	// Without DNS, a real registry's name does not resolve either.
-	return isLocal(r.server) || hasPrivateName(bareHost(ref.Host)) && slices.ContainsFunc(r.mirrors, isLocal)
+	return isLocal(r.server) || (hasPrivateName(bareHost(ref.Host)) && slices.ContainsFunc(r.mirrors, isLocal))
 }
 
 // Alias returns a hash of the other servers that resolve ref's tags since "dockchain setup", or "". Machines with

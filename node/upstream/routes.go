@@ -204,7 +204,7 @@ func (c *Client) askRenamingMirrors(
 ) (*http.Response, error) {
 	var failure error
 	for _, p := range mirrors {
-		if !p.settings().Resolve || failure != nil && !p.renames(ref) {
+		if !p.settings().Resolve || (failure != nil && !p.renames(ref)) {
 			continue
 		}
 		res, err := c.doAt(Promptly(ctx), p, ref.path(), call)
@@ -236,7 +236,7 @@ func (c *Client) askMirrors(
 		}
 		last = err
 		// A caller that gives up early says nothing about the mirror.
-		if now := c.cfg.Now(); ctx.Err() == nil && (IsAway(err) || asking.Err() != nil) || now.Sub(began) >= dialTimeout {
+		if now := c.cfg.Now(); (ctx.Err() == nil && (IsAway(err) || asking.Err() != nil)) || now.Sub(began) >= dialTimeout {
 			c.silentMirrors.Set(p.host, now.Add(mirrorCooldown))
 		}
 	}

@@ -60,7 +60,7 @@ func hasRoute(v4 io.Reader, ip netip.Addr) (found bool) {
 		}
 		to, errTo := strconv.ParseUint(f[1], 16, 32)
 		mask, errMask := strconv.ParseUint(f[7], 16, 32)
-		found = found || errTo == nil && errMask == nil && bits.OnesCount64(mask) >= 8 && want&mask == to
+		found = found || (errTo == nil && errMask == nil && bits.OnesCount64(mask) >= 8 && want&mask == to)
 	})
 	return found
 }

@@ -52,7 +52,7 @@ func Interfaces() ([]Interface, error) {
 	var out, loopback []Interface
 	for _, i := range all {
 		isLoopback := i.Flags&net.FlagLoopback != 0
-		if i.Flags&wanted != wanted || i.Flags&net.FlagMulticast == 0 && !isLoopback {
+		if i.Flags&wanted != wanted || (i.Flags&net.FlagMulticast == 0 && !isLoopback) {
 			continue
 		}
 		addrs, err := i.Addrs()

@@ -44,7 +44,7 @@ func (l *Link) Wrote(n int, pressed time.Duration, now time.Time, pace float64) 
 	l.blocks++
 	l.sent += int64(n)
 	l.compressTime += pressed
-	if l.blocks < sampleBlocks || !l.Quick && l.blocks < l.compressedRun {
+	if l.blocks < sampleBlocks || (!l.Quick && l.blocks < l.compressedRun) {
 		return
 	}
 	waited := now.Sub(l.since) - l.compressTime

@@ -100,5 +100,5 @@ func (o *Origin) Found(d Distance) bool {
 func (o *Origin) Allows(d Distance) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return d == Public || o.found && d >= o.near
+	return d == Public || (o.found && d >= o.near)
 }

@@ -80,7 +80,7 @@ func (v *inboundConn) SendFile(head []byte, f *os.File, off, n int64) error {
 // Accept handles a stream opened by a dockchain peer: it reads the preamble, loads the named torrent and serves it. It
 // returns once the stream is handed over or closed, at the latest after the handshake timeout.
 func (s *Swarm) Accept(from string, c net.Conn) {
-	if !validPeer(from) || s.paused.Load() && !s.cfg.BesideMeters || !s.admit(from, maxPerPeer) {
+	if !validPeer(from) || (s.paused.Load() && !s.cfg.BesideMeters) || !s.admit(from, maxPerPeer) {
 		_ = c.Close()
 		return
 	}

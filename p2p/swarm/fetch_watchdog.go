@@ -83,7 +83,7 @@ func (f *fetch) reassignRequests(now time.Time, nothing bool) {
 	f.mu.Lock()
 	p := f.partial
 	f.mu.Unlock()
-	if p == nil || f.peers.size() < 2 || !nothing && !f.peers.hasIdlePeer(now) {
+	if p == nil || f.peers.size() < 2 || (!nothing && !f.peers.hasIdlePeer(now)) {
 		return
 	}
 	i, ok := p.firstMissing()

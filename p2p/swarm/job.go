@@ -59,13 +59,13 @@ func validateJob(j Job) error {
 		return fmt.Errorf("%w: no infohash", ErrBadJob)
 	case j.Name == "":
 		return fmt.Errorf("%w: no name", ErrBadJob)
-	case j.Size < 0 || layer && j.Size == 0:
+	case j.Size < 0 || (layer && j.Size == 0):
 		return fmt.Errorf("%w: size %d", ErrBadJob, j.Size)
 	case j.Partial == "":
 		return fmt.Errorf("%w: no file to write to", ErrBadJob)
 	}
 	for i, e := range j.Missing {
-		if e.From < 0 || e.To <= e.From || i > 0 && e.From < j.Missing[i-1].To {
+		if e.From < 0 || e.To <= e.From || (i > 0 && e.From < j.Missing[i-1].To) {
 			return fmt.Errorf("%w: bytes %d to %d are missing", ErrBadJob, e.From, e.To)
 		}
 	}

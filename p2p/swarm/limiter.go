@@ -26,7 +26,7 @@ func (w *directionLimiter) countsTowardTotal(c Class) bool { return c != LAN || 
 func (w *directionLimiter) quantum(c Class) int {
 	n := w.class[c].quantum()
 	if w.countsTowardTotal(c) {
-		if all := w.all.quantum(); n == 0 || all != 0 && all < n {
+		if all := w.all.quantum(); n == 0 || (all != 0 && all < n) {
 			n = all
 		}
 	}

@@ -352,7 +352,7 @@ func (l *lsd) send(at []lan.Interface, hashes []Infohash, whole bool) {
 // false if the listener is unreachable on i.
 func sourceAddr(i lan.Interface, listener netip.Addr, v6 bool) (from netip.Addr, ok bool) {
 	switch {
-	case !i.Speaks(v6) || v6 && listener.Is4():
+	case !i.Speaks(v6) || (v6 && listener.Is4()):
 		return from, false
 	case listener.IsUnspecified(): // the IPv6 wildcard also accepts IPv4
 		return from, true

@@ -82,7 +82,7 @@ func (d *fallbackConn) Read(b []byte) (int, error) {
 	c, handshaking := d.c, d.handshake != nil
 	d.mu.Unlock()
 	n, err := c.Read(b)
-	if !handshaking || n == 0 && isTimeout(err) {
+	if !handshaking || (n == 0 && isTimeout(err)) {
 		return n, err
 	}
 	like := min(n, len(protocolHeader))

@@ -116,7 +116,7 @@ func (c *peerSet) addDiscovered(addr netip.AddrPort) {
 func (c *peerSet) addFromPEX(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.byName[id] != nil || len(c.peers) >= maxKnownPeers && !c.evictOne() {
+	if c.byName[id] != nil || (len(c.peers) >= maxKnownPeers && !c.evictOne()) {
 		return
 	}
 	ct := &peerState{
@@ -399,7 +399,7 @@ func (c *peerSet) due(now time.Time) []torrent.PeerInfo {
 		contacts = c.isolationOrder()
 	}
 	for _, ct := range contacts {
-		if connected+len(out) >= min(wantConns, c.f.s.cfg.ConnsPerTorrent) || c.isolating && connected+len(out) >= 1 {
+		if connected+len(out) >= min(wantConns, c.f.s.cfg.ConnsPerTorrent) || (c.isolating && connected+len(out) >= 1) {
 			break
 		}
 		if len(ct.conns) > 0 || now.Before(ct.nextDial) || c.f.isBanned(ct.name) {

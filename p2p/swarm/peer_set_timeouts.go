@@ -21,7 +21,7 @@ func (c *peerSet) silent(now time.Time) []*peerState {
 	}
 	c.mu.Unlock()
 	return slices.DeleteFunc(quiet, func(ct *peerState) bool {
-		return c.f.hasInfo() && !c.isOverdue(ct, now) || !slices.ContainsFunc(ct.open(c), c.f.peerHasMissing)
+		return (c.f.hasInfo() && !c.isOverdue(ct, now)) || !slices.ContainsFunc(ct.open(c), c.f.peerHasMissing)
 	})
 }
 
@@ -162,7 +162,7 @@ func (c *peerSet) rotate(now time.Time) {
 			turn = max(turn, min(clientInfoIdleTimeout, c.f.s.cfg.Stall))
 		}
 		quiet := now.Sub(ct.lastUseful) > turn && now.Sub(ct.since) > turn
-		if len(ct.conns) == 0 || !quiet && now.Sub(ct.since) < maxIsolationTimeout {
+		if len(ct.conns) == 0 || (!quiet && now.Sub(ct.since) < maxIsolationTimeout) {
 			continue
 		}
 		ct.failedIsolations++

@@ -40,7 +40,7 @@ type requester interface {
 // banned reports whether a peer is banned globally or from this torrent.
 func (s *Swarm) banned(ih Infohash, peer string) bool {
 	f := s.fetchOf(ih)
-	return s.trusted.isBanned(peer, time.Now()) || f != nil && f.blame.isBanned(peer)
+	return s.trusted.isBanned(peer, time.Now()) || (f != nil && f.blame.isBanned(peer))
 }
 
 // trust records that a peer sent valid data. The peer may then be asked for more than one piece, and its LAN streams

@@ -98,12 +98,12 @@ func checkRange(res *http.Response, from, to, size int64) error {
 	switch code := res.StatusCode; {
 	case code == http.StatusPartialContent:
 		gotFrom, gotTo, gotSize, ok := parseContentRange(res.Header.Get("Content-Range"))
-		if !ok || gotFrom != from || gotTo != to || gotSize >= 0 && gotSize != size {
+		if !ok || gotFrom != from || gotTo != to || (gotSize >= 0 && gotSize != size) {
 			return fmt.Errorf("%w: it sent other bytes than requested", errWebGone)
 		}
 		return nil
 	case code == http.StatusOK:
-		if from != 0 || to != size || res.ContentLength >= 0 && res.ContentLength != size {
+		if from != 0 || to != size || (res.ContentLength >= 0 && res.ContentLength != size) {
 			return fmt.Errorf("%w: it does not serve ranges, or the file has another size", errWebGone)
 		}
 		return nil
@@ -123,7 +123,7 @@ func parseContentRange(s string) (from, to, size int64, ok bool) {
 	s, ok = strings.CutPrefix(s, "bytes ")
 	ends, of, ok2 := strings.Cut(s, "/")
 	a, b, ok3 := strings.Cut(ends, "-")
-	if !ok || !ok2 || !ok3 || !isDigits(a) || !isDigits(b) || of != "*" && !isDigits(of) {
+	if !ok || !ok2 || !ok3 || !isDigits(a) || !isDigits(b) || (of != "*" && !isDigits(of)) {
 		return 0, 0, 0, false
 	}
 	from, err := strconv.ParseInt(a, 10, 64)

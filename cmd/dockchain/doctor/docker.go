@@ -38,7 +38,7 @@ func hasIsalPackage(m engine.Machine) bool {
 	case m.Arch != "x86_64" && m.Arch != "aarch64":
 		return false
 	case strings.HasPrefix(m.System, "Debian"):
-		return m.Release == "" || err == nil && release >= 11 // Debian testing has no version number
+		return m.Release == "" || (err == nil && release >= 11) // Debian testing has no version number
 	case strings.HasPrefix(m.System, "Ubuntu") && !strings.HasPrefix(m.System, "Ubuntu Core"):
 		return err == nil && release >= 22
 	}

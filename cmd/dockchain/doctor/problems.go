@@ -30,7 +30,7 @@ func withProblems(checked []Line, known []health.CacheProblem) []Line {
 	lines := slices.Clone(checked)
 	for _, p := range known {
 		isSame := func(l Line) bool { // the free space changes between two readings
-			return l.State == p.State && (l.Text == p.Text || l.Check == "disk" && p.Check == "disk")
+			return l.State == p.State && (l.Text == p.Text || (l.Check == "disk" && p.Check == "disk"))
 		}
 		line := Line{Check: p.Check, State: p.State, Text: p.Text, Cause: p.Cause, Mend: p.Fix}
 		switch {

@@ -22,7 +22,7 @@ func reachLines(s api.Status, peers []api.PeerStatus) []Line {
 		if p.Connected && p.Direction == "in" && p.Road != "relay" && !p.Punched {
 			inbound++
 		}
-		onInternet = onInternet || p.Connected && !p.Near && len(publicAddrs(p.Addrs)) > 0
+		onInternet = onInternet || (p.Connected && !p.Near && len(publicAddrs(p.Addrs)) > 0)
 	}
 	callers := plural(inbound, "one peer connected to this node", "%d peers connected to this node")
 	why := "it has no public address: a router or firewall is in between"

@@ -10,7 +10,7 @@ func checkRevoked(ctx context.Context, p *Patient) []Line {
 		return nil // reported by another check
 	}
 	s, err := p.Node.Status(ctx)
-	if err != nil || len(s.Revoked) > 0 || s.News != nil && len(s.News.RevokedRunning) > 0 {
+	if err != nil || len(s.Revoked) > 0 || (s.News != nil && len(s.News.RevokedRunning) > 0) {
 		return nil // reported by another check, or by knownProblems
 	}
 	return ok("images", "none of the images here was revoked")

@@ -149,7 +149,7 @@ func (c routeCheck) tlsFix(chain []*x509.Certificate) string {
 			c.SetupWith(c.AddressFlags("NAME:"+port, true))
 	}
 	// A new setup drops the CA of the previous one.
-	if (endpoint.Endpoint{Shell: c.Shell}).Trusts(chain) || c.Trust != "" && c.Trusts(chain) {
+	if (endpoint.Endpoint{Shell: c.Shell}).Trusts(chain) || (c.Trust != "" && c.Trusts(chain)) {
 		return c.SetupWith(c.flags(true))
 	}
 	var fix string

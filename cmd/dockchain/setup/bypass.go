@@ -66,7 +66,7 @@ func (s Surroundings) bypassesOf(client string, setups []Standing, o Options) []
 	configured := false
 	for _, st := range setups {
 		// Rootless podman also reads the system-wide files.
-		configured = configured || st.User == unset.User || client == "podman" && !st.User
+		configured = configured || st.User == unset.User || (client == "podman" && !st.User)
 		b := Bypass{Client: client}
 		switch {
 		case st.Leak != "":

@@ -16,7 +16,7 @@ func planContainerd(p *Plan, o Options, old record) error {
 			extra: []string{filepath.Join(o.User.Config, "docker", "certs.d")},
 		}.editAll(p, o, old)
 	}
-	if others, err := planDistributions(p, o, old); err != nil || others && !hasContainerd(o.Root) {
+	if others, err := planDistributions(p, o, old); err != nil || (others && !hasContainerd(o.Root)) {
 		return err
 	}
 	certs, err := planCRI(p, o, old)

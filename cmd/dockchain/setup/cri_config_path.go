@@ -175,7 +175,7 @@ func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
 func sameSettings(left, text []byte) bool {
 	is, err := parseTOML(left)
 	was, err2 := parseTOML(text)
-	return err2 != nil || err == nil && isSubset(is, was)
+	return err2 != nil || (err == nil && isSubset(is, was))
 }
 
 // withoutLine removes dockchain's block markers and the line setting from text, but keeps the table heading.

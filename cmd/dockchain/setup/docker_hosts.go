@@ -223,7 +223,7 @@ func (s dockerSettings) isInsecure(host string) bool {
 	return slices.ContainsFunc(s.Insecure, func(i string) bool {
 		i = strings.TrimSuffix(hostOf(i), "/")
 		network, err := netip.ParsePrefix(i)
-		return i == host || err == nil && network.Contains(ip)
+		return i == host || (err == nil && network.Contains(ip))
 	})
 }
 

@@ -50,7 +50,7 @@ const engineTimeout = 5 * time.Second
 // is unreachable or requires TLS.
 func queryEngine(address string) *engineInfo {
 	network, at, ok := strings.Cut(address, "://")
-	if !ok || network != "unix" && network != "tcp" {
+	if !ok || (network != "unix" && network != "tcp") {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), engineTimeout)
@@ -89,7 +89,7 @@ func versionAtLeast(version string, major, minor int) bool {
 	if n, _ := fmt.Sscanf(version, "%d.%d", &a, &b); n < 2 {
 		return false
 	}
-	return a > major || a == major && b >= minor
+	return a > major || (a == major && b >= minor)
 }
 
 // graphDrivers are the storage drivers of Docker's classic image store. If Docker has images stored with any of them

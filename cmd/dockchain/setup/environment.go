@@ -77,7 +77,7 @@ func (s Surroundings) runsAsUser(client, root string) (bool, error) {
 	case "docker":
 		return s.rootless(s.Docker, s.DockerSays, root)
 	case "containerd":
-		return s.UID != 0 && root == "/" && (exists(s.Config, "containerd") || s.Runtime != "" && exists(s.Runtime, "containerd-rootless")), nil
+		return s.UID != 0 && root == "/" && (exists(s.Config, "containerd") || (s.Runtime != "" && exists(s.Runtime, "containerd-rootless"))), nil
 	}
 	return s.UID != 0 && root == "/", nil
 }
@@ -92,7 +92,7 @@ func exists(path ...string) bool {
 // and root is the file system root.
 func (s Surroundings) rootless(host, from, root string) (bool, error) {
 	u, err := url.Parse(host)
-	if host == "" || err != nil || from == "" && root != "/" {
+	if host == "" || err != nil || (from == "" && root != "/") {
 		return false, nil
 	}
 	switch u.Scheme {
@@ -164,7 +164,7 @@ func (s Surroundings) ownSocket(path, from, root string) (bool, error) {
 
 // isLocalHost reports whether host is a name or IP address of this machine.
 func isLocalHost(host string) bool {
-	if name, err := os.Hostname(); host == "" || host == "localhost" || err == nil && host == name {
+	if name, err := os.Hostname(); host == "" || host == "localhost" || (err == nil && host == name) {
 		return true
 	}
 	ip := net.ParseIP(host)

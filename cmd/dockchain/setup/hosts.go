@@ -80,7 +80,7 @@ func (d hostDirs) edit(p *Plan, host string, o Options, old record) error {
 		return d.bypass(p, settings, old)
 	}
 	dir := from
-	if from == "" || filepath.Base(from) == defaultHostDir && host != defaultHostDir || !slices.Contains(d.read, filepath.Dir(from)) {
+	if from == "" || (filepath.Base(from) == defaultHostDir && host != defaultHostDir) || !slices.Contains(d.read, filepath.Dir(from)) {
 		dir = filepath.Join(d.read[0], host)
 	}
 	path := filepath.Join(dir, hostsTOML)
@@ -280,7 +280,7 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 			from, dir := filepath.Join(root, e.Name()), filepath.Join(d.read[0], e.Name())
 			path := filepath.Join(dir, hostsTOML)
 			ours, err := old.onlyOurs(dir)
-			if info, statErr := os.Stat(from); statErr != nil || !info.IsDir() || err == nil && !ours ||
+			if info, statErr := os.Stat(from); statErr != nil || !info.IsDir() || (err == nil && !ours) ||
 				p.has(path) {
 				continue
 			}

@@ -122,9 +122,9 @@ func (d HostsDir) mirrorFolder(name string, dirs []string) error {
 		f.mode = source.mode // its headers may hold passwords
 	}
 	config, err := source.config()
-	stepsAside := excepted || !d.Strict && hoststoml.UnknownKeys(config.tables()...) != nil // if strict, the node refuses
+	stepsAside := excepted || (!d.Strict && hoststoml.UnknownKeys(config.tables()...) != nil) // if strict, the node refuses
 	hidesFolder := filepath.Base(source.dir) != defaultHostDir && filepath.Dir(source.dir) != filepath.Clean(d.Dir)
-	if stepsAside && !f.ours || !excepted && f.ours && name != defaultHostDir && !hidesFolder {
+	if (stepsAside && !f.ours) || (!excepted && f.ours && name != defaultHostDir && !hidesFolder) {
 		return f.restore()
 	}
 	if err != nil && (!d.Strict || excepted) { // containerd ignores a broken file, so strict mode must replace it

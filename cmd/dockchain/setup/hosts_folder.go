@@ -196,7 +196,7 @@ func isSymlink(path string) bool {
 // isTemporary reports whether name is a file or folder that dockchain leaves behind if it is killed during a write.
 func isTemporary(name string) bool {
 	return strings.HasPrefix(name, ".dockchain-") ||
-		strings.HasPrefix(name, "."+hostsTOML+".") && strings.HasSuffix(name, ".part")
+		(strings.HasPrefix(name, "."+hostsTOML+".") && strings.HasSuffix(name, ".part"))
 }
 
 func removeTemporary(dir string) error {

@@ -36,7 +36,7 @@ func nextStepAfterUndo(p Plan, o Options) string {
 			then = nextSnap
 		case p.Client == "containerd":
 			for _, d := range distributions {
-				if rel == d.file || d.certs != "" && strings.HasPrefix(rel, filepath.Dir(d.certs)) {
+				if rel == d.file || (d.certs != "" && strings.HasPrefix(rel, filepath.Dir(d.certs))) {
 					then = d.nextStep
 				}
 			}

@@ -99,7 +99,7 @@ func apiAddress(address string) string {
 // isItself reports whether address, from hosts.toml, is the registry and no alias or mirror.
 func (s registrySettings) isItself(address string) bool {
 	address = apiAddress(address)
-	return address == "" || address == apiAddress(s.host) || s.host == "docker.io" && address == "registry-1.docker.io"
+	return address == "" || address == apiAddress(s.host) || (s.host == "docker.io" && address == "registry-1.docker.io")
 }
 
 // aliases returns the other addresses at which the client asks for the registry's images, in order.
@@ -237,7 +237,7 @@ func (d hostDirs) passOn(p *Plan, host string, o Options, old record) error {
 	}
 	fallback, _ := d.settingsOf(defaultHostDir, o, old) // editing _default reports the error
 	hidesDefault := len(fallback.topLevel)+len(fallback.hosts) > 0
-	if !o.canPassOn() || text == "" && !hidesDefault || s.hasSecretPath() || s.conflictingClient(p.Client, o) != "" {
+	if !o.canPassOn() || (text == "" && !hidesDefault) || s.hasSecretPath() || s.conflictingClient(p.Client, o) != "" {
 		return nil
 	}
 	p.note("the node gets the CAs, aliases and insecure registries of %s, and uses them for all its clients", p.Client)

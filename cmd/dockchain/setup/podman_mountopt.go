@@ -14,7 +14,7 @@ import (
 // withXino adds [mountpaths.Xino] to mount options, in place of any other value of that option.
 func withXino(options string) string {
 	all := slices.DeleteFunc(strings.Split(options, ","), func(option string) bool {
-		return option == "" || strings.HasPrefix(option, "xino=") && option != mountpaths.Xino
+		return option == "" || (strings.HasPrefix(option, "xino=") && option != mountpaths.Xino)
 	})
 	if !slices.Contains(all, mountpaths.Xino) {
 		all = append(all, mountpaths.Xino)

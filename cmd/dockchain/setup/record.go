@@ -72,7 +72,7 @@ func decodeRecord(b []byte, root string) (record, error) {
 	}
 	for i, f := range r.Files {
 		r.Files[i].Path = absolutePath(f.Path, root)
-		if r.Files[i].Path == "" || f.Before != "" && f.Before != filepath.Base(f.Before) {
+		if r.Files[i].Path == "" || (f.Before != "" && f.Before != filepath.Base(f.Before)) {
 			return r, errors.New("the record has no path")
 		}
 	}

@@ -290,7 +290,7 @@ func buildkitMirrors(o Options) clientMirrors {
 		for _, mirror := range stringList(lookup(registries, registry, "mirrors")) {
 			e := endpointAt(mirror)
 			settings, _ := lookup(registries, e.Addr).(map[string]any)
-			plain := settings["http"] == true || settings["http"] == nil && IsLocal(e.Addr)
+			plain := settings["http"] == true || (settings["http"] == nil && IsLocal(e.Addr))
 			e.SkipVerify = settings["insecure"] == true
 			e.TLS, e.Fallback, e.CAs = !plain || e.SkipVerify, plain && e.SkipVerify, stringList(settings["ca"])
 			for _, pair := range asList(settings["keypair"]) {

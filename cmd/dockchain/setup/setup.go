@@ -392,7 +392,7 @@ func (o Options) url(addr string) string {
 	if o.TLS {
 		return "https://" + addr
 	}
-	if o.Plain || o.User != nil && strings.HasPrefix(addr, rootlessHost) {
+	if o.Plain || (o.User != nil && strings.HasPrefix(addr, rootlessHost)) {
 		return "http://" + addr
 	}
 	return urlOf(addr)
@@ -406,5 +406,5 @@ func hostOf(url string) string {
 func IsLocal(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	ip := net.ParseIP(host)
-	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
+	return err == nil && (host == "localhost" || (ip != nil && ip.IsLoopback()))
 }

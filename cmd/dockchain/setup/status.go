@@ -55,7 +55,7 @@ func Stands(o Options) []Standing {
 			}
 			s.Plain = s.Node != "" && !IsLocal(s.Node) &&
 				(bytes.Contains(text, []byte("http://"+s.Node)) ||
-					client == "podman" && bytes.Contains(text, []byte("insecure = true")))
+					(client == "podman" && bytes.Contains(text, []byte("insecure = true"))))
 		}
 		if s.Strict {
 			if err := old.checkStrict(s.Node); err != nil {

@@ -73,7 +73,7 @@ func (b tomlBlock) checkAdditive(before map[string]any, after []byte) error {
 	if err != nil {
 		return err
 	}
-	if !isSubset(before, doc) || b.satisfied != nil && !b.satisfied(doc) {
+	if !isSubset(before, doc) || (b.satisfied != nil && !b.satisfied(doc)) {
 		return fmt.Errorf("%w: %q does not fit into it", ErrUnreadable, b.lines)
 	}
 	return nil

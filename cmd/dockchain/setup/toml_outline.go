@@ -62,7 +62,7 @@ func spanOf(r unstable.Range) span { return span{int(r.Offset), int(r.Offset + r
 func (o *tomlOutline) addValue(table []string, n *unstable.Node) {
 	at, v := keysAt(table, n), n.Value()
 	at.tomlValue = tomlValue{span: spanOf(v.Raw), inline: v.Kind == unstable.InlineTable}
-	at.empty = v.Kind == unstable.String && len(v.Data) == 0 || at.inline && v.Child() == nil
+	at.empty = (v.Kind == unstable.String && len(v.Data) == 0) || (at.inline && v.Child() == nil)
 	o.values = append(o.values, at)
 	if at.inline {
 		for it := v.Children(); it.Next(); {

@@ -40,7 +40,7 @@ func validatorFor(f File) (validator, bool) {
 // also rejects the current content, since it is then not the binary that uses the file.
 func (p Plan) validate(f File) error {
 	c, ok := validatorFor(f)
-	if !ok || p.lookPath == nil || f.Action != Create && f.Action != Change {
+	if !ok || p.lookPath == nil || (f.Action != Create && f.Action != Change) {
 		return nil
 	}
 	path, err := p.lookPath(c.program)
@@ -51,7 +51,7 @@ func (p Plan) validate(f File) error {
 		return nil
 	}
 	no := c.validate(path, f.Path, f.after)
-	if no == nil || f.current != nil && c.validate(path, f.Path, f.current) != nil {
+	if no == nil || (f.current != nil && c.validate(path, f.Path, f.current) != nil) {
 		return nil
 	}
 	return fmt.Errorf("%s: %w: %w", f.Path, ErrWouldFail, no)

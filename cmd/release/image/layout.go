@@ -100,7 +100,7 @@ func makeReadable(dir string) error {
 // clearLayout removes the blobs and index of an existing OCI layout. It fails if dir is neither empty nor a layout.
 func clearLayout(dir string) error {
 	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(entries) == 0) {
 		return nil
 	}
 	if err != nil {

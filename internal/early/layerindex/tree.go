@@ -118,7 +118,7 @@ func (t *Tree) check(e *entry) error {
 	switch e.kind {
 	case tar.TypeReg:
 		end := (e.offset + e.size + blockSize - 1) / blockSize * blockSize
-		if e.offset%blockSize != 0 || e.size > 0 && end > uint64(t.size) {
+		if e.offset%blockSize != 0 || (e.size > 0 && end > uint64(t.size)) {
 			return errors.New("lies outside of the tar's blocks")
 		}
 	case tar.TypeSymlink:
@@ -147,7 +147,7 @@ func (t *Tree) check(e *entry) error {
 // isDropped reports whether a mount omits an extended attribute.
 func isDropped(key, _ string) bool {
 	space, name, _ := strings.Cut(key, ".")
-	isKnown := space == "user" || space == "security" && name != "selinux" || isACL(key)
+	isKnown := space == "user" || (space == "security" && name != "selinux") || isACL(key)
 	return !isKnown || name == "" || strings.ContainsRune(key, 0)
 }
 

@@ -46,7 +46,7 @@ func layerIDOf(dir string) string { return filepath.Base(filepath.Dir(dir)) }
 func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew := m.Offered != l.Offered
 	// The page cache keeps what was read under other piece hashes, even if the loop device gets a new file.
-	isOther := m.Index != l.Index || m.Size != l.Size || !l.Plain && m.Pieces != l.Pieces
+	isOther := m.Index != l.Index || m.Size != l.Size || (!l.Plain && m.Pieces != l.Pieces)
 	if (l.unplanned || isNew) && l.pieces != nil {
 		s.relocate(ctx, l)
 	}

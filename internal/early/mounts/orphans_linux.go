@@ -25,7 +25,7 @@ func (s *service) mendOrphans(ctx context.Context) {
 		if linked, _ := s.snapshots.Linked(ctx); linked[l.filesDir(s.Dir)] == nil {
 			continue
 		}
-		if s.isStranded(l.ID) || l.unplanned && s.isUnknown(ctx, l) && !s.reattach(ctx, l) {
+		if s.isStranded(l.ID) || (l.unplanned && s.isUnknown(ctx, l) && !s.reattach(ctx, l)) {
 			s.removeImages(ctx, l)
 		}
 	}

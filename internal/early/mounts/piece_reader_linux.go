@@ -113,7 +113,7 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 			return nil, errWithdrawn
 		}
 		if asked > 0 {
-			if timeout := p.timeout; time.Since(began) > timeout || p.unreachable.Load() && time.Since(began) > min(timeout, shortReadTimeout) {
+			if timeout := p.timeout; time.Since(began) > timeout || (p.unreachable.Load() && time.Since(began) > min(timeout, shortReadTimeout)) {
 				p.unreachable.Store(true)
 				return nil, fmt.Errorf("the node did not deliver piece %d of %s", piece, p.layer.Load().Digest)
 			}

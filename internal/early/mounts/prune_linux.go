@@ -93,7 +93,7 @@ func (s *service) usage(ctx context.Context) func(*layer) bool {
 	}
 	return func(l *layer) bool {
 		if l.Chain != "" {
-			return linked == nil && l.isAttached() || linked[l.filesDir(s.Dir)] != nil || l.canSettle() && !l.Delivered
+			return (linked == nil && l.isAttached()) || linked[l.filesDir(s.Dir)] != nil || (l.canSettle() && !l.Delivered)
 		}
 		return users == nil || users[l.ID] != nil || strings.Contains(string(table), aliasPath(s.Dir, l.ID))
 	}

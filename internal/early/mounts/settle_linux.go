@@ -27,7 +27,7 @@ var settleBackoff = retry.Backoff{Min: time.Second, Max: 5 * time.Minute}
 
 // canSettle reports whether l is a layer of containerd whose blob is downloaded, and may match its diff ID.
 func (l *layer) canSettle() bool {
-	if !l.isAttached() || !l.Whole && l.Broken == "" || errors.Is(l.settleErr, snapshotter.ErrWrongDiffID) {
+	if !l.isAttached() || (!l.Whole && l.Broken == "") || errors.Is(l.settleErr, snapshotter.ErrWrongDiffID) {
 		return false
 	}
 	_, err := os.Stat(l.Blob)

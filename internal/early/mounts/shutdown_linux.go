@@ -42,7 +42,7 @@ func (s *service) hasArrivals() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hasLayer(func(l *layer) bool {
-		return l.pieces != nil && !l.unplanned && !l.stranded || !l.Delivered && l.settleErr == nil && l.canSettle()
+		return (l.pieces != nil && !l.unplanned && !l.stranded) || (!l.Delivered && l.settleErr == nil && l.canSettle())
 	})
 }
 

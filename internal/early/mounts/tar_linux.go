@@ -43,7 +43,7 @@ func writeTar(ctx context.Context, path string, blob io.Reader, l *layer, limit 
 	defer os.Remove(f.Name())
 	defer f.Close()
 	t, err = layerindex.Inflate(ctx, f, blob, l.blob().Digest, limit)
-	if errors.Is(err, layerindex.ErrBadLayer) || err == nil && t.DiffID.String() != l.Digest {
+	if errors.Is(err, layerindex.ErrBadLayer) || (err == nil && t.DiffID.String() != l.Digest) {
 		return t, errors.Join(snapshotter.ErrWrongDiffID, err)
 	}
 	if err == nil {

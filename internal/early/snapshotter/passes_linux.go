@@ -202,7 +202,7 @@ func (ps *passes) noteEnd(key string, isCommitted bool) {
 	ps.mu.Lock()
 	wasDownloaded, awaitsApply := ps.prepared[key]
 	isBypassed := isCommitted && awaitsApply
-	ps.isBypassed = ps.isBypassed || isBypassed && wasDownloaded
+	ps.isBypassed = ps.isBypassed || (isBypassed && wasDownloaded)
 	delete(ps.prepared, key)
 	ps.mu.Unlock()
 	ps.discard(func(*pass) bool { return isBypassed })

@@ -45,7 +45,7 @@ func parentOf(ctx context.Context, child snapshots.Info) (string, error) {
 	isOwn := func(info snapshots.Info) bool { return strings.HasPrefix(info.Name, namespace+"/") }
 	var best snapshots.Info
 	err := storage.WalkInfo(ctx, func(ctx context.Context, info snapshots.Info) error {
-		isBetter := isOwn(info) && !isOwn(best) || isOwn(info) == isOwn(best) && info.Created.After(best.Created)
+		isBetter := (isOwn(info) && !isOwn(best)) || (isOwn(info) == isOwn(best) && info.Created.After(best.Created))
 		if isBetter && chainOf(ctx, info) == chain {
 			best = info
 		}
@@ -92,7 +92,7 @@ func (s *Snapshotter) Commit(ctx context.Context, name, key string, opts ...snap
 	if err != nil {
 		return err
 	}
-	if expected := futureParent(info); expected != "" || info.Parent == "" && committed.Parent != "" {
+	if expected := futureParent(info); expected != "" || (info.Parent == "" && committed.Parent != "") {
 		if err := s.rebase(ctx, s.dirOf(id), committed.Parent, expected); err != nil {
 			return fmt.Errorf("putting layer %s on its parent: %w", info.Labels[chainLabel], err)
 		}

@@ -30,7 +30,7 @@ func parseResult(output string, exit error) result {
 // check returns a message for each part of a top-level test that failed, was skipped or did not finish.
 func (r result) check(test string) (problems []string) {
 	// After a panic or a timeout, the binary does not print its last line.
-	finished := r.exit == nil || strings.Contains(r.output, "\nFAIL\n") && r.verdicts[test] == "FAIL"
+	finished := r.exit == nil || (strings.Contains(r.output, "\nFAIL\n") && r.verdicts[test] == "FAIL")
 	if r.verdicts[test] == "" || !finished || strings.Contains(r.output, "WARNING: DATA RACE") {
 		return []string{fmt.Sprintf("%s did not run cleanly to its end: %v", test, r.exit)}
 	}

@@ -105,7 +105,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 			c.ranAt, c.changedAt = 0, 0
 		}
 	}
-	if e.Kind == runs.Watch && e.Action != runs.Found || e.Kind == runs.Image || e.ID == "" {
+	if (e.Kind == runs.Watch && e.Action != runs.Found) || e.Kind == runs.Image || e.ID == "" {
 		return
 	}
 	if e.Action == runs.Found && e.Why == gone {

@@ -42,7 +42,7 @@ func (w *dedupWindow) add(k eventKey) bool {
 	if _, ok := w.has[k]; ok {
 		return false
 	}
-	for n := len(w.order); n >= maxSeen || n >= minSeen && w.order[0].at < k.at-seenTTL; n-- {
+	for n := len(w.order); n >= maxSeen || (n >= minSeen && w.order[0].at < k.at-seenTTL); n-- {
 		delete(w.has, w.order[0])
 		w.order = w.order[1:] // append frees the old prefix when it reallocates
 	}

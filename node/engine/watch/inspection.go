@@ -223,7 +223,7 @@ func readImageInfo(s *scanner) (*imageInfo, error) {
 		return err
 	})
 	for _, name := range p.digests {
-		p.inContainerd = p.inContainerd || p.id != "" && strings.HasSuffix(name, "@"+p.id)
+		p.inContainerd = p.inContainerd || (p.id != "" && strings.HasSuffix(name, "@"+p.id))
 	}
 	return &p, err
 }

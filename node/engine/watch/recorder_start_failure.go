@@ -17,7 +17,7 @@ func (k *recorder) network(ctx context.Context, s *engineEvent) {
 	c := k.containers.get(s.containerID)
 	joined := c.starting
 	c.starting = s.action == "connect" && c.status != running && c.status != paused
-	if s.action != "disconnect" || s.at <= k.resumedAt || !joined && !c.mayHaveFailed(s) {
+	if s.action != "disconnect" || s.at <= k.resumedAt || (!joined && !c.mayHaveFailed(s)) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)

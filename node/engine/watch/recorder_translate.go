@@ -54,7 +54,7 @@ func (k *recorder) container(ctx context.Context, s *engineEvent) {
 			e.Why = runs.WasCalled + c.name
 		}
 	case runs.Health:
-		if s.health != "healthy" && s.health != "unhealthy" || s.health == c.health || s.at <= c.healthAt {
+		if (s.health != "healthy" && s.health != "unhealthy") || s.health == c.health || s.at <= c.healthAt {
 			k.stats.passed.Add(1)
 			return
 		}

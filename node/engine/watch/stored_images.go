@@ -91,7 +91,7 @@ func fullName(typed string, names []string) string {
 func abbreviates(short, name string) bool {
 	first, _, several := strings.Cut(short, "/")
 	hasRegistry := several && strings.ContainsAny(first, ".:")
-	return short == name || !hasRegistry && strings.HasSuffix(name, "/"+short)
+	return short == name || (!hasRegistry && strings.HasSuffix(name, "/"+short))
 }
 
 // canonicalName adds the default tag to name, and drops Docker Hub's optional "library". It adds no registry, because

@@ -24,7 +24,7 @@ func Trim[T any](all []T, limit int64, describe func(T) (kind string, weight int
 	for total > max(limit, 0) {
 		top := groups[0]
 		for _, g := range groups {
-			if g.weight > top.weight || g.weight == top.weight && g.weight > 0 && g.items[0] < top.items[0] {
+			if g.weight > top.weight || (g.weight == top.weight && g.weight > 0 && g.items[0] < top.items[0]) {
 				top = g
 			}
 		}

@@ -93,7 +93,7 @@ func claimAbout(blob digest.Digest, t *seed.Tar) claim {
 // describe copies c into l. If c contradicts the image, it returns false and changes nothing.
 func (l *layer) describe(c claim) bool {
 	size, isPlain := l.blobSize(), c.Blob == c.DiffID
-	if c.Blob != l.blob() || c.DiffID != l.diffID || c.Size > seed.MaxTarSize(size) || isPlain && c.Size != size {
+	if c.Blob != l.blob() || c.DiffID != l.diffID || c.Size > seed.MaxTarSize(size) || (isPlain && c.Size != size) {
 		return false
 	}
 	if !isPlain {

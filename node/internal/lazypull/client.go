@@ -24,7 +24,7 @@ func ClientOf(agent string) (Client, bool) {
 		return Containerd, true
 	case product == "containers":
 		_, _ = fmt.Sscanf(agent, "containers/%d.%d", &major, &minor) // the version of podman's image library
-		if major > 5 || major == 5 && minor >= 30 {
+		if major > 5 || (major == 5 && minor >= 30) {
 			return Podman, true
 		}
 		return OldPodman, true

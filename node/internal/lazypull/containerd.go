@@ -43,7 +43,7 @@ func (s *Starter) rememberPull(ctx context.Context, who access.Requester, name s
 		if !ok {
 			continue
 		}
-		if err := s.addPull(ctx, p); err != nil || p.isAttestation && manifest.Digest == root.Digest {
+		if err := s.addPull(ctx, p); err != nil || (p.isAttestation && manifest.Digest == root.Digest) {
 			return err
 		}
 		subject, why = manifest.Digest, errNotAsked

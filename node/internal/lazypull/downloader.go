@@ -65,7 +65,7 @@ func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 		return 0
 	case len(w.requestedFrom) == 0 && w.via == "" && !w.noReferral:
 		return opPiece
-	case isLate || len(w.requestedFrom) == 0 && w.noReferral:
+	case isLate || (len(w.requestedFrom) == 0 && w.noReferral):
 		return opPieceDirect
 	}
 	return 0

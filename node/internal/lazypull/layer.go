@@ -226,7 +226,7 @@ func (s *Starter) pruneRemoved() {
 	}
 	longGone := min(time.Since(s.started), time.Since(s.service.lastSeen)) > serviceGoneAfter
 	for _, l := range s.layers {
-		if l.Dir == "" && longGone || l.Dir != "" && isMissing(l.Dir) {
+		if (l.Dir == "" && longGone) || (l.Dir != "" && isMissing(l.Dir)) {
 			s.drop(l)
 		}
 	}

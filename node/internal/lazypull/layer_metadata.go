@@ -76,7 +76,7 @@ func (ps *pieceServer) loadMetadata(ctx context.Context, d digest.Digest, needsT
 	}
 	// A failure to hash an uncompressed layer says nothing about its index, and must not convict anybody.
 	isLasting := errors.Is(m.err, layerindex.ErrUnmountable) || isFull(m.err)
-	if m.err == nil || isLasting && (format != layerindex.Uncompressed || !needsTar) {
+	if m.err == nil || (isLasting && (format != layerindex.Uncompressed || !needsTar)) {
 		m.expires = time.Now().Add(failureTTL)
 		ps.addMetadata(m)
 	}

@@ -213,9 +213,9 @@ func (s *Starter) fetch(ctx context.Context, st *lazyFetch) error {
 // isPermanent reports whether err means that the image was revoked or does not match its signed release.
 func isPermanent(err error) bool {
 	rejected, ok := errors.AsType[*errdefs.RejectedError](err)
-	return errors.Is(err, ledger.ErrRevoked) || ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
+	return errors.Is(err, ledger.ErrRevoked) || (ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
 		return !r.OK && (r.Rule == ledger.RuleContent || r.Rule == ledger.RuleUnrevoked)
-	})
+	}))
 }
 
 func (s *Starter) finish(st *lazyFetch) {

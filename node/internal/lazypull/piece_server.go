@@ -160,7 +160,7 @@ type serverStream struct {
 func (ss *serverStream) mayServe(d digest.Digest) bool {
 	s := ss.starter
 	return ss.released.Allows(s.ctx, access.As(access.Stranger), "", d) ||
-		s.cfg.Site && s.deps.Site.MayServeMember(ss.to, d)
+		(s.cfg.Site && s.deps.Site.MayServeMember(ss.to, d))
 }
 
 // open opens a stored blob for the peer.

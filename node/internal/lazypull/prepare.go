@@ -45,7 +45,7 @@ func (s *Starter) Prepare(ctx context.Context, who access.Requester, name string
 	s.mu.Unlock()
 	switch {
 	case idle:
-		if wasServed || isContainerd && s.cfg.Site {
+		if wasServed || (isContainerd && s.cfg.Site) {
 			s.explain(clientFrom(ctx), name, manifest.Digest, errNoService)
 		}
 		return nil
@@ -230,7 +230,7 @@ func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	}
 	// podman reuses a layer for every image that lists its digest, so an untrusted author could inject files into
 	// other images.
-	if names, err := s.deps.Aliases(p.Author); err != nil || len(names) == 0 && !s.deps.Approver.Trusts(p.Author) {
+	if names, err := s.deps.Aliases(p.Author); err != nil || (len(names) == 0 && !s.deps.Approver.Trusts(p.Author)) {
 		return errors.New("its author is a stranger; dockchain alias add gives them a name")
 	}
 	return nil
@@ -258,7 +258,7 @@ func (s *Starter) addMounts(all []*layer, st *lazyFetch) error {
 		switch known := s.layers[l.ID]; {
 		case known == nil:
 			added++
-		case known.isPending() || known.Whole && l.Whole && known.isSame(l):
+		case known.isPending() || (known.Whole && l.Whole && known.isSame(l)):
 			record = *known
 		}
 		if record.isPending() { // several layers may share one download, which checks one claim

@@ -97,11 +97,11 @@ func (d *downloader) nextRun() (_ run, changed <-chan struct{}) {
 	for _, w := range d.wants {
 		if w.isInRun {
 			underWay += w.layer.layout.PieceLength
-		} else if w.needsRun && (first == nil || first.readers == 0 && w.readers > 0) {
+		} else if w.needsRun && (first == nil || (first.readers == 0 && w.readers > 0)) {
 			first = w
 		}
 	}
-	if first == nil || d.runs >= 2*maxRuns || first.readers == 0 && (d.runs >= maxRuns || underWay >= runWindow) {
+	if first == nil || d.runs >= 2*maxRuns || (first.readers == 0 && (d.runs >= maxRuns || underWay >= runWindow)) {
 		return nil, d.changed
 	}
 	r := d.runAround(first)

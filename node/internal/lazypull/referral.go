@@ -61,7 +61,7 @@ func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte
 	s.mu.Lock()
 	c := s.pendingBlob(layer)
 	s.mu.Unlock()
-	if c == nil || !c.isPiece(piece) || c.claim != nil && (c.isResumed || !s.deps.Site.MayRelay(to, c.manifest, layer)) {
+	if c == nil || !c.isPiece(piece) || (c.claim != nil && (c.isResumed || !s.deps.Site.MayRelay(to, c.manifest, layer))) {
 		return nil, errdefs.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)

@@ -48,7 +48,7 @@ type resumePoints struct {
 
 // decodePoints parses the response to opPoints for the layer m.
 func decodePoints(b []byte, m Mount) (_ *resumePoints, err error) {
-	if len(b) == 0 || m.Packed == "" && len(b) > 1 {
+	if len(b) == 0 || (m.Packed == "" && len(b) > 1) {
 		return nil, errdefs.ErrMalformed
 	}
 	r := &resumePoints{response: b, windows: map[int][]byte{}}

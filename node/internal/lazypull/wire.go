@@ -144,8 +144,8 @@ func readResponse(r io.Reader, limit int) ([]byte, error) {
 		return nil, err
 	}
 	form, n := head[0], int64(binary.BigEndian.Uint32(head[1:]))
-	if form > formReferral || form == formReferral && n > maxPeerID || form != formReferral && n > int64(limit) ||
-		form == formNone && n > 0 {
+	if form > formReferral || (form == formReferral && n > maxPeerID) || (form != formReferral && n > int64(limit)) ||
+		(form == formNone && n > 0) {
 		return nil, fmt.Errorf("%w: an answer of form %d with %d bytes", errdefs.ErrMalformed, form, n)
 	}
 	if form == formNone {

@@ -18,7 +18,7 @@ func AwaitContent(c Content, onProgress func(int64)) error {
 		if n > 0 {
 			onProgress(n)
 		}
-		if errors.Is(err, io.EOF) || n == 0 && err == nil {
+		if errors.Is(err, io.EOF) || (n == 0 && err == nil) {
 			return nil
 		}
 		if err != nil {

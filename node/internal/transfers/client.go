@@ -197,7 +197,7 @@ func (o *TrackedPull) endRead(c *Client, d digest.Digest, whole bool, err error,
 	}
 	b.abandoned.add(c.unsent)
 	// containerd asks for open ranges, and hangs up where its next part begins.
-	if whole || err == nil && len(b.abandoned) > 0 && b.sent.covers(b.abandoned) {
+	if whole || (err == nil && len(b.abandoned) > 0 && b.sent.covers(b.abandoned)) {
 		delete(r.incomplete, d)
 		return
 	}

@@ -67,7 +67,7 @@ func (t *Transfers) imageHasBlob(root, part digest.Digest) bool {
 	below := []digest.Digest{root}
 	for i := 0; i < len(below); i++ {
 		l, isStored := t.listingOf(below[i])
-		if _, found := slices.BinarySearch(l.parts, checksum(part)); found || i == 0 && !isStored {
+		if _, found := slices.BinarySearch(l.parts, checksum(part)); found || (i == 0 && !isStored) {
 			return true
 		}
 		for _, m := range l.manifests {

@@ -134,14 +134,14 @@ func (p *PullList) Begin(req PullRequest, repo string) *TrackedPull {
 		if o.Name != req.Target && (part == "" || o.Digest != string(part)) {
 			continue
 		}
-		if o.wantsContent || o.remoteAddr != req.From && !o.restored {
+		if o.wantsContent || (o.remoteAddr != req.From && !o.restored) {
 			return p.add(req, repo, now)
 		}
 		o.last = now
 		return o
 	}
 	all = slices.DeleteFunc(all, func(o *TrackedPull) bool {
-		return part == "" || o.Digest == "" || p.imageHasBlob != nil && !p.imageHasBlob(digest.Digest(o.Digest), part)
+		return part == "" || o.Digest == "" || (p.imageHasBlob != nil && !p.imageHasBlob(digest.Digest(o.Digest), part))
 	})
 	if len(all) == 0 {
 		return p.add(req, repo, now)

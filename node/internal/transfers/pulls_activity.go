@@ -22,7 +22,7 @@ func (p *PullList) ActivityOf(agent, repo string, documents []digest.Digest, sin
 	defer p.mu.Unlock()
 	a, agent := Activity{Read: map[digest.Digest]bool{}}, clientOf(agent, "").agent
 	for _, o := range p.list {
-		if o.repo != repo || o.Client != agent || o.State != PullRunning && o.last.Before(since) ||
+		if o.repo != repo || o.Client != agent || (o.State != PullRunning && o.last.Before(since)) ||
 			!slices.Contains(documents, digest.Digest(o.Digest)) {
 			continue
 		}

@@ -109,7 +109,7 @@ func (o *TrackedPull) NoteHoldUp(why string) {
 // noteError adds err to the explanation. The first fault is the pull's cause, because later errors follow from it.
 func (o *TrackedPull) noteError(err error) {
 	c := CauseOf(o.registry, err)
-	if o.Cause.Kind == "" || c.IsFault() && !o.Cause.IsFault() {
+	if o.Cause.Kind == "" || (c.IsFault() && !o.Cause.IsFault()) {
 		o.Cause = c
 	}
 	o.AddReason(c.Text)

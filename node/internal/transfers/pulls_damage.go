@@ -12,7 +12,7 @@ func (p *PullList) FailDamaged(d digest.Digest, since time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, o := range p.list {
-		if end, ok := o.progress.readEnds[d]; !ok || !end.IsZero() && end.Before(since) {
+		if end, ok := o.progress.readEnds[d]; !ok || (!end.IsZero() && end.Before(since)) {
 			continue
 		}
 		o.Failed, o.State = true, PullFailed

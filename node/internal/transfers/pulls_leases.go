@@ -22,7 +22,7 @@ func (p *PullList) LeasedImages(timeout time.Duration) (roots []digest.Digest) {
 			continue
 		}
 		mayContinue := o.Client != SelfClient && now.Sub(o.last).Abs() < timeout
-		if o.Active > 0 || o.progress.requests > 0 || mayContinue && !p.isFinished(o) {
+		if o.Active > 0 || o.progress.requests > 0 || (mayContinue && !p.isFinished(o)) {
 			roots = append(roots, digest.Digest(o.Digest))
 		}
 	}

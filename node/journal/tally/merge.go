@@ -21,7 +21,7 @@ func (t *Tally) find(e runs.Event) *image {
 		}
 	}
 	i, _ := t.byName.Peek(e.Image)
-	if i != nil && (e.Config == "" && e.Digest == "" || i.hasOnlyName()) {
+	if i != nil && ((e.Config == "" && e.Digest == "") || i.hasOnlyName()) {
 		return i
 	}
 	return nil
@@ -46,7 +46,7 @@ func (t *Tally) rename(i *image, key string) {
 func (t *Tally) mergeDuplicates() {
 	for _, i := range t.list {
 		last, _ := t.byName.Peek(i.name)
-		if i.name != "" && (last == nil || last.hasOnlyName() || !i.hasOnlyName() && i.last > last.last) {
+		if i.name != "" && (last == nil || last.hasOnlyName() || (!i.hasOnlyName() && i.last > last.last)) {
 			t.byName.Set(i.name, i)
 		}
 	}

@@ -42,7 +42,7 @@ func (t *Tally) Top(req Request) ([]Image, int) {
 	best := ranking{worst: req.Worst, limit: req.Limit}
 	for _, i := range t.list {
 		d := i.days()
-		if d.Clean+d.Bad == 0 || req.Worst && d.Bad == 0 || !i.matches(req.Image) {
+		if d.Clean+d.Bad == 0 || (req.Worst && d.Bad == 0) || !i.matches(req.Image) {
 			continue
 		}
 		best.add(rankedImage{i, d})
@@ -121,7 +121,7 @@ func (i *image) matches(typed string) bool {
 		return true
 	}
 	contains := func(name string) bool { return strings.Contains(name, typed) }
-	return contains(i.name) || slices.ContainsFunc(i.aliases, contains) || len(hexOf(typed)) >= 6 && i.hasID(typed)
+	return contains(i.name) || slices.ContainsFunc(i.aliases, contains) || (len(hexOf(typed)) >= 6 && i.hasID(typed))
 }
 
 // OwnDays returns on how many days an image ran on this machine with and without failures. image is its manifest or

@@ -277,7 +277,7 @@ func escape(s string) string {
 	var b strings.Builder
 	for i := range len(s) {
 		c := s[i]
-		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-._~/:@", c) >= 0 && (c != '.' || i < len(s)-1) {
+		if (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || (strings.IndexByte("-._~/:@", c) >= 0 && (c != '.' || i < len(s)-1)) {
 			b.WriteByte(c)
 			continue
 		}

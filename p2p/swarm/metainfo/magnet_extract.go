@@ -42,7 +42,7 @@ var (
 
 // IsMagnet reports whether s looks like a magnet link or bare infohash, valid or not, and so should go to
 // [ParseMagnet].
-func IsMagnet(s string) bool { return len(s) <= maxMagnet && len(findLinks(s)) > 0 || hasScheme(s) }
+func IsMagnet(s string) bool { return (len(s) <= maxMagnet && len(findLinks(s)) > 0) || hasScheme(s) }
 
 func hasScheme(s string) bool {
 	const magnet = "magnet:"
@@ -139,7 +139,7 @@ func trimTrailing(link string, opener rune, alone bool) string {
 		link = strings.TrimRight(link, " \n")
 		r, n := utf8.DecodeLastRuneInString(link)
 		open, pair := openerOf[r]
-		if n == 0 || !strings.ContainsRune(trailingChars+"([{<", r) && !(pair && strings.Count(link, string(open)) < strings.Count(link, string(r))) {
+		if n == 0 || (!strings.ContainsRune(trailingChars+"([{<", r) && !(pair && strings.Count(link, string(open)) < strings.Count(link, string(r)))) {
 			return link
 		}
 		link = link[:len(link)-n]
@@ -160,7 +160,7 @@ func joinLines(link string) string {
 	lines := strings.Split(blankLinesRegexp().ReplaceAllString(link, "\n&"), "\n")
 	for i, line := range lines[1:] {
 		text := strings.TrimSpace(line)
-		if text == "" || strings.Contains(text, " ") && !strings.ContainsAny(text, "&=") { // a paragraph, or a sentence
+		if text == "" || (strings.Contains(text, " ") && !strings.ContainsAny(text, "&=")) { // a paragraph, or a sentence
 			return strings.Join(lines[:i+1], "\n")
 		}
 	}

@@ -25,7 +25,7 @@ func MagnetOf(torrent []byte) (Magnet, error) {
 		return Magnet{}, fmt.Errorf("%w: not a .torrent file, or one that an editor saved as text: %w", ErrBadInfo, err)
 	}
 	info, err := file.UnmarshalInfo()
-	if err != nil || len(info.Pieces) == 0 && !info.HasV2() {
+	if err != nil || (len(info.Pieces) == 0 && !info.HasV2()) {
 		return Magnet{}, errors.Join(fmt.Errorf("%w: the .torrent file names no content", ErrBadInfo), err)
 	}
 	if !info.HasV1() {

@@ -209,7 +209,7 @@ func (s *Seeder) readWait(now time.Time) time.Duration {
 // next returns the piece to offer to downloader v: the rarest that v lacks and has not been offered, or false if there
 // is none. If v reads in order, it prefers the first piece from v's read position that nobody has or was offered.
 func (s *Seeder) next(v *Visitor) (int, bool) {
-	inOrder := v.readPos >= 0 || len(s.visitors) == 1 && v.hasOnlyOurs()
+	inOrder := v.readPos >= 0 || (len(s.visitors) == 1 && v.hasOnlyOurs())
 	for p := max(v.readPos, 0); inOrder && p < s.shape.Pieces; p++ {
 		if !v.has.has(p) && !v.revealed.has(p) && s.weight(p) == 0 {
 			return p, true

@@ -143,7 +143,7 @@ func (src *Source) fill(now time.Time) {
 		if p < 0 {
 			p, w = s.next(func(p int) bool { return !src.revealed.has(p) })
 		}
-		if p < 0 || w > 0 && src.unsent >= other {
+		if p < 0 || (w > 0 && src.unsent >= other) {
 			return
 		}
 		s.cursor = (p + 1) % s.shape.Pieces

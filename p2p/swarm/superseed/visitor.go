@@ -209,7 +209,7 @@ func (v *Visitor) grant(now time.Time) {
 	}
 	late := now.Sub(v.waitingSince) >= v.s.readWait(now)
 	for p := v.readPos; p < min(v.readPos+readAhead, v.s.shape.Pieces); p++ {
-		if !v.has.has(p) && !v.revealed.has(p) && (late || p == v.readPos && v.s.weight(p) == 0) {
+		if !v.has.has(p) && !v.revealed.has(p) && (late || (p == v.readPos && v.s.weight(p) == 0)) {
 			v.reveal(p, now)
 		}
 	}

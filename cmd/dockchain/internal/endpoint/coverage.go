@@ -16,5 +16,5 @@ type Coverage struct {
 
 // Includes reports whether the client asks the node for the registry.
 func (c Coverage) Includes(registry string) bool {
-	return slices.Contains(c.Mirrored, registry) || c.Others && !slices.Contains(c.Direct, registry)
+	return slices.Contains(c.Mirrored, registry) || (c.Others && !slices.Contains(c.Direct, registry))
 }

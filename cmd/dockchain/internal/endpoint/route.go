@@ -54,7 +54,7 @@ func (r Route) SetupWith(flags string) string {
 func Same(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
-	return errA == nil && errB == nil && portA == portB && (hostA == hostB || isLocal(hostA) && isLocal(hostB))
+	return errA == nil && errB == nil && portA == portB && (hostA == hostB || (isLocal(hostA) && isLocal(hostB)))
 }
 
 func isLocal(host string) bool {

@@ -81,7 +81,7 @@ func (s service) addImage(name *yaml.Node, built map[string]bool) {
 		return
 	}
 	// Nobody pushes their builds to Docker Hub's official images.
-	if policy == "build" || !isNull(build) && policy == "" && strings.HasPrefix(img.Name, "docker.io/library/") {
+	if policy == "build" || (!isNull(build) && policy == "" && strings.HasPrefix(img.Name, "docker.io/library/")) {
 		built[img.Name] = true
 	}
 	img.Platform, img.Local = platform, policy == "never"

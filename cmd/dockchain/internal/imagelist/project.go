@@ -31,8 +31,8 @@ func (d definition) isApartFrom(p project) bool {
 	_, err := d.deps.ReadFile(d.resolve(".env"))
 	isMain := slices.Contains([]string{"compose", "docker-compose"}, stem(d.path))
 	rel, _ := filepath.Rel(p[0].dir, d.dir)
-	return slices.ContainsFunc(p, d.hasOtherName) || (isMain || err == nil) && !filepath.IsLocal(rel) ||
-		isMain && err == nil && rel != "."
+	return slices.ContainsFunc(p, d.hasOtherName) || ((isMain || err == nil) && !filepath.IsLocal(rel)) ||
+		(isMain && err == nil && rel != ".")
 }
 
 // addPossibleImages adds the images that compose would run if the files in doubt were merged too.
@@ -96,7 +96,7 @@ func (d definition) replacesImageOf(other definition) bool {
 func (d definition) needsBase() bool {
 	services := get(d.node, "services")
 	return replacesEarlier(services) || slices.ContainsFunc(fields(services), func(e field) bool {
-		return replacesEarlier(e.value) || !hasImage(e.value) && get(d.node, "include") == nil
+		return replacesEarlier(e.value) || (!hasImage(e.value) && get(d.node, "include") == nil)
 	})
 }
 

@@ -96,8 +96,8 @@ func (f *file) document(doc *yaml.Node) {
 
 // image returns the image that the value n names, or records a problem.
 func (f *file) image(n *yaml.Node) (_ Image, ok bool) {
-	if strings.Contains(n.Value, "{{") || n.Kind == yaml.MappingNode && len(n.Content) > 0 &&
-		n.Content[0].Kind == yaml.MappingNode {
+	if strings.Contains(n.Value, "{{") || (n.Kind == yaml.MappingNode && len(n.Content) > 0 &&
+		n.Content[0].Kind == yaml.MappingNode) {
 		f.problem(n.Line, templateHint)
 		return Image{}, false
 	}

@@ -79,7 +79,7 @@ func (c configurer) configure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if current, err := c.dropIn.IsCurrent(); err != nil || current && loaded {
+	if current, err := c.dropIn.IsCurrent(); err != nil || (current && loaded) {
 		return err
 	}
 	if err := c.containerd.checkRestart(); err != nil {

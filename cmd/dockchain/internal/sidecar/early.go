@@ -106,7 +106,7 @@ type containerdUnit struct {
 func (u containerdUnit) checkRestart() error {
 	out, err := u.systemctl("show", "--property=ActiveState,KillMode", "containerd")
 	got := strings.Fields(out)
-	if err != nil || slices.Contains(got, "ActiveState=active") && slices.Contains(got, "KillMode=process") {
+	if err != nil || (slices.Contains(got, "ActiveState=active") && slices.Contains(got, "KillMode=process")) {
 		return err
 	}
 	return fmt.Errorf("containerd.service must be active, with KillMode=process, but has %s", got)

@@ -51,7 +51,7 @@ func linkedModules(ctx context.Context, env, packages []string) (map[string]*mod
 
 // isOurs reports whether the module's code is in this repository, as the stand-in for go-utp is.
 func (m *module) isOurs() bool {
-	return m.Main || m.Replace != nil && strings.HasPrefix(m.Replace.Path, "./")
+	return m.Main || (m.Replace != nil && strings.HasPrefix(m.Replace.Path, "./"))
 }
 
 // sourceURL returns the address of the module's repository, or of a page that links to it.

@@ -72,14 +72,14 @@ func (c *Catalog) outdatedReleases(repo index.Repo, end uint64) (outdated []*led
 	}
 	for _, at := range orphans {
 		e, _, err := c.EntryAt(store.EntryAt{Author: repo.Author, Index: at})
-		if errdefs.IsNotFound(err) || err == nil && e.Release == nil {
+		if errdefs.IsNotFound(err) || (err == nil && e.Release == nil) {
 			continue // the history was replaced, and is indexed again
 		}
 		if err != nil {
 			return nil, err
 		}
 		old, err := c.deps.Index.Resolve(repo.Author, repo.Name, e.Release.Tag)
-		if errors.Is(err, index.ErrNotFound) || err == nil && old.Index != at {
+		if errors.Is(err, index.ErrNotFound) || (err == nil && old.Index != at) {
 			continue
 		}
 		if err != nil {

@@ -16,7 +16,7 @@ func (c *Catalog) ReleasedAs(root string) string {
 	name := ""
 	for _, r := range releases {
 		trusted, err := c.Trusts(r.Author)
-		if err != nil || !trusted && r.Author != c.deps.Me.ID || r.Revoked != "" {
+		if err != nil || (!trusted && r.Author != c.deps.Me.ID) || r.Revoked != "" {
 			continue
 		}
 		if as := c.RefOf(r.Author, r.Repo, r.Tag); name == "" || r.Author == c.deps.Me.ID {

@@ -210,7 +210,7 @@ func (d *Dates) loadStamp(author ledger.AuthorID, one *stamp) (p dated.Proof, er
 
 // check verifies a timestamp and caches the result. The caller must hold the lock of its logStamps.
 func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
-	if one.checked.IsZero() || one.err != nil && time.Since(one.checked) > stampRecheckInterval {
+	if one.checked.IsZero() || (one.err != nil && time.Since(one.checked) > stampRecheckInterval) {
 		var p dated.Proof
 		if p, one.err = d.loadStamp(author, one); one.err == nil {
 			before, by, err := d.Checker().Check(p.Stamp, p.Checkpoint.Text())

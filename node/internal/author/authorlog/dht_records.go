@@ -53,7 +53,7 @@ func (r Records) Select(key string, values [][]byte) (int, error) {
 
 func (r Records) read(key string, value []byte) (*ledger.Proved, error) {
 	parts := strings.Split(key, "/")
-	if len(parts) != 4 || parts[0] != "" || parts[1] != "release" && parts[1] != "opinion" {
+	if len(parts) != 4 || parts[0] != "" || (parts[1] != "release" && parts[1] != "opinion") {
 		return nil, fmt.Errorf("%w: key %q", ErrForeignRecord, key)
 	}
 	p, err := ledger.DecodeProved(value)

@@ -34,7 +34,7 @@ func (t *fairQueue) add(c syncJob) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	mine := t.waiting[c.from]
-	if len(mine) >= t.maxQueued || mine == nil && len(t.order) >= t.maxPeers {
+	if len(mine) >= t.maxQueued || (mine == nil && len(t.order) >= t.maxPeers) {
 		return false
 	}
 	if mine == nil {

@@ -117,7 +117,7 @@ func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, 
 	}
 	defer unlock()
 	head, err := syncer.deps.Ledger.Head(author)
-	if was.Size == 0 && !syncer.deps.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
+	if (was.Size == 0 && !syncer.deps.Validator.IsFrozen(author)) || errdefs.IsNotFound(err) || (err == nil && head.Root == was.Root && head.Size == was.Size) {
 		return syncer.indexGrown(ctx, author, was.Size)
 	}
 	root, rerr := syncer.deps.Ledger.RootAt(author, min(was.Size, head.Size))

@@ -21,8 +21,8 @@ var errForkTooLarge = errors.New("the conflicting log is too large to compare wi
 // history of the log. Its whole log must then be downloaded and compared. entries is the number of entries that the
 // peer sent.
 func needsFullCompare(err error, entries int) bool {
-	return errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFork) || errors.Is(err, ledger.ErrFrozen) && entries > 0 ||
-		entries == 0 && errors.Is(err, ledger.ErrBadSignature)
+	return errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFork) || (errors.Is(err, ledger.ErrFrozen) && entries > 0) ||
+		(entries == 0 && errors.Is(err, ledger.ErrBadSignature))
 }
 
 // compareFork downloads the peer's conflicting version of a log and lets the ledger decide which history is valid. If

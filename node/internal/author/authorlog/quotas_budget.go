@@ -56,7 +56,7 @@ func (q *Quotas) findSpace(a quota.Author, cost quota.Cost) (evict []string, err
 			func(other string) quota.Regard { return q.regard(ledger.AuthorID(other), needed) },
 			func(other string) bool { return q.deps.Validator.IsFrozen(ledger.AuthorID(other)) })
 	}
-	if d.OK || kept && a.Held.Entries > 0 { // a full node must not miss a revocation
+	if d.OK || (kept && a.Held.Entries > 0) { // a full node must not miss a revocation
 		return evict, nil
 	}
 	q.State.Refuse(d)

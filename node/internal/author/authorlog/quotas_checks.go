@@ -168,7 +168,7 @@ func (q *Quotas) quotaOf(ctx context.Context, author ledger.AuthorID, inception 
 		return a, err
 	}
 	// A first fetch needs the whole log too, but it is no substitute for work or a vouch.
-	a.InUse = q.IsInUse(author) || q.State.isAwaited(author) && q.State.Allowance(a) != quota.Room{}
+	a.InUse = q.IsInUse(author) || (q.State.isAwaited(author) && q.State.Allowance(a) != quota.Room{})
 	if a.Held, err = q.UsageOf(ctx, author); err != nil {
 		return a, fmt.Errorf("measuring the log of %s: %w", author, err)
 	}

@@ -67,7 +67,7 @@ func (l *QuotaState) MarkRequested(author ledger.AuthorID) {
 
 func (l *QuotaState) isRequested(author ledger.AuthorID) bool {
 	at, ok := l.requests.Peek(author)
-	return ok && l.Config().Now().Sub(at).Abs() < requestGrace || l.isAwaited(author)
+	return (ok && l.Config().Now().Sub(at).Abs() < requestGrace) || l.isAwaited(author)
 }
 
 // markPeerInterest ranks author's log above other strangers' logs, and reports whether the rate limit allowed that.

@@ -22,7 +22,7 @@ func (q *Quotas) isFull() bool {
 	}
 	used, limit := q.State.inventory.Totals(), q.State.Config().Total
 	return used.Authors >= limit.Authors/2 || used.Bytes >= limit.Bytes/2 ||
-		q.budget > 0 && q.diskOfStrangers()+q.indexExcess() >= q.budget.percent(fillPercent)/2
+		(q.budget > 0 && q.diskOfStrangers()+q.indexExcess() >= q.budget.percent(fillPercent)/2)
 }
 
 func (q *Quotas) spaceLimits() string {

@@ -197,7 +197,7 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, er
 			}
 			return r.proofOf(e, ProofLatest, p.Encode()), nil
 		}
-		if err = errdefs.WrapNotFound(err); len(t.Moved) == 0 || !errors.Is(err, errdefs.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred) {
+		if err = errdefs.WrapNotFound(err); len(t.Moved) == 0 || (!errors.Is(err, errdefs.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred)) {
 			if errors.Is(err, errdefs.ErrNotFound) {
 				err = r.deps.Catalog.NotFoundError(t)
 			}

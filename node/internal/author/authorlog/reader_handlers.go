@@ -146,7 +146,7 @@ func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBy
 	if err == nil && !r.deps.Catalog.isVisibleTo(by, head) {
 		return reconcile.Part{}, nil
 	}
-	if errdefs.IsNotFound(err) || err == nil && (w.Size > head.Size || w.From > head.Size) {
+	if errdefs.IsNotFound(err) || (err == nil && (w.Size > head.Size || w.From > head.Size)) {
 		if err == nil && w.Size == 0 { // the peer is ahead; report our head
 			return reconcile.Part{Size: head.Size, Checkpoint: head.Checkpoint}, nil
 		}
@@ -183,7 +183,7 @@ func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]by
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	head, err := r.deps.Ledger.Head(author)
-	if errdefs.IsNotFound(err) || err == nil && !r.deps.Catalog.isVisibleTo(from, head) {
+	if errdefs.IsNotFound(err) || (err == nil && !r.deps.Catalog.isVisibleTo(from, head)) {
 		return nil, errdefs.ErrNotFound
 	}
 	if err != nil {

@@ -209,7 +209,7 @@ func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, e
 // MatchShare reports whether s, the given author's announcement of seeding an upstream image, matches the image
 // reference t. If so, it returns a copy of s with the tag that t requests.
 func (t Target) MatchShare(s ledger.Share, by ledger.AuthorID) (*ledger.Share, bool) {
-	if t.Magnet == nil || !t.AcceptsAuthor(by) || t.Shared.Host != "" && t.Shared.Name() != s.Registry+"/"+s.Repo {
+	if t.Magnet == nil || !t.AcceptsAuthor(by) || (t.Shared.Host != "" && t.Shared.Name() != s.Registry+"/"+s.Repo) {
 		return nil, false
 	}
 	if t.Shared.Tag != "" {

@@ -135,7 +135,7 @@ func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string)
 		}
 		return a.People - b.People
 	})
-	if more := len(best.Preferred) - len(this.Preferred); more < 0 || more == 0 && best.People < popularityFactor*max(this.People, 1) {
+	if more := len(best.Preferred) - len(this.Preferred); more < 0 || (more == 0 && best.People < popularityFactor*max(this.People, 1)) {
 		return nil, nil
 	}
 	return &Likeness{Ref: best.Repo, People: best.People, Trusted: by.nameAll(best.Preferred)}, nil
@@ -198,7 +198,7 @@ func (k *KnownImage) View(name string, link Linker) *Shared {
 // HasPlatform reports whether the image is shared for platform, given as os/arch[/variant]. If sharers report several
 // digests for the tag, only the top-ranked one is checked. An empty platform always matches.
 func (k *KnownImage) HasPlatform(platform string) bool {
-	return platform == "" || len(k.Said) > 0 && slices.ContainsFunc(k.Said[0].Platforms, func(p string) bool {
+	return platform == "" || (len(k.Said) > 0 && slices.ContainsFunc(k.Said[0].Platforms, func(p string) bool {
 		return p == platform || strings.HasPrefix(p, platform+"/")
-	})
+	}))
 }

@@ -32,7 +32,7 @@ func (o *outages) check(hasPeers, hasOutside bool) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now().Round(0) // only the wall clock advances while a laptop sleeps
-	if !hasPeers || o.isolated && hasOutside || now.Sub(o.checked) > minSuspend {
+	if !hasPeers || (o.isolated && hasOutside) || now.Sub(o.checked) > minSuspend {
 		o.count++
 	}
 	o.checked, o.isolated = now, hasPeers && !hasOutside

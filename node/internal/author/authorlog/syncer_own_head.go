@@ -29,7 +29,7 @@ func (syncer *Syncer) usesDHT() bool {
 // covers them. That is always so in a private network, whose nodes keep all logs.
 func (syncer *Syncer) IsCopied(size uint64) bool {
 	st := syncer.deps.Validator.notices.Status(syncer.deps.Me.ID)
-	return !syncer.usesDHT() || size <= 1 || st.Head.Rank >= size && st.Head.Keys >= st.Log.Keys
+	return !syncer.usesDHT() || size <= 1 || (st.Head.Rank >= size && st.Head.Keys >= st.Log.Keys)
 }
 
 // expectCopyAt schedules confirmCopy for p.

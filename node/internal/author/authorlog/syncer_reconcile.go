@@ -204,7 +204,7 @@ func (syncer *Syncer) admitLog(ctx context.Context, author ledger.AuthorID, from
 	if err := q.AdmitLog(author, from); err != nil {
 		return err
 	}
-	if q.State.isRequested(author) || !q.Partial() && q.RefusalReason(author) == nil {
+	if q.State.isRequested(author) || (!q.Partial() && q.RefusalReason(author) == nil) {
 		return nil
 	}
 	head, err := (&LogFetch{Syncer: syncer, Author: author, From: from}).requestHead(ctx)
@@ -225,7 +225,7 @@ func (syncer *Syncer) needsSync(h reconcile.Head) bool {
 		return false
 	case !known:
 		return true
-	case h.Size == mine.Size && h.Root == mine.Root || syncer.compared.has(h):
+	case (h.Size == mine.Size && h.Root == mine.Root) || syncer.compared.has(h):
 		return false
 	case h.Size > mine.Size:
 		return true

@@ -62,7 +62,7 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 		if ctx.Err() != nil {
 			return false, context.Cause(ctx)
 		}
-		if head, err = syncer.deps.Ledger.Head(author); err != nil || r.newest >= head.Size && !syncer.deps.Validator.IsFrozen(author) {
+		if head, err = syncer.deps.Ledger.Head(author); err != nil || (r.newest >= head.Size && !syncer.deps.Validator.IsFrozen(author)) {
 			return false, err
 		}
 		got.at = now

@@ -91,7 +91,7 @@ func (t Target) IsPinnedTag() bool { return t.Magnet == nil && t.Ref.Tag != "" &
 // WrapNotFound adds a hint to a not-found or timeout error if t is a magnet link without addresses. The shell cuts an
 // unquoted link at the first &, which drops them.
 func (t Target) WrapNotFound(err error) error {
-	if t.Magnet == nil || t.Shared.Host != "" || !t.Magnet.IsBare() || !errors.Is(err, errdefs.ErrTimeout) && !errors.Is(err, errdefs.ErrNotFound) {
+	if t.Magnet == nil || t.Shared.Host != "" || !t.Magnet.IsBare() || (!errors.Is(err, errdefs.ErrTimeout) && !errors.Is(err, errdefs.ErrNotFound)) {
 		return err
 	}
 	return fmt.Errorf("%w; the link has no addresses: put the whole link in quotes, or the shell cuts it at the first &", err)

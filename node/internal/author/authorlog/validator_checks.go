@@ -67,7 +67,7 @@ func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 		return false // any peer can send a bad signature
 	}
 	return failed[ledger.RuleUnrevoked] || failed[errdefs.RuleAllowed] ||
-		(failed[ledger.RuleGrown] || failed[ledger.RuleLatest]) && author != "" && j.IsFrozen(author)
+		((failed[ledger.RuleGrown] || failed[ledger.RuleLatest]) && author != "" && j.IsFrozen(author))
 }
 
 // CheckNotRevoked returns ledger.ErrRevoked, with the reason, if author has released image and revoked every such

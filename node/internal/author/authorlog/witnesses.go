@@ -211,7 +211,7 @@ func (witnesses *Witnesses) proveGrowth(author ledger.AuthorID) witness.Prover {
 func (witnesses *Witnesses) isCosigned(signed []byte) bool {
 	s := witnesses.deps.Validator.Rule.Judge(signed)
 	age := witnesses.deps.Clock.Now().Sub(s.Time)
-	return s.Quorum && (s.Of == 0 || age < cosignRefreshInterval && age > -policy.MaxAhead)
+	return s.Quorum && (s.Of == 0 || (age < cosignRefreshInterval && age > -policy.MaxAhead))
 }
 
 // gossipLast gossips a log's newest entry, so that peers get the cosignatures on its checkpoint.

@@ -26,7 +26,7 @@ func (witnesses *Witnesses) KnownJournals(ctx context.Context, j JournalQuerySig
 			mu.Lock()
 			defer mu.Unlock()
 			for _, k := range known {
-				if before := all[k.Number]; before.Size > k.Size || before.Size == k.Size && before.Time.After(k.Time) {
+				if before := all[k.Number]; before.Size > k.Size || (before.Size == k.Size && before.Time.After(k.Time)) {
 					continue
 				}
 				all[k.Number] = k

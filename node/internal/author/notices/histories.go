@@ -80,7 +80,7 @@ func (s set) restrictions(log localLog) (all []*notice) {
 			continue
 		}
 		// Replaced keys can also sign an earlier entry. The log, which every fetch needs, may show that.
-		if end, hasEnded := ends[n.keysID()]; !hasEnded || n.entry.Index < end && log.Rank > 0 {
+		if end, hasEnded := ends[n.keysID()]; !hasEnded || (n.entry.Index < end && log.Rank > 0) {
 			all = append(all, n)
 		}
 	}

@@ -237,7 +237,7 @@ func (l *Lookup) Sources(have Version) (all []peer.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for p, isProvider := range l.asked {
-		if v, ok := l.logs[p]; v.After(have) || isProvider && !ok {
+		if v, ok := l.logs[p]; v.After(have) || (isProvider && !ok) {
 			all = append(all, p)
 		}
 	}

@@ -79,7 +79,7 @@ func (s set) size() (bytes int) {
 // periods returns the longest history of keys that s proves.
 func (s set) periods() (longest []keyPeriod) {
 	for _, n := range s {
-		if len(n.periods) > len(longest) || len(n.periods) == len(longest) && n.slot == headSlot {
+		if len(n.periods) > len(longest) || (len(n.periods) == len(longest) && n.slot == headSlot) {
 			longest = n.periods
 		}
 	}
@@ -88,7 +88,7 @@ func (s set) periods() (longest []keyPeriod) {
 
 // isUrgent reports whether s has more than a head without key changes.
 func (s set) isUrgent() bool {
-	return len(s) > 1 || s[headSlot] == nil && len(s) > 0 || len(s.periods()) > 1
+	return len(s) > 1 || (s[headSlot] == nil && len(s) > 0) || len(s.periods()) > 1
 }
 
 // trim drops restrictions until they take at most limit bytes, and fit into a list. It first keeps those that are

@@ -131,14 +131,14 @@ func (s *Store) add(author ledger.AuthorID, all []*notice) bool {
 	}
 	log, fork := s.localLog(author), next[forkSlot]
 	for _, n := range all {
-		if isOnlyForForks(n) && (log.isFrozen || fork != nil && fork.version.Keys >= n.version.Keys) {
+		if isOnlyForForks(n) && (log.isFrozen || (fork != nil && fork.version.Keys >= n.version.Keys)) {
 			next.put(n)
 		}
 	}
 	next.trim(maxPerAuthor, old, func() map[Slot]bool {
 		needed := map[Slot]bool{}
 		for _, n := range s.missing(next, log) {
-			needed[n.slot] = n.revoke == nil && log.isFrozen || n.revoke != nil && s.deps.Concerns(author, n.revoke)
+			needed[n.slot] = (n.revoke == nil && log.isFrozen) || (n.revoke != nil && s.deps.Concerns(author, n.revoke))
 		}
 		return needed
 	})

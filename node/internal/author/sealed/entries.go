@@ -116,7 +116,7 @@ func (s Seal) Attest(name string, subject digest.Digest) *ledger.Attest {
 // ParseSeal decodes a as a Seal. ok is false if it is not a valid seal.
 func ParseSeal(a *ledger.Attest) (s Seal, ok bool) {
 	isJournal := a.PredicateType == JournalPredicate
-	if !isJournal && a.PredicateType != DocumentPredicate || json.Unmarshal(a.Predicate, &s) != nil || s.IsJournal() != isJournal {
+	if (!isJournal && a.PredicateType != DocumentPredicate) || json.Unmarshal(a.Predicate, &s) != nil || s.IsJournal() != isJournal {
 		return Seal{}, false
 	}
 	if !isJournal && (s.Document.Validate() != nil || s.Document.Algorithm() != digest.SHA256 || s.Size < 1 || s.Size > MaxDocument) {

@@ -116,7 +116,7 @@ func isSameSignature(st ledger.Statement, s ledger.ImageSignature) bool {
 	if err != nil || other.Repository != s.Repository || other.Role != s.Role || other.Comment != s.Comment {
 		return false
 	}
-	return bytes.Equal(other.OpenPGP, s.OpenPGP) || signerOf(other) != "" && signerOf(other) == signerOf(s)
+	return bytes.Equal(other.OpenPGP, s.OpenPGP) || (signerOf(other) != "" && signerOf(other) == signerOf(s))
 }
 
 func signerOf(s ledger.ImageSignature) string {

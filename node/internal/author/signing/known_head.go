@@ -62,7 +62,7 @@ func (k *knownHead) add(head *ledger.Proved) error {
 	if err != nil || gap == nil {
 		return err
 	}
-	if isNewer := old == nil || gap.Keys && !old.Keys || gap.Keys == old.Keys && gap.Want > old.Want; !isNewer {
+	if isNewer := old == nil || (gap.Keys && !old.Keys) || (gap.Keys == old.Keys && gap.Want > old.Want); !isNewer {
 		return nil
 	}
 	k.head = head

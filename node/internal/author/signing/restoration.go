@@ -282,7 +282,7 @@ func (r *Restoration) Replaced() bool {
 // orReplaced returns ErrReplaced if another node has rotated the author's keys and err is nil or ErrRestored: waiting
 // for peers to confirm the restored log cannot help then. Otherwise it returns err.
 func (r *Restoration) orReplaced(err error) error {
-	if err != nil && !errors.Is(err, errdefs.ErrRestored) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
+	if (err != nil && !errors.Is(err, errdefs.ErrRestored)) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
 		return err
 	}
 	return fmt.Errorf("%w: with the keys here, a %w", errdefs.ErrReplaced, ledger.ErrBadSignature)

@@ -269,7 +269,7 @@ func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledge
 		return false, false, err
 	}
 	a := parts[0]
-	other = a.Size > head.Size || a.Size == head.Size && noteText(a.Checkpoint) != noteText(head.Checkpoint)
+	other = a.Size > head.Size || (a.Size == head.Size && noteText(a.Checkpoint) != noteText(head.Checkpoint))
 	return other, a.Size > 0, nil
 }
 

@@ -65,7 +65,7 @@ func (d *download) onResponse(t *transfer, s Stream) {
 func (d *download) accept(t *transfer) error {
 	data := t.held
 	got := t.stream.head(int64(len(data)))
-	if data == nil || min(got.To, d.want.To) > d.horizon || d.isPaced(t) && d.now < d.pacedUntil {
+	if data == nil || min(got.To, d.want.To) > d.horizon || (d.isPaced(t) && d.now < d.pacedUntil) {
 		return nil
 	}
 	if d.isPaced(t) {

@@ -181,7 +181,7 @@ func (d *download) addPeers(found []Source) error {
 	for _, s := range found {
 		src := &source{Source: s, info: s.Info()}
 		isKnown := slices.ContainsFunc(d.peers, func(other *source) bool { return other.info.Name == src.info.Name })
-		if isKnown || len(d.peers) >= d.policy.MaxHolders || !d.isWhole() && !src.info.Trusted {
+		if isKnown || len(d.peers) >= d.policy.MaxHolders || (!d.isWhole() && !src.info.Trusted) {
 			s.Close()
 			continue
 		}

@@ -153,7 +153,7 @@ func (p *Policy) unblockReaders(s *state) action {
 		isComing := slices.ContainsFunc(s.transfers, func(t *transfer) bool {
 			return t.source.info.Trusted && t.claim.Contains(r.From)
 		})
-		if !blocked.Contains(r.From) || isComing || s.registry.noRanges && r.From > p.MaxConfirm {
+		if !blocked.Contains(r.From) || isComing || (s.registry.noRanges && r.From > p.MaxConfirm) {
 			continue
 		}
 		a := action{do: start, source: s.registry.source, purpose: confirm, claim: blocked}

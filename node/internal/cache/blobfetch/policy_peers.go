@@ -78,7 +78,7 @@ func (p *Policy) comparePeers(s *state) action {
 		isReached := slices.ContainsFunc(s.fills(nil), func(other *transfer) bool {
 			return other.source.info.Kind != Swarm && t.claim.Contains(other.claim.From)
 		})
-		if isReached || took >= p.MaxTrial || took >= p.MinTrial && a.do == winTrial {
+		if isReached || took >= p.MaxTrial || (took >= p.MinTrial && a.do == winTrial) {
 			return a
 		}
 		return action{}

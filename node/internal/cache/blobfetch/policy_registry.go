@@ -134,7 +134,7 @@ func (p *Policy) usage(s *state) usage {
 	}
 	u.needed = max(u.needed, len(needs))
 	u.useful = max(u.needed, running)
-	if p.splits(s) && (len(gaps) > 0 && gaps[0].From < s.horizon || p.longest(s) != nil) {
+	if p.splits(s) && ((len(gaps) > 0 && gaps[0].From < s.horizon) || p.longest(s) != nil) {
 		u.useful = max(u.useful, p.MaxConnections)
 	}
 	if s.now < r.ceilingUntil {
@@ -148,6 +148,6 @@ func (p *Policy) afterResponse(r registry, s Stream, took time.Duration) registr
 	r.isAnswering = true
 	r.noRanges = r.noRanges || s.IgnoresRanges
 	r.hasRanges = r.hasRanges || s.Range.From > 0
-	r.hasQuickRanges = r.hasQuickRanges || s.Range.From > p.SampleSize && took < p.Frozen+2*r.latency
+	r.hasQuickRanges = r.hasQuickRanges || (s.Range.From > p.SampleSize && took < p.Frozen+2*r.latency)
 	return r
 }

@@ -74,7 +74,7 @@ func (p *Policy) extension(s *state, t *transfer) (_ Range, overtaken *transfer)
 	for _, other := range s.fills(t.source) {
 		isSlow := p.isMeasured(other.speed) &&
 			other.timeLeft() > 2*timeFor(other.claim.To-t.stream.From, t.speed.rate())+p.ClaimTime
-		if other.claim.Contains(next) && (isSlow || !other.isOpen && isNear || s.dependsOn(t)) {
+		if other.claim.Contains(next) && (isSlow || (!other.isOpen && isNear) || s.dependsOn(t)) {
 			return other.claim.intersect(t.stream), other
 		}
 	}

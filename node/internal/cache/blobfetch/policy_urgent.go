@@ -17,7 +17,7 @@ func (p *Policy) serveUrgent(s *state) action {
 			patience = p.Stall
 		}
 		// A source's transfers share its link, so one may be silent while another is not.
-		if t.silence >= patience && s.now-t.source.lastUrgent >= patience || t.silence >= 2*p.Stall {
+		if (t.silence >= patience && s.now-t.source.lastUrgent >= patience) || t.silence >= 2*p.Stall {
 			return action{do: timeOut, transfer: t}
 		}
 		taken = taken.With(t.claim)

@@ -114,7 +114,7 @@ func (s *Share) update(u usage) grant {
 	defer s.pool.mu.Unlock()
 	l, policy, now := s.link, &s.pool.policy, time.Now()
 	l.ramp = l.ramp.after(policy, now.Sub(l.used), u.received-s.usage.received, l.total())
-	l.hasQuickRanges = l.hasQuickRanges || u.hasQuickRanges && !s.usage.hasQuickRanges
+	l.hasQuickRanges = l.hasQuickRanges || (u.hasQuickRanges && !s.usage.hasQuickRanges)
 	u.pull = s.usage.pull
 	s.usage, l.used = u, now
 

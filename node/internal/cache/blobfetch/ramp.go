@@ -43,7 +43,7 @@ func (r ramp) after(p *Policy, d time.Duration, n int64, total usage) ramp {
 	}
 	r.now = sample{meter{r.now.bytes + n, r.now.time + d}, r.now.busy + d*time.Duration(streaming)}
 	s := r.now
-	if s.time < p.RampStep || s.time < p.MaxRampStep && s.bytes < 2*p.MinClaim*int64(streaming) {
+	if s.time < p.RampStep || (s.time < p.MaxRampStep && s.bytes < 2*p.MinClaim*int64(streaming)) {
 		return r
 	}
 	isSteady := s.rate() < 1.2*r.last.rate() // or TCP's own start would count as a gain

@@ -139,7 +139,7 @@ func (s *state) gaps() Set {
 // fills returns the transfers of src that deliver missing bytes, in order of offset. A nil src means all sources.
 func (s *state) fills(src *source) []*transfer {
 	all := slices.DeleteFunc(slices.Clone(s.transfers), func(t *transfer) bool {
-		return t.purpose != fill || src != nil && t.source != src
+		return t.purpose != fill || (src != nil && t.source != src)
 	})
 	slices.SortFunc(all, func(a, b *transfer) int { return cmp.Compare(a.claim.From, b.claim.From) })
 	return all
@@ -179,7 +179,7 @@ func (s *state) advance(d time.Duration) {
 			t.speed.add(0, d)
 			t.source.speed.add(0, d)
 		}
-		awaitsPeer = awaitsPeer || isPeer && t.purpose != urgent
+		awaitsPeer = awaitsPeer || (isPeer && t.purpose != urgent)
 	}
 	if awaitsPeer {
 		s.peerSpeed.silence += d

@@ -44,7 +44,7 @@ func (d *download) write(t *transfer, b []byte, r Range) error {
 		d.senders = append(d.senders, src)
 	}
 	d.Have, src.stored, t.stored = d.Have.With(r), src.stored.With(r), t.stored+r.Len()
-	if t.purpose == urgent || t.purpose == trial && !d.registry.noRanges {
+	if t.purpose == urgent || (t.purpose == trial && !d.registry.noRanges) {
 		d.storedAhead = d.storedAhead.With(r)
 	}
 	if src.info.Trusted {

@@ -27,7 +27,7 @@ type completion struct {
 func (c *completion) complete(ctx context.Context, m image.Descriptor) error {
 	p, ref := c.deps.Parts, c.pull.Ref
 	holders, err := c.deps.Cache.Holders(ctx, []listing.ImageID{{Repository: ref.Repository(), Digest: m.Digest}})
-	if err != nil || len(holders.Of[0]) > 0 && !c.deps.Client.IsThisMachine(ctx, ref) {
+	if err != nil || (len(holders.Of[0]) > 0 && !c.deps.Client.IsThisMachine(ctx, ref)) {
 		return err
 	}
 	if err := c.obtainAll(ctx, p.MissingOf(ref, []image.Descriptor{m})); err != nil {

@@ -20,7 +20,7 @@ type storedPlatform struct {
 // isNative reports whether a client on this machine would choose s.
 func (s storedPlatform) isNative() bool {
 	p := s.manifest.Platform
-	return p == nil || p.OS == "linux" && p.Architecture == runtime.GOARCH
+	return p == nil || (p.OS == "linux" && p.Architecture == runtime.GOARCH)
 }
 
 // pulledPlatforms returns those manifests of one image that a client has pulled. Requests for manifests and configs say

@@ -24,7 +24,7 @@ func (c *Completer) claimSkipped(who access.Requester, ref upstream.Ref, documen
 	for _, blob := range c.deps.Parts.MissingOf(ref, blobs) {
 		isOtherPlatform := pulled.IsDocument(blob) && !(storedPlatform{manifest: blob}).isNative()
 		_, inContainerd := c.deps.Layers.Committed(blob.Digest)
-		if isOtherPlatform || !inContainerd && !c.deps.Puller.HasLayer(blob) {
+		if isOtherPlatform || (!inContainerd && !c.deps.Puller.HasLayer(blob)) {
 			continue
 		}
 		key := "skipped " + access.RequestKey(who, access.WithDigest(ref, blob.Digest))

@@ -98,7 +98,7 @@ func (s copySurvey) place(n int, key string, age int64, holders []peer.ID) (chos
 	}
 	zones, others := map[string]bool{}, []peer.ID{}
 	for i, p := range slices.Concat(owners, peers.Rank(key, borrowers), peers.Rank(key, takers)) {
-		if zone := s[p].Zone; i == 0 || zone != "" && !zones[zone] {
+		if zone := s[p].Zone; i == 0 || (zone != "" && !zones[zone]) {
 			zones[zone], chosen = true, append(chosen, p)
 		} else {
 			others = append(others, p)

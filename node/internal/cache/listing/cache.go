@@ -176,7 +176,7 @@ func (c *Cache) classify(img *CachedImage) {
 			widest = max(widest, o.Scope)
 		}
 	}
-	img.Private = c.deps.IsRestricted(img.PulledAs) || widest < access.Intranet && !img.isAnonymous
+	img.Private = c.deps.IsRestricted(img.PulledAs) || (widest < access.Intranet && !img.isAnonymous)
 	img.Intranet = !img.Private && widest == access.Intranet
 }
 
@@ -246,7 +246,7 @@ func (c *Cache) addTags(byID map[ImageID]*CachedImage) error {
 				}
 			}
 			if img := byID[ImageID{repository, rec.Root.Digest}]; img != nil {
-				img.isAnonymous = img.isAnonymous || rec.Anonymous || rec.FromMember != "" && !rec.Waived
+				img.isAnonymous = img.isAnonymous || rec.Anonymous || (rec.FromMember != "" && !rec.Waived)
 				if at, found := slices.BinarySearch(img.Tags, tag); !found {
 					img.Tags = slices.Insert(img.Tags, at, tag)
 				}

@@ -121,7 +121,7 @@ func (in *inspection) visit(doc Blob, depth int) {
 	if doc.IsManifest {
 		in.Platforms = withPlatform(in.Platforms, doc.platform)
 	}
-	if !in.has(doc) || !doc.IsManifest && !doc.isIndex {
+	if !in.has(doc) || (!doc.IsManifest && !doc.isIndex) {
 		return
 	}
 	listed, ok := in.cache.Outline(doc.Digest)

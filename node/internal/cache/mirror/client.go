@@ -64,7 +64,7 @@ func NewClient(deps ClientDeps) *Client {
 
 // HasCredentials reports whether requests to ref's registry on behalf of who may carry credentials.
 func (c *Client) HasCredentials(who access.Requester, ref upstream.Ref) bool {
-	return who.Login.IsFor(ref.Repository()) || who.Identity().Node && c.HasLogin(ref)
+	return who.Login.IsFor(ref.Repository()) || (who.Identity().Node && c.HasLogin(ref))
 }
 
 // HasLogin reports whether the node has a login for ref's registry.
@@ -106,7 +106,7 @@ func (c *Client) ask(
 			c.refusedAnonymous.Set(ref.Repository(), c.deps.Clock.Now())
 		}
 		// Registries and their proxies turn anonymous requests down with all sorts of statuses.
-		if err == nil || upstream.IsAway(err) || id.Node && !isPermanent(err) {
+		if err == nil || upstream.IsAway(err) || (id.Node && !isPermanent(err)) {
 			break
 		}
 	}
@@ -135,7 +135,7 @@ func (c *Client) retryLimited(ctx context.Context, who access.Requester, try fun
 // is public.
 func (c *Client) IsKnownPrivate(ref upstream.Ref) bool {
 	at, ok := c.refusedAnonymous.Get(ref.Repository())
-	return ok && c.deps.Clock.Now().Sub(at).Abs() < privateTTL || c.deps.Restricted.Has(ref)
+	return (ok && c.deps.Clock.Now().Sub(at).Abs() < privateTTL) || c.deps.Restricted.Has(ref)
 }
 
 // ForgetPrivate forgets that ref's repository has refused a request without a login.

@@ -67,7 +67,7 @@ func (p *Puller) requestPublicDocument(
 	if upstream.IsAway(err) {
 		return fetchedDocument{}, err
 	}
-	if err != nil || d == "" || ref.Digest != "" && ref.Digest != d {
+	if err != nil || d == "" || (ref.Digest != "" && ref.Digest != d) {
 		return fetchedDocument{}, errNotShownPublic
 	}
 	ref.Tag, ref.Digest = "", d

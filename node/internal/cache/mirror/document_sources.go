@@ -45,7 +45,7 @@ func (p *Puller) fetchByDigest(
 	})
 	doc, err := p.fetchDocumentHedged(waiting, who, ref)
 	stop()
-	if err == nil || access.IsRefusal(err) && !p.deps.Answers.IsPartOfOutage(ref, err) {
+	if err == nil || (access.IsRefusal(err) && !p.deps.Answers.IsPartOfOutage(ref, err)) {
 		return doc, err
 	}
 	if !found {

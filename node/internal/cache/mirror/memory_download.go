@@ -43,7 +43,7 @@ func (q blobRequest) startInMemory(ctx context.Context, wanted blobfetch.Range) 
 	p, size, m := q.puller, q.desc.Size, &memoryDownload{blobRequest: q}
 	asksNeighbours, isWhole := !p.HasLayer(q.desc), wanted.Len() == size
 	job := blobfetch.Job{Size: size, Range: wanted, Window: blobfetch.MinWindow}
-	if isWhole || asksNeighbours && size <= relay.MaxWindow && p.neighboursStore(ctx, q.who, q.ref, q.desc) {
+	if isWhole || (asksNeighbours && size <= relay.MaxWindow && p.neighboursStore(ctx, q.who, q.ref, q.desc)) {
 		if n := min(size, relay.MaxWindow); n > job.Window {
 			if ok := p.windows.Reserve(n); ok {
 				m.reserved, job.Window = n, n

@@ -65,8 +65,8 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 		MayWaive:   who.Role == access.Local,
 		TakeSample: func(ctx context.Context) (*site.Sample, error) { return p.takeSample(ctx, who, ref, blob) },
 	}
-	if pulled.IsDocument(blob) && who.Identity().Node && p.deps.Client.IsKnownPrivate(ref) ||
-		!pulled.IsDocument(blob) && p.deps.Client.expectsLogin(who, ref, blob.Digest) {
+	if (pulled.IsDocument(blob) && who.Identity().Node && p.deps.Client.IsKnownPrivate(ref)) ||
+		(!pulled.IsDocument(blob) && p.deps.Client.expectsLogin(who, ref, blob.Digest)) {
 		t.Expected = loginOrigin(who, ref)
 	}
 	t.Authorize = func(ctx context.Context, upstreamDown bool, scope site.Scope) (offer *site.Permit, ok bool) {
@@ -83,7 +83,7 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 		}
 		hasFailed := scope == site.AllNeighbours || p.deps.Waivers.IsDown(ref)
 		return offer, offer != nil || !t.Expected.NeedsLogin() || !q.isDocument ||
-			hasFailed && p.deps.Waivers.Concern(who, ref)
+			(hasFailed && p.deps.Waivers.Concern(who, ref))
 	}
 	return t
 }
@@ -242,7 +242,7 @@ func (p *Puller) checkLayerAccess(
 	ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit,
 ) (isApproved bool, _ error) {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
-	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {
+	if _, known := p.probedLayers.Get(key); (known && !p.isWithdrawn(ref, blob.Digest)) || blob.Size == 0 {
 		return known, nil
 	}
 	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)

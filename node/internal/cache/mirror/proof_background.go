@@ -208,8 +208,8 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 	}
 	ref.Digest = blob.Digest
 	key, now := access.RequestKey(who, ref), p.deps.Clock.Now()
-	if at, ok := p.failedProofs.Get(key); ok && now.Sub(at).Abs() < proofRetry ||
-		!who.Identity().Node && p.deps.Client.IsKnownPrivate(ref) {
+	if at, ok := p.failedProofs.Get(key); (ok && now.Sub(at).Abs() < proofRetry) ||
+		(!who.Identity().Node && p.deps.Client.IsKnownPrivate(ref)) {
 		return upstream.ErrDenied
 	}
 	if p.isUnreachable(ref) {

@@ -88,7 +88,7 @@ func (p *Puller) checkAccess(
 func explainDenial(who access.Requester, name string, err error) error {
 	res := response.Of(err)
 	isAboutLogin := upstream.IsAccessDenied(err) && !response.HostOf(err).IsStorage
-	if who.Role == access.Local || !isAboutLogin || res.Forbids() && res.Reason != "" {
+	if who.Role == access.Local || !isAboutLogin || (res.Forbids() && res.Reason != "") {
 		return err
 	}
 	why := "this node gives other machines only images that need none"

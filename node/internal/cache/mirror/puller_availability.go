@@ -69,7 +69,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, who access.Requester, ref upst
 	}
 	asking, stop := cancelWhen(ctx, tags.ErrRegistrySilent, p.searchInterval(ref), search)
 	err := p.checkBlobs(asking, who, ref, got.Root, false)
-	if stop(); isFound || !isDown && p.deps.Answers.IsPartOfOutage(ref, err) && search(ctx) {
+	if stop(); isFound || (!isDown && p.deps.Answers.IsPartOfOutage(ref, err) && search(ctx)) {
 		return nil
 	}
 	return err

@@ -101,7 +101,7 @@ func (b *registryBlob) ask(ctx context.Context, send func(context.Context, acces
 		sent, err := p.deps.Client.ask(ctx, ids[:1], ref, send)
 		limit, isLimited := errors.AsType[*upstream.RateError](err)
 		isOver := access.IsRefusal(err) || tags.IsHelperFailure(err) ||
-			isLimited && limit.Until.Sub(p.deps.Clock.Now()) > maxLimitWait
+			(isLimited && limit.Until.Sub(p.deps.Clock.Now()) > maxLimitWait)
 		if ids = ids[1:]; !isOver || len(ids) == 0 {
 			return sent, err
 		}

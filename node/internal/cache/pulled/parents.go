@@ -45,7 +45,7 @@ func (g *Index) ImagesWith(name string, d digest.Digest) []image.Descriptor {
 }
 
 func containsBlob(doc *image.Document, d digest.Digest) bool {
-	return doc.Config != nil && doc.Config.Digest == d || containsDigest(doc.Layers, d)
+	return (doc.Config != nil && doc.Config.Digest == d) || containsDigest(doc.Layers, d)
 }
 
 func containsDigest(all []image.Descriptor, d digest.Digest) bool {
@@ -84,7 +84,7 @@ func (g *Index) readDocument(d image.Descriptor) ([]byte, error) {
 		size, err := g.deps.Blobs.Stat(d.Digest)
 		return err == nil && size == d.Size
 	}
-	if d.Size > image.MaxManifest || !g.deps.Content.InOverflow(d.Digest) && !isHere() {
+	if d.Size > image.MaxManifest || (!g.deps.Content.InOverflow(d.Digest) && !isHere()) {
 		return nil, nil
 	}
 	b, err := g.deps.Content.ReadBlob(d.Digest, image.MaxManifest)

@@ -47,7 +47,7 @@ func (m *Relay) Open(off int64, isMember bool) *Reader {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.stopped || off < m.oldest && !hasIngest {
+	if m.stopped || (off < m.oldest && !hasIngest) {
 		r.closeIngest()
 		return nil
 	}

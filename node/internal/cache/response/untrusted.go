@@ -13,5 +13,5 @@ func IsUntrusted(err error) bool {
 	_, isRejected := errors.AsType[*tls.CertificateVerificationError](err)
 	_, isPlain := errors.AsType[tls.RecordHeaderError](err)
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
-	return isPlain || errors.Is(err, http.ErrSchemeMismatch) || isRejected && (!isInvalid || invalid.Reason != x509.Expired)
+	return isPlain || errors.Is(err, http.ErrSchemeMismatch) || (isRejected && (!isInvalid || invalid.Reason != x509.Expired))
 }

@@ -38,7 +38,7 @@ func (s *Finder) CosignSignatures(
 	}
 	last := s.loadRecord(ref)
 	now := s.deps.Clock.Now()
-	if age := now.Sub(last.Checked); age >= 0 && (age < s.pullConfig.Fresh || age < signatureTTL && len(last.ByManifest) > 0) {
+	if age := now.Sub(last.Checked); age >= 0 && (age < s.pullConfig.Fresh || (age < signatureTTL && len(last.ByManifest) > 0)) {
 		return last.all(), nil
 	}
 	found, err := s.searchSignatures(ctx, who, ref, last)

@@ -23,7 +23,7 @@ var errNotMember = errors.New("it is not a member of the site")
 // only if p is on the local network, was configured by the user, or has passed the check before. Other peers learn
 // nothing about the site.
 func (s *Site) Connected(p peer.ID) {
-	if s.members.site == "" || s.deps.SiteNetwork == nil || !s.mayLearnSiteName(p) && !s.members.isKnown(p) {
+	if s.members.site == "" || s.deps.SiteNetwork == nil || (!s.mayLearnSiteName(p) && !s.members.isKnown(p)) {
 		return
 	}
 	select {

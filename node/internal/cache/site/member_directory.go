@@ -129,7 +129,7 @@ func (d *memberDirectory) recent() map[peer.ID]memberRecord {
 	}
 	maps.DeleteFunc(all, func(p peer.ID, m memberRecord) bool {
 		successor := newest[m.Name]
-		return time.Since(m.Contact) > absentMemberTTL || successor.Peer != p && !successor.Joined.Before(m.Contact)
+		return time.Since(m.Contact) > absentMemberTTL || (successor.Peer != p && !successor.Joined.Before(m.Contact))
 	})
 	return all
 }

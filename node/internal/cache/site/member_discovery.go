@@ -72,7 +72,7 @@ func (l *lookupSchedule) take(members int) bool {
 		l.members, l.changed = members, time.Now()
 	}
 	settled := members > 0 && time.Since(l.changed) > settledAfter
-	if members >= targetMembers || settled && time.Since(l.lastLookup) < settledLookupInterval {
+	if members >= targetMembers || (settled && time.Since(l.lastLookup) < settledLookupInterval) {
 		return false
 	}
 	l.lastLookup = time.Now()
@@ -130,7 +130,7 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 			continue
 		}
 		slots <- struct{}{}
-		if s.members.count() >= targetMembers && !s.members.isKnown(p) || ctx.Err() != nil {
+		if (s.members.count() >= targetMembers && !s.members.isKnown(p)) || ctx.Err() != nil {
 			return
 		}
 		wg.Go(func() {

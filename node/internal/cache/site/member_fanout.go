@@ -162,7 +162,7 @@ func (f *fanout) discover(ctx context.Context, via route, found roster) {
 // addRoute queues r, unless t has a route with the same first hop. The caller holds mu.
 func (f *fanout) addRoute(ctx context.Context, t *fanoutTarget, r route) {
 	isFirst := len(t.firstHops) == 0
-	if slices.Contains(t.firstHops, r[0]) || isFirst && f.asked == maxAskedMembers {
+	if slices.Contains(t.firstHops, r[0]) || (isFirst && f.asked == maxAskedMembers) {
 		return
 	}
 	if isFirst {

@@ -35,7 +35,7 @@ func (s *Site) HasLeft(p peer.ID) bool {
 		return was.leaving
 	}
 	last := m.directory.get(p)
-	return last.Leaving || !last.Contact.IsZero() && time.Since(last.Contact) > silenceLimit
+	return last.Leaving || (!last.Contact.IsZero() && time.Since(last.Contact) > silenceLimit)
 }
 
 // announceLeave informs the connected members that this node is shutting down. Earlier releases ignore it.

@@ -19,7 +19,7 @@ func (s *Site) connect(ctx context.Context, r referral) error {
 	if s.IsMember(r.peer) {
 		return nil
 	}
-	if s.members.count() < minTrackedPeers || r.via != s.deps.Net.ID() && !s.IsMember(r.via) {
+	if s.members.count() < minTrackedPeers || (r.via != s.deps.Net.ID() && !s.IsMember(r.via)) {
 		if s.IsNeighbour(r.peer) {
 			return nil
 		}

@@ -47,7 +47,7 @@ func (t *permitTable) add(p peer.ID, a peerPermit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := slices.DeleteFunc(t.received[p], func(old peerPermit) bool {
-		return old.root == a.root && old.repository == a.repository || time.Now().After(old.until)
+		return (old.root == a.root && old.repository == a.repository) || time.Now().After(old.until)
 	})
 	t.received[p] = append(all[max(0, len(all)+1-maxPermitsPerPeer):], a)
 }

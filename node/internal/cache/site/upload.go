@@ -209,7 +209,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	if size, ok := s.canServe(asked); ok {
 		return &uploadSource{s: s, peerRequest: asked, size: size}, nil
 	}
-	if w == nil || q.Copy || q.Urgent || !w.mayServe(asked) || w.canRelay() && q.From >= w.blob.Size {
+	if w == nil || q.Copy || q.Urgent || !w.mayServe(asked) || (w.canRelay() && q.From >= w.blob.Size) {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.site.idleTimeout())
@@ -218,7 +218,7 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 		w.mu.Lock()
 		state, from, ended, changed := w.state, w.from, w.ended, w.changed
 		isSearching := state == blobSeeking || w.queued
-		relays := q.Redirected || w.importing && !w.isRemote(to)
+		relays := q.Redirected || (w.importing && !w.isRemote(to))
 		w.mu.Unlock()
 		switch {
 		case ended:

@@ -60,7 +60,7 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
 		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if q.Kind != viewPulls && q.Kind != viewStats && q.Kind != viewStatus || q.Limit < 0 || q.Limit > transfers.MaxPulls {
+	if (q.Kind != viewPulls && q.Kind != viewStats && q.Kind != viewStatus) || q.Limit < 0 || q.Limit > transfers.MaxPulls {
 		return q, fmt.Errorf("%w: invalid site report request", errdefs.ErrMalformed)
 	}
 	return q, nil

@@ -90,7 +90,7 @@ func (s *Site) Want(blob image.Descriptor, t Terms, part *transfers.PartialBlob)
 	w := s.newWant(blob, t, part)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if other := s.wants[blob.Digest]; other == nil || other.memory != nil && part != nil {
+	if other := s.wants[blob.Digest]; other == nil || (other.memory != nil && part != nil) {
 		s.wants[blob.Digest] = w
 	}
 	return w

@@ -94,7 +94,7 @@ func (w *Want) mayQuery(p peer.ID) bool {
 
 func isTimeout(err error) bool {
 	var late net.Error
-	return errors.Is(err, errNeighbourStalled) || errors.As(err, &late) && late.Timeout()
+	return errors.Is(err, errNeighbourStalled) || (errors.As(err, &late) && late.Timeout())
 }
 
 // markStalled records that peer p sent no data. The peer is skipped for a while, and the download's failure count
@@ -135,7 +135,7 @@ func (w *Want) openFrom(
 	if w.site.IsMember(p) {
 		q.Repository = w.terms.Expected.Repository
 	}
-	if r.To < w.blob.Size || w.blob.Size >= minReceiptSize && r.Len() > 0 { // see receipt.go
+	if r.To < w.blob.Size || (w.blob.Size >= minReceiptSize && r.Len() > 0) { // see receipt.go
 		q.To = r.To
 	}
 	part, redirects, err = w.openStream(ctx, p, q)
@@ -196,7 +196,7 @@ func (w *Want) request(c net.Conn, r *bufio.Reader, q downloadRequest) (download
 		return downloadHeader{}, err
 	}
 	got, err := decodeDownloadResponse(line)
-	if err == nil && got.size != 0 && (w.blob.Size != 0 && got.size != w.blob.Size || got.size < q.From) {
+	if err == nil && got.size != 0 && ((w.blob.Size != 0 && got.size != w.blob.Size) || got.size < q.From) {
 		err = fmt.Errorf("%w: a blob of %d bytes, not %d", errdefs.ErrMalformed, got.size, w.blob.Size)
 	}
 	return got, err

@@ -73,7 +73,7 @@ func (w *Want) moreHolders(ctx context.Context, first peer.ID) (holders []peer.I
 // likelyHolders returns the neighbours that moreHolders asks. Those that a tracker has seen come first.
 func (w *Want) likelyHolders(ctx context.Context, first peer.ID) []peer.ID {
 	all := slices.DeleteFunc(w.candidates(), func(p peer.ID) bool {
-		return p == first || w.isRemote(p) && !w.isRemote(first)
+		return p == first || (w.isRemote(p) && !w.isRemote(first))
 	})
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	if len(all) <= maxHolderProbes {

@@ -131,7 +131,7 @@ func decodeDownloadRequest(line []byte) (downloadRequest, error) {
 	if err := peers.DecodeStrict(line, &q); err != nil {
 		return q, err
 	}
-	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 || q.To != 0 && q.To <= q.From {
+	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 || (q.To != 0 && q.To <= q.From) {
 		return q, fmt.Errorf("%w: invalid download request", errdefs.ErrMalformed)
 	}
 	return q, nil

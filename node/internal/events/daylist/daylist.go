@@ -35,10 +35,10 @@ func Has(e *runs.Event) bool {
 // Starts reports whether e says that its container is running or paused from now on.
 func Starts(e *runs.Event) bool {
 	return e.Action == runs.Start || e.Action == Running ||
-		e.Action == runs.Found && (e.Why == "running" || e.Why == "paused")
+		(e.Action == runs.Found && (e.Why == "running" || e.Why == "paused"))
 }
 
 // Stops reports whether e says that its container is not running.
 func Stops(e *runs.Event) bool {
-	return e.Action == runs.Die || e.Action == runs.Destroy || e.Action == runs.Found && !Starts(e)
+	return e.Action == runs.Die || e.Action == runs.Destroy || (e.Action == runs.Found && !Starts(e))
 }

@@ -201,7 +201,7 @@ func (r request) part() (s copies.Signed, p journal.Part, err error) {
 		return s, p, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	author, number, ok := witness.ParseJournal(c.Origin)
-	if !ok || c.Size > 1<<62 || r.First > c.Size || len(r.Entries) > 0 && r.First+uint64(len(r.Entries)) != c.Size {
+	if !ok || c.Size > 1<<62 || r.First > c.Size || (len(r.Entries) > 0 && r.First+uint64(len(r.Entries)) != c.Size) {
 		return s, p, fmt.Errorf("%w: it is not part of a journal", errdefs.ErrMalformed)
 	}
 	p = journal.Part{First: r.First, Entries: r.Entries, Sealed: r.Sealed}

@@ -113,7 +113,7 @@ func (copier *Copier) proveCopies(ctx context.Context, author *ledger.Proved, re
 		covered = append(covered, Span{h.Begins(), h.Until})
 		for _, d := range h.Locked() {
 			day := Span{d.Begins(), d.Begins().AddDate(0, 0, 1)}
-			if !day.Until.After(req.Since) || !req.Until.IsZero() && !day.Since.Before(req.Until) {
+			if !day.Until.After(req.Since) || (!req.Until.IsZero() && !day.Since.Before(req.Until)) {
 				continue
 			}
 			if shut[d.Day] == "" {

@@ -229,7 +229,7 @@ func (b *inventoryBuilder) isOwnRegistry(name string) bool {
 func (b *inventoryBuilder) parseThirdParty(name string) (ref upstream.Ref, ok bool) {
 	first, _, several := strings.Cut(name, "/")
 	switch {
-	case name == "" || b.isOwnRegistry(name) || several && first == "localhost": // podman's prefix for local builds
+	case name == "" || b.isOwnRegistry(name) || (several && first == "localhost"): // podman's prefix for local builds
 		return ref, false
 	case !several || !upstream.IsHost(first):
 		name = "docker.io/" + name

@@ -34,7 +34,7 @@ func (b *inventoryBuilder) findRelease(
 			}
 			r := b.rank(rec, target, isUpstream)
 			stillValid := rec.Author == best.Author && rec.Repo == best.Repo && rec.Revoked == "" && best.Revoked != ""
-			if r > rank || r == rank && stillValid {
+			if r > rank || (r == rank && stillValid) {
 				best, rank = rec, r
 			}
 			if rank == exactName && best.Revoked == "" {

@@ -194,7 +194,7 @@ func (n *News) scan(ctx context.Context) error {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()
 	began := time.Now()
-	if n.isOff() || n.scanned && began.Before(n.expires) {
+	if n.isOff() || (n.scanned && began.Before(n.expires)) {
 		return nil
 	}
 	stale := n.watched.drainStale()

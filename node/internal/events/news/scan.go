@@ -96,7 +96,7 @@ func urgentFirst(a, b Item) int {
 // accepted) for the reason why. frozen holds one such notification per author.
 func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo seed.Repo, list []*localImage, why string) {
 	i := frozen[repo.Author]
-	if i == nil || len(i.RunsAs) == 0 && len(list[0].containers) > 0 {
+	if i == nil || (len(i.RunsAs) == 0 && len(list[0].containers) > 0) {
 		runs := []string(nil)
 		if i != nil {
 			runs = i.RunsAs

@@ -94,7 +94,7 @@ func (k *stateStore) report(items []Item, now time.Time) (some bool) {
 		what := i.Kind + " " + i.dedupKey
 		r, known := k.records[i.subject]
 		kind, _, _ := strings.Cut(r.DedupKey, " ")
-		if !known || r.DedupKey != what && (kind != i.Kind || now.Sub(r.Since).Abs() >= cooldownOf(i.Kind)) {
+		if !known || (r.DedupKey != what && (kind != i.Kind || now.Sub(r.Since).Abs() >= cooldownOf(i.Kind))) {
 			k.last++
 			r, some = record{Number: k.last, DedupKey: what, Since: now.UTC()}, true
 			k.records[i.subject], changes[i.subject] = r, &r

@@ -46,7 +46,7 @@ const maxNumbers = 8
 func parseVersion(tag string) (v version, ok bool) {
 	tag = strings.ToLower(tag)
 	first := strings.IndexAny(tag, "0123456789")
-	if first < 0 || len(tag) > 128 || len(tag) >= 7 && commitRegexp().MatchString(tag) {
+	if first < 0 || len(tag) > 128 || (len(tag) >= 7 && commitRegexp().MatchString(tag)) {
 		return v, false
 	}
 	series := strings.TrimRight(tag[:first], "-_.")
@@ -183,7 +183,7 @@ func newest(than string, tags []string) string {
 			continue
 		}
 		c := v.compare(last)
-		if c > 0 || c == 0 && len(v.numbers) == len(mine.numbers) && len(last.numbers) != len(mine.numbers) {
+		if c > 0 || (c == 0 && len(v.numbers) == len(mine.numbers) && len(last.numbers) != len(mine.numbers)) {
 			best, last = tag, v
 		}
 	}

@@ -106,7 +106,7 @@ func (t *Talk) applyEvents() {
 			owner, _ := ownerOf(b.repo)
 			_, wasRead := b.byAuthor[h.at.Author]
 			t.updateMessages(b, h)
-			if wasRead || h.repo != "" && owner == t.deps.Me.ID {
+			if wasRead || (h.repo != "" && owner == t.deps.Me.ID) {
 				b.isStale, t.inbox = true, nil
 			}
 		}
@@ -154,7 +154,7 @@ func activeMessages(all []*message, isOwner bool) (texts []*message) {
 	gone, ofDay := map[uint64]bool{}, map[int64]int{}
 	for _, x := range all {
 		for _, index := range x.Entries {
-			gone[index] = gone[index] || x.Act == ledger.TalkTakeBack && index < x.at.Index
+			gone[index] = gone[index] || (x.Act == ledger.TalkTakeBack && index < x.at.Index)
 		}
 	}
 	for _, x := range all {
@@ -287,7 +287,7 @@ func (t *Talk) rank(b *board, x *message, d *moderation) bool {
 		x.rank = rankTrusted
 	case x.published, isAnswered && (owner == t.deps.Me.ID || asker == t.deps.Me.ID):
 		x.rank = rankPublic
-	case owner == t.deps.Me.ID && !d.closed && !d.hidden && (!b.off && b.redirect == "" || len(d.answered) > 0 || t.public.Has(x.Text)):
+	case owner == t.deps.Me.ID && !d.closed && !d.hidden && ((!b.off && b.redirect == "") || len(d.answered) > 0 || t.public.Has(x.Text)):
 		x.rank = rankUntrusted
 	default:
 		return false

@@ -65,7 +65,7 @@ func (t *Talk) questionsIn(repo string, th *thread, asked map[ledger.AuthorID]in
 	by := map[ledger.AuthorID]*question{}
 	for _, x := range th.messages {
 		author := x.at.Author
-		if h, isRead := t.headers[x.Text]; x.rank != rankUntrusted || isRead && !h.matches(x) {
+		if h, isRead := t.headers[x.Text]; x.rank != rankUntrusted || (isRead && !h.matches(x)) {
 			continue
 		}
 		if by[author] == nil {

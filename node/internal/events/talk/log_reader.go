@@ -65,7 +65,7 @@ func (t *Talk) messageAt(repo string, at store.EntryAt) *message {
 		return nil
 	}
 	said, ok := ledger.TalkIn(a)
-	if !ok || said.Repo != repo || whyVoid != "" && said.Act != ledger.TalkTakeBack {
+	if !ok || said.Repo != repo || (whyVoid != "" && said.Act != ledger.TalkTakeBack) {
 		return nil
 	}
 	x := newMessage(said, at)

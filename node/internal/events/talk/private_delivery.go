@@ -178,7 +178,7 @@ func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
 			strangers++
 		}
 	}
-	if t.flags.has(mutedKey+string(doc.By)) || bySender >= maxPerDay || strangers >= maxUntrusted && !slices.Contains(circle, doc.By) {
+	if t.flags.has(mutedKey+string(doc.By)) || bySender >= maxPerDay || (strangers >= maxUntrusted && !slices.Contains(circle, doc.By)) {
 		return errdefs.ErrNotFound
 	}
 	defer t.notify()

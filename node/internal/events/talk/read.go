@@ -113,8 +113,8 @@ func (t *Talk) isUnread(x *message) bool {
 // has unread messages.
 func (t *Talk) concerns(repo string, th threadView) (concerns, unread bool) {
 	owner, _ := ownerOf(repo)
-	concerns = owner == t.deps.Me.ID && !th.closed ||
-		owner != t.deps.Me.ID && slices.ContainsFunc(th.messages, func(x message) bool { return x.rank == rankOwn })
+	concerns = (owner == t.deps.Me.ID && !th.closed) ||
+		(owner != t.deps.Me.ID && slices.ContainsFunc(th.messages, func(x message) bool { return x.rank == rankOwn }))
 	return concerns, concerns && slices.ContainsFunc(th.messages, func(x message) bool { return t.isUnread(&x) })
 }
 
@@ -207,7 +207,7 @@ func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
 		out.More += s.overflow
 		out.Threads = append(out.Threads, t.describe(ctx, s, func(th threadView) bool {
 			concerns, unread := t.concerns(s.repo, th)
-			return unread || concerns && t.isUnanswered(s.repo, th)
+			return unread || (concerns && t.isUnanswered(s.repo, th))
 		})...)
 	}
 	isStrangers := func(th Thread) bool {

@@ -46,7 +46,7 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 // release returns repo's release for tag, or its newest release if tag is "".
 func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, error) {
 	owner, name := ownerOf(repo)
-	return t.deps.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
+	return t.deps.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || (tag == "" && !strings.HasPrefix(has, "sha256-")) })
 }
 
 // subjectName returns the name to display for a thread about image: repo's display name, plus the tag under which

@@ -97,7 +97,7 @@ func (t *Talk) currentName(repo string) string {
 	owner, name := ownerOf(repo)
 	for range 8 {
 		o, _ := t.deps.Ledger.Ownership(owner, name)
-		if next, _ := t.deps.Ledger.Ownership(o.Transferred, name); o.Transferred == "" || next.Accepted != owner && next.Transferred == "" {
+		if next, _ := t.deps.Ledger.Ownership(o.Transferred, name); o.Transferred == "" || (next.Accepted != owner && next.Transferred == "") {
 			break
 		}
 		owner = o.Transferred

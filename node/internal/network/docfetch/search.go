@@ -41,7 +41,7 @@ func (f Fetcher) Search(ctx context.Context, req Request, mode SearchMode, keys 
 			cancel()
 		}
 	}
-	giveUp := func() bool { return mode == Once || mode == UntilAsked && askedAny.Load() }
+	giveUp := func() bool { return mode == Once || (mode == UntilAsked && askedAny.Load()) }
 
 	var wg sync.WaitGroup
 	for _, key := range keys {

@@ -76,7 +76,7 @@ func BitTorrent(listen string, libp2p []string) []string {
 			continue
 		}
 		ip, err := netip.ParseAddr(parts[2])
-		if err != nil || on.Addr().Is4() && !ip.Is4() {
+		if err != nil || (on.Addr().Is4() && !ip.Is4()) {
 			continue
 		}
 		if at := netip.AddrPortFrom(ip, on.Port()).String(); !slices.Contains(hints, at) && len(hints) < Max {

@@ -42,7 +42,7 @@ func (f *Failures) Record(holder string, err error) {
 		f.last = map[string]error{}
 	}
 	if before, isKnown := f.last[holder]; isKnown || len(f.last) < maxFailures {
-		if err == nil || before != nil && isDialBackoff(err) {
+		if err == nil || (before != nil && isDialBackoff(err)) {
 			err = before
 		}
 		f.last[holder] = err

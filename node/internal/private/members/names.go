@@ -72,7 +72,7 @@ func (l *List) nameToList(invited ledger.Member) (string, error) {
 	taken := holder != "" && l.mayHaveReleased(holder, 0)
 	for _, m := range snap.members {
 		for id, size := range m.Logs {
-			taken = taken || m.Name == name && l.mayHaveReleased(id, size)
+			taken = taken || (m.Name == name && l.mayHaveReleased(id, size))
 		}
 	}
 	switch {

@@ -84,7 +84,7 @@ func (l *List) isNewer(p *ledger.Proved, snap *snapshot) bool {
 			return false
 		}
 	}
-	return p.Index >= snap.size || len(p.KeyEvents) > known && p.Index > p.KeyEvents[len(p.KeyEvents)-1].Index
+	return p.Index >= snap.size || (len(p.KeyEvents) > known && p.Index > p.KeyEvents[len(p.KeyEvents)-1].Index)
 }
 
 // checkActive returns an error if a member was removed or has expired.

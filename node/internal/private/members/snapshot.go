@@ -97,7 +97,7 @@ func readSnapshot(index subjectIndex, c *entryCache, l *ledger.Ledger, founder l
 func (s *snapshot) add(e listEntry, isFrozen bool) {
 	s.synced = true
 	m := *e.member
-	if applies := e.isValid || isFrozen && m.Removed; !applies {
+	if applies := e.isValid || (isFrozen && m.Removed); !applies {
 		return
 	}
 	known := s.byKey[keyID(m.Key)]

@@ -33,7 +33,7 @@ func refersTo(ctx context.Context, n Network, term string) bool {
 	parts := strings.FieldsFunc(term, func(r rune) bool { return r == '/' || r == '@' })
 	return slices.ContainsFunc(parts, func(part string) bool {
 		_, isDigest := image.BareDigest(part)
-		return isDigest && mayHaveImage(ctx, n, part) || isAuthorID(part) && mayHaveAuthor(ctx, n, part)
+		return (isDigest && mayHaveImage(ctx, n, part)) || (isAuthorID(part) && mayHaveAuthor(ctx, n, part))
 	})
 }
 

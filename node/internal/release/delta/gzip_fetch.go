@@ -195,7 +195,7 @@ func (g *gzipFill) completeList(c *holderConn, saved *os.File) (int64, error) {
 	_, _ = saved.ReadAt(header[:], 0) // a new file has none
 	end, err := saved.Seek(0, io.SeekEnd)
 	length, have := int64(binary.BigEndian.Uint32(header[:])), max(0, end-lengthSize)
-	if err != nil || have > 0 && have == length {
+	if err != nil || (have > 0 && have == length) {
 		return length, err
 	}
 	if have > length {

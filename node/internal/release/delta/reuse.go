@@ -185,7 +185,7 @@ func (r *reuse) anyHolderAnswers(ctx context.Context) bool {
 }
 
 func isRefusal(err error) bool {
-	return errors.Is(err, errRefused) || peers.IsRefusal(err) && !errors.Is(err, peers.ErrBusy)
+	return errors.Is(err, errRefused) || (peers.IsRefusal(err) && !errors.Is(err, peers.ErrBusy))
 }
 
 // nextPeers returns the peers to ask for the list. Those that were interrupted least often come first.

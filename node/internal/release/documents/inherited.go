@@ -70,7 +70,7 @@ func (r *Service) heirs() (map[digest.Digest][]digest.Digest, error) {
 			return nil, err
 		}
 		for i, at := range places {
-			if !authors[at.Author] || i > 0 && places[i-1].Author == at.Author {
+			if !authors[at.Author] || (i > 0 && places[i-1].Author == at.Author) {
 				continue
 			}
 			for s := range r.inheritedBy(at.Author, image) {

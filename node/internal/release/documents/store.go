@@ -86,7 +86,7 @@ func (r *Service) restore(
 		text, err = tx.Get(kind.backupKey(image))
 		return err
 	})
-	if errors.Is(err, kv.ErrNotFound) || err == nil && document.Algorithm().FromBytes(text) != document {
+	if errors.Is(err, kv.ErrNotFound) || (err == nil && document.Algorithm().FromBytes(text) != document) {
 		return nil, nil
 	}
 	if err != nil {
@@ -130,7 +130,7 @@ func (r *Service) load(kind *Kind, author ledger.AuthorID, image, document diges
 		noted, err = tx.Get(kind.recordKey(author, image))
 		return err
 	})
-	if errors.Is(err, kv.ErrNotFound) || err == nil && string(noted) != string(document) {
+	if errors.Is(err, kv.ErrNotFound) || (err == nil && string(noted) != string(document)) {
 		return nil, nil
 	}
 	if err != nil {

@@ -110,7 +110,7 @@ func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.Tor
 	}
 	m, err := d.fetcher.deps.Content.ReadMap(want.Digest)
 	matches := m.Infohash == c.Release.Infohash && m.Image.Digest == c.Release.Image.Digest && m.Size == c.Release.Size
-	if err == nil && !matches || errors.Is(err, image.ErrBadManifest) { // the parser's error may quote a private blob
+	if (err == nil && !matches) || errors.Is(err, image.ErrBadManifest) { // the parser's error may quote a private blob
 		err = errors.New("it does not describe the released image")
 	}
 	if err != nil {

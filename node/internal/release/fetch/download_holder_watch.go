@@ -29,7 +29,7 @@ func (w *holderWatch) update(p swarmdefs.Progress) {
 	if hasSource && !w.hasSource && !isConnected {
 		w.download.redialHolders()
 	}
-	w.hasReturned = w.hasReturned || isConnected && !w.isConnected
+	w.hasReturned = w.hasReturned || (isConnected && !w.isConnected)
 	w.isConnected, w.hasSource = isConnected, hasSource
 }
 

@@ -66,7 +66,7 @@ func (d *download) fetchPreemptible(
 			retry.Sleep(ctx, peers.LookupInterval)
 			isBusy := d.external.idle.Elapsed(false) < externalFallbackDelay // with other blobs
 			watch.update(swarmdefs.Progress{})
-			useClients = !watch.isConnected || !watch.hasReturned && !isBusy
+			useClients = !watch.isConnected || (!watch.hasReturned && !isBusy)
 		default:
 			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-received, 0)
 			return res, err

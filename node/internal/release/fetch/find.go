@@ -159,7 +159,7 @@ func (f *Fetcher) findLocal(
 				return c, nil, nil
 			}
 			r, isRejected := errors.AsType[*errdefs.RejectedError](err)
-			if isRejected && (refused == nil || f.isFinal(t, refused) && !f.isFinal(t, r)) {
+			if isRejected && (refused == nil || (f.isFinal(t, refused) && !f.isFinal(t, r))) {
 				refused = r
 			}
 			again = again || !authorlog.SameText(f.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // the log grew meanwhile

@@ -122,7 +122,7 @@ func (l *loader) isRelease(ctx context.Context, repo seed.Repo, name string, dig
 		}
 		for _, ih := range l.deps.Inventory.WithBlob(d) {
 			at, err := l.deps.Store.ReleasesOfDigestBy(digest.Digest(ih.String()), repo.Author) // indexed alike
-			if err == nil && l.anyOfRepo(ctx, repo, at) ||
+			if (err == nil && l.anyOfRepo(ctx, repo, at)) ||
 				l.isShared(repo, ih.String()) {
 				return true
 			}

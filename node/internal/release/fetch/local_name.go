@@ -106,12 +106,12 @@ func (f *Fetcher) hasMovedOn(ctx context.Context, c seed.NamedImage) bool {
 		return true
 	}
 	now, refused, err := f.findLocal(ctx, t)
-	return err != nil || refused != nil || now != nil && now.Release.Image.Digest != c.Release.Image.Digest
+	return err != nil || refused != nil || (now != nil && now.Release.Image.Digest != c.Release.Image.Digest)
 }
 
 // recordName saves the name of c for its image, unless it would take that name from a newer one.
 func (f *Fetcher) recordName(ctx context.Context, c seed.NamedImage) {
-	if had := f.deps.LocalImages.LookupName(c.FullName()); had == "" || had != c.Release.Infohash && !f.hasMovedOn(ctx, c) {
+	if had := f.deps.LocalImages.LookupName(c.FullName()); had == "" || (had != c.Release.Infohash && !f.hasMovedOn(ctx, c)) {
 		f.deps.LocalImages.RecordName(c)
 	}
 }

@@ -57,7 +57,7 @@ func (f *Fetcher) followNewMoves(
 	ctx context.Context, t authorlog.Target, err error,
 ) (next authorlog.Target, again bool) {
 	wasMoved := errors.Is(err, errMoved)
-	if t.Magnet != nil || err != nil && !wasMoved {
+	if t.Magnet != nil || (err != nil && !wasMoved) {
 		return t, false
 	}
 	next, err = f.followRemoteMoves(ctx, t)

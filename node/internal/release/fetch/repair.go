@@ -28,7 +28,7 @@ func (f *Fetcher) Refetch(ctx context.Context, all []metainfo.Infohash) error {
 
 func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
 	hold, held := f.deps.Inventory.Complete(ih)
-	if !held && !f.deps.Inventory.IsLost(ih) || !f.deps.Validator.MayServe(ctx, ih) {
+	if (!held && !f.deps.Inventory.IsLost(ih)) || !f.deps.Validator.MayServe(ctx, ih) {
 		return nil // the image was removed, revoked or blocked
 	}
 	if held && f.deps.Seeder.IsIntact(ctx, ih, hold) {

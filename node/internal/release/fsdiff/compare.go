@@ -38,7 +38,7 @@ type Result struct {
 // only if their IDs match too, and all other layers are checked against their diff IDs.
 func Compare(ctx context.Context, a, b []Layer, verify bool) (Result, error) {
 	common := 0
-	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && (a[common].ID == b[common].ID || !verify && a[common].DiffID != "") {
+	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && (a[common].ID == b[common].ID || (!verify && a[common].DiffID != "")) {
 		common++
 	}
 	var own [2][][]*entry
@@ -58,7 +58,7 @@ func Compare(ctx context.Context, a, b []Layer, verify bool) (Result, error) {
 	}
 	if len(alone) == 0 {
 		r, err := compareOver(nil, own)
-		if r.Unread = common; common == 0 || err == nil && !linksToLowerLayers(own[0]) && !linksToLowerLayers(own[1]) {
+		if r.Unread = common; common == 0 || (err == nil && !linksToLowerLayers(own[0]) && !linksToLowerLayers(own[1])) {
 			return r, err
 		}
 	}
@@ -198,7 +198,7 @@ func (c *comparison) compareFile(path string, a, b *file) *Difference {
 // isPlain reports whether f is nil, or a regular file without execute or special mode bits, hard links and extended
 // attributes.
 func (f *file) isPlain() bool {
-	return f == nil || f.kind == tar.TypeReg && f.mode&0o7111 == 0 && f.nlink == 1 && f.xattrs == ""
+	return f == nil || (f.kind == tar.TypeReg && f.mode&0o7111 == 0 && f.nlink == 1 && f.xattrs == "")
 }
 
 var kindNames = map[byte]string{
@@ -210,7 +210,7 @@ func (c *comparison) changes(a, b *file) (how []string) {
 	if a.kind != b.kind {
 		return []string{"was " + kindNames[a.kind] + ", is " + kindNames[b.kind]}
 	}
-	switch isSame := a.isHashed && b.isHashed && a.sum == b.sum || a.origin == b.origin; {
+	switch isSame := (a.isHashed && b.isHashed && a.sum == b.sum) || a.origin == b.origin; {
 	case !isSame && (!a.isHashed || !b.isHashed):
 		c.err = errUnhashed
 	case !isSame:

@@ -54,7 +54,7 @@ func (c *cutter) findCut(tokens []token) (n int, isCut bool) {
 	for _, t := range tokens[:min(len(tokens), maxTokens-before)] {
 		spread := (uint64(t) + 1) * tokenFactor
 		rolling, hash = rolling<<16+spread, mix(hash, spread)
-		if n++; rolling < cutBelow && before+n >= minTokens || t.symbol() >= longMatch && before+n >= minShortTokens {
+		if n++; (rolling < cutBelow && before+n >= minTokens) || (t.symbol() >= longMatch && before+n >= minShortTokens) {
 			isCut = true
 			break
 		}

@@ -44,7 +44,7 @@ func MakeSketchUnless(file *io.SectionReader, isEnough func(begun Sketch, share 
 }
 
 func (s *Sketch) add(c chunk) {
-	if len(c.tokens) < minTokens || len(*s) == maxSketch && c.hash >= (*s)[maxSketch-1] {
+	if len(c.tokens) < minTokens || (len(*s) == maxSketch && c.hash >= (*s)[maxSketch-1]) {
 		return
 	}
 	if i, isKnown := slices.BinarySearch(*s, c.hash); !isKnown {

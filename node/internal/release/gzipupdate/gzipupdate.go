@@ -49,7 +49,7 @@ func Measure(size int64, enough float64, exchange func(n int) error) (rate float
 		took, err = timed(n)
 		rate = float64(n) / max(took-roundTrip, took/4).Seconds()
 		mayBeBurst := n < minFastProbe && rate > enough/4
-		if took > 2*roundTrip+minProbeTime || !mayBeBurst && (n >= limit || rate >= enough) {
+		if took > 2*roundTrip+minProbeTime || (!mayBeBurst && (n >= limit || rate >= enough)) {
 			break
 		}
 	}

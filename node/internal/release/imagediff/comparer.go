@@ -78,7 +78,7 @@ func (c *Comparer) open(
 	switch {
 	case target == "":
 		return img, fmt.Errorf("%w: an image is missing", errdefs.ErrBadRequest)
-	case isThirdParty && (inRegistry || !trustpolicy.IsSource(target) && strings.Contains(name, "@")):
+	case isThirdParty && (inRegistry || (!trustpolicy.IsSource(target) && strings.Contains(name, "@"))):
 		return c.openUpstream(ctx, name)
 	case trustpolicy.IsSource(target):
 		return c.openImported(ctx, lease, target, insecure, report)

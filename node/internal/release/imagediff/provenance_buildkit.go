@@ -73,7 +73,7 @@ func (k buildKitPredicate) addTo(r *recipe, p predicate) {
 	r.pinDownloads(p.dependencies())
 
 	isModeMax := len(r.args)+len(r.labels) > 0
-	r.hasAllArgs, r.isDirKnown = isModeMax, r.isDirKnown || isModeMax && p.configSource().URI != ""
+	r.hasAllArgs, r.isDirKnown = isModeMax, r.isDirKnown || (isModeMax && p.configSource().URI != "")
 	isComplete := cmp.Or(k.RunDetails.Metadata.Completeness.Request, k.Metadata.Completeness.Parameters)
 	if isComplete != nil && request.Frontend != "" {
 		r.hasAllArgs = *isComplete
@@ -175,7 +175,7 @@ func (r *recipe) pinDownloads(dependencies []resource) {
 	}
 	for _, d := range dependencies {
 		mayMove := d.commit() != "" && !isPinned[d.commit()] && !strings.Contains(d.URI, d.commit())
-		if mayMove || d.Digest["sha256"] != "" && strings.HasPrefix(d.URI, "http") {
+		if mayMove || (d.Digest["sha256"] != "" && strings.HasPrefix(d.URI, "http")) {
 			r.warn("the build downloaded %.200q, which may have changed since", d.URI)
 		}
 	}

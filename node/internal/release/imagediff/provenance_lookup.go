@@ -56,7 +56,7 @@ func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m ma
 // combine merges two descriptions of one build: r, which names the git source, and inside, the provenance embedded in
 // the image, which supplies further details.
 func combine(r, inside recipe) recipe {
-	if inside.url != "" || !inside.hasAllBases && len(inside.args) == 0 || r.hasAllArgs && r.hasAllBases {
+	if inside.url != "" || (!inside.hasAllBases && len(inside.args) == 0) || (r.hasAllArgs && r.hasAllBases) {
 		return r // inside is r itself, or adds nothing
 	}
 	inside.gitSource, inside.claimedBy = r.gitSource, r.claimedBy
@@ -89,7 +89,7 @@ func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descrip
 			continue // another manifest may have provenance
 		}
 		for _, l := range provenanceCandidates(doc.Layers) {
-			if kind := l.Annotations["in-toto.io/predicate-type"]; l.Size > image.MaxManifest || kind != "" && !strings.HasPrefix(kind, provenanceType) {
+			if kind := l.Annotations["in-toto.io/predicate-type"]; l.Size > image.MaxManifest || (kind != "" && !strings.HasPrefix(kind, provenanceType)) {
 				continue
 			}
 			if b, err := img.readVerified(ctx, l); err == nil {
@@ -176,7 +176,7 @@ func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 	opinions, _ := c.deps.Catalog.OpinionsOf(*img.release, c.deps.Approver.People()) // on error, fall back to labels
 	for _, a := range opinions.Attestations {
 		isPublisher := a.Author == string(img.release.Author)
-		if !strings.HasPrefix(a.PredicateType, provenanceType) || !isPublisher && (!a.Trusted || found.url != "") {
+		if !strings.HasPrefix(a.PredicateType, provenanceType) || (!isPublisher && (!a.Trusted || found.url != "")) {
 			continue
 		}
 		e, _, err := c.deps.Catalog.EntryAt(store.EntryAt{Author: ledger.AuthorID(a.Author), Index: a.Entry})

@@ -124,7 +124,7 @@ func (k tektonPredicate) source(p predicate, params tektonParams) gitSource {
 	var last gitSource // Chains lists inputs after definitions
 	for _, d := range p.dependencies() {
 		s := d.gitSource()
-		if isInput := strings.HasPrefix(d.Name, "inputs/") || d.Name == "" && !isDefinition[s]; !isInput || !d.isGit() {
+		if isInput := strings.HasPrefix(d.Name, "inputs/") || (d.Name == "" && !isDefinition[s]); !isInput || !d.isGit() {
 			continue
 		}
 		if s.repository() == named.repository() {

@@ -36,7 +36,7 @@ func (b *build) context() string {
 // needsClone reports whether the script must clone the source itself. Builders can fetch git URLs, but not all of them
 // support ssh, and they fetch only the directory of the context.
 func (b *build) needsClone() bool {
-	return !strings.HasPrefix(b.url, "https://") && !strings.HasPrefix(b.url, "git://") ||
+	return (!strings.HasPrefix(b.url, "https://") && !strings.HasPrefix(b.url, "git://")) ||
 		!isInside(b.dockerfile) || len(b.contextDirs) > 0
 }
 

@@ -71,7 +71,7 @@ func (s *Server) recordHello(h hello, size uint64) error {
 	}
 	root, err := s.deps.Ledger.RootAt(h.Author, h.Head.Size)
 	hasAll := err == nil && root == h.Head.Root
-	if isConfirmed := hasAll && (h.NobodyElse || h.IsSole && size == h.Head.Size); !isConfirmed {
+	if isConfirmed := hasAll && (h.NobodyElse || (h.IsSole && size == h.Head.Size)); !isConfirmed {
 		return nil
 	}
 	if err := s.deps.State.Confirm(h.Author); err != nil {

@@ -71,7 +71,7 @@ func (p *Publisher) releaseWith(ctx context.Context, repo string, d digest.Diges
 	}
 	err = p.deps.Ledger.EntriesOf(ctx, p.deps.Me.ID, 0, func(e *ledger.Entry) error {
 		r := e.Release
-		if r == nil || repo != "" && r.Repo != repo || !image.IsIndex(r.Image.MediaType) {
+		if r == nil || (repo != "" && r.Repo != repo) || !image.IsIndex(r.Image.MediaType) {
 			return nil
 		}
 		// A missing map is skipped. If a client has read d through this node, the map was downloaded then.

@@ -63,7 +63,7 @@ func explainLost(err error, ref image.Ref) error {
 // valid release had then, or "" if there was none.
 func (pub *publication) checkBase(ctx context.Context, ref image.Ref, base digest.Digest) error {
 	e, err := pub.currentRelease(ctx, ref)
-	if err != nil || e == nil && base == "" || e != nil && e.Release.Image.Digest == base {
+	if err != nil || (e == nil && base == "") || (e != nil && e.Release.Image.Digest == base) {
 		return err
 	}
 	return errStale

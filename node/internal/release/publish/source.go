@@ -72,7 +72,7 @@ func (p *Publisher) findSource(
 	if err := pub.fetchLog(ctx, "its source is a release"); err != nil { // the advice after importErr needs it too
 		return root, nil, err
 	}
-	if name != req.Source || t.IsByTag() && !isAbsent(importErr) {
+	if name != req.Source || (t.IsByTag() && !isAbsent(importErr)) {
 		return root, nil, importErr
 	}
 	e, err := p.releaseNamed(ctx, t.Ref)

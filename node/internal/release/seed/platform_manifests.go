@@ -131,7 +131,7 @@ func (s *platformSplitter) mergeAttestations() (out []PlatformManifest) {
 // isAttestation reports whether d is a BuildKit attestation manifest.
 func isAttestation(d image.Descriptor) bool {
 	return d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" ||
-		d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown"
+		(d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown")
 }
 
 // configPlatform returns the platform in an image config, or "" if b is something else, such as an artifact's config.

@@ -28,7 +28,7 @@ func (g *Gates) ReleaseGate(listed []image.TorrentBlob) *access.Gate {
 	}
 	return g.GateTo(func(ctx context.Context, d digest.Digest) bool {
 		b, ok := byDigest[d]
-		return g.IsPublic(ctx, d) || ok && g.matchesStored(ctx, b)
+		return g.IsPublic(ctx, d) || (ok && g.matchesStored(ctx, b))
 	})
 }
 

@@ -87,7 +87,7 @@ func (s *Seeder) Run(ctx context.Context) {
 // comma-separated list of digests that the user allows anyway. The check is skipped if allowAll is true and layers is
 // empty.
 func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error {
-	if allowAll && layers == "" || s.deps.LeakCheck == nil {
+	if (allowAll && layers == "") || s.deps.LeakCheck == nil {
 		return nil
 	}
 	return s.deps.LeakCheck(ctx, root, layers)

@@ -240,7 +240,7 @@ func normalizePlatform(s string) string {
 // infohash.
 func parseQuery(text string) (index.Query, error) {
 	q, err := index.Parse(text)
-	if err == nil && q.Infohash != "" || !metainfo.IsMagnet(text) {
+	if (err == nil && q.Infohash != "") || !metainfo.IsMagnet(text) {
 		return q, err
 	}
 	m, err := metainfo.ParseMagnet(text)

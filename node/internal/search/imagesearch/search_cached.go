@@ -83,13 +83,13 @@ func repositoriesWithout(all []listing.CachedImage, tag string) map[string]bool 
 // matchesTag reports whether name, an image of repository, passes the tag filter.
 func (f nameFilter) matchesTag(repository, name string) bool {
 	tag := strings.TrimPrefix(name, repository+":")
-	return f.tag == "" || tag == f.tag || f.lineIn[repository] && slices.Contains(tags.Lines(tag), tags.Line(f.tag))
+	return f.tag == "" || tag == f.tag || (f.lineIn[repository] && slices.Contains(tags.Lines(tag), tags.Line(f.tag)))
 }
 
 func newNameFilter(q index.Query, normalize func(string) string) nameFilter {
 	f := nameFilter{repo: q.Repo, tag: q.Tag, digest: q.Digest}
 	for word := range strings.FieldsSeq(q.Text) {
-		if word == "sha256" && f.tag != "" || strings.HasSuffix(word, "@sha256") { // parsed as NAME:TAG
+		if (word == "sha256" && f.tag != "") || strings.HasSuffix(word, "@sha256") { // parsed as NAME:TAG
 			word, f.tag = strings.TrimSuffix(strings.TrimSuffix(word, "sha256"), "@")+"@sha256:"+f.tag, ""
 		}
 		name, d, hasDigest := strings.Cut(strings.ToLower(normalize(word)), "@")
@@ -102,7 +102,7 @@ func newNameFilter(q index.Query, normalize func(string) string) nameFilter {
 
 // hitsOf returns a hit for each matching name of img. Signatures and attestations match only by tag or digest.
 func (f nameFilter) hitsOf(img listing.CachedImage) (hits []cachedHit) {
-	if !img.HasDigest(f.digest) || f.repo != "" && !strings.HasSuffix("/"+img.Repository, "/"+f.repo) {
+	if !img.HasDigest(f.digest) || (f.repo != "" && !strings.HasSuffix("/"+img.Repository, "/"+f.repo)) {
 		return nil
 	}
 	if f.tag == "" && f.digest == "" && isAttachment(img) {
@@ -167,7 +167,7 @@ func (x Service) namesPrivateImage(q index.Query) bool {
 	all, err := x.deps.Cache.List()
 	return err != nil || slices.ContainsFunc(all, func(img listing.CachedImage) bool {
 		names := func(p string) bool { return hasWord(img.Repository, p) || strings.Contains(p, img.Repository) }
-		isNamed := f.digest != "" && img.HasDigest(f.digest) || slices.ContainsFunc(paths, names)
+		isNamed := (f.digest != "" && img.HasDigest(f.digest)) || slices.ContainsFunc(paths, names)
 		return isNamed && (img.Private || img.Intranet)
 	})
 }

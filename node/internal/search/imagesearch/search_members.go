@@ -33,7 +33,7 @@ func (x Service) lookUpAtMembers(ctx context.Context, own []listing.CachedImage,
 // searchMembers asks the site, unless a term belongs to a private network, in which the site's members need not be.
 func (x Service) searchMembers(ctx context.Context, own []listing.CachedImage, terms ...string) ([]listing.CachedImage, error) {
 	terms = slices.DeleteFunc(terms, func(term string) bool { return term == "" })
-	if !x.deps.Cache.HasSite() || x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms) {
+	if !x.deps.Cache.HasSite() || (x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms)) {
 		return nil, nil
 	}
 	return x.deps.Cache.SearchMembers(ctx, own, terms)

@@ -78,7 +78,7 @@ func (x Service) remoteState(ctx context.Context, q index.Query, text string) st
 
 // lacksEntries reports whether index nodes may know more than this node. An index node has its own excerpts.
 func (x Service) lacksEntries() bool {
-	return x.deps.Quotas.Partial() || !x.cfg.FullIndex && x.deps.Quotas.LacksEntries()
+	return x.deps.Quotas.Partial() || (!x.cfg.FullIndex && x.deps.Quotas.LacksEntries())
 }
 
 // keepsLog reports whether this node has author's whole log, or fetches it anyway because the user trusts the author.
@@ -88,7 +88,7 @@ func (x Service) keepsLog(author ledger.AuthorID) bool {
 	}
 	trusted, _ := x.deps.Catalog.Trusts(author)
 	_, err := x.deps.Ledger.Head(author)
-	return trusted || err == nil && x.deps.Catalog.Behind(author) == ""
+	return trusted || (err == nil && x.deps.Catalog.Behind(author) == "")
 }
 
 // isConfidential reports whether a query has a name that begins with an alias, or names a private cached image or
@@ -105,7 +105,7 @@ func (x Service) isConfidential(ctx context.Context, q index.Query, text string)
 			}
 		}
 	}
-	return x.namesPrivateImage(q) || x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms)
+	return x.namesPrivateImage(q) || (x.deps.NamesPrivate != nil && x.deps.NamesPrivate(ctx, terms))
 }
 
 // searchEverywhere returns a page of the local hits merged with those of index nodes.

@@ -120,7 +120,7 @@ func (c *Client) Search(ctx context.Context, q index.Query) Outcome {
 			r.IsBehind = r.version.before(newest)
 			// Index nodes can prove the old releases of an oversized log only as of the part that they have.
 			isOversized := newest.Size > r.maxEntries || areAllExcerpted(answers, r.Entry.Author, newest)
-			if !r.IsBehind || isOversized && newest.KeyChanges == r.version.KeyChanges {
+			if !r.IsBehind || (isOversized && newest.KeyChanges == r.version.KeyChanges) {
 				out.Results = append(out.Results, r)
 			}
 		}

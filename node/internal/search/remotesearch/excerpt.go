@@ -22,7 +22,7 @@ type excerptRequest struct {
 }
 
 func (r excerptRequest) isWorseThan(other excerptRequest) bool {
-	return r.before(other.version) || r.version == other.version && r.Coverage < other.Coverage
+	return r.before(other.version) || (r.version == other.version && r.Coverage < other.Coverage)
 }
 
 // wireExcerpt is empty if the sender has no better excerpt.

@@ -192,7 +192,7 @@ func (s *Server) search(ctx context.Context, q index.Query, due time.Time) (sear
 	p := prover{s, q, excerpted, map[ledger.AuthorID]bool{}}
 	needed, optional := s.withSources(q, hits)
 	for i, h := range slices.Concat(needed, optional) {
-		if ctx.Err() != nil || len(res.Results) == q.Limit || len(res.Results) > 0 && time.Now().After(due) {
+		if ctx.Err() != nil || len(res.Results) == q.Limit || (len(res.Results) > 0 && time.Now().After(due)) {
 			res.More = res.More || i < len(needed)
 			break
 		}

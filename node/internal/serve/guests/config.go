@@ -151,7 +151,7 @@ func parseHost(text string) (host, port string, err error) {
 	}
 	host = nameproof.ASCII(strings.TrimSuffix(host, "."))
 	n, err := strconv.ParseUint(port, 10, 16)
-	if err != nil || n == 0 || !hostRegexp().MatchString(host) || !hasPort && !upstream.IsHost(host) {
+	if err != nil || n == 0 || !hostRegexp().MatchString(host) || (!hasPort && !upstream.IsHost(host)) {
 		return "", "", fmt.Errorf("guests: %q is not a name that docker can pull from, such as images.example.org", text)
 	}
 	return host, strconv.FormatUint(n, 10), nil
@@ -192,5 +192,5 @@ func parsePattern(text string) (p pattern, err error) {
 }
 
 func (p pattern) matches(repo string) bool {
-	return repo == p.rest || p.isPrefix && strings.HasPrefix(repo, p.rest)
+	return repo == p.rest || (p.isPrefix && strings.HasPrefix(repo, p.rest))
 }

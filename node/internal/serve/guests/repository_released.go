@@ -151,7 +151,7 @@ func (r *releasedRepo) Tags(ctx context.Context, after string, n int) (tags []st
 		if len(tags) == n || ctx.Err() != nil {
 			break
 		}
-		if tag <= after || image.IsBesideTag(tag) && !strings.Contains(tag, ".") { // skip referrers fallback tags
+		if tag <= after || (image.IsBesideTag(tag) && !strings.Contains(tag, ".")) { // skip referrers fallback tags
 			continue
 		}
 		if _, err := r.ByTag(ctx, tag); err == nil {
@@ -171,7 +171,7 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 		if len(found) == n || ctx.Err() != nil {
 			break
 		}
-		if _, here := r.deps.Inventory.Get(one.infohash); !here && r.deps.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
+		if _, here := r.deps.Inventory.Get(one.infohash); (!here && r.deps.Blocks.Of(one.root.Digest.String()) == nil) || image.IsBesideTag(one.tag) {
 			continue
 		}
 		if now, _ := r.releaseByTag(one.tag); now != one {

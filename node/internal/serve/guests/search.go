@@ -44,7 +44,7 @@ func (s *VisibleImages) search(ctx context.Context, words []string, after string
 		return nil, false, nil
 	}
 	for _, h := range hits {
-		if ok && len(found) == n || ctx.Err() != nil {
+		if (ok && len(found) == n) || ctx.Err() != nil {
 			break
 		}
 		if img, err := s.visibleHit(ctx, q, h); err == nil {

@@ -11,7 +11,7 @@ import (
 // Stalled downloads end by their write deadline.
 func (d *Server) admit(q *request) error {
 	for range 2 {
-		if q.w.slot.await(q.Context()) || q.Context().Err() == nil && q.from.running.Load() > 0 {
+		if q.w.slot.await(q.Context()) || (q.Context().Err() == nil && q.from.running.Load() > 0) {
 			return nil
 		}
 	}

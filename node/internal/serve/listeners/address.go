@@ -37,7 +37,7 @@ func IsLoopback(addr string) bool {
 		return false
 	}
 	ip := net.ParseIP(host)
-	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
+	return strings.EqualFold(host, "localhost") || (ip != nil && ip.IsLoopback())
 }
 
 // IsThisMachine reports whether a client that connected to the address own is on this machine. It may come from

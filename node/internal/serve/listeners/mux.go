@@ -82,7 +82,7 @@ func (m *Mux) Run(ctx context.Context) error {
 }
 
 func (m *Mux) listenerFor(c net.Conn) *subListener {
-	if from := addrOf(c.RemoteAddr()); from.IsLoopback() || m.own.IsValid() && m.own == addrOf(c.LocalAddr()) {
+	if from := addrOf(c.RemoteAddr()); from.IsLoopback() || (m.own.IsValid() && m.own == addrOf(c.LocalAddr())) {
 		return m.local
 	}
 	return m.remote

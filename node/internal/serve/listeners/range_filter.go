@@ -65,7 +65,7 @@ func (f *RangeFilter) isServed(r *http.Request, from netip.Addr) bool {
 		return true
 	}
 	at, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	return ok && addrOf(at) == from || f.containers().has(from)
+	return (ok && addrOf(at) == from) || f.containers().has(from)
 }
 
 // logRefusal logs that a client was rejected, at most once per IP address.

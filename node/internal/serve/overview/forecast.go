@@ -158,7 +158,7 @@ func (r *Reader) resolve(ctx context.Context, used []usedImage, withSite bool) (
 func newestOffer(all []outlook) (newest tags.Offer) {
 	hasWaived := slices.ContainsFunc(all, func(o outlook) bool { return o.Offer.Waived })
 	for _, o := range all {
-		counts := o.Offer.Digest != "" || o.Offer.Refusal != "" && o.Offer.Waived == hasWaived
+		counts := o.Offer.Digest != "" || (o.Offer.Refusal != "" && o.Offer.Waived == hasWaived)
 		if counts && (newest == tags.Offer{} || o.Offer.Age < newest.Age) {
 			newest = o.Offer
 		}

@@ -85,7 +85,7 @@ func (h history) merge(other history, now time.Time) history {
 
 	totals := slices.DeleteFunc(slices.Concat(h.Totals, other.Totals), func(t pastTotal) bool {
 		age := now.Sub(time.Unix(t.Start, 0))
-		return age < -time.Hour || age >= numDays*24*time.Hour || t.Hours == 1 && age >= numHours*time.Hour
+		return age < -time.Hour || age >= numDays*24*time.Hour || (t.Hours == 1 && age >= numHours*time.Hour)
 	})
 	byKey := func(a, b pastTotal) int {
 		return cmp.Or(cmp.Compare(b.Hours, a.Hours), cmp.Compare(b.Start, a.Start), cmp.Compare(a.Member, b.Member))

@@ -64,7 +64,7 @@ func (n nodeState) registryProblems() (all problemList) {
 		}
 	}
 	for _, f := range n.failures {
-		if isListed := isFailing[f.Registry] || isLimited[f.Registry] && f.Kind == transfers.CauseLimited; !isListed {
+		if isListed := isFailing[f.Registry] || (isLimited[f.Registry] && f.Kind == transfers.CauseLimited); !isListed {
 			all.add("pulls", failureProblem(f))
 		}
 	}

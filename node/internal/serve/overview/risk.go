@@ -33,7 +33,7 @@ func (e evidence) judge() ImageAtRisk {
 	needed := slices.DeleteFunc(slices.Clone(e.offered), func(p string) bool { return !slices.Contains(u.PulledOn, p) })
 	img := ImageAtRisk{Name: u.Name, Digest: u.Digest, LastUsed: u.At, Fails: true}
 	img.Platform, img.Holders = scarcestPlatform(e.holders, needed)
-	if u.Bypass == transfers.CauseCertificate || u.Bypass != "" && len(img.Holders) == 0 {
+	if u.Bypass == transfers.CauseCertificate || (u.Bypass != "" && len(img.Holders) == 0) {
 		if img.Reason, img.Fix = explainBypass(u); u.BypassOn != "" {
 			img.Reason += " (on " + u.BypassOn + ")"
 		}
@@ -144,7 +144,7 @@ func (e evidence) worstObstacle(platform string) (tags.Obstacle, []string) {
 		obstacle := o.Obstacle
 		if slices.Contains(o.ToClients, platform) {
 			obstacle = ""
-		} else if senders == 0 || needWaiver && o.NoWaivers {
+		} else if senders == 0 || (needWaiver && o.NoWaivers) {
 			obstacle = cmp.Or(obstacle, tags.NeedsLogin)
 		}
 		if o.Unsigned && !isSigned { // members exchange signatures

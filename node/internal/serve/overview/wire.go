@@ -129,6 +129,6 @@ func isImageName(name string) bool {
 func validTimes(all ...time.Time) bool {
 	return !slices.ContainsFunc(all, func(t time.Time) bool {
 		_, err := t.MarshalJSON()
-		return err != nil || !t.IsZero() && (t.Year() < 1970 || t.Year() > 9000)
+		return err != nil || (!t.IsZero() && (t.Year() < 1970 || t.Year() > 9000))
 	})
 }

@@ -123,7 +123,7 @@ func ownKeeperOf(tags []retention.TagCopies, c signing.KeeperContact, isConnecte
 			k.lacksNewest = append(k.lacksNewest, ownName(t.Repo)+":"+t.Tag)
 		}
 		hasNewer[t.Repo] = true
-		if k.Checked.IsZero() || !t.KeeperAsked.IsZero() && t.KeeperAsked.Before(k.Checked) {
+		if k.Checked.IsZero() || (!t.KeeperAsked.IsZero() && t.KeeperAsked.Before(k.Checked)) {
 			k.Checked = t.KeeperAsked
 		}
 		if t.KeeperAsked.After(k.LastAnswer) {

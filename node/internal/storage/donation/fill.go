@@ -196,7 +196,7 @@ func (d *Donor) describe(ctx context.Context, c *candidate) bool {
 		}
 	}
 	c.size = sharers[0].Size
-	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > d.cfg.Capacity {
+	if (len(c.trusted) == 0 && len(c.untrusted) < minSponsors) || c.size > d.cfg.Capacity {
 		return false
 	}
 	holders := d.deps.Pinner.FindHolders(ctx, c.infohash, sharers[0].Image.Digest)

@@ -43,7 +43,7 @@ func (m *Mender) closeCache() error {
 			for name := range kv.Keys(tx, prefix, "") {
 				ref, err := upstream.ParseRef(name)
 				repo := ref.Repository()
-				if err == nil && (isClosed(repo) || isPermit && m.lost.Touches(recordkind.Refusal+repo+"@")) {
+				if err == nil && (isClosed(repo) || (isPermit && m.lost.Touches(recordkind.Refusal+repo+"@"))) {
 					changes[prefix+name] = nil
 				}
 			}
@@ -84,6 +84,6 @@ func (m *Mender) closedRepositories(tx kv.Txn) func(repository string) bool {
 			lost = located
 		}
 		return lost.MayHave(answer) || lost.Touches(answer+":", answer+"@") ||
-			narrowest[repository] == access.ClientLogin && lost.Touches(recordkind.RestrictedName)
+			(narrowest[repository] == access.ClientLogin && lost.Touches(recordkind.RestrictedName))
 	}
 }

@@ -36,7 +36,7 @@ var credentials = []struct {
 // returns the first damage. Offline, it checks only the witness key, so that the others cannot prevent a backup.
 func (d Dir) CheckCredentials(isPureCache, isOnline bool) error {
 	for _, c := range credentials {
-		if !d.has(c.file) || !isOnline && c.file != witnessKeyFile {
+		if !d.has(c.file) || (!isOnline && c.file != witnessKeyFile) {
 			continue
 		}
 		path := d.path(c.file)

@@ -67,7 +67,7 @@ func decodeResponse(b []byte) (a response, err error) {
 	}
 	if !slices.Contains([]string{stateWaiting, stateRunning, stateDone, stateFailed}, a.State) || a.Done < 0 || a.Total < 0 ||
 		!(a.Took >= 0) ||
-		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
+		(a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil) {
 		return a, fmt.Errorf("%w: invalid preheat response", errdefs.ErrMalformed)
 	}
 	for _, s := range []*string{&a.Code, &a.Why, &a.Old} {

@@ -88,7 +88,7 @@ func (gc *Collector) revokedRelease(releases []authorlog.Release) authorlog.Rele
 	}
 	hasTag, isChosen := map[ledger.AuthorID]bool{}, map[ledger.AuthorID]bool{}
 	for _, r := range releases {
-		hasTag[r.Author] = hasTag[r.Author] || r.IsCurrent && r.Revoked == ""
+		hasTag[r.Author] = hasTag[r.Author] || (r.IsCurrent && r.Revoked == "")
 		if r.IsKnown || gc.deps.LocalImages.LookupName(r.Ref()) == r.Infohash {
 			isChosen[r.Author] = true
 		}

@@ -33,7 +33,7 @@ func (gc *Collector) runReplication(ctx context.Context) {
 		// Rebuild the list of checks even if the wanted set has not changed, to find the user's releases that were
 		// stored after its last update. But do not rebuild it from a stale set. That set lacks the images of later
 		// uploads, whose checks would be dropped.
-		if hasChanged || len(schedule.queue) <= maxRelistedChecks && !gc.deps.PinState.wanted.Load().isStale.Load() {
+		if hasChanged || (len(schedule.queue) <= maxRelistedChecks && !gc.deps.PinState.wanted.Load().isStale.Load()) {
 			schedule.set(pn.checks(ctx))
 		}
 		hasChanged = false

@@ -68,7 +68,7 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 		} else {
 			evicted[v] = c.req.DryRun || c.evict(ctx, v)
 		}
-		if !evicted[v] || p.trimmed[v] && p.frees[v] == 0 {
+		if !evicted[v] || (p.trimmed[v] && p.frees[v] == 0) {
 			continue
 		}
 		if !c.req.DryRun && slices.Contains(replaced, v) {
@@ -97,7 +97,7 @@ func (c *collection) isInUse(s *liveSet, u *storedImage, before time.Time) bool 
 		return true
 	}
 	isLeased := func(u *storedImage) bool { return s.leased[u.root] || !deps.Blobs.IsIdle(u.root, before) }
-	return !c.isUrgent && u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle ||
+	return (!c.isUrgent && u.idleTime(deps.Clock.Now()) <= deps.PinState.Cfg.Settle) ||
 		isLeased(u) || slices.ContainsFunc(u.children, isLeased)
 }
 

@@ -63,7 +63,7 @@ func (f *Fetches) startDue(list []*fetchEntry) time.Duration {
 			wait = min(wait, e.due.Sub(now))
 			continue
 		}
-		if busy >= maxActiveFetches || all >= maxRunningFetches || !e.lastAttempt.IsZero() && all >= maxActiveFetches {
+		if busy >= maxActiveFetches || all >= maxRunningFetches || (!e.lastAttempt.IsZero() && all >= maxActiveFetches) {
 			break // schedule runs again when an attempt ends
 		}
 		all, busy = all+1, busy+1
@@ -107,7 +107,7 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 
 // setRelease records the release that a fetch resolved to. The caller holds mu.
 func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
-	if e.Digest == found.Digest.String() && e.Ref == found.Ref || !slices.Contains(f.list, e) {
+	if (e.Digest == found.Digest.String() && e.Ref == found.Ref) || !slices.Contains(f.list, e) {
 		return
 	}
 	if e.Digest != found.Digest.String() {

@@ -75,7 +75,7 @@ func (r followRule) matches(repo, tag string) bool {
 		return false
 	}
 	isMatch, _ := path.Match(ruleTag, tag) // a rule's tag can contain no special character other than *
-	return ruleTag == tag || (ruleTag == "" || isMatch) && !image.IsBesideTag(tag)
+	return ruleTag == tag || ((ruleTag == "" || isMatch) && !image.IsBesideTag(tag))
 }
 
 // parsePattern returns the canonical form of a pattern.
@@ -87,7 +87,7 @@ func (pn *Pinner) parsePattern(pattern string) (string, error) {
 		"and cannot name another registry", errdefs.ErrBadRequest)
 	dir, last := path.Split(strings.TrimSpace(pattern))
 	repo, tag, hasTag := strings.Cut(last, ":")
-	if isPattern(dir) || repo != wildcard && isPattern(repo) {
+	if isPattern(dir) || (repo != wildcard && isPattern(repo)) {
 		return "", malformed
 	}
 	key, err := pn.parseFollow(dir + strings.ReplaceAll(last, wildcard, placeholder))
@@ -102,7 +102,7 @@ func (pn *Pinner) parsePattern(pattern string) (string, error) {
 	if repo == wildcard {
 		name = strings.TrimSuffix(name, placeholder) + wildcard
 	}
-	if !hasTag || repo == wildcard && tag == wildcard {
+	if !hasTag || (repo == wildcard && tag == wildcard) {
 		return name, nil
 	}
 	return name + ":" + tag, nil

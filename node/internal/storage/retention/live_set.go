@@ -61,7 +61,7 @@ type holderInfo struct {
 
 // isProtected reports whether u is exempt from eviction.
 func (u *storedImage) isProtected() bool {
-	return u.reason == ownImage && !u.refused || u.reason == pinnedImage || u.reason == sharedImage
+	return (u.reason == ownImage && !u.refused) || u.reason == pinnedImage || u.reason == sharedImage
 }
 
 // liveSet is the result of the mark phase: the files in use, grouped by what uses them.
@@ -252,7 +252,7 @@ func (gc *Collector) markLocalImage(
 	u.holders, u.counted = gc.deps.PinState.otherHolders(ih)
 	if !s.brief {
 		u.name = gc.imageName(ctx, ih, rec.Root.Digest)
-		u.refused = (!u.isProtected() || u.reason == ownImage && gc.isRevoked(ctx, ih)) &&
+		u.refused = (!u.isProtected() || (u.reason == ownImage && gc.isRevoked(ctx, ih))) &&
 			!gc.deps.Validator.MayServe(ctx, ih)
 	}
 	s.images = append(s.images, u)

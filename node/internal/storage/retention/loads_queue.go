@@ -171,7 +171,7 @@ func (l *Loads) due() (keys []string, waits bool) {
 			}
 		}
 	}
-	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval {
+	if l.job != nil || (l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval) {
 		return nil, waits || l.job != nil
 	}
 	// The replacement for a revoked image waits neither for clients nor for other loads.
@@ -233,7 +233,7 @@ func (l *Loads) startJob(key string, job LoadJob) LoadJob {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	rec, wanted := l.records[key]
-	if l.job != nil || !wanted && (key != "" || !l.probeWanted) {
+	if l.job != nil || (!wanted && (key != "" || !l.probeWanted)) {
 		return LoadJob{}
 	}
 	job.ID, job.Remove = rand.Text(), slices.Clone(rec.Replaced)

@@ -130,7 +130,7 @@ func (pn *Pinner) imageChecks(ctx context.Context, wanted []wantedImage) map[str
 			}}
 		}
 		_, isHere := pn.deps.Inventory.Complete(w.infohash)
-		if isPin || isHere && cfg.KeepSeeders > 0 && w.rule.isPattern() && !w.isReferrer {
+		if isPin || (isHere && cfg.KeepSeeders > 0 && w.rule.isPattern() && !w.isReferrer) {
 			all["holders/"+w.infohash.String()] = pn.holdersCheck(w.release)
 		}
 	}

@@ -128,11 +128,11 @@ type peerRefusal interface {
 func (pn *Pinner) askKeeper(ctx context.Context, r release, keeper peer.ID) bool {
 	asked := time.Now()
 	_, err := pn.deps.Net.Request(ctx, keeper, peers.OpLayer, peers.Encode(seeders.LayerRequest{Digest: r.digest}))
-	if _, isRefusal := errors.AsType[peerRefusal](err); err != nil && !isRefusal || errors.Is(err, peers.ErrBusy) {
+	if _, isRefusal := errors.AsType[peerRefusal](err); (err != nil && !isRefusal) || errors.Is(err, peers.ErrBusy) {
 		return false
 	}
 	others, isCounted := pn.deps.PinState.otherHolders(r.infohash)
-	if err != nil && (!isCounted || others == 1 && pn.atKeeper.get(r.infohash, keeper).has) {
+	if err != nil && (!isCounted || (others == 1 && pn.atKeeper.get(r.infohash, keeper).has)) {
 		// The keeper lacks r, and may have been the only other node that was known to have it.
 		pn.setCopied(r.infohash, false, asked)
 	}

@@ -97,7 +97,7 @@ type Pins struct {
 
 // Pin protects an image from eviction, fetching it first if necessary. The pin is durable when Pin returns.
 func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
-	if req.Keep < 0 || req.Keep > 0 && !isPattern(req.Target) {
+	if req.Keep < 0 || (req.Keep > 0 && !isPattern(req.Target)) {
 		return Pin{}, fmt.Errorf("%w: keep needs a positive number, and a pattern such as alice/*", errdefs.ErrBadRequest)
 	}
 	if isPattern(req.Target) && !req.Follow {
@@ -305,8 +305,8 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // target was parsed above
 		return func(p pinRecord) bool {
 			return slices.Contains(p.names, canonicalName(ref)) || p.Digest == ref.Digest ||
-				ok && p.Digest == last.Root.Digest && len(p.names.tags()) == 0 && p.Follows == "" ||
-				p.Author == "" && p.Name == shared.String()
+				(ok && p.Digest == last.Root.Digest && len(p.names.tags()) == 0 && p.Follows == "") ||
+				(p.Author == "" && p.Name == shared.String())
 		}, nil
 	}
 	t, err := pn.deps.Catalog.ParseTarget(target)

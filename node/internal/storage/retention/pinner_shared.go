@@ -23,7 +23,7 @@ func (pn *Pinner) NormalizeName(target string) string {
 	if pn.deps.Puller.IsThirdParty(name) {
 		return name
 	}
-	if ref, sharers := pn.sharedAs(target); len(sharers) > 0 || ref.Host != "" && !strings.Contains(name, "/") {
+	if ref, sharers := pn.sharedAs(target); len(sharers) > 0 || (ref.Host != "" && !strings.Contains(name, "/")) {
 		return ref.String()
 	}
 	return name

@@ -56,7 +56,7 @@ func (pn *Pinner) completePin(
 	}
 	rec.platforms = platforms{ownPlatform}
 	got, err := pn.completePlatforms(ctx, ref, rec, noFetch, report)
-	if err == nil || !noFetch && !errors.Is(err, image.ErrNoPlatform) {
+	if err == nil || (!noFetch && !errors.Is(err, image.ErrNoPlatform)) {
 		return got, err
 	}
 	if err := pn.restoreLayers(ctx, rec.Digest); err != nil {

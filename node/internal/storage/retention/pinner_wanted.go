@@ -135,7 +135,7 @@ func (pn *Pinner) withDiskState(ctx context.Context, f wantedFacts) wantedFacts 
 func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 	needsUpdate := func(e *ledger.Entry) bool {
 		_, isAttest := e.Statement.(*ledger.Attest)
-		return e.Author == pn.deps.Me || !isAttest && !pn.uploads.has(e)
+		return e.Author == pn.deps.Me || (!isAttest && !pn.uploads.has(e))
 	}
 	if !slices.ContainsFunc(entries, needsUpdate) {
 		return

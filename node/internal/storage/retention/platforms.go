@@ -48,7 +48,7 @@ func (p platforms) with(others platforms) platforms {
 }
 
 func (p platforms) cover(others platforms) bool {
-	return p == nil || others != nil && len(p.with(others)) == len(p)
+	return p == nil || (others != nil && len(p.with(others)) == len(p))
 }
 
 // each returns the platforms to fetch in turn. For nil it returns a single "", which means the whole image.

@@ -38,7 +38,7 @@ func (gc *Collector) usesOf(text string, roots ...digest.Digest) []transfers.Rec
 		return err == nil && t.Author == target.Author && t.Ref == target.Ref
 	}
 	return slices.DeleteFunc(gc.deps.Names.Names(), func(img transfers.RecentImage) bool {
-		return img.Use.State != transfers.NamePulled || !slices.Contains(roots, img.Digest) && !isSame(img.Name)
+		return img.Use.State != transfers.NamePulled || (!slices.Contains(roots, img.Digest) && !isSame(img.Name))
 	})
 }
 

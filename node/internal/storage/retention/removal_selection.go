@@ -215,7 +215,7 @@ func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error)
 	c.matches = func(name string) bool { return name == c.name }
 	for _, p := range all {
 		of, err := upstream.ParseRef(p.name)
-		if err != nil || of.Repository() != ref.Repository() || ref.Digest != "" && ref.Digest != p.root {
+		if err != nil || of.Repository() != ref.Repository() || (ref.Digest != "" && ref.Digest != p.root) {
 			continue
 		}
 		for _, tag := range p.otherTags {

@@ -75,7 +75,7 @@ func (gc *Collector) IsFull() bool {
 		return false
 	}
 	u := gc.deps.Blobs.Usage()
-	return u.Free < u.KeepFree || u.Quota > 0 && u.Bytes >= u.Quota || !gc.deps.Layers.Suffices()
+	return u.Free < u.KeepFree || (u.Quota > 0 && u.Bytes >= u.Quota) || !gc.deps.Layers.Suffices()
 }
 
 // A spaceWatch decides when a lack of free disk space starts a collection.

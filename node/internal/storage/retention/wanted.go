@@ -59,7 +59,7 @@ type wantedImage struct {
 
 // needsNoPin reports whether w is protected from eviction without a pin of its own, because a follow rule wants it or
 // it is a referrer of a pinned image.
-func (w wantedImage) needsNoPin() bool { return w.rule.key != "" || w.pin != nil && w.isReferrer }
+func (w wantedImage) needsNoPin() bool { return w.rule.key != "" || (w.pin != nil && w.isReferrer) }
 
 // wantedImages returns the images that the pins, follow rules and replicas of one author name, and their referrers.
 func wantedImages(f wantedFacts) []wantedImage {
@@ -100,7 +100,7 @@ func (f wantedFacts) selectReleases(rule followRule, tags []tagHistory) (kept []
 	for _, h := range tags {
 		repo, tag := h[0].repo, h[0].tag
 		isLimited := rule.keep > 0 && tag != image.DefaultTag
-		if !rule.matches(repo, tag) || isLimited && newerHere[repo] >= rule.keep {
+		if !rule.matches(repo, tag) || (isLimited && newerHere[repo] >= rule.keep) {
 			continue
 		}
 		missing, here := f.imagesOf(h, rule.platforms)
@@ -205,7 +205,7 @@ func forecast(f wantedFacts, names ...string) (isKept bool, displaced []string) 
 	for _, w := range slices.Concat(after, replacedImages(f, after)) {
 		stays[w.infohash] = true
 		isNext := w.infohash == next.infohash && w.name() == next.name()
-		isKept = isKept || isNext && w.rule.key != "" && w.rule.platforms == nil
+		isKept = isKept || (isNext && w.rule.key != "" && w.rule.platforms == nil)
 	}
 	for _, w := range before {
 		if !stays[w.infohash] && !w.isReferrer && !slices.Contains(names, w.name()) {

@@ -83,10 +83,10 @@ func (r *Resolver) nextDue() string {
 			name.schedule(now, false)
 		}
 		r.updateNextDue(name)
-		if _, rests := r.cooldown[baseDomain(name.text)]; name.due.After(now) || rests && !matters(name) {
+		if _, rests := r.cooldown[baseDomain(name.text)]; name.due.After(now) || (rests && !matters(name)) {
 			continue
 		}
-		if first == nil || matters(name) && !matters(first) || matters(name) == matters(first) && name.due.Before(first.due) {
+		if first == nil || (matters(name) && !matters(first)) || (matters(name) == matters(first) && name.due.Before(first.due)) {
 			first = name
 		}
 	}

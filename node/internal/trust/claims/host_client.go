@@ -76,7 +76,7 @@ func (h *hostClient) dialControl(_, address string, _ syscall.RawConn) error {
 }
 
 func (h *hostClient) checkAddr(a netip.Addr) error {
-	if d := reach.Of(a); d == reach.Public || h.LocalLinks && d > reach.Link && !a.Unmap().IsUnspecified() {
+	if d := reach.Of(a); d == reach.Public || (h.LocalLinks && d > reach.Link && !a.Unmap().IsUnspecified()) {
 		return nil
 	}
 	return errPrivateAddress

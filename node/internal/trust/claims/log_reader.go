@@ -34,7 +34,7 @@ func (r *Resolver) OnEntries(entries []*ledger.Entry) {
 			}
 		case *ledger.Release:
 		default:
-			if len(r.claimsOf(e.Author)) > 0 || e.Index > 0 && isRecovery(s) {
+			if len(r.claimsOf(e.Author)) > 0 || (e.Index > 0 && isRecovery(s)) {
 				changed[e.Author] = true
 			}
 		}

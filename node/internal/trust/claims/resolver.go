@@ -93,7 +93,7 @@ func OpenResolver(cfg Config, env Environment, deps ResolverDeps, log *slog.Logg
 	if cfg.Pause <= 0 {
 		cfg.Pause = 5 * time.Second
 	}
-	cfg.Check = cfg.Check || cfg.CheckIfPublic && deps.Ledger.Network() == "public"
+	cfg.Check = cfg.Check || (cfg.CheckIfPublic && deps.Ledger.Network() == "public")
 	r := &Resolver{
 		deps:       deps,
 		cfg:        cfg,

@@ -152,7 +152,7 @@ func (j *job) finishPending(ctx context.Context) {
 	var failed error
 	began := j.deps.Clock.Now()
 	j.Pending = slices.DeleteFunc(slices.Clone(j.Pending), func(p pendingStamp) bool {
-		if !j.target.hasPrefix(p.Of) || j.deps.Clock.SafeNow().Sub(p.Since) > pendingTTL && p.Stamp == nil {
+		if !j.target.hasPrefix(p.Of) || (j.deps.Clock.SafeNow().Sub(p.Since) > pendingTTL && p.Stamp == nil) {
 			return true
 		}
 		s, err := dated.DecodeStamp(p.Stamp)

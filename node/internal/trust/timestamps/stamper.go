@@ -65,7 +65,7 @@ func (c Config) Validate() error {
 	var errs []error
 	check := func(flag string, all ...string) {
 		for _, text := range all {
-			if u, err := url.Parse(text); err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+			if u, err := url.Parse(text); err != nil || u.Hostname() == "" || (u.Scheme != "http" && u.Scheme != "https") {
 				errs = append(errs, fmt.Errorf("%s: %q is not an http or https URL", flag, text))
 			}
 		}

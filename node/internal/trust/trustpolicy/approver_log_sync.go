@@ -51,7 +51,7 @@ func (a *logSyncs) start(author ledger.AuthorID, now time.Time, fetch func(conte
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	was := a.byAuthor[author]
-	if was != nil && now.Sub(was.since).Abs() < logRefreshInterval || a.ctx.Err() != nil {
+	if (was != nil && now.Sub(was.since).Abs() < logRefreshInterval) || a.ctx.Err() != nil {
 		return was
 	}
 	next := &logSync{since: now, done: make(chan struct{})}

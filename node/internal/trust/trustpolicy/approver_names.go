@@ -19,7 +19,7 @@ import (
 func (ap *Approver) checkLocalName(ctx context.Context, s fetch.Subject, name string) ledger.Reason {
 	allowed := ledger.Reason{Rule: RuleTrusted, OK: true}
 	_, _, hasHost := refhost.Cut(name)
-	if isKnown, _ := ap.deps.Catalog.Trusts(s.Author); name == "" || isKnown && !hasHost {
+	if isKnown, _ := ap.deps.Catalog.Trusts(s.Author); name == "" || (isKnown && !hasHost) {
 		return allowed
 	}
 	u, repository := useOf(s), ap.repositoryOf(name)

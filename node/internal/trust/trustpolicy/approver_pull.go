@@ -112,7 +112,7 @@ func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok 
 	}
 	defer f.Close()
 	first := make([]byte, 1)
-	if _, err := f.Read(first); err != nil || first[0] != '{' && first[0] > ' ' {
+	if _, err := f.Read(first); err != nil || (first[0] != '{' && first[0] > ' ') {
 		return root, false // not JSON, so avoid reading a whole layer
 	}
 	b, err := ap.deps.Content.ReadBlob(d, image.MaxManifest)

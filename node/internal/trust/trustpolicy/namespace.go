@@ -93,7 +93,7 @@ func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo
 // copy, or nil.
 func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
 	ref, ok, _ := vf.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
-	if !ok || err != nil && !errdefs.IsNoRelease(err) || vf.deps.Upstream == nil {
+	if !ok || (err != nil && !errdefs.IsNoRelease(err)) || vf.deps.Upstream == nil {
 		return v, err
 	}
 	author, repo := vf.namespaceOwner(ctx, ref)

@@ -62,5 +62,5 @@ func isLoopback(host string) bool {
 		host = h
 	}
 	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }

@@ -203,7 +203,7 @@ func (ap *Approver) portablePattern(images string) (string, error) {
 	if trust == nil {
 		return "", err
 	}
-	if p := trust.Person(first); !more || p != nil && len(p.Authors()) > 0 {
+	if p := trust.Person(first); !more || (p != nil && len(p.Authors()) > 0) {
 		return images, nil
 	}
 	id, err := ap.deps.Catalog.ResolveAuthor(first)

@@ -25,7 +25,7 @@ func hasAttachmentForm(doc *image.Document) bool {
 		// Clients request each listed manifest, which is checked then. They would not request an embedded one.
 		return !slices.ContainsFunc(doc.Manifests, func(m image.Descriptor) bool {
 			return m.Platform != nil || m.Data != nil || len(m.URLs) > 0 ||
-				m.ArtifactType == "" && !image.IsIndex(m.MediaType)
+				(m.ArtifactType == "" && !image.IsIndex(m.MediaType))
 		})
 	}
 	config := doc.Config.MediaType
@@ -33,7 +33,7 @@ func hasAttachmentForm(doc *image.Document) bool {
 	for _, blob := range blobsOf(doc) {
 		// oras attach gives every file the media type of a tar layer by default.
 		isFile := config == ocispec.MediaTypeEmptyJSON && blob.MediaType == ocispec.MediaTypeImageLayer
-		if size += blob.Size; size > maxAttachmentBytes || image.IsLayer(blob.MediaType) && !isFile {
+		if size += blob.Size; size > maxAttachmentBytes || (image.IsLayer(blob.MediaType) && !isFile) {
 			return false
 		}
 	}

@@ -112,7 +112,7 @@ func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	if err != nil {
 		ref, ok, merr := rt.deps.Catalog.Shares.ParseUpstreamRef(of)
 		stands := t.repos[index.Repo{Name: ref.Name()}]
-		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // a single word is more likely a mistyped author
+		if merr != nil || !ok || (stands == nil && !strings.Contains(of, "/")) { // a single word is more likely a mistyped author
 			return s, err
 		}
 		if stands != nil {

@@ -207,10 +207,10 @@ func (rt *Rater) reports() (all []*ledger.Report, err error) {
 
 func (rt *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*ledger.Report, error) {
 	repo, release, err := rt.ranAs(image)
-	if err != nil || repo.Name == "" || repo.Author != "" && release == 0 || days.Clean+days.Bad == 0 {
+	if err != nil || repo.Name == "" || (repo.Author != "" && release == 0) || days.Clean+days.Bad == 0 {
 		return nil, err
 	}
-	if by, err := rt.releasers(image); err != nil || repo.Author == rt.deps.Me.ID || repo.Author == "" && slices.Contains(by, rt.deps.Me.ID) {
+	if by, err := rt.releasers(image); err != nil || repo.Author == rt.deps.Me.ID || (repo.Author == "" && slices.Contains(by, rt.deps.Me.ID)) {
 		return nil, err // no reports on the user's own images
 	}
 	r := &ledger.Report{

@@ -150,7 +150,7 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 	for _, r := range s.ran {
 		repo := index.Repo{Author: r.Author, Name: r.Repo}
 		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) ||
-			author == w.standings.deps.Me.ID && w.standings.deps.Journal != nil {
+			(author == w.standings.deps.Me.ID && w.standings.deps.Journal != nil) {
 			continue // self-rating, out of date, or covered by the local journal
 		}
 		c, err := w.ownershipFor(who, repo, r.Digest)

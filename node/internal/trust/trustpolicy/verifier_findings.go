@@ -91,7 +91,7 @@ func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 		if err != nil {
 			return f, fmt.Errorf("verifying %s: %w", name, err)
 		}
-		if f.worse(out) || f.owned && out.Ref == "" {
+		if f.worse(out) || (f.owned && out.Ref == "") {
 			out = f
 		}
 		owned = owned || f.owned
@@ -125,7 +125,7 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 	// Names in an archive may come from another machine. Loading an image under another author's name does not give it
 	// that name.
 	repo, id, loaded := fetch.Loaded(vf.deps.Store.Storage(), name)
-	if loaded && img.ID != "" && (!ok || p.author == "" || p.author == repo.Author || !p.viaDomain && !p.viaOwnRegistry) {
+	if loaded && img.ID != "" && (!ok || p.author == "" || p.author == repo.Author || (!p.viaDomain && !p.viaOwnRegistry)) {
 		_, p.tag = splitTag(name)
 		p.author, p.repo, p.isOrigin, ok = repo.Author, repo.Name, id == img.ID, true
 	}
@@ -152,7 +152,7 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 // withRulesOfName adds the rules for name to f, the finding for an image that was loaded from the repository of p.
 func (vf *Verifier) withRulesOfName(ctx context.Context, f finding, img Image, name string, p imageLocation) finding {
 	s := fetch.Subject{Author: p.author, Repo: p.repo, Digest: cmp.Or(digest.Digest(f.Digest), img.Root)}
-	if f.state == Refused || f.state == Altered || f.Author == "" && !p.isOrigin {
+	if f.state == Refused || f.state == Altered || (f.Author == "" && !p.isOrigin) {
 		return f
 	}
 	if why := vf.deps.Approver.checkLocalName(ctx, s, name); !why.OK {
@@ -262,7 +262,7 @@ func (vf *Verifier) releaseOf(ctx context.Context, p imageLocation, same []diges
 			return rec, false, err
 		}
 		for _, r := range records {
-			better := !found || rec.Tag != p.tag && r.Tag == p.tag || rec.Revoked != "" && r.Revoked == "" && (r.Tag == p.tag || rec.Tag != p.tag)
+			better := !found || (rec.Tag != p.tag && r.Tag == p.tag) || (rec.Revoked != "" && r.Revoked == "" && (r.Tag == p.tag || rec.Tag != p.tag))
 			if better {
 				rec, found = r, true
 			}

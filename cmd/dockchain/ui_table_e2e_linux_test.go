@@ -62,7 +62,9 @@ func TestTablesFitTerminals(t *testing.T) {
 	shown := s.sees(t, 80, "images", "-o", "wide", "--color", "never")
 	piped := s.output(t, "images")
 	holders := regexp.MustCompile(` (only here|-|0) `) // a pipe gets the plain count, which scripts compare
-	words := func(table string) string { return holders.ReplaceAllString(strings.Join(strings.Fields(table), " "), " ") }
+	words := func(table string) string {
+		return holders.ReplaceAllString(strings.Join(strings.Fields(table), " "), " ")
+	}
 	unmarked := words(shown)
 	if !strings.Contains(unmarked, words(before)) && !strings.Contains(unmarked, words(piped)) {
 		t.Errorf("-o wide shows\n%s\na pipe gets\n%s", shown, piped)

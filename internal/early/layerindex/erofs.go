@@ -1,8 +1,8 @@
 package layerindex
 
 import (
-	"bufio"
 	"archive/tar"
+	"bufio"
 	"errors"
 	"fmt"
 	"io"

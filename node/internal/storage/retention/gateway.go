@@ -71,7 +71,7 @@ func (pn *Pinner) gatewayNames(ih metainfo.Infohash) (names []string, _ error) {
 		if at.Author != pn.deps.Me {
 			continue
 		}
-		e, _, err := authorlog.ReadEntry(pn.deps.Ledger, store.EntryAt{Author: at.Author, Index: at.Index})
+		e, _, err := authorlog.ReadEntry(pn.deps.Ledger, store.EntryAt(at))
 		if err != nil || e.Release == nil || !pn.deps.Gateway.Match(e.Release.Repo) {
 			return nil, err
 		}

@@ -18,7 +18,8 @@ const (
 	maxSessionApprovals = 512
 )
 
-// A Kind says what a caller wants to do with a reference.
+// A Kind says what a request wants from a registry, such as to begin a pull or to read a blob. It decides when the
+// registry must be asked for a new approval.
 type Kind int
 
 const (

@@ -1,9 +1,9 @@
 package access
 
-// A Verdict is the result of [Decide].
+// A Verdict says whether a requester may read a blob: yes, no, or only after a proof. [Decide] returns it.
 type Verdict int
 
-// The verdicts.
+// The verdicts on whether a requester may read a blob.
 const (
 	Refuse Verdict = iota
 	Prove          // the requester must first show that a registry gives it the same bytes
@@ -28,7 +28,8 @@ func Decide(who Requester, repository string, origins ...Origin) Verdict {
 	return Refuse
 }
 
-// allows reports whether origin o lets the requester read the blob. repository is as for [Decide].
+// allows reports whether origin o lets the requester read the blob. repository is the one that the request names, or
+// for which a member has sent a permit. It is "" if there is none.
 func allows(o Origin, who Requester, repository string) bool {
 	sameRepository := repository != "" && o.Repository == repository
 	isMemberOrLocal := who.Role == Member || who.Role == Local

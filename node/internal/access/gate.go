@@ -32,7 +32,8 @@ type Gate struct {
 // NewGate returns a Gate to files that knows the origins from lookups.
 func NewGate(files Files, lookups ...Lookup) *Gate { return &Gate{files: files, lookups: lookups} }
 
-// Decide calls [Decide] with the origins of blob d. It does not check that d is stored.
+// Decide returns whether who may read blob d, by the origins that g's lookups know for it. repository is the one that
+// the request names, or "". It does not check that d is stored.
 func (g *Gate) Decide(ctx context.Context, who Requester, repository string, d digest.Digest) (v Verdict) {
 	for _, lookup := range g.lookups {
 		v = Decide(who, repository, lookup(ctx, repository, d)...)
@@ -43,7 +44,7 @@ func (g *Gate) Decide(ctx context.Context, who Requester, repository string, d d
 	return v
 }
 
-// Allows reports whether [Gate.Decide] returns Allow.
+// Allows reports whether who may read blob d without first giving a proof.
 func (g *Gate) Allows(ctx context.Context, who Requester, repository string, d digest.Digest) bool {
 	return g.Decide(ctx, who, repository, d) == Allow
 }

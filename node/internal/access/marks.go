@@ -26,8 +26,9 @@ const (
 	loginMark    = "login/"
 )
 
-// A migration ends by writing these sentinel keys. Versions without origins delete them as invalid. So a missing
-// sentinel shows that such a version may have used the cache since.
+// These sentinel keys are written once the marks of an earlier version have been converted into origins. Versions
+// without origins delete them as invalid. So a missing sentinel shows that such a version may have used the cache
+// since.
 const (
 	restrictedSentinel = restrictedKey + "-"
 	publicSentinel     = publicMark + "-"
@@ -52,7 +53,8 @@ func writeMarks(tx kv.Txn, d digest.Digest, origins []Origin) error {
 	)...)
 }
 
-// pruneLoginMarks deletes some of the login marks whose blobs have no origin any more.
+// pruneLoginMarks deletes the keys under "login/" whose blobs have no origin any more, up to originsPerTransaction in
+// one call. Those keys tell earlier versions which blobs a member with a permit may read.
 func (s *Origins) pruneLoginMarks() error {
 	return s.records.Update(func(tx kv.Txn) error {
 		var errs []error
@@ -66,7 +68,8 @@ func (s *Origins) pruneLoginMarks() error {
 	})
 }
 
-// An OldRepository describes a cached repository for [Origins.Migrate].
+// An OldRepository describes a repository that an earlier version has cached, so that [Origins.Migrate] can give
+// origins to its blobs.
 type OldRepository struct {
 	Name       string          // canonical HOST/REPO
 	Blobs      []digest.Digest // the stored blobs that its manifests list
@@ -143,7 +146,7 @@ func (s *Origins) DropOldMarks(repositories ...string) error {
 	return s.save(changed...)
 }
 
-// oldCache holds the marks of an earlier version.
+// oldCache holds the marks of an earlier version, the database keys by which it recorded who may read each blob.
 type oldCache struct {
 	wasStrict bool
 	shared    map[digest.Digest]bool
@@ -163,7 +166,8 @@ func (c *oldCache) readMarks(tx kv.Txn) error {
 	return tx.Err()
 }
 
-// originOf returns the origin that blob d gets for repository r, which is one of those that list it.
+// originOf converts an earlier version's marks of blob d into d's origin in repository r. listedBy holds all cached
+// repositories that contain d, including r.
 func (c *oldCache) originOf(d digest.Digest, r OldRepository, listedBy []OldRepository) Origin {
 	o := Origin{Source: FromOldVersion, Scope: NodeLogin, Repository: r.Name}
 	if r.Restricted {

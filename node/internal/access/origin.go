@@ -17,7 +17,8 @@ type Origin struct {
 // A Source is the kind of sender from which bytes came.
 type Source int
 
-// The sources. Those of downloads, from FromOldVersion on, are in the order of growing trust.
+// The kinds of senders from which a blob's bytes can come. Those of downloads, from FromOldVersion on, are in the order
+// of growing trust.
 const (
 	FromPush       Source = iota + 1
 	FromRelease           // a valid release of this network, or one that is being fetched
@@ -34,7 +35,8 @@ const (
 // A Scope says which credentials or network access were needed to get the bytes from their source.
 type Scope int
 
-// The scopes, from the narrowest to the widest.
+// The credentials or network access that getting a blob's bytes can take. They are in order, from the scope that the
+// fewest have to the one that everybody has.
 const (
 	ClientLogin Scope = iota + 1 // the credentials of one of this node's clients
 	NodeLogin                    // this node's login, client certificate or configured header
@@ -101,7 +103,8 @@ func (o Origin) String() string {
 	return sourceNames[o.Source] + " " + scopeNames[o.Scope] + " " + o.Repository
 }
 
-// ParseOrigin is the inverse of [Origin.String]. Text that it does not understand becomes the zero Origin.
+// ParseOrigin parses an origin in the form of [Origin.String], such as "registry public quay.io/org/app". Text that it
+// does not understand becomes the zero Origin, which lets nobody read the blob.
 func ParseOrigin(text string) Origin {
 	words := strings.Split(text, " ")
 	if len(words) != 3 || strings.Contains(text, "\n") {

@@ -21,7 +21,7 @@ import (
 //	sha256:…	stored	registry public quay.io/org/app	0b77d3f1
 type originLog string
 
-// A logEntry says that a download has begun, or is complete.
+// A logEntry is one line of an originLog. It gives the origin of a blob whose download has begun, or is complete.
 type logEntry struct {
 	digest   digest.Digest
 	isStored bool
@@ -37,7 +37,7 @@ func (e logEntry) line() string {
 	return fmt.Sprintf("%s\t%08x", text, crc32.ChecksumIEEE([]byte(text)))
 }
 
-// parseLog returns the intact entries of a log.
+// parseLog parses the text of a file of unsaved origins (an originLog), and returns its intact entries.
 func parseLog(text string) (entries []logEntry) {
 	for line := range strings.SplitSeq(text, "\n") {
 		fields := strings.Split(line, "\t")
@@ -69,7 +69,7 @@ func (l originLog) sync() error {
 	return errors.Join(f.Sync(), f.Close(), durable.SyncDir(filepath.Dir(string(l))))
 }
 
-// remove deletes the log durably.
+// remove durably deletes the file of unsaved origins.
 func (l originLog) remove() error {
 	if err := os.Remove(string(l)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

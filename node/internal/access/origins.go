@@ -88,7 +88,7 @@ func (s *Origins) Of(d digest.Digest) []Origin {
 	return s.stored[d]
 }
 
-// Lookup is [Origins.Of] for a [Gate].
+// Lookup returns the origins of the cached blob d in all repositories. It has the signature that a [Gate] needs.
 func (s *Origins) Lookup(_ context.Context, _ string, d digest.Digest) []Origin { return s.Of(d) }
 
 // All returns the origins of all cached blobs.
@@ -156,8 +156,8 @@ func (s *Origins) AddToPartial(d digest.Digest, o Origin) error {
 	return s.savePartial(d)
 }
 
-// savePartial saves the given blobs. If that fails, it notes them in unsaved, so that the next write to their partial
-// files tries again.
+// savePartial saves the origins of the given blobs and of their partial files. If that fails, it notes the blobs in
+// s.unsaved, so that the next write to their partial files tries again.
 func (s *Origins) savePartial(all ...digest.Digest) error {
 	err := s.save(all...)
 	s.mu.Lock()
@@ -223,7 +223,7 @@ func (s *Origins) Prune(whileGone func(d digest.Digest, forget func())) error {
 	return errors.Join(s.savePartial(gone...), s.pruneLoginMarks())
 }
 
-// save makes the current state of the given blobs durable.
+// save makes the current origins of the given blobs, and of their partial files, durable.
 func (s *Origins) save(all ...digest.Digest) error {
 	if s.isLogged(all...) {
 		if err := s.drainLog(); err != nil {
@@ -233,8 +233,8 @@ func (s *Origins) save(all ...digest.Digest) error {
 	return s.writeAll(all)
 }
 
-// writeAll writes the current state of the given blobs. It reads that state inside the transaction, so that the last
-// writer saves the newest.
+// writeAll writes the current origins of the given blobs to the database. It reads them inside the transaction, so that
+// the last writer saves the newest.
 func (s *Origins) writeAll(all []digest.Digest) error {
 	for len(all) > 0 {
 		done := 0

@@ -22,11 +22,11 @@ import (
 // These changes are appended to the originLog. Any other change to a blob in the log first moves the whole log into the
 // database. Otherwise, replaying the log at the next start could undo that change.
 
-// maxLogged limits the blobs in the log.
+// maxLogged limits the blobs whose origins wait in the unsynced log file. Further origins go straight to the database.
 const maxLogged = 4096
 
-// OpenLog replays the log in the file path, and from now on uses it to defer writes until [Origins.Sync]. Call it
-// before any other method.
+// OpenLog reads the origins that an earlier run has left in the log file at path. From now on, new origins may wait in
+// that file until [Origins.Sync] writes them to the database. Call it before any other method.
 func (s *Origins) OpenLog(path string) error {
 	s.log = originLog(path)
 	text, err := os.ReadFile(path)
@@ -43,8 +43,8 @@ func (s *Origins) OpenLog(path string) error {
 	return nil
 }
 
-// AddUnsynced is like [Origins.Add], but usually does not wait for the disk, so a power cut may lose the origin. See
-// [kv.UpdateUnsynced].
+// AddUnsynced records an origin of blob d, whose digest has been verified. Unlike [Origins.Add], it usually does not
+// wait for the disk, so a power cut may lose the origin. See [kv.UpdateUnsynced].
 func (s *Origins) AddUnsynced(d digest.Digest, o Origin) error {
 	isNew := s.insert(d, o)
 	if !isNew {
@@ -56,7 +56,7 @@ func (s *Origins) AddUnsynced(d digest.Digest, o Origin) error {
 	return kv.UpdateUnsynced(s.records, func(tx kv.Txn) error { return s.write(tx, d) })
 }
 
-// apply makes e's change in memory. The caller holds logMu.
+// apply records in memory the origin that e gives to a blob or to its partial file. The caller holds logMu.
 func (s *Origins) apply(e logEntry) {
 	s.logged[e.digest] = true
 	if e.isStored {
@@ -72,7 +72,8 @@ func (s *Origins) apply(e logEntry) {
 	}
 }
 
-// tryLog appends e to the log and applies it. If it returns false, the caller must make and save the change.
+// tryLog appends e to the log file of unsaved origins, and records its origin in memory. If it returns false, it has
+// not recorded the origin, and the caller must do so and save it in the database.
 func (s *Origins) tryLog(e logEntry) bool {
 	s.logMu.Lock()
 	defer s.logMu.Unlock()
@@ -87,8 +88,8 @@ func (s *Origins) tryLog(e logEntry) bool {
 	return true
 }
 
-// mayLog reports whether e may go to the log instead of the database. That requires room in the log, and that losing e
-// in a power cut is harmless. The caller holds logMu.
+// mayLog reports whether the origin in e may go to the unsynced log file instead of the database. That requires room in
+// the log, and that losing e in a power cut is harmless. The caller holds logMu.
 func (s *Origins) mayLog(e logEntry) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -101,14 +102,15 @@ func (s *Origins) mayLog(e logEntry) bool {
 	return e.isStored || (isFirstOrigin && !e.origin.NeedsLogin())
 }
 
-// isLogged reports whether the log has any of the given blobs.
+// isLogged reports whether the log file of unsaved origins has an entry for any of the given blobs.
 func (s *Origins) isLogged(all ...digest.Digest) bool {
 	s.logMu.Lock()
 	defer s.logMu.Unlock()
 	return slices.ContainsFunc(all, func(d digest.Digest) bool { return s.logged[d] })
 }
 
-// Sync makes all origins durable. If the database fails, as on a full disk, it syncs the log instead.
+// Sync makes all origins durable, by moving those in the unsynced log file into the database. If the database fails, as
+// on a full disk, it syncs that file instead.
 func (s *Origins) Sync() error {
 	err := s.drainLog()
 	if err == nil {
@@ -120,7 +122,7 @@ func (s *Origins) Sync() error {
 	return nil
 }
 
-// drainLog moves the log into the database.
+// drainLog writes the origins that wait in the log file to the database, and then deletes the file.
 func (s *Origins) drainLog() error {
 	s.logMu.Lock()
 	defer s.logMu.Unlock()

@@ -2,10 +2,10 @@ package access
 
 import "github.com/dockchains/dockchain/node/internal/cache/login"
 
-// A Role is the kind of a [Requester].
+// A Role says how a [Requester] is related to this node, such as a guest, a member or a local client.
 type Role int
 
-// The roles.
+// The roles that a requester can have, from the least trusted to the most.
 const (
 	Stranger  Role = iota // a peer or BitTorrent client that can connect; a private network admits only its own nodes
 	Guest                 // a visitor of the guest listener, or the audience of a shared image
@@ -37,7 +37,7 @@ type Requester struct {
 // do so.
 type Fallback int
 
-// The fallbacks.
+// The ways in which a client can ask the registry directly if the node fails its request.
 const (
 	NoFallback     Fallback = iota // the client names the node, or has no other source
 	LocalFallback                  // from this machine
@@ -50,7 +50,7 @@ func (r Requester) IsOutsider() bool { return r.Role < Member }
 // As returns a requester that has only a role.
 func As(role Role) Requester { return Requester{Role: role} }
 
-// WithApproval returns r with Approved set.
+// WithApproval returns r with Approved set, which says that the registry lets r's login read the requested blob.
 func (r Requester) WithApproval() Requester {
 	r.Approved = true
 	return r

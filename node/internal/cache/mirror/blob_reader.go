@@ -49,7 +49,7 @@ type arrivingBlob interface {
 
 func (r *blobReader) Size() int64 { return r.desc.Size }
 
-// ExpectRange adds [from, to) to the ranges that will be read.
+// ExpectRange tells the download that the client will read the blob's bytes in [from, to).
 func (r *blobReader) ExpectRange(from, to int64) {
 	r.expected = r.expected.With(blobfetch.Range{From: from, To: to})
 	if r.shared != nil {

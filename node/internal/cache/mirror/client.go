@@ -202,8 +202,8 @@ func (c *Client) expectsLogin(who access.Requester, ref upstream.Ref, d digest.D
 	return !isOpen || mirrorNeedsLogin || c.IsKnownPrivate(ref)
 }
 
-// blobIdentities returns the credentials to try for the layer or config d, in order. They are those of
-// [Client.identities], but for a public image an anonymous request comes first, so that the layer counts as public and
+// blobIdentities returns the credentials to try for the layer or config d, in order. They are the same as for who's
+// other requests, but for a public image an anonymous request comes first, so that the layer counts as public and
 // neighbours may have it. That uses up no anonymous pull limit, because registries count only manifests.
 func (c *Client) blobIdentities(who access.Requester, ref upstream.Ref, d digest.Digest) []login.Identity {
 	ids := c.identities(who, ref)
@@ -213,7 +213,8 @@ func (c *Client) blobIdentities(who access.Requester, ref upstream.Ref, d digest
 	return ids
 }
 
-// Head resolves ref as [upstream.Client.Head] does, on behalf of who.
+// Head sends a HEAD request for ref on behalf of who. It returns the unverified digest that the registry reports, and
+// which credentials the request carried. If the registry reports no digest, d is "", and err may be nil.
 func (c *Client) Head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (d digest.Digest, sent login.Sent, err error) {
@@ -252,8 +253,8 @@ func (c *Client) CheckOpen(ctx context.Context, who access.Requester, ref upstre
 	return OpenManifest{d, access.OriginOf(ctx, c.deps.Registries, ref, sent)}, nil
 }
 
-// startOpenCheck runs [Client.CheckOpen] in the background while who downloads a manifest, to learn whether the
-// manifest is public. It does nothing if the download has no credentials, or the repository is known to be private.
+// startOpenCheck asks for the manifest ref without credentials, in the background while who downloads it, to learn
+// whether it is public. It does nothing if the download has no credentials, or the repository is known to be private.
 // result waits at most openCheckWait, and is zero unless the manifest is public. The caller must cancel ctx eventually.
 func (c *Client) startOpenCheck(
 	ctx context.Context, who access.Requester, ref upstream.Ref,

@@ -42,7 +42,8 @@ func (p *Puller) checkAtHub(ctx context.Context, ref upstream.Ref) (access.Origi
 	return access.OriginOf(ctx, p.deps.Registries, ref, sent), nil
 }
 
-// errNotFromMirror means that a range must be requested in the usual way.
+// errNotFromMirror means that a range of a blob cannot come from a passed-on mirror of Docker Hub, so the caller must
+// request it as from any other registry.
 var errNotFromMirror = errors.New("the mirror does not send this blob to outsiders")
 
 // askHubMirror sends a request for the blob through the passed-on mirrors, if the requester is an outsider and Docker
@@ -91,7 +92,8 @@ func (b *registryBlob) avoidHubMirror() {
 	}
 }
 
-// A mirrorBody is a response of a mirror to [registryBlob.askHubMirror]. If it breaks off, Docker Hub sends the rest.
+// A mirrorBody is the body of a passed-on mirror's response with a public blob of Docker Hub. If it breaks off, Docker
+// Hub sends the rest.
 type mirrorBody struct {
 	io.ReadCloser
 	onError func(began time.Time)

@@ -33,7 +33,7 @@ const (
 	unverifiedKey = "unproven/"
 )
 
-// upstreamStats holds the live counters for UpstreamStats.
+// upstreamStats counts the bytes downloaded from registries, and the pulls that got an old answer.
 type upstreamStats struct{ bytes, stale atomic.Int64 }
 
 // UpstreamStats counts the use of upstream registries since the node started.

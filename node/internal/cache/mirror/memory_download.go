@@ -133,7 +133,9 @@ func (q blobRequest) recordVerified(origin access.Origin) {
 	}
 }
 
-// addPeersInMemory lets job use neighbours and seeders, as [blobRequest.startInMemory] describes.
+// addPeersInMemory adds neighbours and seeders as sources of job, a download through memory. A whole blob that fits the
+// memory buffer can come from any neighbour, and a larger whole blob from members. Otherwise peers are only a last
+// resort, and their bytes are verified in an extra pass (see checkedSource).
 func (s *blobSources) addPeersInMemory(ctx context.Context, job blobfetch.Job, unseen *atomic.Int64) {
 	p, isWhole := s.puller, job.Range.Len() == job.Size
 	q := s.blobRequest // a Want outlives the download, so it must not keep s and its window alive

@@ -34,8 +34,8 @@ func consentKeyOf(ref upstream.Ref) string {
 	return consentKey + ref.Repository() + "@" + ref.Digest.String()
 }
 
-// saveConsent saves a consent for the layer ref (see consentKey). It does nothing unless there is a permit, and t says
-// that the layer needs a client's own login.
+// saveConsent saves a consent, the record that the registry has let a client's login read the layer ref. It does
+// nothing unless there is a permit, and t says that the layer needs a client's own login.
 func (p *Puller) saveConsent(ref upstream.Ref, t site.Terms, permit *site.Permit) error {
 	if permit == nil || t.Expected.Scope != access.ClientLogin {
 		return nil
@@ -45,8 +45,8 @@ func (p *Puller) saveConsent(ref upstream.Ref, t site.Terms, permit *site.Permit
 	return errdefs.SpaceError(err)
 }
 
-// consentPermit turns the saved consent for the layer ref into a permit for members. It returns nil if there is no
-// consent, or if it has expired.
+// consentPermit returns a permit for members, made from the saved record that the registry has let a client's login
+// read the layer ref. It returns nil if there is no such consent, or if it has expired.
 func (p *Puller) consentPermit(ref upstream.Ref) *site.Permit {
 	var saved permit
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -67,9 +67,10 @@ func consentOrigin(ref upstream.Ref) access.Origin {
 	return access.Origin{Source: access.FromRegistry, Scope: access.ClientLogin, Repository: ref.Repository()}
 }
 
-// findConsent looks up the saved consent for layer d of repository name. It returns a request to download the layer
-// with that consent, and the permit for members. The permit is nil if there is no valid consent, or if the user's
-// settings, such as the blocklist, no longer allow the download.
+// findConsent looks up the consent for layer d of repository name, the saved record that the registry has let a
+// client's login read it. It returns a request to download the layer with that consent, and the permit for members. The
+// permit is nil if there is no valid consent, or if the user's settings, such as the blocklist, no longer allow the
+// download.
 func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest) (blobRequest, *site.Permit) {
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	desc, isListed := p.deps.Pulled.Find(name, d)
@@ -80,7 +81,8 @@ func (p *Puller) findConsent(who access.Requester, name string, d digest.Digest)
 	return blobRequest{puller: p, who: who.WithApproval(), ref: ref, desc: desc, hasConsent: true}, p.consentPermit(ref)
 }
 
-// terms returns the terms on which neighbours are asked for q's blob.
+// terms returns what package site needs to ask neighbours for q's blob: the origin that the blob will probably get, and
+// how to get a permit if it is private.
 func (q blobRequest) terms() site.Terms {
 	t := q.puller.termsFor(q.who, q.ref, q.desc)
 	if q.hasConsent {
@@ -93,9 +95,9 @@ func (q blobRequest) terms() site.Terms {
 	return t
 }
 
-// MembersWithMounted returns some members that have the mounted layer d. Unlike [Puller.MembersWith], it does not ask
-// the registry again if that method has saved a consent. A consent does not say whose login it was for, so never use
-// this method to answer a client's request.
+// MembersWithMounted returns some members that have layer d, which an early start has mounted. It does not ask the
+// registry again if [Puller.MembersWith] has saved a consent, the record that a client's login may read the layer. A
+// consent does not say whose login it was for, so never use this method to answer a client's request.
 func (p *Puller) MembersWithMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest,
 ) ([]peer.ID, error) {
@@ -105,8 +107,9 @@ func (p *Puller) MembersWithMounted(
 	return p.MembersWith(ctx, who, name, d)
 }
 
-// CacheMounted downloads the mounted layer d, and returns once the node has its own copy. A saved consent replaces the
-// client's login, and is deleted once the layer is on the disk. Without a consent, it calls [Puller.CacheBlob].
+// CacheMounted downloads layer d, which an early start has mounted, and returns once the node has its own copy. A
+// consent, the saved record that a client's login may read the layer, replaces that login. It is deleted once the layer
+// is on the disk. Without a consent, this is an ordinary download for who.
 func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name string, d digest.Digest) error {
 	q, permit := p.findConsent(who, name, d)
 	if permit == nil {
@@ -140,7 +143,8 @@ func (p *Puller) CacheMounted(ctx context.Context, who access.Requester, name st
 }
 
 // OpenMounted opens a range of the mounted layer d, which the download of [Puller.CacheMounted] then fetches first. The
-// bytes are unverified. It relies on a saved consent, so it must not answer a client's request.
+// bytes are unverified. It relies on a saved record that some client's login may read the layer, so it must not answer
+// a client's request.
 func (p *Puller) OpenMounted(
 	ctx context.Context, who access.Requester, name string, d digest.Digest, want blobfetch.Urgent,
 ) (io.ReadCloser, error) {

@@ -121,8 +121,9 @@ func (p *Puller) approve(
 	return who
 }
 
-// approveStored calls [Puller.approve] with the origins of the stored blob ref.Digest. If the registry approves the
-// node's own login, that is saved as a further origin, so that the blob stays readable in an outage.
+// approveStored tries to get access for who to the stored blob ref.Digest, by a waiver or the registry's approval. It
+// returns who, with Waived or Approved set accordingly. If the registry approves the node's own login, that is saved as
+// a further origin, so that the blob stays readable in an outage.
 func (p *Puller) approveStored(
 	ctx context.Context, who access.Requester, ref upstream.Ref, kind access.Kind,
 ) access.Requester {

@@ -23,10 +23,11 @@ import (
 // The node that downloaded them from the mirror checks them at once. Members that got them from that node wait for
 // their next round of upkeep, and then adopt its result instead of asking the registry.
 
-// checkDelay is how long a check waits for more of an image to arrive, or for a new neighbour to prove its membership.
+// checkDelay is how long a round of background proofs waits for more of an image to arrive, or for a new neighbour to
+// prove its membership.
 const checkDelay = time.Second
 
-// checkSoon starts the next round of [Puller.Run] early.
+// checkSoon makes [Puller.Run] start its next round of background proofs early.
 func (p *Puller) checkSoon() {
 	select {
 	case p.hasUnchecked <- struct{}{}:
@@ -34,14 +35,16 @@ func (p *Puller) checkSoon() {
 	}
 }
 
-// Connected tells p of a new peer. The first neighbour starts the checks that a node leaves out while it is alone.
+// Connected tells p of a new peer. The first neighbour starts the background proofs that a node leaves out while no
+// other machine can use its cache.
 func (p *Puller) Connected(id peer.ID) {
 	if p.wasAlone.Load() && p.deps.Site.IsNeighbour(id) {
 		p.checkSoon()
 	}
 }
 
-// noteMirrorDownload schedules the check of a blob that a passed-on mirror has just sent to this node.
+// noteMirrorDownload is called when a passed-on mirror has sent a blob to this node. It schedules the background proofs
+// that show whether the blob is public, unless no other machine can use this cache.
 func (p *Puller) noteMirrorDownload() {
 	if !p.isAlone() {
 		p.checkSoon()

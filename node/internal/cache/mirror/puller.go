@@ -64,7 +64,8 @@ type PullerDeps struct {
 	Scale int64
 }
 
-// These are the methods of package seed that this package uses.
+// These interfaces are the parts of package seed that a Puller uses, to store and read manifests, and to look up the
+// origins of released blobs.
 type (
 	imageContent interface {
 		CacheDocument(ctx context.Context, d digest.Digest, b []byte) error

@@ -33,8 +33,9 @@ func (p *Puller) DocumentByTag(
 	return doc.Descriptor, doc.sent, err
 }
 
-// documentOnce is one attempt of [Puller.Document]. Other requests and members wait for its download, so it does not
-// wait for a rate limit to end. Document does that between attempts.
+// documentOnce makes one attempt to get the manifest or index ref for who, from the store or by a download. Other
+// requests and members wait for that download, so it does not wait for a rate limit to end. [Puller.Document] does that
+// between attempts.
 func (p *Puller) documentOnce(ctx context.Context, who access.Requester, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
 		ref.Tag = ""

@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Migrate converts what earlier versions have recorded about cached blobs into origins. wasStrict is passed to
-// [access.Origins.Migrate].
+// Migrate converts what earlier versions have recorded about cached blobs into origins. wasStrict says whether the
+// earlier version withheld a blob even from local clients, unless it had recorded who may read it.
 func (p *Puller) Migrate(wasStrict bool) error {
 	defer p.deps.Tags.RememberCachedTags() // after the origins, which show the public ones
 

@@ -42,7 +42,8 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 	return "", wrapTimeout(ctx, err)
 }
 
-// DigestToSign is [Puller.DigestOf], but prefers the registry's answer to that of a mirror, which may lag.
+// DigestToSign resolves ref to its current digest, and never falls back to a stale result. Unlike [Puller.DigestOf], it
+// prefers the registry's own answer to that of a mirror, which may lag.
 func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	d, err := p.DigestOf(ctx, ref)
 	if err != nil || ref.Digest != "" {

@@ -29,7 +29,8 @@ func (p *Puller) HasBlob(d image.Descriptor) bool {
 // IsStored reports whether a blob is on the disk with the expected size, and marks it as used.
 func (p *Puller) IsStored(d image.Descriptor) bool { return pulled.HasBlob(p.deps.Blobs, d) }
 
-// HasLayer is like [Puller.IsStored], but also finds the cached layers that only containerd stores.
+// HasLayer reports whether the node or containerd stores the cached layer d with the expected size. It marks the
+// node's own copy as used.
 func (p *Puller) HasLayer(d image.Descriptor) bool {
 	size, err := p.deps.Layers.Use(d.Digest)
 	return err == nil && size == d.Size

@@ -19,7 +19,7 @@ type referrersAnswer struct {
 	concernsNode bool
 }
 
-// applyTo updates rec with the answer.
+// applyTo records the registry's answer a in rec, which is what the node remembers about one image's referrers.
 func (a referrersAnswer) applyTo(rec *pulled.ReferrersRecord) {
 	switch {
 	case a.list != nil:

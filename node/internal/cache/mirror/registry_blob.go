@@ -87,9 +87,9 @@ func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blob
 	return res, nil
 }
 
-// ask sends the request for one range, as [Client.ask] does. But once an identity has worked, it keeps to that one
-// until the registry refuses it, or limits it for longer than maxLimitWait. Otherwise one failure among many ranges
-// would bring in a login, and the public layer would count as private.
+// ask calls send, the request for one range of the blob, with each of the requester's identities in turn. Once an
+// identity has worked, it keeps to that one until the registry refuses it, or limits it for longer than maxLimitWait.
+// Otherwise one failure among many ranges would bring in a login, and the public layer would count as private.
 func (b *registryBlob) ask(ctx context.Context, send func(context.Context, access.Registry) error) (login.Sent, error) {
 	p, ref := b.puller, b.download.Ref
 	b.mu.Lock()

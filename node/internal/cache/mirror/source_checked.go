@@ -156,7 +156,7 @@ func (r *checkedReader) reject() error {
 	return &blobfetch.SourceError{Err: errors.New("a peer sent other content"), Permanent: true}
 }
 
-// Close ends the running pass.
+// Close closes the stream from the peer. If r was verifying the whole blob, another reader may then do so.
 func (r *checkedReader) Close() error {
 	if r.unlock != nil {
 		r.unlock()

@@ -177,7 +177,8 @@ func (s *swarmSource) job() swarmdefs.Job {
 	}
 }
 
-// fetch runs job, and penalizes the peers of a torrent with other content.
+// fetch downloads a layer's torrent from the swarm, as job describes. If the content does not match the layer, it
+// penalizes the peers that sent it.
 func (s *swarmSource) fetch(ctx context.Context, job swarmdefs.Job) error {
 	f := s.finder
 	res, err := f.puller.deps.Swarm.Fetch(ctx, job)

@@ -18,7 +18,8 @@ import (
 // or deletion that is explained neither by a missing login nor by one client's own login. It applies even under a
 // waiver, and ends when the registry serves the same name to anybody.
 
-// imageBan returns the ban in an answer about a digest, or nil.
+// imageBan returns the refusal by which the registry has forbidden an image to everybody, or nil. a must be the answer
+// about that image's digest.
 func (a answer) imageBan() *refusal {
 	if a.Ban == nil && a.Anonymous == nil {
 		return a.Node // earlier releases saved only this
@@ -38,8 +39,8 @@ func (ts *Resolver) countsForAll(who access.Requester, ref upstream.Ref, d diges
 	return ts.usesLogin(who, ref) || ts.deps.Source.IsOpenIn(ref, d) // many registries say 403 or 404 instead of 401
 }
 
-// recordBan updates the ban of ref.Digest after a request with the result err. A success ends the ban. A refusal begins
-// one if it forbids the image to everybody.
+// recordBan updates the ban of image ref.Digest after a request with the result err. A ban is a refusal by which the
+// registry forbids the image to everybody. Such a refusal begins the ban, and a success ends it.
 func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error) {
 	var ban *refusal
 	switch res := response.Of(err); {
@@ -59,7 +60,8 @@ func (ts *Resolver) recordBan(who access.Requester, ref upstream.Ref, err error)
 	}
 }
 
-// recordTagBan bans tag ref and its last known image, if the registry's negative answer, got, applies to everybody.
+// recordTagBan records tag ref and its last known image as forbidden even under a waiver, if the registry's negative
+// answer, got, applies to everybody.
 func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt time.Time, got result) {
 	var d digest.Digest
 	if last := ts.memory.get(canonicalTag(ref)).Image; last != nil {
@@ -75,7 +77,8 @@ func (ts *Resolver) recordTagBan(who access.Requester, ref upstream.Ref, sentAt 
 }
 
 // recallWaived returns the newest image of tag ref and the refusal that applies under a waiver. Each may be nil. For a
-// private image, only a ban applies. For a public one, a newer ordinary refusal does too.
+// private image, only a ban applies, which is a refusal to everybody. For a public one, a newer ordinary refusal does
+// too.
 func (ts *Resolver) recallWaived(ref upstream.Ref) (*pulled.TagRecord, *refusal) {
 	a := ts.answerFor(ref)
 	if a.Image == nil {

@@ -20,7 +20,7 @@ const (
 	rejectionTTL             = 5 * time.Second
 )
 
-// A result is a registry's classified answer.
+// A result is the error, if any, of a request to a registry, with its class, such as a refusal or an outage.
 type result struct {
 	outcome outcome
 	err     error
@@ -79,8 +79,9 @@ func (ts *Resolver) classifyRejection(ctx context.Context, ref upstream.Ref) (_ 
 	return rejecting, false
 }
 
-// chooseControls selects public tags of other repositories, and reports whether ref's repository has one too. It
-// prefers other namespaces, because an owner may make all of its repositories private at once.
+// chooseControls selects the tags with which to test whether ref's registry rejects all tokens. It takes them from the
+// public tags of other repositories, and reports whether ref's repository has a public tag too. It prefers other
+// namespaces, because an owner may make all of its repositories private at once.
 func chooseControls(ref upstream.Ref, tags []upstream.Ref) (controls []upstream.Ref, wasPublic bool) {
 	var related []upstream.Ref
 	seen := map[string]bool{}
@@ -100,7 +101,8 @@ func chooseControls(ref upstream.Ref, tags []upstream.Ref) (controls []upstream.
 	return controls[:min(len(controls), maxControls)], wasPublic
 }
 
-// askControls counts the tags that the registry serves to the node, and those for which it rejects the token.
+// askControls requests controls, which are public tags of other repositories, to see whether their registry rejects all
+// tokens. It counts the tags that the registry serves to the node, and those for which it rejects the token.
 func (ts *Resolver) askControls(ctx context.Context, controls []upstream.Ref) (served, rejected int) {
 	results := make(chan error, len(controls))
 	for _, ref := range controls {

@@ -60,7 +60,8 @@ func (m *Answers) current(name string) answer {
 }
 
 // afterRestart adjusts a saved answer when the node starts. The clock may have stepped back without that being saved.
-// So it cuts any slack that reaches into the future, and notes whether the answer itself is dated there.
+// So it cuts any slack, the time by which the answer may be newer than its date, that reaches into the future. It also
+// notes whether the answer itself is dated there.
 func (a answer) afterRestart(now time.Time) answer {
 	isLimited := false
 	limited := a.withTimes(func(at *time.Time, slack *time.Duration) {
@@ -76,14 +77,15 @@ func (a answer) afterRestart(now time.Time) answer {
 	return a
 }
 
-// afterStep returns a as it is after a step of the clock.
+// afterStep returns a with its times corrected for a jump of the wall clock by step, which is negative for a jump back.
 func (a answer) afterStep(step time.Duration) answer {
 	return a.withTimes(func(at *time.Time, slack *time.Duration) {
 		*at, *slack = at.Add(min(*slack+step, 0)), max(*slack+step, 0)
 	})
 }
 
-// withTimes returns a copy of a in which the function follow has adjusted each time and its slack.
+// withTimes returns a copy of a in which the function follow has adjusted each time and its slack. The slack is how
+// much later the true time may be, because the clock has jumped forward.
 func (a answer) withTimes(follow func(at *time.Time, slack *time.Duration)) answer {
 	for _, rec := range []**pulled.TagRecord{&a.Image, &a.History.Before} {
 		if *rec != nil {

@@ -41,8 +41,9 @@ func (ts *Resolver) Describe(ref upstream.Ref, d digest.Digest) (_ Copy, ok bool
 }
 
 // AddCopy remembers that tag t of ref's repository pointed to root at the time checked, unless this node knows a newer
-// answer. holder is the member that sent the copy, and renamed is its result of [Resolver.Renamed]. The copy is ignored
-// if the tag may mean another image there, or if it is unverified and this node verifies the registry.
+// answer. holder is the member that sent the copy. renamed identifies how that member's mirrors rename or replace the
+// repository, and is "" if they do not. The copy is ignored if the tag may mean another image there, or if it is
+// unverified and this node verifies the registry.
 func (ts *Resolver) AddCopy(
 	ref upstream.Ref, renamed string, t Copy, root image.Descriptor, holder peer.ID, checked time.Time,
 ) {

@@ -92,7 +92,8 @@ func (o outcome) isOutage() bool {
 	return o == down || o == limited || o == rejecting || o == helperFailed || o == unusable
 }
 
-// outcomeOf classifies the result of one request. [Resolver.classify] adds what only further requests can show.
+// outcomeOf classifies err, the result of one request to a registry, as a success, a refusal, an outage and so on. It
+// sends no request, so it misses what only further ones can show, such as that the registry rejects all tokens.
 func outcomeOf(err error) outcome {
 	res := response.Of(err)
 	switch {

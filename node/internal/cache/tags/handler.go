@@ -67,7 +67,8 @@ func (ts *Resolver) newestResponse(ctx context.Context, ref upstream.Ref, q answ
 	return a
 }
 
-// HandleTag is HandleAnswer for earlier releases, which know no refusals, and expect this node to have the manifest.
+// HandleTag responds to a member that runs an earlier release with this node's newest image for a tag. Such a member
+// knows no refusals, and expects this node to have the manifest, so it gets an empty response in other cases.
 func (ts *Resolver) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	ref, refresh, err := decodeTagRequest(req)
 	if err != nil {

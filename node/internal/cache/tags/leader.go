@@ -35,7 +35,8 @@ func (ts *Resolver) MayDisclose(p peer.ID, ref upstream.Ref) bool {
 	return isVerified && ts.mayTell(p, ref, false) && !ts.deps.Source.IsKnownPrivate(ref)
 }
 
-// Head resolves ref as [upstream.Client.Head] does, on behalf of who. isOpen means that no login was needed.
+// Head sends a HEAD request for ref on behalf of who, and returns the unverified digest that the registry reports. If
+// the registry reports none, d is "", and err may be nil. isOpen means that no login was needed.
 func (ts *Resolver) Head(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (d digest.Digest, isOpen bool, err error) {

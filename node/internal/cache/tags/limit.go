@@ -46,7 +46,7 @@ type datedTag struct {
 	checked time.Time
 }
 
-// surplus returns the oldest tags above the limit.
+// surplus returns the cached tags to delete: all but the l.keep most recently confirmed.
 func (l *tagLimit) surplus() (all []datedTag, err error) {
 	err = l.records.View(func(tx kv.Txn) error {
 		for name, b := range tx.Each(pulled.TagKey, "") {

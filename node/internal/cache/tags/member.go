@@ -74,8 +74,9 @@ func (ts *Resolver) pollMembers(ctx context.Context, ref upstream.Ref, timeout t
 	}
 }
 
-// pollAllMembers is like pollMembers, but asks every member instead of only those that [Members.MembersWithTag]
-// selects, and waits for late members too. It reports whether all have responded.
+// pollAllMembers asks every member about tag ref, and remembers their answers. It waits up to memberTimeout, even for
+// members that were recently late. It reports whether all have responded, which is false while this node is still
+// joining its site.
 func (ts *Resolver) pollAllMembers(ctx context.Context, ref upstream.Ref) (isComplete bool) {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
@@ -180,8 +181,8 @@ func (ts *Resolver) hear(p peer.ID, ref upstream.Ref, said answerResponse, sentA
 	}
 }
 
-// hearForOutsiders remembers the answer that member p has sent in [answerResponse.Outsiders]. Unlike in hear, the image
-// is known to be public, so outsiders may get it even if it came from a mirror.
+// hearForOutsiders remembers said, the second answer about tag ref that member p has sent for outsiders. Its image is
+// known to be public, so outsiders may get it even if it came from a mirror.
 func (ts *Resolver) hearForOutsiders(p peer.ID, ref upstream.Ref, said answerResponse, sentAt time.Time) {
 	alias, isSameTag := ts.aliasOfHeard(ref, said.Renamed, said.Direct)
 	if !isSameTag || !ts.isShared(p, ref) {

@@ -266,7 +266,8 @@ func (m *Answers) change(name string, f func(*answer)) bool {
 	return true
 }
 
-// prune forgets the oldest answers above the limits. The caller holds mu.
+// prune forgets the oldest answers beyond maxAnswers. Most answers without an image count towards maxEmptyAnswers
+// instead, so that they cannot push out the others. The caller holds mu.
 func (m *Answers) prune() {
 	type entry struct {
 		name string

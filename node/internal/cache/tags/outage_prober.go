@@ -43,7 +43,7 @@ type outageProber struct {
 	beganAt  *cache.LRU[string, time.Time] // the first round of a possible outage, by repository
 }
 
-// A probeTarget sends the requests of an outageProber.
+// A probeTarget sends the requests that test whether a repository's registry is down.
 type probeTarget interface {
 	ping(context.Context, upstream.Ref) error
 	askAnonymously(context.Context, upstream.Ref) error
@@ -51,7 +51,8 @@ type probeTarget interface {
 	askWithLogin(context.Context, upstream.Ref) error
 }
 
-// An outageScope says which requests fail.
+// An outageScope says which requests to a registry fail: none, a repository's requests with a login, all of a
+// repository's, or all of the host's.
 type outageScope int
 
 const (

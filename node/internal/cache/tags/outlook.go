@@ -16,7 +16,7 @@ import (
 // An Obstacle is why a member's pull would fail in an outage, even if the image is cached.
 type Obstacle string
 
-// The obstacles.
+// The reasons why a member's pull would fail in an outage, even if the image is cached.
 const (
 	NeedsLogin Obstacle = "login"
 	Refused    Obstacle = "refused" // by the registry
@@ -40,7 +40,8 @@ type Offer struct {
 	ForOutsiders *Offer `json:"outsiders,omitempty"`
 }
 
-// BestForOutsiders returns the image that served machines would get after these offers, or "".
+// BestForOutsiders returns the image that machines without a node would get for a tag in an outage, or "". offers are
+// the answers that the members would give about that tag.
 func BestForOutsiders(offers []Offer) digest.Digest {
 	var best *pulled.TagRecord
 	for _, o := range offers {
@@ -96,7 +97,8 @@ func NewForecaster(tags *Resolver, cache storedImages, clients access.Role) *For
 	return &Forecaster{tags, cache, clients}
 }
 
-// Offer returns this node's offer for tag ref, which is zero if it has none.
+// Offer returns what this node would tell other members about tag ref in an outage: an image, a refusal or a deletion.
+// It is zero if the node would tell them nothing.
 func (f *Forecaster) Offer(ctx context.Context, ref upstream.Ref) Offer {
 	a := f.tags.answerForMember(ctx, ref, false)
 	if private := f.tags.waivedAnswer(ref); a.Root == nil && private.isKnown() {

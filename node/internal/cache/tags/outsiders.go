@@ -81,8 +81,8 @@ func (ts *Resolver) isPublic(ref upstream.Ref, rec pulled.TagRecord) bool {
 		!ts.deps.Source.IsOnlyFromMirror(ref, rec.Root.Digest)
 }
 
-// changeImage is [Answers.change] for a function that may replace the image of tag ref. It first sets aside what
-// outsiders get now, because only the Resolver can tell whether a mirror's image is public.
+// changeImage applies f, which may replace the image, to the answer about tag ref, and reports whether that changed it.
+// It first sets aside what outsiders get now, because only the Resolver can tell whether a mirror's image is public.
 func (ts *Resolver) changeImage(ref upstream.Ref, f func(*answer)) bool {
 	current := ts.imageForOutsiders(ref, ts.memory.get(canonicalTag(ref)))
 	return ts.memory.change(canonicalTag(ref), func(a *answer) {
@@ -91,7 +91,7 @@ func (ts *Resolver) changeImage(ref upstream.Ref, f func(*answer)) bool {
 	})
 }
 
-// confirmTimeout limits each question of [Resolver.ConfirmMirrored].
+// confirmTimeout limits each request that asks a registry to confirm the image that a mirror has named for a tag.
 const confirmTimeout = 10 * time.Second
 
 // ConfirmMirrored asks the registries whether they agree with the public images that passed-on mirrors have named to

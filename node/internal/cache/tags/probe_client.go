@@ -16,7 +16,7 @@ import (
 
 var errNoLogin = fmt.Errorf("%w: no login is known", upstream.ErrDenied)
 
-// probeClient is the probeTarget for real registries.
+// probeClient sends the requests that test for an outage to real registries. It implements probeTarget.
 type probeClient struct {
 	registries access.Registries // nil if the node is offline
 	answers    *Answers

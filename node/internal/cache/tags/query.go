@@ -249,7 +249,8 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 	return err
 }
 
-// recordResult updates the memory and the registry's health with the result of q.
+// recordResult remembers the image, refusal or deletion that the registry has returned for the tag query q. It also
+// records whether the registry is in an outage.
 func (ts *Resolver) recordResult(t *querySlot, q *tagQuery) {
 	ts.recordHealth(q.who, q.ref, q.at, q.result)
 	sentAt := ts.deps.Clock.At(q.at) // a slow answer is no newer than its request

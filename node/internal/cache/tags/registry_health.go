@@ -83,7 +83,7 @@ type registryState struct {
 
 func (s registryState) rejectsLogin() bool { return time.Since(s.loginRejected) < rejectedLoginTTL }
 
-// outage is zero while a registry is healthy.
+// An outage describes how and since when a registry fails. It is zero while the registry is healthy.
 type outage struct {
 	symptom       symptom
 	since         time.Time
@@ -118,7 +118,8 @@ func (h *registryHealth) state(ref upstream.Ref) registryState {
 	return h.update(ref, func(*registryState) {})
 }
 
-// timeout returns how long a pull that has an old answer waits for ref's registry. base is PullConfig.Soon.
+// timeout returns how long a pull that has an old answer waits for ref's registry. base is the configured wait
+// (PullConfig.Soon). The result is shorter in an outage, and twice as long if the registry has recently responded.
 func (h *registryHealth) timeout(ref upstream.Ref, base time.Duration) time.Duration {
 	switch s := h.state(ref); {
 	case s.symptom == silent:

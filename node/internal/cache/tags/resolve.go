@@ -71,7 +71,7 @@ func (ts *Resolver) resolve(ctx context.Context, who access.Requester, ref upstr
 	return ts.apply(ctx, who, ref, r)
 }
 
-// awaitFirstTry waits up to timeout until q is done, or has begun to retry.
+// awaitFirstTry waits up to timeout until q, a request to a registry for a tag, is done or has begun to retry.
 func awaitFirstTry(ctx context.Context, q *queryTask, timeout time.Duration) {
 	select {
 	case <-q.Done:
@@ -83,8 +83,12 @@ func awaitFirstTry(ctx context.Context, q *queryTask, timeout time.Duration) {
 
 var errOutageOver = errors.New("the registry has answered")
 
-// resolveInOutage asks the members until there is an image to serve. It fails only when q has failed, and all members
-// have had time to respond. It returns errOutageOver as soon as q's result rules out an old answer.
+// resolveInOutage finds an old answer for tag ref while q, the request to its registry, is late or has failed. It asks
+// the members again and again, and returns as soon as there is an image to serve.
+//
+// It gives up once q has failed, and either all members have responded or LastResortTimeout has passed. If the client
+// could retry with a login, it does not wait for q: it gives up once all members have responded or outageProbeTime has
+// passed. It also ends when ctx does, and returns errOutageOver as soon as q's result rules out an old answer.
 func (ts *Resolver) resolveInOutage(
 	ctx context.Context, who access.Requester, ref upstream.Ref, q *queryTask,
 ) (transfers.Pulled, error) {
@@ -172,7 +176,8 @@ func (ts *Resolver) withAccess(
 	return who, last, refusal
 }
 
-// registryFacts returns the facts that do not depend on earlier answers.
+// registryFacts returns the part of decideTag's input that describes the registry and the client, given r, the result
+// of a request for tag ref. It leaves out the tag's remembered image and refusal.
 func (ts *Resolver) registryFacts(who access.Requester, ref upstream.Ref, r result) tagFacts {
 	return tagFacts{
 		registry:       r.outcome,

@@ -100,7 +100,8 @@ func (ts *Resolver) isDirect(ref upstream.Ref, last *pulled.TagRecord) bool {
 }
 
 // aliasOfHeard decides whether a member's answer for tag ref applies on this machine, and returns the alias to record
-// with it. renamed and isDirect are the member's results of [Resolver.Renamed] and [Resolver.isDirect]. ok is false if
+// with it. renamed identifies how the member's mirrors rename or replace ref's repository, and is "" if they do not.
+// isDirect says that the member's answer came from the registry that ref names, despite such mirrors. ok is false if
 // the tag may mean another image on the member's machine.
 func (ts *Resolver) aliasOfHeard(ref upstream.Ref, renamed string, isDirect bool) (alias string, ok bool) {
 	if (isDirect || renamed == "") && ts.isDirect(ref, ts.answerFor(ref).Image) {

@@ -74,8 +74,8 @@ func (pub *publication) currentRelease(ctx context.Context, ref image.Ref) (e *l
 	return pub.publisher.validRelease(ctx, ref)
 }
 
-// provedRelease returns the valid release of repo:tag in l, the view that readProofs provides. It returns nil if the
-// tag has no release, or a revoked one.
+// provedRelease returns the valid release of repo:tag in l, a view of the author's log that is backed by the keeper's
+// proofs. It returns nil if the tag has no release, or a revoked one.
 func (pub *publication) provedRelease(l *ledger.Ledger, repo, tag string) (*ledger.Entry, error) {
 	index, err := l.Tagged(pub.publisher.deps.Me.ID, repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -91,8 +91,9 @@ func (pub *publication) provedRelease(l *ledger.Ledger, repo, tag string) (*ledg
 	return e, err
 }
 
-// provedEntry returns the entry at index in l, the view that readProofs provides, or nil if l shows that it is revoked.
-// If only the local ledger knows of a revocation, it returns [ledger.ErrUnsettled], so that the whole log decides.
+// provedEntry returns the entry at index in l, a view of the author's log that is backed by the keeper's proofs. It
+// returns nil if l shows that the entry is revoked. If only the local ledger knows of a revocation, it returns
+// [ledger.ErrUnsettled], so that the whole log decides.
 func (pub *publication) provedEntry(l *ledger.Ledger, index uint64) (*ledger.Entry, error) {
 	deps := &pub.publisher.deps
 	e, why, err := authorlog.ReadEntry(l, store.EntryAt{Author: deps.Me.ID, Index: index})

@@ -136,7 +136,8 @@ func (pub *publication) addRelease(ctx context.Context, r ledger.Release, d *see
 	return planned
 }
 
-// addDocument attaches a document to the image root, unless it is empty.
+// addDocument adds a log entry to pub that attaches document, such as a README, to the image root. It also queues the
+// document for upload to the keeper. It does nothing if the document is empty.
 func (pub *publication) addDocument(
 	ctx context.Context, kind *documents.Kind, ref image.Ref, root digest.Digest, document []byte,
 ) error {
@@ -229,7 +230,8 @@ func (pub *publication) logSize() (size quota.Room) {
 	return size
 }
 
-// result describes the committed releases of pub.refs.
+// result returns what a successful publish reports: the image's digest, and the magnet link and log entry of each name.
+// named holds the signed releases, in the order of pub.refs.
 func (pub *publication) result(named []plannedRelease) Published {
 	names := make([]PublishedName, len(named))
 	for i, r := range named {

@@ -78,7 +78,8 @@ func (p *Publisher) Import(
 	return p.importImage(ctx, lease, PublishRequest{Source: source, Insecure: insecure}, report)
 }
 
-// ImportPlatform is like [Publisher.Import], but returns the manifest of one platform.
+// ImportPlatform copies the image source into the blob store, adds it to lease, and returns the manifest of one
+// platform. source has the syntax of PublishRequest.Source.
 func (p *Publisher) ImportPlatform(
 	ctx context.Context, lease *blobs.Lease, source, platform string, report func(transfers.Progress),
 ) (image.Descriptor, error) {

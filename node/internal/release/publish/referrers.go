@@ -151,10 +151,12 @@ func (p *Publisher) releaseReferrers(
 	return explainNotKept(err, ref)
 }
 
-// errStale means that another machine has released referrers since an attachment was built.
+// errStale means that another machine has released referrers of an image after this one merged its own with the
+// released ones. The merge must be repeated.
 var errStale = errors.New("other machines keep changing the image's referrers")
 
-// maxRebuilds limits the attempts of commitWithReferrers, which builds its attachments again after each errStale.
+// maxRebuilds limits how often a publish merges an image's referrers again because another machine has released some in
+// the meantime.
 const maxRebuilds = 50
 
 // commitWithReferrers adds the referrers of subjects to pub, calls addRest to add the entries that follow them, and

@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// These are the methods of package seed that this package uses.
+// These interfaces are the parts of package seed that a Publisher and a Receiver use, to read blobs, check who may read
+// them, derive torrents, and seed and announce images.
 type (
 	publisherContent interface {
 		DocumentsBehind(gate *access.Gate) image.Getter

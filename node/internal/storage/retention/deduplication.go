@@ -64,7 +64,7 @@ func (dd *deduplicator) rescue(ctx context.Context) {
 	}
 }
 
-// sleep is [retry.Sleep] with mu released.
+// sleep releases mu while it waits for d. It returns false if ctx ends first.
 func (dd *deduplicator) sleep(ctx context.Context, d time.Duration) bool {
 	dd.mu.Unlock()
 	defer dd.mu.Lock()

@@ -67,7 +67,7 @@ func newExcerpt(log *releaseIndex, f wantedFacts) *excerpt {
 	}
 }
 
-// releases returns the excerpt, oldest first.
+// releases returns the releases that have been selected for e, oldest first.
 func (e *excerpt) releases() (all []release) {
 	if e.isWhole {
 		return e.log.releases
@@ -78,9 +78,9 @@ func (e *excerpt) releases() (all []release) {
 	return all
 }
 
-// addForecast adds the releases that the function forecast needs to judge a new release under names, each REPO:TAG.
-// These are the subject of each name that is a referrer's tag, and the images that the new release could push beyond a
-// rule's limit of tags.
+// addForecast adds the releases that are needed to predict what the follow rules would keep after a new release under
+// names, each REPO:TAG. These are the subject of each name that is a referrer's tag, and the images that the new
+// release could push beyond a rule's limit of tags.
 func (e *excerpt) addForecast(names []string) {
 	for _, name := range names {
 		repo, tag, _ := strings.Cut(name, ":")

@@ -22,7 +22,7 @@ const (
 	maxTarget = 16 << 10
 )
 
-// States of a Record.
+// The states of a background fetch, as its [Record] shows them.
 const (
 	Waiting = "waiting"
 	Running = "running"

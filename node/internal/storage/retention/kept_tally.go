@@ -43,7 +43,8 @@ type authorImage struct {
 	infohash metainfo.Infohash
 }
 
-// A tallyCache holds the keptTally of one wantedSet, and the images that were uploaded after that set was computed.
+// A tallyCache caches the number and size of the images that follow rules keep in one wantedSet. It also lists the
+// images that were uploaded after that set was computed.
 type tallyCache struct {
 	mu      sync.Mutex
 	tally   *keptTally // nil until a status needs it
@@ -58,8 +59,9 @@ func (c *tallyCache) addUploads(wanted []wantedImage) {
 	c.uploads = append(c.uploads, wanted...)
 }
 
-// withTally calls read with the tally of the current wanted set. Computing a tally visits every image. So for a large
-// set, the last tally is only extended, as long as uploads are the only change to the stored images.
+// withTally calls read with the tally of the current wanted set: how many images the follow rules keep for each author,
+// which of them are missing, and their size in bytes. Counting that visits every image. So for a large set, it only
+// adds the uploaded images to the last tally, as long as uploads are the only change to the stored images.
 func (pn *Pinner) withTally(ctx context.Context, read func(*keptTally)) {
 	set := pn.deps.PinState.wanted.Load()
 	c := &set.tally
@@ -96,7 +98,8 @@ func (pn *Pinner) tallyOf(ctx context.Context, set *wantedSet) *keptTally {
 	return t
 }
 
-// addImage counts w and its files, if a follow rule keeps it.
+// addImage adds the image w to t's count of kept images, and its files to t's sizes. It does nothing if no follow rule
+// keeps w, or if w is already counted.
 func (pn *Pinner) addImage(ctx context.Context, t *keptTally, w wantedImage) {
 	id := authorImage{w.author, w.infohash}
 	if w.rule.key == "" || t.counted[id] {

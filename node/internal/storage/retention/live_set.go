@@ -159,8 +159,9 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 // damaged, because records may then have been overlooked.
 type KeepList func() (map[digest.Digest]bool, error)
 
-// confirm adds the files of the KeepList to s, and fails if the database is damaged. s could then lack files that are
-// in use. So call confirm after building s, and delete no file unless it succeeds.
+// confirm adds to s the files that must stay although no database record needs them (see [KeepList]). It fails if the
+// database is damaged, because s could then lack files that are in use. So call confirm after building s, and delete no
+// file unless it succeeds.
 func (gc *Collector) confirm(s *liveSet) error {
 	if gc.deps.MustKeep == nil {
 		return nil

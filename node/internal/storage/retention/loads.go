@@ -35,7 +35,7 @@ const (
 	maxReplaced = 50
 )
 
-// States of an [InDocker], and of a [LoadReport].
+// The states of loading an image into Docker, as an [InDocker] or a [LoadReport] shows them.
 const (
 	LoadWaiting   = "waiting"
 	LoadUnpacking = "unpacking"

@@ -125,7 +125,8 @@ func (pn *Pinner) unpinAs(rec pinRecord, target string) error {
 	return pn.dropPin(rec.Digest)
 }
 
-// Names returns each name under which an image is pinned, as an entry for the list of image names in use on this node.
+// Names returns one entry for each name under which an image is pinned, with the image's digest and the time of the
+// pin. The entries have the same form as the records of recently pulled names, so that callers can combine the two.
 func (s *PinState) Names() (all []transfers.RecentImage) {
 	for _, rec := range s.Pins.List() {
 		names := rec.names

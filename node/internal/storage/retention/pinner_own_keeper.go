@@ -22,14 +22,14 @@ type keeperAnswer struct {
 	asked time.Time
 }
 
-// keeperAnswers holds the last answer for each of the user's current releases.
+// keeperAnswers remembers, for each of the user's current releases, whether her keeper had it when last asked.
 type keeperAnswers struct {
 	mu   sync.Mutex
 	last map[metainfo.Infohash]keeperAnswer
 }
 
-// get returns the last answer about the release ih. It returns the zero value if there is none, or if it came from a
-// node other than keeper.
+// get returns what keeper last said about whether it has the release ih. It returns the zero value if no answer is
+// known, or if the answer came from another node.
 func (k *keeperAnswers) get(ih metainfo.Infohash, keeper peer.ID) keeperAnswer {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -39,7 +39,7 @@ func (k *keeperAnswers) get(ih metainfo.Infohash, keeper peer.ID) keeperAnswer {
 	return keeperAnswer{}
 }
 
-// set stores a, unless a later answer is known.
+// set records a, the keeper's answer about whether it has the release ih, unless a later answer is known.
 func (k *keeperAnswers) set(ih metainfo.Infohash, a keeperAnswer) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -73,8 +73,8 @@ func (pn *Pinner) keeper() peer.ID {
 }
 
 // checkKeeper asks the user's keeper whether it has the user's current releases, including those that were signed on
-// other machines. It asks only about those for which isKeeperDue is true, and is the run function of a check. It never
-// dials the keeper. So an unreachable keeper costs nothing, and its last answers stay.
+// other machines. It skips those about which it has asked recently, and returns the time until it should run again. It
+// never dials the keeper. So an unreachable keeper costs nothing, and its last answers stay.
 func (pn *Pinner) checkKeeper(ctx context.Context, _ *int) time.Duration {
 	keeper, idle := pn.keeper(), pn.deps.PinState.Cfg.recheckEvery()/scarceSpeedup
 	if pn.deps.Pause.Active() || !slices.Contains(pn.deps.Net.Connected(), keeper) {

@@ -153,7 +153,8 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 	return pn.pinFetched(ctx, rec, req, report)
 }
 
-// pinFetched fetches req.Target and fills in rec from the result.
+// pinFetched fetches the image req.Target, and returns the pin rec with that image's digest, name, size and platforms
+// filled in. It does not save the pin.
 func (pn *Pinner) pinFetched(
 	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {

@@ -119,8 +119,8 @@ func keptAmong(f wantedFacts, images map[digest.Digest]bool) (wanted, replaced [
 	return slices.DeleteFunc(wanted, isOther), slices.DeleteFunc(replaced, isOther)
 }
 
-// excerptFacts returns the input of wantedImages for author, with only an excerpt of her log. fill selects that
-// excerpt. decided holds the images for which the excerpt gives the same result as the whole log.
+// excerptFacts returns the facts that decide which of author's images are wanted, with only an excerpt of her log. fill
+// selects that excerpt. decided holds the images for which the excerpt gives the same result as the whole log.
 func (pn *Pinner) excerptFacts(
 	ctx context.Context, author ledger.AuthorID, fill func(*excerpt),
 ) (f wantedFacts, decided map[digest.Digest]bool, _ error) {

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A wantedSet is the last result of wantedImages and replacedImages for all authors. Goroutines share it without a
-// lock, so only uploaded, isStale and tally may change after it is stored in PinState.
+// A wantedSet holds the images that the node should have, and the replaced releases, as last computed for all authors.
+// Goroutines share it without a lock, so only uploaded, isStale and tally may change after it is stored in PinState.
 type wantedSet struct {
 	images   []wantedImage
 	replaced []wantedImage // oldest first

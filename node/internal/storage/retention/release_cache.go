@@ -47,8 +47,9 @@ func (c *releaseCache) of(ctx context.Context, author ledger.AuthorID) ([]releas
 	return log.releases, err
 }
 
-// withIndex calls read with the index of the author's releases. It reads new entries, but ignores the ttl, so that a
-// publish does not have to read the whole log. The periodic calls of [releaseCache.of] enforce the ttl.
+// withIndex calls read with the index of the author's releases. It reads new log entries. But it does not read the
+// whole log again when the cached copy has expired, because a publish would have to wait for that. The periodic calls
+// of [releaseCache.of] do so.
 func (c *releaseCache) withIndex(ctx context.Context, author ledger.AuthorID, read func(*releaseIndex)) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

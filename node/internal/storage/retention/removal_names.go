@@ -19,8 +19,8 @@ type usedNames interface {
 	RemoveName(name string)
 }
 
-// usesOf returns the entries of usedNames that a removal should delete. These are the pulled names that are the same
-// name as text, or that point to one of the images roots.
+// usesOf returns the records of pulled names that a removal should delete, so that those names no longer count as in
+// use. These are the same name as text, and the names that point to one of the images roots.
 func (gc *Collector) usesOf(text string, roots ...digest.Digest) []transfers.RecentImage {
 	if gc.deps.Names == nil {
 		return nil
@@ -49,7 +49,8 @@ func (gc *Collector) endUses(all []transfers.RecentImage) {
 }
 
 // removeAbsent handles the removal of an image that is not on the disk, because it was evicted or a client pulled it
-// without the node storing it. It only deletes the name from usedNames, and fails if the name is not there either.
+// without the node storing it. It only deletes the record that a client has pulled the name, and fails if there is no
+// such record either.
 func (gc *Collector) removeAbsent(ctx context.Context, req RemoveRequest) (Removed, error) {
 	uses, err := gc.usesOf(req.Image), gc.notFoundError(ctx, req.Image)
 	if len(uses) == 0 || !errors.Is(err, errNotOnDisk) {

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// These are the methods of package seed that this package uses.
+// These interfaces are the parts of package seed that a Collector and a Pinner use, to read and update the records of
+// seeded images, and to start or stop seeding them.
 type (
 	collectorContent interface {
 		ReadBlob(d digest.Digest, limit int64) ([]byte, error)

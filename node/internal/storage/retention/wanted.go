@@ -30,7 +30,8 @@ type repoTag struct{ repo, tag string }
 
 func (r release) repoTag() repoTag { return repoTag{r.repo, r.tag} }
 
-// wantedFacts are the input of wantedImages, for one author.
+// wantedFacts are all that decides which of one author's images the node should have: her releases, the follow rules,
+// pins and replicas, and the state of the disk.
 type wantedFacts struct {
 	releases []release // the author's log or an excerpt, oldest first
 	rules    []followRule
@@ -183,8 +184,9 @@ func (f wantedFacts) withReferrers(wanted []wantedImage, bySubject map[string][]
 	return wanted
 }
 
-// forecast computes the result of [Pinner.WouldKeep]. It compares the wanted images before and after a simulated
-// release under names.
+// forecast simulates the release of one new image under all of names, each REPO:TAG, and compares the wanted images
+// before and after. isKept reports whether a follow rule would keep all platforms of the image under the last of names.
+// displaced lists the other names whose images would no longer be kept.
 func forecast(f wantedFacts, names ...string) (isKept bool, displaced []string) {
 	f.named = slices.DeleteFunc(slices.Clone(f.named), func(w wantedImage) bool {
 		// Ignore replicas, which are not protected, and pins that a follow rule created, which move to its newest

@@ -7,7 +7,7 @@ import {count, short} from "./words.js";
 /**
  * @typedef {{ref: string, author: string, other_tags?: number, via?: string[]}} Found
  * @typedef {{state: string, asked?: number, answered?: string[], more?: boolean}} RemoteSearch
- * @typedef {{total: number, results: Found[], remote?: RemoteSearch}} SearchPage
+ * @typedef {{total: number, results: Found[], remote?: RemoteSearch, indexing?: object}} SearchPage
  *
  * @typedef {object} ResultsView
  * @property {HTMLElement} rows

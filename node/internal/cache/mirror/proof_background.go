@@ -170,7 +170,8 @@ func (p *Puller) proveIfMirrored(who access.Requester, ref upstream.Ref, documen
 	}
 }
 
-// isPrivateToMirror reports whether a passed-on mirror has sent blob d, and the registry has refused it to who.
+// isPrivateToMirror reports whether blob d has come only from a passed-on mirror, and the proof for who has failed: the
+// registry itself has refused the blob, or has sent other bytes.
 func (p *Puller) isPrivateToMirror(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
 	_, hasFailed := p.failedProofs.Get(access.RequestKey(who, access.WithDigest(ref, d)))
 	return hasFailed && p.deps.Client.IsOnlyFromMirror(ref, d)

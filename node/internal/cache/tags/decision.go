@@ -161,5 +161,6 @@ func mayBeErrorPage(err error) bool {
 }
 func mayBeLoggedOut(err error) bool { return errors.Is(err, login.ErrHelperHasNoLogin) }
 
-// ErrRegistrySilent ends the wait for a registry's first byte, because another node has the content.
+// ErrRegistrySilent means that the node has stopped waiting for a registry's first byte, either after a timeout or
+// because another node has the content.
 var ErrRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", upstream.ErrUnreachable)

@@ -184,7 +184,8 @@ func (f *Fetches) fail(e *fetchEntry, err error) {
 	}
 }
 
-// isTransient reports whether an attempt that failed with err should be retried.
+// isTransient reports whether an attempt that failed with err should be retried. Most errors are, but denials,
+// revocations and bad requests are final. "Not found" is final once the node has peers to ask.
 func (f *Fetches) isTransient(err error) bool {
 	alone := len(f.deps.Net.Connected()) == 0
 	var rejected *errdefs.RejectedError

@@ -126,7 +126,7 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 }
 
 // checkHolders counts the nodes that have r. If they are fewer than StorageConfig.KeepSeeders, it announces the image
-// again and asks peers to store replicas. It is the run function of a check.
+// again and asks peers to store replicas. It is the run function of a check, and returns the delay until the next run.
 func (pn *Pinner) checkHolders(ctx context.Context, r release, tries *int) time.Duration {
 	cfg, ih := pn.deps.PinState.Cfg, r.infohash
 	n := pn.countHolders(ctx, ih, r.digest)

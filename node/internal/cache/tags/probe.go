@@ -60,7 +60,8 @@ func (ts *Resolver) shouldProbe(ctx context.Context, ref upstream.Ref, since tim
 	return true
 }
 
-// probe asks ref's registry, and waits a limited time for the answer.
+// probe checks whether ref's registry has recovered, and records the result. It resolves a tag, or pings the registry if
+// ref has a digest, and waits a limited time for the answer.
 func (ts *Resolver) probe(ctx context.Context, who access.Requester, ref upstream.Ref) {
 	ctx, cancel := context.WithTimeout(ctx, ts.pullConfig.Patience)
 	defer cancel()

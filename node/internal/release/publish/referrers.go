@@ -62,7 +62,7 @@ func (a Attached) hasCosign() bool {
 	})
 }
 
-// Tagged is a manifest under a tag.
+// Tagged is a signature, attestation or SBOM that cosign has attached to an image by a tag, such as sha256-HEX.sig.
 type Tagged struct {
 	Tag  string
 	Root image.Descriptor

@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"github.com/dockchains/dockchain/internal/early/layerindex"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -28,7 +29,7 @@ func inflateRows() []plannedRow {
 	return []plannedRow{
 		row(klauspost, "CPU for inflating a layer", "cpu", klauspost, 0.45),
 		row(igzip, "CPU for inflating a layer", "cpu", igzip, 1.2),
-		row("publish", "CPU for publishing its image from an empty data directory", "publish", earlier, 0.7),
+		row("publish", "a node's CPU for its first start and for publishing that image", "publish", earlier, 0.7),
 	}
 }
 
@@ -55,18 +56,21 @@ func (r *rig) inflate(ctx context.Context, plan []plannedRow, s series) error {
 	}
 	defer lab.Close()
 	machine, err := lab.Public(netns.Link{})
-	if err := errors.Join(err, writeTree(r.dir, map[string][]byte{"resolv.conf": nil})); err != nil {
+	if err != nil {
 		return err
 	}
 	publish := func(binary string) func() (float64, error) {
 		return func() (float64, error) {
-			home := filepath.Join(r.dir, "inflate")
-			defer os.RemoveAll(home)
-			line := append(machine.WithinResolving(filepath.Join(r.dir, "resolv.conf")),
-				binary, "publish", "oci:"+layout+":1", "--as", "me/debian:1", "--yes")
-			cmd := exec.CommandContext(ctx, line[0], line[1:]...)
-			cmd.Env = r.nodeEnv(home)
-			return commandCPU(cmd)
+			version := *r
+			version.binary = binary
+			n, err := version.runIsolated(ctx, machine, filepath.Join(r.dir, "inflate"))
+			if err != nil {
+				return 0, err
+			}
+			defer n.remove()
+			_, err = n.Publish(ctx, api.PublishRequest{Source: "oci:" + layout + ":1", As: "me/debian:1"}, nil)
+			used, cpuErr := n.cpu()
+			return used, errors.Join(err, cpuErr)
 		}
 	}
 	measures := map[string]func() (float64, error){

@@ -139,7 +139,8 @@ func (j *Journal) Head() (signed []byte, size uint64, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	age := time.Since(s.headAt)
-	if size = j.Size(); s.head != nil && (age < checkpointTTL || (size == s.headSize && age < resignInterval)) {
+	size = j.Size()
+	if s.head != nil && (age < checkpointTTL || (size == s.headSize && age < resignInterval)) {
 		return s.head, s.headSize, nil
 	}
 	signed, err = j.Checkpoint(size)

@@ -153,7 +153,8 @@ func (c *coDownloaders) onMessage(pc *torrent.PeerConn, m *pp.Message, in *clien
 	switch m.Type {
 	case pp.HaveAll:
 	case pp.Bitfield:
-		if h.pieces = fullBitfieldLen(m.Bitfield); h.pieces == 0 || (c.share != nil && h.pieces < c.share.Pieces()) {
+		h.pieces = fullBitfieldLen(m.Bitfield)
+		if h.pieces == 0 || (c.share != nil && h.pieces < c.share.Pieces()) {
 			return
 		}
 	default:

@@ -53,7 +53,8 @@ func (q *queue) push(i item) {
 			return
 		}
 		size := i.event.size()
-		if q.full = q.size+size > q.limit || (q.full && q.size > q.limit/2); q.full {
+		q.full = q.size+size > q.limit || (q.full && q.size > q.limit/2)
+		if q.full {
 			q.extendGap(i.event.at)
 			return
 		}

@@ -88,7 +88,7 @@ func (s *Origins) tryLog(e logEntry) bool {
 	return true
 }
 
-// mayLog reports whether the origin in e may go to the unsynced log file instead of the database. That requires room in
+// mayLog reports whether the origin in e may go to the unsynced log file instead of the database. That needs space in
 // the log, and that losing e in a power cut is harmless. The caller holds logMu.
 func (s *Origins) mayLog(e logEntry) bool {
 	s.mu.RLock()

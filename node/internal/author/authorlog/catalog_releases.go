@@ -231,7 +231,7 @@ func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag
 
 // voidRelease returns the last release of a tag that the ledger has dropped, because a recovery of the author's keys
 // made its releases void. It returns ErrNotFound for a tag that never existed. The search index remembers such tags. The
-// part of the log that it lacks is read, but only for an author who has changed her keys.
+// part of the log that it lacks is read, but only if the author's keys have changed.
 func (c *Catalog) voidRelease(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
 	changes, err := c.deps.Ledger.KeyChanges(author)
 	if err != nil || changes == 0 || c.Lag().Total == 0 {

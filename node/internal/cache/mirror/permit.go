@@ -89,7 +89,7 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 }
 
 // approvalPermit returns a permit for the layer or config in q, for requests that need the registry's approval, such as
-// those with a client's own login. It returns nil if who has no credentials. The registry is asked only when the permit
+// those with a client's own login. It returns nil for an anonymous requester. The registry is asked only when the permit
 // is confirmed, once a member has the blob. In an outage the approval is checked at once, and the result is nil without
 // one.
 func (p *Puller) approvalPermit(

@@ -170,8 +170,8 @@ func (p *Puller) proveIfMirrored(who access.Requester, ref upstream.Ref, documen
 	}
 }
 
-// isPrivateToMirror reports whether blob d has come only from a passed-on mirror, and the proof for who has failed: the
-// registry itself has refused the blob, or has sent other bytes.
+// isPrivateToMirror reports whether blob d has come only from a passed-on mirror, and the registry itself has
+// refused it to the requester, or has sent other bytes.
 func (p *Puller) isPrivateToMirror(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
 	_, hasFailed := p.failedProofs.Get(access.RequestKey(who, access.WithDigest(ref, d)))
 	return hasFailed && p.deps.Client.IsOnlyFromMirror(ref, d)

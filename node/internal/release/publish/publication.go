@@ -86,7 +86,7 @@ func (pub *publication) addContent(img *image.Image) {
 }
 
 // offerNames adds the publication's further names to the next upload, if they are new for the image root. The keeper
-// may delete other images to make room for an upload. This lets it refuse a name before it has done so.
+// may delete other images to free space for an upload. This lets it refuse a name before it has done so.
 func (pub *publication) offerNames(ctx context.Context, root digest.Digest) {
 	for _, ref := range pub.refs[1:] {
 		e, _ := pub.currentRelease(ctx, ref) // in doubt, the name is new

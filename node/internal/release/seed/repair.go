@@ -15,7 +15,8 @@ const checkProgressStep = 64 << 20
 func checkProgress(b image.TorrentBlob, report func(transfers.Progress)) func(n int) {
 	var done, reported int64
 	return func(n int) {
-		if done += int64(n); done-reported >= checkProgressStep || (reported > 0 && done == b.Size) {
+		done += int64(n)
+		if done-reported >= checkProgressStep || (reported > 0 && done == b.Size) {
 			reported = done
 			report(transfers.Progress{Step: "verify", Item: b.Digest.String(), Done: done, Total: b.Size})
 		}

@@ -77,7 +77,7 @@
 //
 // When an author moves a tag to a new image, the old image leaves the wanted set. It becomes a replaced release if it
 // is not revoked, and a pattern without a limit matches its tag. Nothing fetches a replaced release. But one that is
-// stored is evicted last, and never to make room for content that is only cached.
+// stored is evicted last, and never to free space for content that is only cached.
 //
 // # Eviction
 //

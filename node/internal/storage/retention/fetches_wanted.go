@@ -80,7 +80,7 @@ func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
 	})
 }
 
-// preemptStalled makes room for a wanted fetch that has never been tried, when maxRunningFetches are running. It
+// preemptStalled frees a slot for a wanted fetch that has never been tried, when maxRunningFetches are running. It
 // cancels the one that has made no progress for the longest time, if that is at least twice stallThreshold. Otherwise
 // releases that no peer has would block the others until they time out. The caller holds mu.
 func preemptStalled(wanted []*fetchEntry) {

@@ -33,7 +33,8 @@ func hasAttachmentForm(doc *image.Document) bool {
 	for _, blob := range blobsOf(doc) {
 		// oras attach gives every file the media type of a tar layer by default.
 		isFile := config == ocispec.MediaTypeEmptyJSON && blob.MediaType == ocispec.MediaTypeImageLayer
-		if size += blob.Size; size > maxAttachmentBytes || (image.IsLayer(blob.MediaType) && !isFile) {
+		size += blob.Size
+		if size > maxAttachmentBytes || (image.IsLayer(blob.MediaType) && !isFile) {
 			return false
 		}
 	}

@@ -42,6 +42,7 @@
 // program from before the differ, such as release 6e7a6d8.
 //
 // The rows verified-pull/… use the same images, and build Spegel and containerd. Those with erofs download erofs-utils.
+// The rows verified-pull/…/earlier/… are skipped unless -before names a program, such as release 4ea78d7.
 //
 // Do not raise the priority of a benchmark that starts containers: its nodes would starve them.
 //
@@ -127,7 +128,8 @@
 // enable_tar_index, containerd 2.4.2 could not create the container ("extra devices count 1 does not match").
 //
 // updates: mmdebstrap creates the images. Bytes are counted as they leave the node that has the image. The rows
-// updates/gzip/… count both directions, and need python3. Some of them are skipped unless -before names release 35ef913.
+// updates/gzip/… count both directions, and need python3. Some of them are skipped unless -before names a program:
+// release 4ea78d7 for the rows receiver/…, and for the others release 35ef913, which sends whole layers.
 //
 // years: a real job publishes the first image. The benchmark writes the others into the stopped keeper's directory, and
 // fails if its entries for the first one differ from the job's. The keeper starts once before it is measured, to index

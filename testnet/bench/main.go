@@ -62,7 +62,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.svg, "svg", "", "write a chart to this `file`")
 	f.StringVar(&o.dir, "dir", os.TempDir(), "temporary `directory`, on the disk to be measured")
 	f.StringVar(&o.binary, "binary", "", "dockchain `file` to measure (default: built from this module)")
-	f.StringVar(&o.before, "before", "", "earlier dockchain `file`, for snapshotter/before/…, updates/gzip/… and years/…")
+	f.StringVar(&o.before, "before", "", "earlier dockchain `file`, for the rows that compare with one")
 	f.StringVar(&o.logs, "logs", "", "`directory` for the debug logs of the last round of the rows snapshotter/…")
 	f.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each transfer")
 	f.IntVar(&o.scale, "scale", 1, "divisor of the data sizes in many rows, for a quick run")

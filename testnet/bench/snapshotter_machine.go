@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -64,6 +65,7 @@ type machineConfig struct {
 	cri         bool        // it runs pods, and has no Docker
 	spegel      bool        // it pulls through Spegel
 	programs    []string    // to install
+	binary      string      // its dockchain, if that is not the lab's
 }
 
 // A labMachine is a sandbox that can read the lab's images.
@@ -131,8 +133,9 @@ func (l *snapshotterLab) startNode(m *labMachine) {
 	if m.member != nil {
 		args = append(args, "--bootstrap", m.member.peerAddr())
 	}
-	m.Install(l.binary)
-	m.Run("sh", "-c", `cd /usr/local/bin; [ -e dockchain ] || mv "${0##*/}" dockchain`, l.binary)
+	binary := cmp.Or(m.binary, l.binary)
+	m.Install(binary)
+	m.Run("sh", "-c", `cd /usr/local/bin; [ -e dockchain ] || mv "${0##*/}" dockchain`, binary)
 	m.WriteFile("/etc/secret", "the secret of this site")
 	m.WriteFile("/etc/node.toml", fmt.Sprintf("[upstream]\ninsecure = [%q]\n", l.registry()))
 	m.nodePID = m.StartDaemon(append([]string{

@@ -81,6 +81,8 @@ func verifiedPullRows() (rows []plannedRow) {
 		}
 		add("member", spegel, "Spegel", "time", &aim{ratio: true, bound: 0.6})
 		add("member", spegel, "Spegel", "cpu", &aim{ratio: true, bound: 0.8})
+		add("member", earlier, earlier, "time", nil)
+		add("member", earlier, earlier, "cpu", &aim{ratio: true, bound: 0.8}) // beside release 4ea78d7
 		add("registry", "no-node", "no node", "time", &aim{ratio: true, bound: 0.7})
 		add("registry", "no-node", "no node", "cpu", nil)
 		add("registry", erofs, "containerd's EROFS", "time", nil)

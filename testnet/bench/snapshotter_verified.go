@@ -21,7 +21,7 @@ func (l *snapshotterLab) measureVerifiedPulls(t testing.TB) {
 	fatalIf(t, err)
 	for _, image := range debianImageNames {
 		p := verifiedPull{l, image, programs}
-		contenders := []func(testing.TB){p.withNodes, p.withOverlayfs, p.withEROFS}
+		contenders := []func(testing.TB){p.withNodes, p.withEarlierNodes, p.withOverlayfs, p.withEROFS}
 		for range l.r.rounds {
 			for _, measure := range contenders {
 				l.scope(t, measure)
@@ -40,6 +40,15 @@ func (p verifiedPull) withNodes(t testing.TB) {
 	if p.needs(p.image + "/member") {
 		p.measure(t, machineConfig{name: "member", snapshotter: ourSnapshotter, member: first})
 	}
+}
+
+// withEarlierNodes is withNodes for the program that -before gives.
+func (p verifiedPull) withEarlierNodes(t testing.TB) {
+	if !p.needs(p.image + "/" + earlier) {
+		return
+	}
+	first := p.measure(t, machineConfig{name: earlier + "/registry", snapshotter: ourSnapshotter, binary: p.r.before})
+	p.measure(t, machineConfig{name: earlier, snapshotter: ourSnapshotter, binary: p.r.before, member: first})
 }
 
 // withOverlayfs pulls straight from the registry, and then from that machine through Spegel.

@@ -48,7 +48,7 @@ func gzipCases() []gzipCase {
 		{"unrelated", "python-1", "debian-2", "go", keeperLink, wholeLayers, aims{"bytes": 1.02, "time": 1.05}},
 		{"outages/steady", "python-1", "python-2", "go", thinLink, steadyLink, aims{"bytes": 1.2, "time": 0}},
 		{"outages/skopeo", "python-1", "python-2", "go", thinLink, skopeo, aims{"bytes": 0, "time": 0}},
-		{"receiver", "python-1", "python-2", "go", slow, earlier, aims{"cpu": 0.7, "bytes": 1.05}},
+		{"receiver", "python-1", "python-2", "go", slow, earlier, aims{"cpu": 0.85, "bytes": 1.01}},
 		{"100mbit/python", "python-1", "python-2", "go", keeperLink, earlier, aims{"bytes": 1.05, "time": 0}},
 		{"100mbit/debian", "debian-1", "debian-2", "go", keeperLink, earlier, aims{"bytes": 1.05, "time": 0}},
 		{"gigabit", "python-1", "python-2", "go", fast, earlier, aims{"time": 1.05}},

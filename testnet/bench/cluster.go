@@ -70,11 +70,10 @@ func (b clusterBench) run(ctx context.Context, plan []plannedRow, settled time.T
 	for _, read := range diskReadings {
 		read()
 	}
-	// The registry's rate makes these pulls slow and steady, so they get one round.
 	if needs(plan, "cluster/cold") {
-		b.alternate(cluster.OpenHost+"/cold", 1, coldImage, func(p clusterPull) { b.cold(p, "cold", "") })
+		b.alternate(cluster.OpenHost+"/cold", b.r.rounds, coldImage, func(p clusterPull) { b.cold(p, "cold", "") })
 	}
-	if needs(plan, "cluster/private") {
+	if needs(plan, "cluster/private") { // it only counts copies, so one round is enough
 		b.alternate(cluster.BearerHost+"/cold", 1, coldImage, func(p clusterPull) { b.cold(p, "private", cluster.Login) })
 	}
 }
@@ -137,7 +136,10 @@ func (b clusterBench) warm(p clusterPull) {
 	b.record(p, "warm/time", p.pull("", second))
 	b.record(p, "warm/cpu", p.cpu(first)+p.cpu(second)-before)
 	b.record(p, "warm/memory", max(p.memory(first), p.memory(second)))
-	if copies := p.copies(); copies > 1.05 {
+	// A node times the registry on a short range if its peer seems slow. That adds up to a few percent.
+	copies := p.copies()
+	b.record(p, "warm/copies", copies)
+	if copies > 1.1 {
 		p.check(fmt.Errorf("the second machine used the registry, which sent %.2f copies", copies))
 	}
 	first.RemoveImage(p.image.Ref)

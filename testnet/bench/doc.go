@@ -52,8 +52,8 @@
 // is 1 if a measurement failed. -md writes the table "Two nodes" of docs/measured.md, without targets.
 //
 // Three targets are compared by hand. A first fetch, with its lookup of revocations, may take 1.2 times as long as with
-// release 76728a5. Revocations in the DHT may raise idle traffic to 1.15 times. Indexing a layer (Go's installation)
-// may take 1.2 times the CPU of gzip -d:
+// release 76728a5, which looks up none. Revocations in the DHT may raise idle traffic to 1.15 times. Indexing a layer
+// (Go's installation) may take 1.2 times the CPU of gzip -d:
 //
 //	go run ./testnet/bench -run whole-fetch/link -rounds 9 -binary PROGRAM
 //	go test -tags e2e -v testnet/e2e/network/idle_traffic_test.go

@@ -37,9 +37,10 @@ type snapshotterLab struct {
 	images   debianImages
 	programs string // directory of stargz, cri and pause, if the plan needs them
 	net      *netns.Lab
-	source   *netns.Place  // the registry's network
-	origin   *labMachine   // runs the registry
-	warm     *memoryWarmer // by default only for what an early start writes
+	source   *netns.Place   // the registry's network
+	vacant   []*netns.Place // in that network, left by removed machines
+	origin   *labMachine    // runs the registry
+	warm     *memoryWarmer  // by default only for what an early start writes
 	machines int
 }
 

@@ -86,7 +86,7 @@ func (l *snapshotterLab) newMachine(t testing.TB, config machineConfig) *labMach
 	switch {
 	case m.near:
 	case l.group == verifiedSeries:
-		m.place, err = l.source.Neighbour()
+		m.place, err = l.neighbour(t)
 	default:
 		m.place, err = l.net.Public(earlyLink)
 	}
@@ -104,6 +104,19 @@ func (l *snapshotterLab) newMachine(t testing.TB, config machineConfig) *labMach
 		})
 	}
 	return m
+}
+
+// neighbour returns a place in the registry's LAN that is free until t ends. A LAN has few places, so they are reused.
+func (l *snapshotterLab) neighbour(t testing.TB) (place *netns.Place, err error) {
+	if len(l.vacant) > 0 {
+		place, l.vacant = l.vacant[0], l.vacant[1:]
+	} else {
+		place, err = l.source.Neighbour()
+	}
+	if err == nil {
+		t.Cleanup(func() { l.vacant = append(l.vacant, place) })
+	}
+	return place, err
 }
 
 // copyLogs copies the files of a directory, and replaces those of an earlier run.

@@ -186,10 +186,10 @@ func (c *Client) ask(ctx context.Context, p peer.ID, q index.Query) (answer, err
 		}
 	}
 	err = c.addTexts(ctx, p, a.results, lacksWords(q, a.results))
-	if ctx.Err() != nil { // the results came in time
-		return a, nil
+	if errdefs.IsForgery(err) || errors.Is(err, errdefs.ErrMalformed) {
+		return answer{}, err
 	}
-	return a, err
+	return a, nil // the results are proven, even if their texts did not arrive
 }
 
 // crossCheck asks each index node for newer heads of the logs that only the others' results came from. An honest node

@@ -2,7 +2,9 @@ package remotesearch
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"io"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 )
@@ -136,6 +139,24 @@ func TestThreatHangingIndexNode(t *testing.T) {
 		l.wantEntries(t, 1)
 		if l.deps.Peers.PeerScore("search") >= 0 {
 			t.Error("hanging costs no reputation")
+		}
+	})
+}
+
+func TestResultsOutlastAFailedRequestForTexts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		honest, asked := newLog(t, "public", release("1", 0)).peer(), 0
+		l := newLaptop(map[peer.ID]fakePeer{"index": func(ctx context.Context, op string, req []byte) ([]byte, error) {
+			if op != opTexts {
+				return honest(ctx, op, req)
+			}
+			asked++
+			return nil, io.ErrUnexpectedEOF
+		}})
+		out := l.Search(t.Context(), index.Query{Text: "apps"})
+		if score := l.deps.Peers.PeerScore("index"); asked != 1 || len(out.Results) != 1 || score < 0 {
+			t.Errorf("after %d requests for texts: %d results, and the score %v", asked, len(out.Results), score)
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/sentinel"
 )
 
-// Limits of an index node. A search takes up to two requests.
+// Limits of an index node. A search takes up to three requests.
 const (
 	peerRate     = 2 // requests a second
 	peerBurst    = 20

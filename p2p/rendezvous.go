@@ -93,16 +93,16 @@ func (h *Host) findMembers(ctx context.Context) error {
 
 // A lookupBackoff is the exponential backoff between searches for this network's nodes in the BitTorrent DHT.
 type lookupBackoff struct {
-	delay      time.Duration
-	last, next time.Time
-	lastReset  time.Time
-	attempts   int // including those left to neighbours
+	delay     time.Duration
+	next      time.Time
+	lastReset time.Time
+	attempts  int // including those left to neighbours
 }
 
 func (p *lookupBackoff) increase(now time.Time) {
 	p.attempts++
 	p.delay = retry.Backoff{Min: minLookupInterval, Max: maxLookupInterval}.Next(p.delay)
-	p.last, p.next = now, now.Add(p.delay)
+	p.next = now.Add(p.delay)
 }
 
 // reset clears the backoff, at most once per backoffResetInterval, so that a flapping peer cannot cause constant
@@ -138,9 +138,6 @@ func (s *memberFinder) run(ctx context.Context) error {
 				few = now
 			}
 			wait = max(few.Add(s.initialDelay()).Sub(now), p.next.Sub(now))
-			if s.isWaiting() {
-				wait = min(wait, p.last.Add(maxWaitingInterval).Sub(now))
-			}
 			if wait <= 0 {
 				if c.hasTurn(p.attempts) || s.isWaiting() {
 					s.lookup(ctx)

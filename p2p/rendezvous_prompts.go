@@ -9,13 +9,8 @@ import (
 	"github.com/dockchains/dockchain/internal/sockets"
 )
 
-const (
-	// promptInterval is the minimum time between two searches that ignore the backoff.
-	promptInterval = time.Minute
-	// maxWaitingInterval is the longest pause between the searches of an author who listens for callers. She types no
-	// command, and a server would serve her readers better.
-	maxWaitingInterval = 5 * time.Minute
-)
+// promptInterval is the minimum time between two searches that ignore the backoff.
+const promptInterval = time.Minute
 
 // searchState is what the search for this network's nodes in the BitTorrent DHT shares with the rest of the host.
 type searchState struct {

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// After hours alone, a node searches at once when prompted, but only once a minute. A waiting author searches every five.
+// After hours alone, a node searches at once when prompted, but only once a minute. A waiting author goes on searching
+// hourly, although she has readers.
 func TestSearchesDespiteBackoff(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -46,9 +47,9 @@ func TestSearchesDespiteBackoff(t *testing.T) {
 			w.members.Store(10) // her readers
 			w.waiting.Store(true)
 			s.state.wake.broadcast()
-			time.Sleep(59 * time.Minute)
-		}); n != 12 {
-			t.Errorf("a waiting author searched %d times in an hour", n)
+			time.Sleep(3 * time.Hour)
+		}); n < 2 || n > 4 {
+			t.Errorf("a waiting author searched %d times in three hours", n)
 		}
 	})
 }

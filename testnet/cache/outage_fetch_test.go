@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -59,6 +60,26 @@ func TestFetchOfPinnedTagInOutage(t *testing.T) {
 		w.Registry.Fail(http.StatusForbidden)
 		if _, err := c.Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil); err == nil {
 			t.Error("fetch has taken a refusal for an outage")
+		}
+	})
+}
+
+func TestFetchInSilentOutageWaitsOnlyForAnOldAnswer(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		known, unknown := w.Registry.Push("org/app:1", 1000), w.Registry.Push("org/app:2", 1000)
+		pinAll(t, site[1], known)
+		time.Sleep(time.Minute)
+		w.Registry.Silence()
+		began := time.Now()
+		_, err := site[0].API().Fetch(t.Context(), api.FetchRequest{Target: unknown.Name}, nil)
+		if took := time.Since(began); err == nil || took > 9*time.Second {
+			t.Errorf("fetching a tag that nobody knows: %v after %v, want an error after 8 s", err, took)
+		}
+		got, err := site[0].API().Fetch(t.Context(), api.FetchRequest{Target: known.Name}, nil)
+		if err != nil || got.Digest != known.Root.Digest.String() {
+			t.Errorf("fetching a tag that a member knows: %s, %v", got.Digest, err)
 		}
 	})
 }

@@ -230,3 +230,20 @@ func TestSignaturesStayAndGoWithTheirImage(t *testing.T) {
 		}
 	})
 }
+
+// Members are asked whether they have imported signatures, but the registry is not waited for a second time.
+func TestUnknownReferrersInSilentOutage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		local := w.Site(2, world.Login("team"))[0].Skopeo()
+		secret := w.Registry.PushPrivate("org/secret:1", "team")
+		local.Pull(secret.Name).WantImage(secret)
+		time.Sleep(time.Minute)
+		w.Registry.Silence()
+		began := time.Now()
+		wantNoReferrers(t, local, secret)
+		if took := time.Since(began); took > 32*time.Second {
+			t.Errorf("the request failed after %v, want 30 s", took)
+		}
+	})
+}

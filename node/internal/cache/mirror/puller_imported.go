@@ -31,6 +31,9 @@ func (p *Puller) importedReferrers(
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), p.deps.Tags.Patience(subject)+subjectTimeout)
 	defer cancel()
 	tag := upstream.Ref{Host: subject.Host, Repo: subject.Repo, Tag: image.ReferrersTag(subject.Digest)}
+	if !p.deps.Tags.MayHaveOldAnswer(ctx, who, tag) { // Resolve would wait for the registry again
+		return ReferrersResult{}, false
+	}
 	got, err := p.deps.Tags.Resolve(ctx, who, tag)
 	if err != nil {
 		return ReferrersResult{}, false

@@ -57,15 +57,17 @@ func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Dig
 }
 
 // ResolveTag resolves tag ref as a pull does. In an outage the result may be outdated, so it must not be signed. It
-// waits for the registry as long as patience says. If this node or a member may have a cached answer, it waits at least
+// waits for the registry as long as patience says. If this node or a member has an old answer, it waits up to
 // digestLookupTimeout, so that there is time to fall back to that.
 func (p *Puller) ResolveTag(ctx context.Context, ref upstream.Ref, patience time.Duration) (transfers.Pulled, error) {
-	if _, isCached := p.CachedTag(ref); isCached || len(p.deps.Site.Members()) > 0 {
-		patience = max(patience, digestLookupTimeout)
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, errNoAnswer)
+	who := access.As(access.Local)
+	ctx, cancel := context.WithTimeoutCause(ctx, max(patience, digestLookupTimeout), errNoAnswer)
 	defer cancel()
-	got, err := p.deps.Tags.Resolve(ctx, access.As(access.Local), ref)
+	ctx, stop := cancelWhen(ctx, errNoAnswer, patience, func(ctx context.Context) bool {
+		return !p.deps.Tags.MayHaveOldAnswer(ctx, who, ref)
+	})
+	got, err := p.deps.Tags.Resolve(ctx, who, ref)
+	stop()
 	if err != nil {
 		return got, wrapTimeout(ctx, err)
 	}

@@ -1,6 +1,7 @@
 package tags
 
 import (
+	"context"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -23,6 +24,18 @@ func (ts *Resolver) LastImage(ref upstream.Ref) (_ pulled.TagRecord, ok bool) {
 		return *last, true
 	}
 	return ts.Cached(ref)
+}
+
+// MayHaveOldAnswer reports whether [Resolver.Resolve] could answer who about tag ref without the registry. If it
+// cannot, there is no point in waiting for a registry that is silent. The members may take a second to answer.
+func (ts *Resolver) MayHaveOldAnswer(ctx context.Context, who access.Requester, ref upstream.Ref) bool {
+	_, isKnown := ts.LastImage(ref)
+	if !isKnown {
+		ts.pollAllMembers(ctx, ref)
+		_, isKnown = ts.LastImage(ref)
+	}
+	// Members may still tell more: once this node has met them, or once they have confirmed the outage for a waiver.
+	return isKnown || ts.deps.Site.IsJoining() || ts.deps.Waivers.Concern(who, ref)
 }
 
 // IsRepositoryRefused reports whether ref's registry has refused the whole repository to who, and has not served it

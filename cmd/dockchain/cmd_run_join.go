@@ -38,7 +38,10 @@ func (g *global) rememberRequest(ctx context.Context, c *api.Client, cfg node.Co
 	if err != nil {
 		return err
 	}
-	isOther := cfg.Network != "" && cfg.Network != first.network
+	// The rule knows which name outranks which: a key for CI, for example, outranks the setting. These signs raise no
+	// doubts, so it asks for no repository and cannot fail.
+	named, _ := audiencerule.Decide(first.network, g.namingSigns(), nil)
+	isOther := cfg.Network != "" && cfg.Network != first.network && named.Refuses
 	if isOther {
 		g.warn("the running node stays in the network %s; a node in %s needs its own data directory", first.network, cfg.Network)
 	}

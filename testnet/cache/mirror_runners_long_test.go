@@ -203,7 +203,39 @@ func TestLaggingMirrorsTagIsNotSigned(t *testing.T) {
 	})
 }
 
-// Members behind a firewall reach only the mirror. Nobody needs their checks, so those cost little, and alarm nobody.
+// While no member serves other machines, nobody needs a check of the mirror's images. The first that does gets them.
+func TestMembersCheckMirrorOnlyForServer(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		t.SetTimeout(3 * time.Hour)
+		w := world.New(t)
+		hub, mirror := w.AddHub(), w.AddRegistry("mirror.example.com", "203.0.113.78")
+		pulled, pinned := hub.PushOfficial("library/app:1"), hub.PushOfficial("library/db:1")
+		mirror.Tag(pulled.Name, pulled)
+		mirror.Tag(pinned.Name, pinned)
+		site := w.Site(2, w.PassedOn(hub, mirror))
+		wantRequests := func(step string, want int) {
+			time.Sleep(10 * time.Minute)
+			if n := hub.Requests(""); n != want {
+				t.Errorf("after %s, the registry has seen %d requests, want %d", step, n, want)
+			}
+		}
+		pullImage(t, site[0], pulled)
+		site[0].Restart()
+		wantRequests("a pull", 0)
+		pinImage(t, site[1], pinned)
+		wantRequests("a pin", 9)
+
+		runner := w.Machine().Containerd().On(runtime.GOARCH).Through(site.Add(world.Serve))
+		time.Sleep(2 * time.Minute)
+		hub.Fail(http.StatusServiceUnavailable)
+		mirror.Fail(http.StatusServiceUnavailable)
+		for _, img := range []*world.Image{pulled, pinned} {
+			runner.Pull(img.Name).WantImage(img)
+		}
+	})
+}
+
+// Members behind a firewall reach only the mirror. Their checks fail, but cost little, and alarm nobody.
 func TestMembersThatReachOnlyTheMirror(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		t.SetTimeout(3 * time.Hour)
@@ -216,6 +248,7 @@ func TestMembersThatReachOnlyTheMirror(t *testing.T) {
 		for _, m := range site {
 			pullImage(t, m, app)
 		}
+		site.Add(world.Serve)
 		time.Sleep(time.Hour)
 		before := hub.Requests("")
 		time.Sleep(time.Hour)

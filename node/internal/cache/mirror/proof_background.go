@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
-	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -41,10 +40,10 @@ func (p *Puller) Run(ctx context.Context) {
 	var pruned time.Time
 	// The first round assumes a neighbour, because none has connected yet.
 	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.HasMereNeighbours()) {
-		p.wasAlone.Store(p.isAlone())
+		p.skipsChecks.Store(!p.hasOutsiders())
 		p.unchecked.Store(new(p.proveHearsay(ctx, audience)))
 		// Only outsiders that this node or a member serves need confirmed tags. Mere neighbours get no tags.
-		if p.deps.ServesOthers || p.deps.Site.HasMembers(site.AllNeighbours) {
+		if p.siteServesOthers() {
 			p.deps.Tags.ConfirmMirrored(ctx)
 		}
 		if !p.awaitRound(ctx) {
@@ -76,12 +75,12 @@ func (p *Puller) audience(hasMereNeighbours bool) access.Requester {
 // answered, except those that were asked only for the sake of other members.
 func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (silent []string) {
 	repositories := map[string]access.Requester{} // for whom to prove each
-	withheld, isAlone := map[digest.Digest]bool{}, p.isAlone()
+	withheld, hasOutsiders := map[digest.Digest]bool{}, p.hasOutsiders()
 	for d, origins := range p.origins.All() {
 		for _, o := range origins {
 			who, isKnown := repositories[o.Repository]
 			switch {
-			case o.IsFromMirror() && !isAlone && p.checkPauses[o.Host()].isOver():
+			case o.IsFromMirror() && hasOutsiders && p.checkPauses[o.Host()].isOver():
 				// Prove it for guests even if this node has none, because a member may serve some.
 				who = access.As(access.Guest)
 			case o.Source == access.FromOldMark:

@@ -18,7 +18,8 @@ import (
 
 // A passed-on mirror may hold a login, so outsiders get its bytes only after the registry has shown that they are
 // public. Even if this node serves no outsiders, a member that gets the bytes from it may. In an outage it is too late
-// to ask the registry. So a node checks such bytes in the background, unless it is alone (see [Puller.isAlone]).
+// to ask the registry. So a node checks such bytes in the background, if any outsider can ask for them (see
+// [Puller.hasOutsiders]).
 //
 // The node that downloaded them from the mirror checks them at once. Members that got them from that node wait for
 // their next round of upkeep, and then adopt its result instead of asking the registry.
@@ -35,24 +36,30 @@ func (p *Puller) checkSoon() {
 	}
 }
 
-// Connected tells p of a new peer. The first neighbour starts the background proofs that a node leaves out while no
-// other machine can use its cache.
+// Connected tells p of a new peer. A neighbour may be, or serve, the first outsider. It then starts the background
+// proofs that were left out so far.
 func (p *Puller) Connected(id peer.ID) {
-	if p.wasAlone.Load() && p.deps.Site.IsNeighbour(id) {
+	if p.skipsChecks.Load() && p.deps.Site.IsNeighbour(id) {
 		p.checkSoon()
 	}
 }
 
 // noteMirrorDownload is called when a passed-on mirror has sent a blob to this node. It schedules the background proofs
-// that show whether the blob is public, unless no other machine can use this cache.
+// that show whether the blob is public, if an outsider can ask for it.
 func (p *Puller) noteMirrorDownload() {
-	if !p.isAlone() {
+	if p.hasOutsiders() {
 		p.checkSoon()
 	}
 }
 
-// isAlone reports whether no other machine can use this cache: the node serves no outsiders, and has no neighbours.
-func (p *Puller) isAlone() bool { return !p.deps.ServesOthers && !p.deps.Site.HasNeighbours() }
+// hasOutsiders reports whether an outsider can ask for a blob of this cache: as a mere neighbour, or through a node that
+// serves him.
+func (p *Puller) hasOutsiders() bool { return p.siteServesOthers() || p.deps.Site.HasMereNeighbours() }
+
+// siteServesOthers reports whether this node or a member serves outsiders.
+func (p *Puller) siteServesOthers() bool {
+	return p.deps.ServesOthers || p.deps.Site.HasServingMember()
+}
 
 // A checkPause stops the background checks at a registry that has not answered them. A firewall may permanently let the
 // node reach only the mirror, so the pause grows with each failure. A node that serves outsiders itself never pauses.

@@ -110,7 +110,7 @@ type Puller struct {
 	failedProofs *cache.LRU[string, time.Time] // by blob and identity
 	checkPauses  map[string]checkPause         // by registry; only Run uses it
 	hasUnchecked chan struct{}                 // starts a round of Run early
-	wasAlone     atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
+	skipsChecks  atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
 
 	mirrorFailures transfers.Cooldown // blobs that outsiders get from Docker Hub, and not from its mirror
 }

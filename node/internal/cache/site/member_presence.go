@@ -73,17 +73,28 @@ func (s *Site) greet(ctx context.Context, p peer.ID) {
 	}
 }
 
-// exchangeNames swaps machine names with the connected member p, so that reports can name it once it is silent. It uses
-// the cheapest report that all releases know.
+// exchangeNames swaps machine names with the connected member p, so that reports can name it once it is silent. Both
+// also say whether they serve outsiders. It uses the cheapest report that all releases know.
 func (s *Site) exchangeNames(ctx context.Context, p peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
 	defer cancel()
-	q := viewRequest{Kind: viewPulls, Limit: 1, Name: s.LocalMember().Name}
+	q := viewRequest{Kind: viewPulls, Limit: 1, Name: s.LocalMember().Name, Serves: s.deps.ServesOthers}
 	b, err := s.askConnected(ctx, p, peers.OpView, peers.Encode(q))
 	if err != nil {
 		return err
 	}
 	a, err := decodeViewResponse(b, q)
 	s.members.directory.setName(p, a.Name)
+	s.members.noteServer(a.Serves)
 	return err
 }
+
+func (m *memberSet) noteServer(serves bool) {
+	if serves {
+		m.hasServer.Store(true)
+	}
+}
+
+// HasServingMember reports whether a member has said, since this node started, that it serves outsiders. That member
+// need not be connected now, because it may return in the middle of an outage.
+func (s *Site) HasServingMember() bool { return s.members.hasServer.Load() }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -25,6 +26,7 @@ type memberSet struct {
 	emptied   chan struct{}
 	zones     *zoneTable
 	directory *memberDirectory
+	hasServer atomic.Bool // see [Site.HasServingMember]
 
 	mu        sync.Mutex
 	connected map[peer.ID]bool // connected peers that proved that they know the site's secret

@@ -52,6 +52,8 @@ type Deps struct {
 	Content     imageContent
 	Pulled      *pulled.Index
 	Waivers     *tags.Waivers // nil for none
+	// ServesOthers means that guests or machines without a node pull from this node's cache.
+	ServesOthers bool
 	// Credit records verified bytes from a neighbour. It may be nil.
 	Credit func(from peer.ID, bytes int64)
 	// IsHere reports whether a connected peer runs on this machine. If it is nil, none does.

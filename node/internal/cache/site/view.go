@@ -207,7 +207,8 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		return nil, errdefs.ErrNotFound
 	}
 	s.members.directory.setName(from, q.Name)
-	a := viewResponse{Name: s.LocalMember().Name}
+	s.members.noteServer(q.Serves)
+	a := viewResponse{Name: s.LocalMember().Name, Serves: s.deps.ServesOthers}
 	switch q.Kind {
 	case viewPulls:
 		a.Pulls, err = s.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit, Running: q.Running})

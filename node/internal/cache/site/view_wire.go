@@ -46,10 +46,13 @@ type viewRequest struct {
 	Name  string `json:"name,omitempty"` // the sender's machine name
 	// Running asks only for running pulls. Older members ignore it.
 	Running bool `json:"running,omitempty"`
+	// Serves is the sender's Deps.ServesOthers. Members send it when they exchange names.
+	Serves bool `json:"serves,omitempty"`
 }
 
 type viewResponse struct {
-	Name   string                      `json:"name,omitempty"` // the machine's name
+	Name   string                      `json:"name,omitempty"`   // the machine's name
+	Serves bool                        `json:"serves,omitempty"` // as in viewRequest
 	Status *MemberStatus               `json:"status,omitempty"`
 	Pulls  []transfers.PullRecord      `json:"pulls,omitempty"`
 	Stats  []transfers.RegistryFigures `json:"registries,omitempty"`
@@ -98,7 +101,7 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 		if q.Running {
 			a.Pulls = slices.DeleteFunc(a.Pulls, func(r transfers.PullRecord) bool { return r.State != transfers.PullRunning })
 		}
-		return viewResponse{Name: a.Name, Pulls: a.Pulls}, nil
+		return viewResponse{Name: a.Name, Serves: a.Serves, Pulls: a.Pulls}, nil
 	}
 	if len(a.Stats) > maxStatsRows {
 		return bad("an oversized response")

@@ -78,6 +78,9 @@ func TestFetchInSilentOutageWaitsOnlyForAnOldAnswer(t *testing.T) {
 			t.Errorf("fetching a tag that nobody knows: %v after %v, want an error after 8 s", err, took)
 		}
 		got, err := site[0].API().Fetch(t.Context(), api.FetchRequest{Target: known.Name}, nil)
+		if len(got.Sources) > 0 {
+			t.Errorf("a member's bytes are credited to %v", got.Sources)
+		}
 		if err != nil || got.Digest != known.Root.Digest.String() {
 			t.Errorf("fetching a tag that a member knows: %s, %v", got.Digest, err)
 		}

@@ -82,6 +82,7 @@ func (s *Sharer) FetchShared(
 	if tag.old != "" { // this node or a member probably has the image, and the sharers may be offline
 		isShared := err == nil
 		got, err = s.FetchUpstream(ctx, ref, root, req, approve, report)
+		got.Sources = nil // it names the registry, but any bytes came from members
 		if isShared && errors.Is(err, errdefs.ErrUpstream) {
 			got, err = s.fromSharers(ctx, shared, false, req, approve, report)
 		}

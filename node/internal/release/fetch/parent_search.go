@@ -111,11 +111,14 @@ func (c existenceCheck) run(ctx context.Context) (bool, error) {
 	for p := range c.holders(ctx) {
 		hasHolder.Store(true)
 		wg.Go(func() {
-			err := c.ping(ctx, p)
-			if err == nil {
-				err = ask(ctx, p)
-			}
-			if peers.IsRefusal(err) {
+			asking, stop := context.WithCancel(ctx)
+			defer stop()
+			wg.Go(func() {
+				if err := c.ping(asking, p); err != nil {
+					stop()
+				}
+			})
+			if err := ask(asking, p); peers.IsRefusal(err) {
 				hasAnswer.Store(true)
 			}
 		})

@@ -83,7 +83,10 @@ func TestExistenceCheckWaitsOnlyForHolders(t *testing.T) {
 				exists, err := existenceCheck{
 					holders:  func(context.Context) iter.Seq[peer.ID] { return slices.Values(tt.holders) },
 					eachPeer: func(_ context.Context, ask func(peer.ID)) { ask("silent") },
-					ping: func(_ context.Context, p peer.ID) error {
+					ping: func(ctx context.Context, p peer.ID) error {
+						if p != "gone" && !retry.Sleep(ctx, far) {
+							return ctx.Err()
+						}
 						return map[peer.ID]error{"gone": io.EOF}[p]
 					},
 					request: func(ctx context.Context, p peer.ID) error {

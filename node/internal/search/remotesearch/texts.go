@@ -187,16 +187,33 @@ func (c *Client) verifyText(ctx context.Context, proof []byte) (_ provenText, ok
 	return provenText{e, provenVersion(e, proved, checkpoint), proof}, ok, nil
 }
 
-// lacksWords returns a filter for the results that lack a text and a word of q. They can have matched q only by an
-// inherited text whose source is not among results, or by a similar word.
-func lacksWords(q index.Query, results []Result) func(Result) bool {
+// unmatched returns a filter for the results that lack a text, and do not match all words of q. They can have matched
+// at the index node by an inherited text whose source is not among results.
+func (c *Client) unmatched(ctx context.Context, q index.Query, results []Result) func(Result) bool {
 	words := strings.Fields(strings.ToLower(q.Text))
-	return func(r Result) bool {
+	var doubtful []index.Hit
+	for _, r := range results {
 		h := r.DescribedHit(results)
 		known := strings.ToLower(fmt.Sprint(h.Ref(), h.Title, h.Description, h.Labels))
 		isMissing := func(word string) bool { return !strings.Contains(known, word) }
-		return (h.Title == "" || h.Description == "") && slices.ContainsFunc(words, isMissing)
+		if (h.Title == "" || h.Description == "") && slices.ContainsFunc(words, isMissing) {
+			doubtful = append(doubtful, h)
+		}
 	}
+	if len(doubtful) > 0 { // a plural or a typo matches too, which only the index can tell
+		q.Group = false
+		ranked, _ := c.deps.Index.Rank(ctx, q, doubtful) // after a failure, all remain doubtful
+		for _, h := range ranked {
+			if len(h.Missing) == 0 {
+				doubtful = slices.DeleteFunc(doubtful, isSameRelease(h))
+			}
+		}
+	}
+	return func(r Result) bool { return slices.ContainsFunc(doubtful, isSameRelease(r.Hit())) }
+}
+
+func isSameRelease(a index.Hit) func(index.Hit) bool {
+	return func(b index.Hit) bool { return a.Author == b.Author && a.Ref() == b.Ref() && a.Digest == b.Digest }
 }
 
 // lacksOwnText reports whether the release r may inherit a text.

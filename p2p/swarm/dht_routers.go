@@ -17,12 +17,7 @@ import (
 // routerGrace is how long after the first router's answer the others may still answer.
 const routerGrace = 200 * time.Millisecond
 
-const (
-	routerNameTTL = 5 * time.Minute
-	// routerRetryPeriod is how long a name that does not resolve is retried sooner than that. A machine that has just
-	// started, or has changed networks, may lack DNS for a moment. An air gap lacks it for good.
-	routerRetryPeriod = time.Minute
-)
+const routerNameTTL = 5 * time.Minute
 
 // liveRouters resolves and queries all hosts at once, and returns the addresses that answer first. The DHT library
 // would resolve them one by one, and wait two seconds for every three silent addresses.
@@ -78,9 +73,8 @@ type routerName struct {
 	addrs   []dht.Addr // from the last success
 	expires time.Time
 
-	backoff      time.Duration // 0 unless the last lookup failed
-	failingSince time.Time
-	uplink       string // at that time
+	backoff time.Duration // 0 unless the last lookup failed
+	uplink  string        // at that time
 }
 
 // resolve returns the addresses of a host:port, or none if it does not resolve.
@@ -102,13 +96,8 @@ func (r *routerResolver) resolve(hostPort string) []dht.Addr {
 	}
 	ips, err := r.lookup(context.Background(), host)
 	if err != nil {
-		if name.backoff == 0 {
-			name.failingSince, name.uplink = time.Now(), r.uplink()
-		}
+		name.uplink = r.uplink()
 		name.backoff = retry.Backoff{Min: time.Second, Max: routerNameTTL}.Next(name.backoff)
-		if time.Since(name.failingSince)+name.backoff > routerRetryPeriod {
-			name.backoff = routerNameTTL
-		}
 		name.expires = time.Now().Add(name.backoff)
 		return name.addrs
 	}

@@ -57,7 +57,8 @@ func TestRouterNameIsRetriedSoon(t *testing.T) {
 	})
 }
 
-// In an air gap, a name is looked up every five minutes after the first, unless the machine changes networks.
+// A line may come up some minutes after the node. In an air gap, a name is then looked up every five minutes, unless the
+// machine changes networks.
 func TestRouterNameInAirGap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -74,10 +75,12 @@ func TestRouterNameInAirGap(t *testing.T) {
 			}
 			return lookups
 		}
-		first, later := lookupsIn(60), lookupsIn(3600)
+		first, soon := lookupsIn(60), lookupsIn(240)
+		lookupsIn(300)
+		later := lookupsIn(3600)
 		uplink = "home"
-		if moved := lookupsIn(1); first < 5 || later != 12 || moved != 1 {
-			t.Errorf("%d lookups in the first minute, %d in the next hour, and %d after a move", first, later, moved)
+		if moved := lookupsIn(1); first < 5 || soon < 3 || later != 12 || moved != 1 {
+			t.Errorf("%d lookups in the first minute, %d in four more, %d in a later hour, and %d after a move", first, soon, later, moved)
 		}
 	})
 }

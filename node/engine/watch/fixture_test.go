@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/events/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -152,10 +153,11 @@ type mock struct {
 	hung       chan struct{} // closed when it hangs up
 	asked      []string
 
-	stalled  bool         // its listener does not read
-	buffered int          // events that wait for the stalled listener
-	dropped  map[int]bool // the events that did not fit into that buffer
-	noList   bool         // it refuses to list containers
+	stalled  bool          // its listener does not read
+	buffered int           // events that wait for the stalled listener
+	dropped  map[int]bool  // the events that did not fit into that buffer
+	noList   bool          // it refuses to list containers
+	listTime time.Duration // how long it needs for that list
 }
 
 // dockerBuffer is how many events Docker keeps for a listener that does not read.
@@ -216,7 +218,7 @@ func (m *mock) dial() (func(context.Context) (net.Conn, error), error) {
 func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.mu.Lock()
 	m.asked = append(m.asked, r.Method+" "+r.URL.Path)
-	now, list, noList := m.now, m.list, m.noList
+	now, list, noList, listTime := m.now, m.list, m.noList, m.listTime
 	m.mu.Unlock()
 	w.Header().Set("Server", m.server)
 	if !now.IsZero() {
@@ -234,6 +236,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case path == "/containers/json" && noList:
 		http.Error(w, "busy", http.StatusInternalServerError)
 	case path == "/containers/json":
+		retry.Sleep(r.Context(), listTime)
 		fmt.Fprint(w, list)
 	case strings.HasPrefix(path, "/containers/"):
 		if m.stall != nil {

@@ -32,19 +32,22 @@ type listing struct {
 }
 
 // requestList fetches Docker's container list now, and queues it after a delay to be compared with the journal. It
-// replaces any earlier list that is still waiting.
+// replaces any earlier list that is still waiting. Later attempts give a busy Engine more time.
 func (k *recorder) requestList(ctx context.Context, attempt int) {
-	l := k.fetchList(ctx)
+	if len(k.held) > 0 { // a node that stops waits for this list; see run
+		ctx = context.WithoutCancel(ctx)
+	}
+	l := k.fetchList(ctx, min(k.cfg.Patience<<attempt, 4*k.cfg.Patience))
 	l.attempt, k.awaited = attempt, l
 	k.queueLater(l, listDelay<<attempt)
 }
 
 // fetchList returns the Engine's containers, or an empty listing if it does not answer.
-func (k *recorder) fetchList(ctx context.Context) *listing {
+func (k *recorder) fetchList(ctx context.Context, timeout time.Duration) *listing {
 	if !k.listening.Load() {
 		return &listing{}
 	}
-	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	began := time.Now()
 	containers, at, err := k.engine.list(ctx)

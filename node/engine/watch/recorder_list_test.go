@@ -85,6 +85,21 @@ func TestCompleteDaysWereCompared(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			m.engine.set(func() { m.engine.noList = false })
 		}},
+		"a slow list at midnight": {"+++", func(m *machine) {
+			m.engine.set(func() { m.engine.listTime = 7 * time.Second })
+			m.sleepUntilMidnight(time.Second)
+			m.toggle("job")
+			time.Sleep(time.Hour)
+			m.engine.set(func() { m.engine.listTime = 0 })
+		}},
+		"the node stops during the list": {"+++", func(m *machine) {
+			m.engine.set(func() { m.engine.listTime = 4 * time.Second })
+			m.sleepUntilMidnight(time.Second)
+			m.toggle("job")
+			time.Sleep(time.Second)
+			m.stop()
+			m.startNode()
+		}},
 		"off at each midnight after a gap": {"-++", func(m *machine) {
 			m.stop()
 			m.flood(300)

@@ -134,3 +134,30 @@ func TestStickAfterOverruledDates(t *testing.T) {
 		fixture.NewPuller(t, other).Pull(signed)
 	})
 }
+
+// An older stick brings the layers that a newer one has left out, although it moves no tag.
+func TestEarlierStickArrivesLate(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o, net := fixture.NewOrigin(t), testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
+		name, march, april, may := o.Host+"/org/app:", "oci:"+t.TempDir(), "oci:"+t.TempDir(), "oci:"+t.TempDir()
+		old := fixture.TinyImage(1).Lay(t)
+		o.Push(old, "stable")
+		exportStick(t, net.Node(0), march, name+"stable")
+		time.Sleep(time.Minute)
+		o.Push(fixture.TinyImage(2).Lay(t), "stable")
+		exportStick(t, net.Node(0), april, name+"stable")
+		o.Push(old, "old")
+		req := api.StickExportRequest{Export: may, Since: strings.TrimPrefix(march, "oci:"), Targets: []api.StickTarget{{Name: name + "old"}}}
+		if _, err := fixture.APIOf(net.Node(0)).ExportStick(t.Context(), req, nil); err != nil {
+			t.Fatal(err)
+		}
+		net.Node(0).Stop()
+		o.Server.Close()
+
+		site := net.Add()
+		for _, stick := range []string{april, march, may} {
+			importStick(t, site, stick)
+		}
+		fixture.NewPuller(t, site).Pull(name + "old")
+	})
+}

@@ -23,7 +23,7 @@ const (
 	FromPush       Source = iota + 1
 	FromRelease           // a valid release of this network, or one that is being fetched
 	FromContainerd        // containerd's content store, which has anybody's layers
-	FromOldVersion        // the cache or a member of a version without origins, whose marks may be false
+	FromOldVersion        // a version without origins, whose marks may be false, or a file that may be private
 	FromOldMark           // the same cache, which marked it as public although the node had a login
 	FromRedirect          // private bytes of another host or a private network; see also Origin.IsFromMirror
 	FromNeighbour         // a nearby node that is not a member, so its word does not count

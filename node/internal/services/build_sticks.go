@@ -21,6 +21,7 @@ func (s *Services) buildSticks(_ Config, deps Deps) error {
 			}
 			return deps.Members.Invitation().Founder
 		},
+		RegistryPrefix: deps.RegistryPrefix,
 		TrustedSigners: s.Approver.TrustedSigners,
 		SignedBy:       s.Approver.SignedBy,
 		Pulls:          s.Pulls,

@@ -21,6 +21,8 @@ const (
 	MaxExtras = 64 << 20
 	// maxFileEntries limits the bytes of new entries that are read from a file. They are held in memory.
 	maxFileEntries = 512 << 20
+	// maxFileSkew is how far the clock of a file's writer may be ahead.
+	maxFileSkew = 24 * time.Hour
 
 	// fileDateKey is the key prefix, in the bucket store.Storage, of the fileDate of each imported log.
 	fileDateKey = "log-file/"
@@ -40,7 +42,8 @@ func (syncer *Syncer) Extras(author ledger.AuthorID) []byte {
 }
 
 // Import takes author's log from a file, with the checks of a peer's. An older log changes nothing, and another history
-// freezes it. rest is the result of [Syncer.Extras], and written is the date that the file claims.
+// freezes it. rest is the result of [Syncer.Extras], and written is the date that the file claims, which later
+// verdicts name. A date in the future, or the zero time, is not recorded.
 func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *tiles.Reader, rest []byte, written time.Time) error {
 	var more extras
 	if err := json.Unmarshal(rest, &more); err != nil {
@@ -63,6 +66,9 @@ func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *t
 	syncer.deps.Quotas.Touch(author, true) // a log without images may carry only revocations, and must stay
 	if syncer.LocalSize(ctx, author) > before {
 		syncer.Spread(ctx, author)
+	}
+	if written.IsZero() || written.After(syncer.deps.Validator.deps.Clock.Now().Add(maxFileSkew)) {
+		return nil
 	}
 	checkpoint, _ := log.Checkpoint()
 	return syncer.deps.Validator.setFileDate(author, fileDate{checkpoint.Size, written})

@@ -182,6 +182,17 @@ func (p *Puller) isInOpenImage(ctx context.Context, ref upstream.Ref) bool {
 	})
 }
 
+// Prove tries to prove for who the given stored blobs of ref's repository, with the layers and configs that they list.
+// It stops at the first that fails.
+func (p *Puller) Prove(ctx context.Context, who access.Requester, ref upstream.Ref, all []image.Descriptor) {
+	ref.Tag = ""
+	for _, blob := range all {
+		if err := p.proveAll(ctx, who, ref, blob); err != nil {
+			return
+		}
+	}
+}
+
 // proveAll proves root for who, and then the stored layers and config that it lists.
 func (p *Puller) proveAll(ctx context.Context, who access.Requester, ref upstream.Ref, root image.Descriptor) error {
 	if err := p.proveOnce(ctx, who, ref, root); err != nil || !image.IsManifest(root.MediaType) {

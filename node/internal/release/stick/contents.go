@@ -54,8 +54,9 @@ type Image struct {
 
 	// The rest is only for images of other registries. The signatures of a release are releases themselves.
 
-	Checked     time.Time    `json:"checked,omitzero"`  // when the registry confirmed the tag
-	Private     bool         `json:"private,omitempty"` // it needed a login
+	Checked     time.Time    `json:"checked,omitzero"`   // when the registry confirmed the tag
+	Private     bool         `json:"private,omitempty"`  // it needed a login
+	Unproved    bool         `json:"unproved,omitempty"` // its registry has not shown that it needs none
 	Attachments []Attachment `json:"attachments,omitempty"`
 }
 
@@ -153,10 +154,12 @@ func readFile(tree *transport.TreeReader, name string, limit int64) ([]byte, err
 
 func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
+var errNewerFormat = fmt.Errorf("%w: a newer version of dockchain has written %s", errdefs.ErrBadRequest, ContentsFile)
+
 func parseContents(b []byte) (c Contents, _ error) {
 	err := json.Unmarshal(b, &c)
 	if err == nil && c.Format > format {
-		return Contents{}, fmt.Errorf("%w: a newer version of dockchain has written %s", errdefs.ErrBadRequest, ContentsFile)
+		return Contents{}, errNewerFormat
 	}
 	if err = cmp.Or(err, c.validate()); err != nil {
 		return Contents{}, fmt.Errorf("%w: %s is damaged: %v", errdefs.ErrStickDamaged, ContentsFile, err)

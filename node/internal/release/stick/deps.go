@@ -35,6 +35,8 @@ type Deps struct {
 	Blobs  *blobs.Store
 	Ledger *ledger.Ledger
 	Clock  clock.Source
+	// RegistryPrefix is the path below which the registry serves this network. It is "" for the primary network.
+	RegistryPrefix string
 
 	Catalog *authorlog.Catalog
 	Reader  *authorlog.Reader
@@ -150,7 +152,7 @@ func (s *Service) movedTags(ctx context.Context, tags []string, has func(authorl
 		}
 		isSeen[tag] = true
 		releases, _ := s.deps.Catalog.Releases(ctx, t) // without a log, nothing has moved
-		if len(releases) > 0 && releases[0].IsCurrent && !has(releases[0]) {
+		if len(releases) > 0 && releases[0].IsCurrent && releases[0].Revoked == "" && !has(releases[0]) {
 			r := releases[0]
 			warnings = append(warnings, s.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag)+" has moved to "+r.Digest.String()+
 				", which is not on the stick. Pulls by that tag fail inside the site until a stick brings it")

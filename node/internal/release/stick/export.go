@@ -63,8 +63,7 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 		}
 	}
 	if kind == "oci" {
-		present, err = e.readEarlier(ctx, path)
-		if errors.Is(err, errdefs.ErrOtherNetworksStick) { // other errors mean a missing or damaged list, which the export replaces
+		if present, err = e.readPresent(ctx, path); err != nil {
 			return Result{}, err
 		}
 	}
@@ -78,6 +77,9 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 		images, err := e.gather(ctx, t)
 		if ctx.Err() != nil {
 			return Result{}, context.Cause(ctx)
+		}
+		if _, isRefused := errors.AsType[*errdefs.RejectedError](err); isRefused { // an endorser may have withdrawn
+			e.addTrustedLogs(ctx)
 		}
 		if err != nil {
 			e.result.Images = append(e.result.Images, ImageResult{Ref: t.Name, Failure: failureOf(err)})
@@ -115,6 +117,30 @@ func explainFull(err error) error {
 		return fmt.Errorf("%w: %v", errdefs.ErrStickFull, err)
 	}
 	return err
+}
+
+// readPresent returns the contents of the folder into which the export writes, which need not be a stick yet. It takes
+// in that stick's logs, because the export replaces them, and another node may have written newer ones.
+func (e *export) readPresent(ctx context.Context, path string) (Contents, error) {
+	c, err := e.readEarlier(ctx, path)
+	switch {
+	case errors.Is(err, errdefs.ErrOtherNetworksStick), errors.Is(err, errNewerFormat):
+		return Contents{}, err
+	case errors.Is(err, errdefs.ErrStickDamaged):
+		e.warn("the stick's %s was damaged, so it now has only the images and logs of this export. Repeat the earlier ones", ContentsFile)
+	}
+	if len(c.Logs) == 0 {
+		return c, nil
+	}
+	tree, err := transport.OpenTree(ctx, path, nil) // only a tar needs scratch space
+	if err != nil {
+		return Contents{}, err
+	}
+	defer tree.Close()
+	for _, author := range c.Logs {
+		_, _ = e.importLog(ctx, tree, author, time.Time{}) // the export replaces a damaged log
+	}
+	return c, nil
 }
 
 // readEarlier returns the contents of the stick at path, which may also be a copy of its dockchain.json.
@@ -176,6 +202,15 @@ func (e *export) addLog(ctx context.Context, author ledger.AuthorID) {
 	e.logs = append(e.logs, author)
 	e.deps.Syncer.Require(ctx, author)
 	_, _ = e.deps.Syncer.Refresh(ctx, author) // writeLog says if it is missing or behind
+}
+
+// addTrustedLogs calls addLog for each trusted signer whose log is here.
+func (e *export) addTrustedLogs(ctx context.Context) {
+	for _, signer := range e.deps.TrustedSigners() {
+		if e.deps.Syncer.LocalSize(ctx, signer) > 1 { // the first entry signs no image
+			e.addLog(ctx, signer)
+		}
+	}
 }
 
 // write writes the stick. In a directory, an image that fails does not stop the others.
@@ -256,7 +291,7 @@ func withImage(all []Image, img Image) []Image {
 				img.Blobs = append(img.Blobs, b)
 			}
 		}
-		img.Private = img.Private || old.Private
+		img.Private, img.Unproved = img.Private || old.Private, img.Unproved || old.Unproved
 	}
 	all[i] = img
 	return all

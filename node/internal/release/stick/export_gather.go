@@ -168,11 +168,32 @@ func (e *export) gatherUpstream(ctx context.Context, name string, t Target) (Ima
 	if err := e.addAttachments(ctx, &img); err != nil {
 		return img, fmt.Errorf("fetching its signatures: %w", err)
 	}
-	img.Private = slices.ContainsFunc(img.Blobs, func(b Blob) bool {
-		isOpen := slices.ContainsFunc(e.deps.Origins.Of(b.Digest), func(o access.Origin) bool { return !o.NeedsLogin() })
-		return !isOpen && !e.deps.Gates.IsPublic(ctx, b.Digest)
-	})
+	e.markAudience(ctx, &img)
 	return img, nil
+}
+
+// markAudience records who may read img, so that the site gives it to nobody whom this node would refuse.
+func (e *export) markAudience(ctx context.Context, img *Image) {
+	isClosedTo := func(isAllowed func(access.Origin) bool) bool {
+		return slices.ContainsFunc(img.Blobs, func(b Blob) bool {
+			return !slices.ContainsFunc(e.deps.Origins.Of(b.Digest), isAllowed) && !e.deps.Gates.IsPublic(ctx, b.Digest)
+		})
+	}
+	served := access.As(access.Served)
+	servesOutsiders := func(o access.Origin) bool { return access.Decide(served, img.ref().Repository(), o) == access.Allow }
+	img.Private = isClosedTo(func(o access.Origin) bool { return !o.NeedsLogin() })
+	if img.Private || !isClosedTo(servesOutsiders) {
+		return
+	}
+	documents := append([]image.Descriptor{img.Root}, e.deps.Pulled.ListedBy(img.Root)...)
+	for _, a := range img.Attachments {
+		documents = append(documents, a.Root)
+	}
+	e.deps.Puller.Prove(ctx, served, img.ref(), documents)
+	img.Unproved = isClosedTo(servesOutsiders)
+	if img.Unproved {
+		e.warn("%s may be private, because its registry has not confirmed it. Only the site's clients and members get it", img.name())
+	}
 }
 
 // parseUpstream returns the canonical form of another registry's image, and its tag inside the site. If the user has

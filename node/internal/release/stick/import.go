@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -79,7 +80,7 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 	for _, author := range c.Logs {
 		r := LogResult{Author: string(author), Name: im.deps.Catalog.NameOf(author)}
 		var err error
-		r.Entries, err = im.importLog(ctx, author, c)
+		r.Entries, err = im.importLog(ctx, im.tree, author, c.Written)
 		r.Failure, damaged[author] = failureOf(err), err != nil
 		im.result.Logs = append(im.result.Logs, r)
 	}
@@ -112,19 +113,19 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 	return nil
 }
 
-// importLog returns the number of entries that the stick has of an author's log.
-func (im *importing) importLog(ctx context.Context, author ledger.AuthorID, c Contents) (uint64, error) {
+// importLog takes in an author's log from a stick, and returns the number of entries that the stick has.
+func (s *Service) importLog(ctx context.Context, tree *transport.TreeReader, author ledger.AuthorID, written time.Time) (uint64, error) {
 	dir := logsDir + string(author) + "/"
-	log, err := tiles.OpenAuthor(ctx, logFiles{im.tree, dir}, author)
+	log, err := tiles.OpenAuthor(ctx, logFiles{tree, dir}, author)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
 	}
-	extras, err := readFile(im.tree, dir+extrasFile, authorlog.MaxExtras)
+	extras, err := readFile(tree, dir+extrasFile, authorlog.MaxExtras)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
 	}
 	checkpoint, _ := log.Checkpoint()
-	return checkpoint.Size, im.deps.Syncer.Import(ctx, author, log, extras, c.Written)
+	return checkpoint.Size, s.deps.Syncer.Import(ctx, author, log, extras, written)
 }
 
 // logFiles implements tiles.Fetcher for a folder of a stick.
@@ -160,7 +161,10 @@ func (im *importing) warnOfLogs(ctx context.Context, c Contents) {
 		}
 		tags = append(tags, pinned.Name)
 	}
-	isHere := func(r authorlog.Release) bool { return im.deps.Inventory.HasComplete(r.Infohash) }
+	isHere := func(r authorlog.Release) bool { // or it has failed, with a message of its own
+		isListed := slices.ContainsFunc(c.Images, func(img Image) bool { return img.Root.Digest == r.Digest })
+		return isListed || im.deps.Inventory.HasComplete(r.Infohash)
+	}
 	im.result.Warnings = append(im.result.Warnings, im.movedTags(ctx, tags, isHere)...)
 }
 

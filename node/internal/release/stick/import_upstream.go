@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -45,6 +46,10 @@ func (im *importing) addUpstream(ctx context.Context, img Image) {
 	if errors.Is(err, errOlder) {
 		r.Failure, r.Older = Failure{}, true
 	}
+	if prefix := im.deps.RegistryPrefix; err == nil && prefix != "" {
+		im.result.Warnings = append(im.result.Warnings, fmt.Sprintf("clients get %s only as %s/%[1]s. To keep its name, "+
+			"export and import it without --network", img.name(), strings.Trim(prefix, "/")))
+	}
 	im.result.Images = append(im.result.Images, r)
 }
 
@@ -58,24 +63,13 @@ func (im *importing) importUpstream(ctx context.Context, img Image) error {
 		img.Checked = im.deps.Clock.Now().UTC().Truncate(time.Millisecond)
 	}
 	isOlder := img.Checked.Before(last.Checked.Truncate(time.Millisecond))
+	origin := im.originOf(img)
+	err := im.storeBlobs(ctx, img, origin) // also of an older stick, because a newer one may have left them out
 	if isMove && isOlder && !im.isForeign && !im.req.AllowOlder {
 		return errOlder
 	}
-	if b := im.deps.Pulls.BlockOf(img.Repo, img.Root.Digest); b != nil {
-		return b.Refusal(img.name())
-	}
-	mayRead := func(b Blob) bool { return im.deps.Puller.MayRead(ctx, local, ref, b.Digest) }
-	if err := im.copyBlobs(ctx, img, mayRead); err != nil {
+	if err != nil {
 		return err
-	}
-	origin := access.Origin{Source: access.FromRegistry, Scope: access.Intranet, Repository: ref.Repository()}
-	if img.Private {
-		origin.Scope = access.NodeLogin
-	}
-	for _, d := range blobsOf([]Image{img}) {
-		if err := im.deps.Origins.AddUnsynced(d.Digest, origin); err != nil {
-			return err
-		}
 	}
 	manifests, platforms := im.platformsOf(ctx, img)
 	if len(manifests) == 0 {
@@ -99,8 +93,41 @@ func (im *importing) importUpstream(ctx context.Context, img Image) error {
 	if now, _ := im.deps.Tags.Cached(ref); now.Root.Digest != img.Root.Digest {
 		return errors.Join(errOlder, im.deps.Pinner.UnpinName(img.name(), img.Root.Digest))
 	}
-	if isMove {
-		return im.deps.Pinner.UnpinName(img.name(), last.Root.Digest)
+	if !isMove {
+		return nil
+	}
+	if im.isForeign {
+		im.result.Warnings = append(im.result.Warnings, fmt.Sprintf("%s was %s, and is now the file's image. If that "+
+			"is from elsewhere, import it with --as, and pin %[1]s again", img.name(), last.Root.Digest))
+	}
+	return im.deps.Pinner.UnpinName(img.name(), last.Root.Digest)
+}
+
+// originOf returns the origin that decides who may read img inside the site.
+func (im *importing) originOf(img Image) access.Origin {
+	origin := access.Origin{Source: access.FromRegistry, Scope: access.Intranet, Repository: img.ref().Repository()}
+	switch {
+	case img.Private:
+		origin.Scope = access.NodeLogin
+	case img.Unproved || im.isForeign:
+		origin.Source = access.FromOldVersion
+	}
+	return origin
+}
+
+// storeBlobs stores the blobs of img with their origin, unless the user has blocked it.
+func (im *importing) storeBlobs(ctx context.Context, img Image, origin access.Origin) error {
+	if b := im.deps.Pulls.BlockOf(img.Repo, img.Root.Digest); b != nil {
+		return b.Refusal(img.name())
+	}
+	mayRead := func(b Blob) bool { return im.deps.Puller.MayRead(ctx, local, img.ref(), b.Digest) }
+	if err := im.copyBlobs(ctx, img, mayRead); err != nil {
+		return err
+	}
+	for _, d := range blobsOf([]Image{img}) {
+		if err := im.deps.Origins.AddUnsynced(d.Digest, origin); err != nil {
+			return err
+		}
 	}
 	return nil
 }

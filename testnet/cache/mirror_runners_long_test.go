@@ -56,6 +56,7 @@ func TestRunnerGetsImageFromHubIfMirrorFails(t *testing.T) {
 	}
 	sim.Run(t, func(t *sim.T) {
 		o := newHubOffice(t)
+		t.SetTimeout(6 * time.Hour)
 		for _, c := range []struct {
 			name   string
 			fail   func(*world.Registry) (undo func())
@@ -77,8 +78,10 @@ func TestRunnerGetsImageFromHubIfMirrorFails(t *testing.T) {
 			img := o.push("library/" + c.name + ":1")
 			undo := c.fail(o.mirror)
 			o.runner.Pull(img.Name).WantImage(img).WantWithin(c.within)
+			next := o.push("library/" + c.name + ":2")
+			o.runner.Pull(next.Name).WantImage(next).WantWithin(min(c.within, 5*time.Second))
 			undo()
-			time.Sleep(2 * time.Minute)
+			time.Sleep(61 * time.Minute)
 		}
 	})
 }

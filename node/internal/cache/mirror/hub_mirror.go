@@ -18,7 +18,8 @@ import (
 // Each manifest and each blob needs its own answer. Anybody can list a private layer in a public manifest.
 
 const (
-	// mirrorFailureTTL is how long outsiders get a blob from Docker Hub after the mirror has failed to send it.
+	// mirrorFailureTTL is how long outsiders get all blobs from Docker Hub after the mirror has failed to send one. Hub
+	// does not count those as pulls.
 	mirrorFailureTTL = time.Hour
 	// mirrorStall is how long a request must have waited for the mirror for its cancellation to count as a failure of
 	// the mirror.
@@ -53,7 +54,7 @@ func (b *registryBlob) askHubMirror(
 	ctx context.Context, send func(context.Context, access.Registry) error,
 ) (access.Origin, error) {
 	p, ref := b.puller, b.download.Ref
-	if p.mirrorFailures.Active(ref.Digest.String(), time.Now()) || !p.mayUseHubMirror(ctx, b.who, ref) {
+	if p.mirrorFailures.Active(access.HostOf(ref), time.Now()) || !p.mayUseHubMirror(ctx, b.who, ref) {
 		return access.Origin{}, errNotFromMirror
 	}
 	if b.hubOrigin.Load() == nil {
@@ -76,7 +77,7 @@ func (b *registryBlob) askHubMirror(
 }
 
 // noteMirrorError handles the failure of a request to the mirror, or of a read of its response, that started at began.
-// Outsiders then get the blob from Docker Hub for mirrorFailureTTL. A download also cancels requests that it no longer
+// Outsiders then get blobs from Docker Hub for mirrorFailureTTL. A download also cancels requests that it no longer
 // needs, so a cancellation counts only if it came after mirrorStall.
 func (b *registryBlob) noteMirrorError(ctx context.Context, began time.Time) {
 	if ctx.Err() == nil || time.Since(began) >= mirrorStall {
@@ -84,11 +85,11 @@ func (b *registryBlob) noteMirrorError(ctx context.Context, began time.Time) {
 	}
 }
 
-// avoidHubMirror makes outsiders get the blob from Docker Hub for mirrorFailureTTL. It does nothing unless this
-// download was allowed to use the mirror.
+// avoidHubMirror makes outsiders get blobs from Docker Hub for mirrorFailureTTL. It does nothing unless this download
+// was allowed to use the mirror.
 func (b *registryBlob) avoidHubMirror() {
 	if b.hubOrigin.Load() != nil {
-		b.puller.mirrorFailures.Set(b.download.Ref.Digest.String(), time.Now().Add(mirrorFailureTTL))
+		b.puller.mirrorFailures.Set(access.HostOf(b.download.Ref), time.Now().Add(mirrorFailureTTL))
 	}
 }
 

@@ -112,7 +112,7 @@ type Puller struct {
 	hasUnchecked chan struct{}                 // starts a round of Run early
 	skipsChecks  atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
 
-	mirrorFailures transfers.Cooldown // blobs that outsiders get from Docker Hub, and not from its mirror
+	mirrorFailures transfers.Cooldown // registries whose blobs outsiders get from there, and not from its mirror
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.

@@ -57,6 +57,9 @@ func TestFetchOfPinnedTagInOutage(t *testing.T) {
 		}
 		w.Registry.DeleteTag(app.Name)
 		wantFetched("no longer has this tag")
+		if _, err := c.Publish(t.Context(), api.PublishRequest{Source: "docker://127.0.0.1:5000/" + app.Name, As: "me/copy:1"}, nil); err != nil {
+			t.Errorf("publishing a pinned tag that its registry has deleted: %v", err)
+		}
 		w.Registry.Fail(http.StatusForbidden)
 		if _, err := c.Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil); err == nil {
 			t.Error("fetch has taken a refusal for an outage")

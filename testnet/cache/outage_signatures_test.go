@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -227,6 +228,45 @@ func TestSignaturesStayAndGoWithTheirImage(t *testing.T) {
 		left, _, err := m.API().Search(t.Context(), api.SearchRequest{Query: "pinned", Cached: true})
 		if err != nil || len(left) > 0 {
 			t.Errorf("after the removal, the cache has %+v, %v; want nothing", left, err)
+		}
+	})
+}
+
+func TestRemovalEndsUseOfSignatures(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1)[0]
+		all, _ := pushSigned(w, "org/app")
+		for _, img := range all {
+			m.Pull(img.Name).WantImage(img)
+		}
+		wantVerified(t, m.Skopeo(), all...)
+		time.Sleep(time.Minute)
+		for _, img := range all {
+			if _, err := m.API().Remove(t.Context(), api.RemoveRequest{Image: img.Name, Yes: true}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if f, err := m.API().Forecast(t.Context(), api.ForecastRequest{}); err != nil || len(f.AtRisk) > 0 {
+			t.Errorf("the forecast is %+v, %v; want no risk", f, err)
+		}
+	})
+}
+
+func TestRemovalKeepsPinnedAttachment(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m, app := w.Site(1)[0], w.Registry.Push("org/app:1", 1000)
+		sbom := w.Registry.Push("org/app:"+image.ReferrersTag(app.Root.Digest)+".sbom", 100)
+		m.Pull(app.Name).WantImage(app)
+		pinAll(t, m, sbom)
+		time.Sleep(time.Minute)
+		if _, err := m.API().Remove(t.Context(), api.RemoveRequest{Image: app.Name, Yes: true}); err != nil {
+			t.Fatal(err)
+		}
+		left, err := m.API().Images(t.Context(), api.ImagesRequest{})
+		if err != nil || len(left.Images) != 1 {
+			t.Errorf("after the removal, the cache has %+v, %v; want the SBOM", left, err)
 		}
 	})
 }

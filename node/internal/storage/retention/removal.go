@@ -66,7 +66,11 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	}
 	out, err := r.run(context.WithoutCancel(ctx)) // do not stop halfway
 	if err == nil {
-		gc.endUses(gc.usesOf(req.Image, r.removedRoots()...))
+		roots := r.removedRoots()
+		for _, p := range r.attachments {
+			roots = append(roots, p.root)
+		}
+		gc.endUses(gc.usesOf(req.Image, roots...))
 	}
 	gc.disk.listed.invalidate()
 	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
@@ -176,7 +180,7 @@ func (r *removal) untag(context.Context) error {
 	}
 	err := kv.MakeRoom(r.gc.deps.Upstream, func(tx kv.Txn) error {
 		var errs []error
-		for _, p := range slices.Concat(r.pulled, r.children) {
+		for _, p := range slices.Concat(r.pulled, r.children, r.attachments) {
 			for _, tag := range p.tags {
 				errs = append(errs, tx.Delete(pulled.TagKey+tag))
 			}
@@ -189,7 +193,7 @@ func (r *removal) untag(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	for _, p := range slices.Concat(r.pulled, r.children) {
+	for _, p := range slices.Concat(r.pulled, r.children, r.attachments) {
 		r.gc.deps.Pulled.Forget(p.name, p.root)
 	}
 	return nil

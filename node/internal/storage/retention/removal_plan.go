@@ -24,7 +24,8 @@ type removal struct {
 	selection
 	digest      digest.Digest
 	removed     []store.Held  // images to delete, because they will have no name left
-	children    []pulledImage // platform manifests of the removed indexes, and the images' signatures
+	children    []pulledImage // platform manifests of the removed indexes
+	attachments []pulledImage // signatures and other artifacts of the removed images
 	names       []string      // the names to remove
 	seederNames []string      // the names to remove, as seed.Seeder stores them
 	otherNames  []string      // the image's remaining names
@@ -179,7 +180,7 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 }
 
 // addAttachments adds the signatures and other artifacts of the removed images to the plan. They are the elements of
-// all that are attached to one, are in its repository, and have no ordinary tag.
+// all that are attached to one, are in its repository, and have no ordinary tag and no pin.
 func (r *removal) addAttachments(all []pulledImage) error {
 	var names []string
 	for _, p := range r.pulled {
@@ -194,13 +195,17 @@ func (r *removal) addAttachments(all []pulledImage) error {
 		return err
 	}
 	isOrdinary := func(name string) bool { return !image.IsBesideTag(name[strings.LastIndexByte(name, ':')+1:]) }
+	isPinned := map[digest.Digest]bool{}
+	for _, rec := range r.gc.deps.PinState.Pins.List() {
+		isPinned[rec.Digest] = true
+	}
 	for _, subject := range slices.Concat(r.pulled, r.children) {
 		if len(subject.otherTags) > 0 {
 			continue
 		}
 		for _, p := range all {
 			isAttached := p.name == subject.name && slices.Contains(attached[subject.root], p.root)
-			if !isAttached || slices.ContainsFunc(p.otherTags, isOrdinary) {
+			if !isAttached || isPinned[p.root] || slices.ContainsFunc(p.otherTags, isOrdinary) {
 				continue
 			}
 			// In a registry without the referrers API, p is an index under the tag sha256-HEX that lists the actual
@@ -209,7 +214,8 @@ func (r *removal) addAttachments(all []pulledImage) error {
 			if err != nil {
 				return err
 			}
-			r.children = append(append(r.children, p.withAllTags()), listed...)
+			listed = slices.DeleteFunc(listed, func(child pulledImage) bool { return isPinned[child.root] })
+			r.attachments = append(append(r.attachments, p.withAllTags()), listed...)
 		}
 	}
 	return nil

@@ -54,7 +54,7 @@ func (n *Node) startSigns(hasPrivateNetwork bool) []audiencerule.Sign {
 	if n.requestedNetwork == n.cfg.Network {
 		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Named, Source: audiencerule.Setting, Network: n.cfg.Network})
 	}
-	if n.invitedTo != "" {
+	if n.invitedTo != "" && !n.hasLeftInvited.Load() {
 		signs = append(signs, audiencerule.InvitationSign(audiencerule.Setting, "the node was started with", n.invitedTo))
 	}
 	if n.online {
@@ -77,6 +77,14 @@ func (n *Node) startSigns(hasPrivateNetwork bool) []audiencerule.Sign {
 		signs[i].AtStart = true
 	}
 	return signs
+}
+
+// forgetSignsOf drops the signs that point to a private network, once the user has left it.
+func (n *Node) forgetSignsOf(network string) error {
+	if network == n.invitedTo {
+		n.hasLeftInvited.Store(true)
+	}
+	return audiencerule.ForgetNetwork(n.cfg.Home, network)
 }
 
 // isNetworkUnchosen reports whether unchosenNetworkFile still applies. Naming the open network at the start, or

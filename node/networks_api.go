@@ -305,6 +305,9 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 			return api.Left{}, err
 		}
 		n.members.Leave()
+		if err := all.primary.forgetSignsOf(n.cfg.Network); err != nil {
+			return api.Left{}, err
+		}
 	}
 	out := api.Left{Name: name, Removed: req.Remove}
 	switch home := FurtherHome(all.primary.cfg.Home, name); {

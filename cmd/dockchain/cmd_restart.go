@@ -29,8 +29,8 @@ could not start with them, it keeps running, and the command fails.
 
 The node stays in its terminal or container, and keeps its flags and environment, which override
 the file. To drop those, use dockchain stop and start it again. The service is restarted through
-systemd, which needs sudo. A restart does not change the node's network, so --network must name its
-first one.`,
+systemd, which needs sudo. A restart does not change the node's network, so --network must name one
+that it has.`,
 		Example: `  dockchain config set mirror 127.0.0.1:5005
   dockchain restart`,
 		Args: cobra.NoArgs,
@@ -60,7 +60,8 @@ func runRestart(ctx context.Context, g *global) (err error) {
 		return err
 	}
 	defer unlock()
-	if err := g.checkRestartNetwork(ctx); err != nil {
+	isFurther, err := g.checkRestartNetwork(ctx)
+	if err != nil {
 		return err
 	}
 	s := g.nodeSources(ctx)
@@ -76,6 +77,11 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	} else {
 		res.Restarted, err = g.restartOrStart(ctx)
 	}
+	if err == nil && isFurther { // the user may believe that the node has changed its network
+		err = g.withNode(ctx, func(c *api.Client) error {
+			return g.rememberRequest(ctx, c, node.Config{Network: g.givenNetwork}, "")
+		})
+	}
 	if err != nil {
 		return err
 	}
@@ -90,22 +96,24 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
 }
 
-// checkRestartNetwork returns an error if --network names another network than the node's first, which no restart
-// changes.
-func (g *global) checkRestartNetwork(ctx context.Context) error {
+// checkRestartNetwork returns an error if --network names a network that the node does not have, which no restart
+// changes. isFurther reports whether it names one of the node's other networks than the first.
+func (g *global) checkRestartNetwork(ctx context.Context) (isFurther bool, _ error) {
 	networks := g.networks(ctx)
 	if g.givenNetwork == "" || len(networks) == 0 {
-		return nil
+		return false, nil
 	}
-	first := networks[0]
-	isNew := first.Name == "" && !g.usesService() // the node will start in the named network
-	if isNew || g.givenNetwork == first.Name || g.givenNetwork == first.Network {
-		return nil
+	if isNew := networks[0].Name == "" && !g.usesService(); isNew { // the node will start in the named network
+		return false, nil
 	}
-	return &nameError{
+	for i, network := range networks {
+		if g.givenNetwork == network.Name || g.givenNetwork == network.Network {
+			return i > 0, nil
+		}
+	}
+	return false, &nameError{
 		&usageError{err: fmt.Errorf("--network %s: a restart does not change the node's network", g.givenNetwork)},
-		"to restart the node with all its networks, leave out --network; to make a further network the default: " +
-			"dockchain config set default_network " + g.givenNetwork,
+		"to restart the node with all its networks, leave out --network; to add a private network: dockchain network join",
 	}
 }
 

@@ -92,9 +92,11 @@ func (r rule) isChoosingFlag(s Sign) bool {
 	return s.Source == Flag && !s.AtStart && s.names(r.network)
 }
 
-// namesAnother reports whether s names another network, and no nearer sign names the open one.
+// namesAnother reports whether s names another network, and no nearer sign names the open one. The name public does not
+// count, because no open network has more readers.
 func (r rule) namesAnother(s Sign) bool {
-	isForAnother := s.Network != r.network && (s.Kind == Named || s.Kind == Key)
+	isNarrowerName := s.Kind == Named && s.Network != publicNetwork
+	isForAnother := s.Network != r.network && (isNarrowerName || s.Kind == Key)
 	overrides := func(other Sign) bool { return other.names(r.network) && other.isNearerThan(s) }
 	return isForAnother && !r.has(overrides)
 }

@@ -52,6 +52,8 @@ func TestDecide(t *testing.T) {
 		{"public", "start-variable:network:acme start-flag:network:public", "allow", "allow"},
 		{"public", "start-variable:network:acme setting:network:public", "allow", "allow"},
 		{"public", "start-setting:default:acme", "allow", "allow"},
+		{"trial", "variable:network:public", "allow", "allow"},
+		{"trial", "variable:key:public", "refuse", "refuse"},
 
 		{"public", "variable:invitation:acme", "refuse", "warn"},
 		{"public", "setting:invitation", "refuse", "warn"},

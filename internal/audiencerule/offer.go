@@ -58,6 +58,9 @@ func (d Decision) hint(caller Caller, localNames map[string]string) string {
 	switch name := cmp.Or(localNames[s.Network], s.Network, "NETWORK"); caller {
 	case Command:
 		private, open = "add --network "+name, "add --network "+d.network
+		if s.Kind == Request {
+			open += ", or repeat run --detach with it"
+		}
 	case Push:
 		private = fmt.Sprintf("write %s/me/ instead of me/, in repo set and in the push", name)
 		open = "repeat run --detach with --network " + d.network

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/dockchains/dockchain/internal/durable"
 )
@@ -34,6 +35,16 @@ func RememberedRequest(home string) (signs []Sign) {
 		signs[i].Source, signs[i].AtStart = Setting, true
 	}
 	return signs
+}
+
+// ForgetNetwork deletes the recorded signs for a network that the node has left.
+func ForgetNetwork(home, network string) error {
+	signs := RememberedRequest(home)
+	isFor := func(s Sign) bool { return s.Network == network }
+	if !slices.ContainsFunc(signs, isFor) {
+		return nil
+	}
+	return RememberRequest(home, slices.DeleteFunc(signs, isFor))
 }
 
 // ForgetRequest deletes the record, for a node that starts with new flags and variables.

@@ -36,6 +36,9 @@ func (n *Node) briefStatus() (views.Status, error) {
 	s, err := n.services.StatusReader.Brief()
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	s.MeetingOff = n.meetingOff()
+	if n.host != nil {
+		s.Reach = string(n.host.Stats().Reach)
+	}
 	if n.members != nil {
 		s.Private = new(n.networkStatus())
 	}

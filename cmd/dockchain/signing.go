@@ -246,7 +246,7 @@ func (g *global) warnOfClosedLink(ctx context.Context, c *api.Client, magnet str
 		return
 	}
 	s, err := c.BriefStatus(ctx)
-	if err != nil || s.Network != "public" || s.Private != nil {
+	if err != nil || s.Network != "public" || s.Private != nil || s.Reach == "public" { // its router forwards the port
 		return
 	}
 	if s.MeetingOff != "" {

@@ -101,7 +101,7 @@ func nodeRouteDocs() []Route {
 			Pattern: "GET /api/v1/status",
 			Does: "Returns the node's status. With `site=true`, it also describes all members of its site; " +
 				"those that do not answer within two seconds are `silent`. " +
-				"With `brief=true`, only the network, addresses, peers, start time and index are filled in.",
+				"With `brief=true`, only the network, addresses, reach, peers, start time and index are filled in.",
 			Query:  "site=true",
 			Answer: Status{},
 		},

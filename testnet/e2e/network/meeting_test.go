@@ -40,6 +40,16 @@ func TestTwoHomesMeet(t *testing.T) {
 	reader.awaitOutput("revoked", "verify", first.Magnet)
 }
 
+func TestForwardedHomeGetsNoWarning(t *testing.T) {
+	t.Parallel()
+	lab := newMeetingLab(t, 8, 0, 0)
+	author := lab.start(lab.newHome(netns.Cone), "--reach", "public")
+	out := author.command("publish", "sample:", "--as", "me/hello:1", "--yes")
+	if !strings.Contains(out, "magnet:") || strings.Contains(out, "may be unable") {
+		t.Errorf("publish prints: %s", out)
+	}
+}
+
 // command runs the program beside n, and returns its output, even if it fails.
 func (n *roadNode) command(args ...string) string {
 	out, _ := exec.Command(n.lab.bin, append(args, "--home", n.Home())...).CombinedOutput()

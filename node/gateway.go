@@ -42,7 +42,17 @@ func (n *Node) prepareGateway() error {
 	if address != keepers.None {
 		n.cfg.Bootstrap = slices.Concat(n.cfg.Bootstrap, []string{address})
 	}
-	return n.cfg.checkGatewayAudience()
+	given := n.cfg
+	given.Network = n.requestedNetwork // a private network's data directory has filled in its own
+	return given.checkGatewayAudience()
+}
+
+// cachedAtGateway returns the repositories whose releases a gateway leaves to its keeper.
+func (n *Node) cachedAtGateway() gateway.Patterns {
+	if n.services.Signer.Keeper().Address == "" {
+		return nil
+	}
+	return n.cfg.gateway()
 }
 
 // checkGatewayNames returns an error if patterns would change what an existing name means.

@@ -35,8 +35,8 @@
 //	GET                 /v2/<name>/referrers/<digest>       ?artifactType=
 //	all but GET         /_push/<path>                       307 to another registry; see package pushredirect
 //
-// /v2/ never blocks. Every manifest and blob response has Docker-Content-Digest. An image that fails verification
-// results in 403 DENIED, with the reasons.
+// /v2/ never blocks. Every manifest and blob response has Docker-Content-Digest, except to the probe of a push that
+// must be repeated to be published. An image that fails verification results in 403 DENIED, with the reasons.
 //
 // # Storage
 //

@@ -25,14 +25,16 @@ func (r *Registry) getManifest(x *requestState) error {
 		return err
 	}
 	defer r.newIdleTimer(x).stop()
-	m, open, err := r.findForClient(x, ref)
+	m, open, hidesDigest, err := r.findForClient(x, ref)
 	r.recordRead(x, ref.tag, m.digest)
 	if err != nil {
 		return err
 	}
 	h := x.w.Header()
 	h.Set("Content-Type", m.MediaType)
-	setDigest(h, m.digest)
+	if !hidesDigest {
+		setDigest(h, m.digest)
+	}
 	if etagMatches(x.req, m.digest) {
 		x.w.WriteHeader(http.StatusNotModified)
 		return nil
@@ -86,7 +88,7 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		if err != nil {
 			return manifestInfo{}, nil, err
 		}
-		if ok {
+		if ok && !r.defersToRelease(x, m) {
 			err := r.refuseBlocked(repo, m.digest)
 			if err == nil && x.req.Method == http.MethodHead && r.needsPush(x, m) {
 				err = noManifest(ref.String())

@@ -10,8 +10,8 @@ import (
 
 // ownReleases answers questions about the releases of this node's author. A name is a repository such as "me/app".
 type ownReleases interface {
-	// ReleasedAs returns the image of a tag's valid release in the local log, or "".
-	ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, error)
+	// ReleasedAs returns the image of a tag's newest release in the local log, or "". isValid is false if it is revoked.
+	ReleasedAs(ctx context.Context, name, tag string) (_ digest.Digest, isValid bool, _ error)
 	// CheckRelease returns an error if the local log shows that the image root can never be released there.
 	CheckRelease(ctx context.Context, name string, root digest.Digest) error
 	// IsPart reports whether the blob d is in a valid release whose manifests are here, in a repository for which match
@@ -24,12 +24,12 @@ type ownReleases interface {
 // exchangeReleases is the ownReleases of programs that run a Registry without a node.
 type exchangeReleases struct{ exchange Exchange }
 
-func (e exchangeReleases) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, error) {
+func (e exchangeReleases) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, bool, error) {
 	if isReleased, err := e.exchange.Released(ctx, name+":"+tag); err != nil || !isReleased {
-		return "", err
+		return "", false, err
 	}
 	got, _ := e.exchange.Pull(ctx, transfers.PullRequest{Target: name + ":" + tag, Peek: true}) // it may be revoked
-	return got.Root.Digest, nil
+	return got.Root.Digest, got.Root.Digest != "", nil
 }
 
 func (exchangeReleases) CheckRelease(context.Context, string, digest.Digest) error { return nil }

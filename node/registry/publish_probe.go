@@ -13,37 +13,47 @@ import (
 )
 
 // Many clients begin a push with a HEAD request, the probe, and skip the push if that finds their manifest. In a
-// repository that publishes on push, a probe must therefore not find what was only pushed, or it could never be
-// published. But containerd begins a pull with HEAD too, and that must find it.
+// repository that publishes on push, an image that was only pushed could then never be published. But containerd begins
+// a pull with HEAD too, and scripts use it to avoid overwriting a tag.
+//
+// Where pushes wait for their release, an unpublished push has failed, so a probe does not find it. Where pushes are
+// queued, it is an ordinary tag. A probe finds that tag, but is not told its digest.
 
 // probingClients are the user agents that accept every media type in their probes. Their pulls use GET.
 var probingClients = []string{"go-containerregistry", "regclient"}
 
-// isPushProbe reports whether the HEAD request req precedes a push. A client that pushes knows its manifest's media
-// type, and accepts only that. One that pulls must accept images and indexes alike.
+// acceptsOneType reports whether req accepts a single media type. A client that pushes knows its manifest's media type,
+// and accepts only that. One that pulls must accept images and indexes alike.
+func acceptsOneType(req *http.Request) bool {
+	return strings.Count(strings.Join(req.Header.Values("Accept"), ","), "application/") == 1
+}
+
+// isPushProbe reports whether the HEAD request req may precede a push.
 func isPushProbe(req *http.Request) bool {
-	accepted := strings.Join(req.Header.Values("Accept"), ",")
 	isProbingClient := slices.ContainsFunc(probingClients, func(name string) bool {
 		return strings.Contains(req.UserAgent(), name)
 	})
-	return strings.Count(accepted, "application/") == 1 || isProbingClient
+	return acceptsOneType(req) || isProbingClient
 }
 
-// findForClient is findManifest, except for HEAD requests to a repository that publishes on push.
-func (r *Registry) findForClient(x *requestState, ref reference) (manifestInfo, opener, error) {
-	if x.req.Method != http.MethodHead || x.repo.owner != ownMine {
-		return r.findManifest(x, ref)
+// findForClient is findManifest, except for HEAD requests to a repository that publishes on push. hidesDigest says that
+// the response must not name the manifest's digest.
+func (r *Registry) findForClient(x *requestState, ref reference) (m manifestInfo, open opener, hidesDigest bool, err error) {
+	publishes := false
+	if x.req.Method == http.MethodHead && x.repo.owner == ownMine {
+		if publishes, err = r.publishesOnPush(x.repo); err != nil {
+			return manifestInfo{}, nil, false, err
+		}
 	}
-	publishes, err := r.publishesOnPush(x.repo)
-	switch {
-	case err != nil:
-		return manifestInfo{}, nil, err
-	case publishes && r.awaits(x.repo):
-		return r.findIfReleased(x, ref)
-	case publishes && ref.tag != "" && isPushProbe(x.req):
-		return r.findIfQueued(x, ref)
+	if publishes && r.awaits(x.repo) {
+		m, open, err = r.findIfReleased(x, ref)
+		return m, open, false, err
 	}
-	return r.findManifest(x, ref)
+	m, open, err = r.findManifest(x, ref)
+	if err == nil && publishes && ref.tag != "" && acceptsOneType(x.req) {
+		hidesDigest, err = r.isOnlyPushed(x, ref.tag, m, open)
+	}
+	return m, open, hidesDigest, err
 }
 
 // findIfReleased answers HEAD where pushes wait. A probe finds a tag or referrer only if its release is valid and
@@ -70,26 +80,26 @@ func (r *Registry) findIfReleased(x *requestState, ref reference) (manifestInfo,
 	return m, open, nil
 }
 
-// findIfQueued answers a probe for a tag where pushes are queued. It finds a pushed tag only if that is published or
-// will be. It reads only local records.
-func (r *Registry) findIfQueued(x *requestState, ref reference) (manifestInfo, opener, error) {
-	m, open, err := r.findManifest(x, ref)
-	if err != nil || m.Time.IsZero() || image.IsBesideTag(ref.tag) { // signatures are published with their image
-		return m, open, err
+// isOnlyPushed reports whether the manifest m was pushed as tag, and is neither in the log nor queued for it. A revoked
+// tag is in the log, so that repeating its push does not undo the revocation. A revoked digest counts as only pushed,
+// so that its push fails. It reads only local records.
+func (r *Registry) isOnlyPushed(x *requestState, tag string, m manifestInfo, open opener) (bool, error) {
+	if m.Time.IsZero() || image.IsBesideTag(tag) { // signatures are published with their image
+		return false, nil
 	}
 	ctx, name := x.req.Context(), x.repo.name
-	queued, err := r.repositories.queuedAs(name, ref.tag) // first, because it leaves the queue after its release
+	queued, err := r.repositories.queuedAs(name, tag) // first, because it leaves the queue after its release
 	if err != nil {
-		return m, nil, err
+		return false, err
 	}
-	if queued == m.digest && r.Releases.CheckRelease(ctx, name, m.digest) == nil {
-		return m, open, nil
+	released, isValid, err := r.Releases.ReleasedAs(ctx, name, tag)
+	switch {
+	case err != nil, released == m.digest && isValid:
+		return false, err
+	case released == m.digest, queued == m.digest:
+		return r.Releases.CheckRelease(ctx, name, m.digest) != nil, nil
 	}
-	released, err := r.Releases.ReleasedAs(ctx, name, ref.tag)
-	if err == nil && released != m.digest && !isBuildCache(m, open) {
-		err = noManifest(ref.String())
-	}
-	return m, open, err
+	return !isBuildCache(m, open), nil
 }
 
 // queuedAs returns the digest that waits to be published under a tag, or "".

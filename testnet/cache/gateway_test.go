@@ -308,38 +308,6 @@ func TestGatewayStaysWithinItsQuota(t *testing.T) {
 	})
 }
 
-func TestRepeatedPushIsPublished(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		x := newTeam(t)
-		app, img, private := x.craneAt(x.laptop, "me/app"), x.randomImage(100), x.laptop.Push("me/app:private", x.image(100))
-		x.must(nil, app.push("1", img))
-		x.publishing(x.laptop, "app")
-		x.wantStatus(404, x.laptop, "HEAD", "me/app/manifests/1", acceptToPush)
-		x.laptop.Pull(private.Name).WantImage(private)
-
-		x.server.Stop()
-		began := time.Now()
-		x.must(nil, app.push("1", img))
-		if took := time.Since(began); took > time.Second {
-			t.Errorf("the push has waited %v for the keeper", took)
-		}
-		x.wantStatus(200, x.laptop, "HEAD", "me/app/manifests/1", acceptToPush)
-		x.server.Start()
-		time.Sleep(time.Minute)
-		if got := x.tagsAtKeeper("app"); !slices.Equal(got, []string{"1"}) {
-			t.Errorf("the keeper has the tags %q, want 1", got)
-		}
-		x.wantStatus(200, x.laptop, "HEAD", "me/app/manifests/1", acceptToPush)
-
-		x.must(x.laptop.API().Revoke(t.Context(), api.RevokeRequest{Target: x.digestOf(img)}))
-		for _, tag := range []string{"1", "latest"} {
-			x.wantError(app.push(tag, img), "revoked")
-		}
-		x.wantStatus(404, x.laptop, "GET", "me/app/manifests/latest", acceptToPull)
-		x.must(nil, x.craneAt(x.laptop, "me/local").push("1", img))
-	})
-}
-
 func TestTagsWaitForTheirImage(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)

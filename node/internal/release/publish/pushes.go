@@ -8,23 +8,24 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
 // The local registry calls the methods in this file while a client waits for its push. So they read only the local log,
 // and hash nothing.
 
-// ReleasedAs returns the digest of the image that is released under tag in the repository name, such as "me/app". It
-// returns "" if the tag has no valid release.
-func (p *Publisher) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, error) {
+// ReleasedAs returns the digest of the image that was last released under tag in the repository name, such as "me/app",
+// or "". isValid is false if there is no such release, or if it is revoked.
+func (p *Publisher) ReleasedAs(ctx context.Context, name, tag string) (_ digest.Digest, isValid bool, _ error) {
 	ref, err := p.ownRef(name + ":" + tag)
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
-	e, err := p.validRelease(ctx, ref)
-	if err != nil || e == nil {
-		return "", err
+	all, err := p.deps.Catalog.Releases(ctx, authorlog.Target{Author: p.deps.Me.ID, Ref: ref})
+	if err != nil || len(all) == 0 {
+		return "", false, err
 	}
-	return e.Release.Image.Digest, nil
+	return all[0].Digest, all[0].Revoked == "", nil
 }
 
 // CheckRelease returns an error if the image root can never be released in the repository name: its digest is revoked,

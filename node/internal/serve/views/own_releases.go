@@ -30,17 +30,17 @@ type ownReleases struct {
 	current []ownRelease // newest first; replaced, never modified
 }
 
-type ownRelease struct{ ref, infohash string }
+type ownRelease struct{ ref, repo, infohash string }
 
 // missing returns the releases for which isMissing is true, or nil if there are none.
-func (o *ownReleases) missing(ctx context.Context, isMissing func(infohash string) bool) (*MissingReleases, error) {
+func (o *ownReleases) missing(ctx context.Context, isMissing func(ownRelease) bool) (*MissingReleases, error) {
 	all, err := o.list(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing your releases: %w", err)
 	}
 	var refs []string
 	for _, r := range all {
-		if isMissing(r.infohash) {
+		if isMissing(r) {
 			refs = append(refs, r.ref)
 		}
 	}
@@ -68,7 +68,7 @@ func (o *ownReleases) list(ctx context.Context) ([]ownRelease, error) {
 		}
 		s, err := o.ledger.Standing(e)
 		if s.Latest == e.Index && s.Revoked == "" {
-			current = append(current, ownRelease{authorlog.SelfAuthor + "/" + r.Repo + ":" + r.Tag, r.Infohash})
+			current = append(current, ownRelease{authorlog.SelfAuthor + "/" + r.Repo + ":" + r.Tag, r.Repo, r.Infohash})
 		}
 		return err
 	})

@@ -17,7 +17,7 @@ func TestMissingReleases(t *testing.T) {
 	stored, lost := strings.Repeat("a", 40), strings.Repeat("b", 40)
 	expect := func(step string, want *MissingReleases) {
 		t.Helper()
-		got, err := own.missing(t.Context(), func(infohash string) bool { return infohash == lost })
+		got, err := own.missing(t.Context(), func(r ownRelease) bool { return r.infohash == lost })
 		if d := cmp.Diff(want, got); err != nil || d != "" {
 			t.Errorf("%s: %v (-want +got):\n%s", step, err, d)
 		}

@@ -19,9 +19,9 @@ import (
 // Two things keep the files of that copy on the disk: the record of the released image, and the local registry's
 // records of the push. A collection first lets the registry drop its records, and may then evict the image.
 
-// confirmedKey is the database key prefix for the releases that a gateway's keeper has confirmed storing. Unlike a
-// record under copiedKey, this one stays when the keeper's follow rules later drop the release. Otherwise the gateway
-// would protect exactly those builds that the keeper no longer wants.
+// confirmedKey is the database key prefix for the releases that a gateway's keeper has confirmed storing. The value
+// is that keeper's peer ID. Unlike a record under copiedKey, this one stays when the keeper's follow rules later drop the
+// release. Otherwise the gateway would protect exactly those builds that the keeper no longer wants.
 const confirmedKey = "confirmed/"
 
 // recordConfirmed saves that the keeper has stored the release ih. Only a gateway needs that record, and only if it has
@@ -30,26 +30,28 @@ func (pn *Pinner) recordConfirmed(ih metainfo.Infohash) {
 	if len(pn.deps.Gateway) == 0 || pn.deps.HasCIKey {
 		return
 	}
-	err := pn.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(confirmedKey+ih.String(), []byte("1")) })
+	err := pn.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(confirmedKey+ih.String(), []byte(pn.keeper())) })
 	if err != nil {
 		pn.log.Warn("cannot save that the keeper holds a release", "infohash", ih, "err", err)
 	}
 }
 
-// isConfirmed reports whether a keeper has stored the user's release ih. That is always true on a node that signs with
-// a key for CI, because such a key can publish only through a keeper.
-func (pn *Pinner) isConfirmed(ih metainfo.Infohash) (bool, error) {
+// isConfirmed reports whether the user's current keeper has stored the release ih. An earlier keeper may be lost. It is
+// always true on a node that signs with a key for CI, because such a key can publish only through a keeper.
+func (pn *Pinner) isConfirmed(ih metainfo.Infohash) (isConfirmed bool, _ error) {
 	if pn.deps.HasCIKey {
 		return true, nil
 	}
+	keeper := pn.keeper()
 	err := pn.deps.Records.View(func(tx kv.Txn) error {
-		_, err := tx.Get(confirmedKey + ih.String())
+		by, err := tx.Get(confirmedKey + ih.String())
+		isConfirmed = keeper != "" && string(by) == string(keeper)
 		return err
 	})
 	if errors.Is(err, kv.ErrNotFound) {
 		return false, nil
 	}
-	return err == nil, err
+	return isConfirmed, err
 }
 
 // gatewayNames returns the repositories in which the user released image ih, such as "me/acme/app", if this node is a

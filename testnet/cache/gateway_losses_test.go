@@ -1,0 +1,77 @@
+package cache
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// A backup without images has the records of the pushes, but not their files.
+func TestGatewayWithoutItsFiles(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		gateway := x.gateway()
+		img := gateway.Push("acme/app:1", x.image(1000))
+		gateway.Stop()
+		for d := range img.Blobs {
+			x.must(nil, os.Remove(filepath.Join(gateway.Config.Home, "blobs", "sha256", d.Encoded())))
+		}
+		gateway.Start()
+		time.Sleep(time.Minute)
+		if s, err := gateway.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
+			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
+		}
+		gateway.Pull(img.ByDigest()).WantImage(img)
+		gateway.Pull(img.Name).WantImage(img)
+		gateway.Push("acme/app:2", img)
+	})
+}
+
+func TestGatewayRefusesRevokedDigest(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		gateway := x.gateway()
+		img := gateway.Push("acme/app:1", x.image(1000))
+		x.must(x.laptop.API().Revoke(t.Context(), api.RevokeRequest{Target: img.Root.Digest.String()}))
+		time.Sleep(time.Minute)
+		gateway.Pull(img.ByDigest()).WantNothing()
+	})
+}
+
+func TestGatewayKeepsReleasesOfFormerKeeper(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		gateway := x.laptop
+		x.server.Follow(gateway, "*")
+		gateway.Config.Network = gateway.Node.Exchange().Ledger.Network()
+		asGateway(&gateway.Config)
+		gateway.Restart()
+		img := gateway.Push("acme/app:1", x.image(1000))
+		x.server.Stop()
+		gateway.Config.Keeper = nil
+		gateway.Restart()
+		time.Sleep(5 * time.Minute)
+		x.must(gateway.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
+		if !gateway.Has(img) {
+			t.Error("the only copy was evicted")
+		}
+	})
+}
+
+func TestPrivateGatewayNeedsItsKey(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		m := x.w.Site(1, world.NoSecret)[0]
+		x.must(m.API().AddNetwork(t.Context(), api.NetworkRequest{Name: "corp"}))
+		m.Stop()
+		m.Config.Home, m.Config.Network, m.Config.BitTorrent = node.FurtherHome(m.Config.Home, "corp"), "", ""
+		asGateway(&m.Config)
+		x.wantError(m.TryStart(), "DOCKCHAIN_CI_KEY")
+	})
+}

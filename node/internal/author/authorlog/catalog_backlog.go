@@ -22,6 +22,7 @@ const defaultBacklogThreshold = 2000
 type searchBacklog struct {
 	threshold atomic.Uint64
 	added     chan struct{} // signalled when a range was added
+	worker    chan struct{} // holds a value while somebody empties the backlog
 
 	mu     sync.Mutex
 	ranges []unindexedRange // at most one for each author
@@ -29,7 +30,7 @@ type searchBacklog struct {
 }
 
 func newSearchBacklog() *searchBacklog {
-	b := &searchBacklog{added: make(chan struct{}, 1)}
+	b := &searchBacklog{added: make(chan struct{}, 1), worker: make(chan struct{}, 1)}
 	b.threshold.Store(defaultBacklogThreshold)
 	return b
 }
@@ -108,21 +109,18 @@ func (b *searchBacklog) lag() Lag {
 }
 
 // indexAheadOfSearch is indexPages for a log that the user waits for. If r is long, its releases go into the backlog.
+// That applies only to a log that is new here. Otherwise searches would show tags that r has moved or revoked.
 func (c *Catalog) indexAheadOfSearch(ctx context.Context, r unindexedRange, between func(next uint64)) (int, error) {
-	if r.to-r.from <= c.backlog.threshold.Load() {
+	if r.from > 1 || r.to-r.from <= c.backlog.threshold.Load() {
 		return c.indexPages(ctx, r, c.addToSearch, between)
 	}
-	// Shares are indexed at once, because the names of shared images are resolved through the search index. So are the
-	// entries that can revoke what the index has already.
-	hasIndexed := r.from > 1
-	addUrgent := func(entries []*ledger.Entry) error {
+	// Shares are indexed at once, because the names of shared images are resolved through the search index.
+	addShares := func(entries []*ledger.Entry) error {
 		c.Descriptions.Note(entries)
-		urgent := slices.DeleteFunc(slices.Clone(entries), func(e *ledger.Entry) bool {
-			return e.Release != nil || (e.Share == nil && !hasIndexed)
-		})
-		return c.deps.Index.Apply(describedLedger{c.deps.Ledger, c.Descriptions}, urgent...)
+		shares := slices.DeleteFunc(slices.Clone(entries), func(e *ledger.Entry) bool { return e.Share == nil })
+		return c.deps.Index.Apply(describedLedger{c.deps.Ledger, c.Descriptions}, shares...)
 	}
-	n, err := c.indexPages(ctx, r, addUrgent, between)
+	n, err := c.indexPages(ctx, r, addShares, between)
 	if n > 0 {
 		c.backlog.add(unindexedRange{r.author, r.from, r.from + uint64(n)})
 	}
@@ -132,15 +130,22 @@ func (c *Catalog) indexAheadOfSearch(ctx context.Context, r unindexedRange, betw
 // IndexBacklog adds the backlog to the search index, until ctx ends.
 func (c *Catalog) IndexBacklog(ctx context.Context) {
 	for awaitSignal(ctx, c.backlog.added) {
-		c.emptyBacklog(ctx)
+		_ = c.EmptyBacklog(ctx) // it fails only if ctx ends
 	}
 }
 
-func (c *Catalog) emptyBacklog(ctx context.Context) {
+// EmptyBacklog returns once the search index has the backlog. Call it before you decide anything by that index.
+func (c *Catalog) EmptyBacklog(ctx context.Context) error {
+	select {
+	case c.backlog.worker <- struct{}{}:
+		defer func() { <-c.backlog.worker }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 	for r, ok := c.backlog.first(); ok; r, ok = c.backlog.first() {
 		next, err := c.indexBacklogPage(ctx, r)
 		if ctx.Err() != nil {
-			return
+			return context.Cause(ctx)
 		}
 		if err != nil {
 			c.log.Error("the search index is incomplete until the next start or dockchain index rebuild", "err", err)
@@ -148,6 +153,7 @@ func (c *Catalog) emptyBacklog(ctx context.Context) {
 		}
 		c.backlog.remove(unindexedRange{r.author, r.from, next})
 	}
+	return nil
 }
 
 // indexBacklogPage adds the first entries of r to the search index, and returns the index of the next entry. It skips

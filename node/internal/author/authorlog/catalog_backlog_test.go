@@ -44,14 +44,14 @@ func TestFetchGoesAheadOfSearch(t *testing.T) {
 	if applied := x.deps.Index.Applied()[me.ID]; applied > 1 {
 		t.Errorf("a restart would index only from entry %d on", applied)
 	}
-	x.emptyBacklog(t.Context())
+	must(t, x.EmptyBacklog(t.Context()))
 	wantSearchable(t, x, n+1, Lag{})
 	if applied := x.deps.Index.Applied()[me.ID]; applied != n+2 {
 		t.Errorf("the index has %d entries without a gap, want %d", applied, n+2)
 	}
 }
 
-func TestRevocationDoesNotWaitInBacklog(t *testing.T) {
+func TestKnownLogSkipsBacklog(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 2)
 	me := x.deps.Me
@@ -60,7 +60,7 @@ func TestRevocationDoesNotWaitInBacklog(t *testing.T) {
 	_, err = x.deps.Ledger.Append(t.Context(), me.ID, []ledger.Key{me.Key}, &ledger.Revoke{Repo: "app", Tag: "1.0"})
 	must(t, err)
 	indexAhead(t, x, me.ID)
-	wantSearchable(t, x, 1, Lag{Total: 1})
+	wantSearchable(t, x, 1, Lag{})
 }
 
 func TestBacklogSkipsEvictedLog(t *testing.T) {
@@ -70,7 +70,7 @@ func TestBacklogSkipsEvictedLog(t *testing.T) {
 	nodetest.ImportLog(t, x.deps.Ledger, alice)
 	indexAhead(t, x, alice.ID)
 	must(t, x.deps.Ledger.Evict(t.Context(), alice.ID))
-	x.emptyBacklog(t.Context())
+	must(t, x.EmptyBacklog(t.Context()))
 	wantSearchable(t, x, 0, Lag{})
 }
 

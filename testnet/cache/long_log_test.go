@@ -2,6 +2,7 @@ package cache
 
 import (
 	"fmt"
+	"log/slog"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -54,6 +56,29 @@ func TestFirstPullWhileLogIsIndexed(t *testing.T) {
 		img := site[0].Publish("app:1", 1000)
 		time.Sleep(time.Second)
 		site[1].Pull(img.Name).WantImage(img)
+	})
+}
+
+// A node that does not run leaves a long log out of its search index until somebody needs it.
+func TestShortNameWaitsForSearchIndex(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x, stick := newTeam(t), "oci:"+t.TempDir()
+		img := x.laptop.Publish("app:1", 1000)
+		x.must(x.laptop.API().ExportStick(t.Context(), api.StickExportRequest{Export: stick, Targets: []api.StickTarget{{Name: img.Name}}}, nil))
+		reader := x.w.Site(1, world.NoSecret, func(cfg *node.Config) { cfg.Bootstrap = nil })[0]
+		reader.Stop()
+		n, err := node.New(reader.Config, slog.New(slog.DiscardHandler))
+		x.must(nil, err)
+		defer n.Close()
+		c, catalog := api.NewLocalClient(n.Handler()), fixture.Services(n.Exchange()).Catalog
+		catalog.SetBacklogThreshold(0)
+		x.must(c.ImportStick(t.Context(), api.StickImportRequest{Source: stick}, nil))
+		if catalog.Lag().Total == 0 {
+			t.Fatal("the index is not behind")
+		}
+		if names, err := c.FullImages(t.Context(), "app:1", false); err != nil || len(names) != 1 {
+			t.Errorf("app:1 means %v, %v; want one image", names, err)
+		}
 	})
 }
 

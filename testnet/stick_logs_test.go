@@ -33,6 +33,9 @@ func TestExportKeepsNewerLogOfStick(t *testing.T) {
 		office := net.Add()
 		importStick(t, office, first)
 		exportStick(t, office, second, office.Publish("other:1", fixture.TinyImage(2)).Author+"/other:1")
+		if v, err := fixture.APIOf(office).Verify(t.Context(), name, nil); err != nil || !v.Verdict.Accepted {
+			t.Errorf("the export has taken in the stick's log: %+v, %v", v, err)
+		}
 		office.Stop()
 
 		site := net.Add()

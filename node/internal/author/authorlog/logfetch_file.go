@@ -43,7 +43,7 @@ func (syncer *Syncer) Extras(author ledger.AuthorID) []byte {
 
 // Import takes author's log from a file, with the checks of a peer's. An older log changes nothing, and another history
 // freezes it. rest is the result of [Syncer.Extras], and written is the date that the file claims, which later
-// verdicts name. A date in the future, or the zero time, is not recorded.
+// verdicts name. A date in the future is not recorded.
 func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *tiles.Reader, rest []byte, written time.Time) error {
 	var more extras
 	if err := json.Unmarshal(rest, &more); err != nil {
@@ -67,7 +67,7 @@ func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *t
 	if syncer.LocalSize(ctx, author) > before {
 		syncer.Spread(ctx, author)
 	}
-	if written.IsZero() || written.After(syncer.deps.Validator.deps.Clock.Now().Add(maxFileSkew)) {
+	if written.After(syncer.deps.Validator.deps.Clock.Now().Add(maxFileSkew)) {
 		return nil
 	}
 	checkpoint, _ := log.Checkpoint()

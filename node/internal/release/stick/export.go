@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -33,6 +31,7 @@ type export struct {
 	timeout time.Duration
 	report  func(transfers.Progress)
 	lease   *blobs.Lease
+	folder  *transport.TreeReader // what the export writes into; nil for a tar or a new folder
 
 	logs   []ledger.AuthorID
 	result Result
@@ -65,6 +64,10 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 	if kind == "oci" {
 		if present, err = e.readPresent(ctx, path); err != nil {
 			return Result{}, err
+		}
+		if tree, err := transport.OpenTree(ctx, path, nil); err == nil { // only a tar needs a place for blobs
+			defer tree.Close()
+			e.folder = tree
 		}
 	}
 	for _, author := range slices.Concat([]ledger.AuthorID{s.deps.Founder()}, since.Logs, present.Logs) {
@@ -119,8 +122,7 @@ func explainFull(err error) error {
 	return err
 }
 
-// readPresent returns the contents of the folder into which the export writes, which need not be a stick yet. It takes
-// in that stick's logs, because the export replaces them, and another node may have written newer ones.
+// readPresent returns the contents of the folder into which the export writes, which need not be a stick yet.
 func (e *export) readPresent(ctx context.Context, path string) (Contents, error) {
 	c, err := e.readEarlier(ctx, path)
 	switch {
@@ -128,17 +130,6 @@ func (e *export) readPresent(ctx context.Context, path string) (Contents, error)
 		return Contents{}, err
 	case errors.Is(err, errdefs.ErrStickDamaged):
 		e.warn("the stick's %s was damaged, so it now has only the images and logs of this export. Repeat the earlier ones", ContentsFile)
-	}
-	if len(c.Logs) == 0 {
-		return c, nil
-	}
-	tree, err := transport.OpenTree(ctx, path, nil) // only a tar needs scratch space
-	if err != nil {
-		return Contents{}, err
-	}
-	defer tree.Close()
-	for _, author := range c.Logs {
-		_, _ = e.importLog(ctx, tree, author, time.Time{}) // the export replaces a damaged log
 	}
 	return c, nil
 }
@@ -192,25 +183,6 @@ func (s *Service) checkNetwork(c Contents) error {
 		return fmt.Errorf("%w: %.60q, and this node is in %q", errdefs.ErrOtherNetworksStick, c.Network, s.deps.Ledger.Network())
 	}
 	return nil
-}
-
-// addLog makes an author's log travel, and brings it up to date.
-func (e *export) addLog(ctx context.Context, author ledger.AuthorID) {
-	if author == "" || slices.Contains(e.logs, author) {
-		return
-	}
-	e.logs = append(e.logs, author)
-	e.deps.Syncer.Require(ctx, author)
-	_, _ = e.deps.Syncer.Refresh(ctx, author) // writeLog says if it is missing or behind
-}
-
-// addTrustedLogs calls addLog for each trusted signer whose log is here.
-func (e *export) addTrustedLogs(ctx context.Context) {
-	for _, signer := range e.deps.TrustedSigners() {
-		if e.deps.Syncer.LocalSize(ctx, signer) > 1 { // the first entry signs no image
-			e.addLog(ctx, signer)
-		}
-	}
 }
 
 // write writes the stick. In a directory, an image that fails does not stop the others.
@@ -288,51 +260,13 @@ func withImage(all []Image, img Image) []Image {
 		img.Blobs = slices.Clone(img.Blobs)
 		for _, b := range old.Blobs {
 			if !slices.ContainsFunc(img.Blobs, func(other Blob) bool { return other.Digest == b.Digest }) {
-				img.Blobs = append(img.Blobs, b)
+				img.Blobs, img.Unproved = append(img.Blobs, b), img.Unproved || old.Unproved
 			}
 		}
-		img.Private, img.Unproved = img.Private || old.Private, img.Unproved || old.Unproved
+		img.Private = img.Private || old.Private
 	}
 	all[i] = img
 	return all
-}
-
-// writeLog writes an author's log, unless this node lacks it. Only the stick's errors are returned.
-func (e *export) writeLog(ctx context.Context, w transport.TreeWriter, author ledger.AuthorID) (isWritten bool, _ error) {
-	dir, err := os.MkdirTemp("", "dockchain-*")
-	if err != nil {
-		return false, err
-	}
-	defer os.RemoveAll(dir)
-	exported, err := e.deps.Reader.ExportLog(ctx, string(author), dir)
-	r := LogResult{Author: string(author), Name: e.deps.Catalog.NameOf(author), Entries: exported.Size, Failure: failureOf(err)}
-	if e.result.Logs = append(e.result.Logs, r); err != nil {
-		return false, nil
-	}
-	if behind := e.deps.Catalog.Behind(author); behind != "" {
-		e.warn("%s. The stick may lack revocations", behind)
-	}
-	files, to := os.DirFS(dir), logsDir+string(author)+"/"
-	write := func(name string) error {
-		b, err := fs.ReadFile(files, name)
-		if err != nil {
-			return err
-		}
-		return w.File(to+name, b)
-	}
-	err = fs.WalkDir(files, "tile", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		return write(name)
-	})
-	if err != nil {
-		return false, err
-	}
-	if err := w.File(to+extrasFile, e.deps.Syncer.Extras(author)); err != nil {
-		return false, err
-	}
-	return true, write("checkpoint") // last, so that an interruption leaves the earlier log valid
 }
 
 func (e *export) addWarnings(ctx context.Context, c, since Contents) {

@@ -80,7 +80,7 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 	for _, author := range c.Logs {
 		r := LogResult{Author: string(author), Name: im.deps.Catalog.NameOf(author)}
 		var err error
-		r.Entries, err = im.importLog(ctx, im.tree, author, c.Written)
+		r.Entries, err = im.importLog(ctx, author, c.Written)
 		r.Failure, damaged[author] = failureOf(err), err != nil
 		im.result.Logs = append(im.result.Logs, r)
 	}
@@ -114,18 +114,18 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 }
 
 // importLog takes in an author's log from a stick, and returns the number of entries that the stick has.
-func (s *Service) importLog(ctx context.Context, tree *transport.TreeReader, author ledger.AuthorID, written time.Time) (uint64, error) {
+func (im *importing) importLog(ctx context.Context, author ledger.AuthorID, written time.Time) (uint64, error) {
 	dir := logsDir + string(author) + "/"
-	log, err := tiles.OpenAuthor(ctx, logFiles{tree, dir}, author)
+	log, err := tiles.OpenAuthor(ctx, logFiles{im.tree, dir}, author)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
 	}
-	extras, err := readFile(tree, dir+extrasFile, authorlog.MaxExtras)
+	extras, err := readFile(im.tree, dir+extrasFile, authorlog.MaxExtras)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
 	}
 	checkpoint, _ := log.Checkpoint()
-	return checkpoint.Size, s.deps.Syncer.Import(ctx, author, log, extras, written)
+	return checkpoint.Size, im.deps.Syncer.Import(ctx, author, log, extras, written)
 }
 
 // logFiles implements tiles.Fetcher for a folder of a stick.

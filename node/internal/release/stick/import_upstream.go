@@ -66,6 +66,9 @@ func (im *importing) importUpstream(ctx context.Context, img Image) error {
 	origin := im.originOf(img)
 	err := im.storeBlobs(ctx, img, origin) // also of an older stick, because a newer one may have left them out
 	if isMove && isOlder && !im.isForeign && !im.req.AllowOlder {
+		if err != nil {
+			im.result.Warnings = append(im.result.Warnings, fmt.Sprintf("the layers of the older %s were not stored: %v", img.name(), err))
+		}
 		return errOlder
 	}
 	if err != nil {

@@ -30,7 +30,8 @@ const (
 // recorder converts queued Engine events to journal events and writes them.
 type recorder struct {
 	*Watcher
-	engine     *engineClient // client for the Docker Engine; nil before the first connection
+	grace      context.Context // ends cfg.Patience after the context of run
+	engine     *engineClient   // client for the Docker Engine; nil before the first connection
 	containers containerCache
 	imageInfos *cache.LRU[string, *imageInfo]
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
@@ -123,13 +124,15 @@ func (k *recorder) warnOnce(message string, err error) {
 // run records queued events until ctx is done. If a midnight is then waiting for its comparison, run goes on for at
 // most cfg.Patience, so that stopping the node does not cost two days their completeness.
 func (k *recorder) run(ctx context.Context) {
+	grace, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(k.cfg.Patience, cancel) })()
+	k.grace = grace
 	for ctx.Err() == nil {
 		k.record(ctx, k.queue.pop(ctx, k.idleTime(), maxBatch))
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.cfg.Patience)
-	defer cancel()
-	for len(k.held) > 0 && k.listening.Load() && ctx.Err() == nil {
-		k.record(ctx, k.queue.pop(ctx, listDelay, maxBatch))
+	for len(k.held) > 0 && k.listening.Load() && grace.Err() == nil {
+		k.record(grace, k.queue.pop(grace, listDelay, maxBatch))
 	}
 }
 

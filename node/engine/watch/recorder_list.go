@@ -35,9 +35,9 @@ type listing struct {
 // replaces any earlier list that is still waiting. Later attempts give a busy Engine more time.
 func (k *recorder) requestList(ctx context.Context, attempt int) {
 	if len(k.held) > 0 { // a node that stops waits for this list; see run
-		ctx = context.WithoutCancel(ctx)
+		ctx = k.grace
 	}
-	l := k.fetchList(ctx, min(k.cfg.Patience<<attempt, 4*k.cfg.Patience))
+	l := k.fetchList(ctx, min(k.cfg.Patience<<attempt, 8*k.cfg.Patience))
 	l.attempt, k.awaited = attempt, l
 	k.queueLater(l, listDelay<<attempt)
 }

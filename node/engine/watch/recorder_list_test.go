@@ -86,7 +86,7 @@ func TestCompleteDaysWereCompared(t *testing.T) {
 			m.engine.set(func() { m.engine.noList = false })
 		}},
 		"a slow list at midnight": {"+++", func(m *machine) {
-			m.engine.set(func() { m.engine.listTime = 7 * time.Second })
+			m.engine.set(func() { m.engine.listTime = 25 * time.Second })
 			m.sleepUntilMidnight(time.Second)
 			m.toggle("job")
 			time.Sleep(time.Hour)
@@ -98,6 +98,19 @@ func TestCompleteDaysWereCompared(t *testing.T) {
 			m.toggle("job")
 			time.Sleep(time.Second)
 			m.stop()
+			m.startNode()
+		}},
+		"the node stops while the list hangs": {"--+", func(m *machine) {
+			m.engine.set(func() { m.engine.listTime = time.Hour })
+			m.sleepUntilMidnight(time.Second)
+			m.toggle("job")
+			time.Sleep(25 * time.Second)
+			began := time.Now()
+			m.stop()
+			if took := time.Since(began); took > 6*time.Second {
+				t.Errorf("stopping took %v", took)
+			}
+			m.engine.set(func() { m.engine.listTime = 0 })
 			m.startNode()
 		}},
 		"off at each midnight after a gap": {"-++", func(m *machine) {

@@ -130,12 +130,23 @@ func (c *Catalog) indexAheadOfSearch(ctx context.Context, r unindexedRange, betw
 // IndexBacklog adds the backlog to the search index, until ctx ends.
 func (c *Catalog) IndexBacklog(ctx context.Context) {
 	for awaitSignal(ctx, c.backlog.added) {
-		_ = c.EmptyBacklog(ctx) // it fails only if ctx ends
+		_ = c.emptyBacklog(ctx) // it fails only if ctx ends
 	}
 }
 
-// EmptyBacklog returns once the search index has the backlog. Call it before you decide anything by that index.
-func (c *Catalog) EmptyBacklog(ctx context.Context) error {
+// CompleteIndex returns once the search index has the backlog, and what it lacked at the node's start. Call it before you
+// decide anything by that index.
+func (c *Catalog) CompleteIndex(ctx context.Context) error {
+	if c.Lag().Total == 0 {
+		return nil
+	}
+	if _, err := c.CatchUp(ctx, nil); err != nil {
+		return err
+	}
+	return c.emptyBacklog(ctx)
+}
+
+func (c *Catalog) emptyBacklog(ctx context.Context) error {
 	select {
 	case c.backlog.worker <- struct{}{}:
 		defer func() { <-c.backlog.worker }()

@@ -44,11 +44,20 @@ func TestFetchGoesAheadOfSearch(t *testing.T) {
 	if applied := x.deps.Index.Applied()[me.ID]; applied > 1 {
 		t.Errorf("a restart would index only from entry %d on", applied)
 	}
-	must(t, x.EmptyBacklog(t.Context()))
+	must(t, x.CompleteIndex(t.Context()))
 	wantSearchable(t, x, n+1, Lag{})
 	if applied := x.deps.Index.Applied()[me.ID]; applied != n+2 {
 		t.Errorf("the index has %d entries without a gap, want %d", applied, n+2)
 	}
+}
+
+func TestIndexIsCompletedAfterRestart(t *testing.T) {
+	t.Parallel()
+	x := ofMany(t, 5)
+	_, err := x.ComputeLag(t.Context())
+	must(t, err)
+	must(t, x.CompleteIndex(t.Context()))
+	wantSearchable(t, x, 5, Lag{})
 }
 
 func TestKnownLogSkipsBacklog(t *testing.T) {
@@ -70,7 +79,7 @@ func TestBacklogSkipsEvictedLog(t *testing.T) {
 	nodetest.ImportLog(t, x.deps.Ledger, alice)
 	indexAhead(t, x, alice.ID)
 	must(t, x.deps.Ledger.Evict(t.Context(), alice.ID))
-	must(t, x.EmptyBacklog(t.Context()))
+	must(t, x.CompleteIndex(t.Context()))
 	wantSearchable(t, x, 0, Lag{})
 }
 

@@ -131,7 +131,7 @@ func (rt *Rater) searchReleases(ctx context.Context, ref image.Ref, hub upstream
 	if sharers, _, err := rt.deps.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
 		return nil, err
 	}
-	if err := rt.deps.Catalog.EmptyBacklog(ctx); err != nil {
+	if err := rt.deps.Catalog.CompleteIndex(ctx); err != nil {
 		return nil, err
 	}
 	hits, _, err := rt.deps.Index.Search(ctx, index.Query{Repo: ref.Repo, Tag: ref.Tag, Digest: string(ref.Digest), Limit: maxFullNames})

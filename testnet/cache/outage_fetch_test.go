@@ -60,6 +60,9 @@ func TestFetchOfPinnedTagInOutage(t *testing.T) {
 		if _, err := c.Publish(t.Context(), api.PublishRequest{Source: "docker://127.0.0.1:5000/" + app.Name, As: "me/copy:1"}, nil); err != nil {
 			t.Errorf("publishing a pinned tag that its registry has deleted: %v", err)
 		}
+		undo := w.Registry.Fail(http.StatusServiceUnavailable)
+		wantFetched("does not answer")
+		undo()
 		w.Registry.Fail(http.StatusForbidden)
 		if _, err := c.Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil); err == nil {
 			t.Error("fetch has taken a refusal for an outage")

@@ -305,7 +305,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 			return api.Left{}, err
 		}
 		n.members.Leave()
-		if err := all.primary.forgetSignsOf(n.cfg.Network); err != nil {
+		if err := errors.Join(all.primary.forgetSignsOf(n.cfg.Network), all.primary.forgetSignsOf(name)); err != nil {
 			return api.Left{}, err
 		}
 	}

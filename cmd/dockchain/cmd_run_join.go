@@ -41,22 +41,23 @@ func (g *global) rememberRequest(ctx context.Context, c *api.Client, cfg node.Co
 	// The rule knows which name outranks which: a key for CI, for example, outranks the setting. These signs raise no
 	// doubts, so it asks for no repository and cannot fail.
 	named, _ := audiencerule.Decide(first.network, g.namingSigns(), nil)
-	isOther := cfg.Network != "" && cfg.Network != first.network && named.Refuses
-	if isOther {
-		g.warn("the running node stays in the network %s; a node in %s needs its own data directory", first.network, cfg.Network)
+	isOther := cfg.Network != "" && cfg.Network != first.network
+	if isOther && (named.Refuses || cfg.Network == "public") { // the name public refuses nothing
+		g.warn("the running node stays in the network %s; for %s, add --network to each command if the node has joined it, "+
+			"or else use another data directory", first.network, cfg.Network)
 	}
 	if first.private {
 		return nil
 	}
 	var signs []audiencerule.Sign
 	request := func(what, network string) {
-		text := fmt.Sprintf("run --detach gave this node %s the network %s", what, network)
+		text := fmt.Sprintf("an earlier run or restart gave this node %s the network %s", what, network)
 		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Request, Network: network, Text: text})
 	}
 	if k := g.givenKey; k != nil && k.Network != first.network {
 		request("a key for CI of", k.Network)
 	}
-	if isOther {
+	if isOther && named.Refuses {
 		request("the name of", cfg.Network)
 	}
 	if cfg.Invitation != "" {

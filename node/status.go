@@ -37,7 +37,7 @@ func (n *Node) briefStatus() (views.Status, error) {
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	s.MeetingOff = n.meetingOff()
 	if n.host != nil {
-		s.Reach = string(n.host.Stats().Reach)
+		s.Reach = string(cmp.Or(reachOf(n.cfg.Reach), n.host.Stats().Reach))
 	}
 	if n.members != nil {
 		s.Private = new(n.networkStatus())

@@ -22,7 +22,13 @@ func (c Config) gateway() gateway.Patterns {
 // checkGatewayAudience returns an error unless the user has chosen who gets a gateway's releases. A service that has
 // lost its key for CI would otherwise create an author in the public network, and publish a private pipeline there.
 func (c Config) checkGatewayAudience() error {
-	if len(c.PublishPushes) == 0 || c.CIKey != "" || c.Network != "" {
+	if len(c.PublishPushes) == 0 || c.CIKey != "" {
+		return nil
+	}
+	if c.authorDir().LacksSigningKey() {
+		return fmt.Errorf("%w: this data directory has no signing key; give the node its key for CI in DOCKCHAIN_CI_KEY", sentinel.ErrGateway)
+	}
+	if c.Network != "" {
 		return nil
 	}
 	return fmt.Errorf("%w: nothing says who gets the images; give the node its key for CI in DOCKCHAIN_CI_KEY, or, "+

@@ -167,7 +167,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 		if x.req.Method == http.MethodHead && (ok || repo.owner == ownMine) && r.isDamaged(x, d) {
 			return nil, nil, noBlob(d.String())
 		}
-		if ok && !r.isLostAtGateway(x, d) {
+		if ok {
 			if _, err := r.Blobs.Use(d); err != nil { // keeps the blob until the client pushes its manifest
 				return nil, nil, err
 			}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/gateway"
@@ -65,23 +64,9 @@ func (r *Registry) confinedError() *Error {
 	return newError(http.StatusForbidden, "DENIED", "this login reaches only "+r.Gateway.String())
 }
 
-// defersToRelease reports whether a gateway must ignore its pushed manifest m, and answer as it would after evicting it.
-// That is so if m is revoked, or if files are lost, as after restoring a backup without images.
-func (r *Registry) defersToRelease(x *requestState, m manifestInfo) bool {
-	if !x.repo.isGateway {
-		return false
-	}
-	return errors.Is(r.Releases.CheckRelease(x.req.Context(), x.repo.name, m.digest), ledger.ErrRevoked) || r.needsPush(x, m)
-}
-
-// isLostAtGateway reports whether x downloads a blob that was pushed to a gateway, and whose file is lost. A release may
-// have it. A HEAD request must not find it, so that a push uploads it again.
-func (r *Registry) isLostAtGateway(x *requestState, d digest.Digest) bool {
-	if !x.repo.isGateway || x.req.Method != http.MethodGet {
-		return false
-	}
-	_, err := r.Blobs.Stat(d)
-	return errors.Is(err, blobs.ErrNotFound)
+// isRevokedAtGateway reports whether a gateway must ignore its pushed manifest d, as if it had evicted it.
+func (r *Registry) isRevokedAtGateway(x *requestState, d digest.Digest) bool {
+	return x.repo.isGateway && errors.Is(r.Releases.CheckRelease(x.req.Context(), x.repo.name, d), ledger.ErrRevoked)
 }
 
 // refuseDeletion returns an error if ref, which was found in a gateway's repository, is a release or a part of one.

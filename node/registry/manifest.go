@@ -88,7 +88,7 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		if err != nil {
 			return manifestInfo{}, nil, err
 		}
-		if ok && !r.defersToRelease(x, m) {
+		if ok && !r.isRevokedAtGateway(x, m.digest) {
 			err := r.refuseBlocked(repo, m.digest)
 			if err == nil && x.req.Method == http.MethodHead && r.needsPush(x, m) {
 				err = noManifest(ref.String())

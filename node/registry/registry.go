@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"time"
@@ -201,7 +202,7 @@ func New(cfg Config) (*Registry, error) {
 	lists, _ := cfg.Exchange.(Lists)
 	counter, _ := cfg.Exchange.(Counter)
 	repositories := newRepoStore(cfg.Bucket, cfg.Now)
-	return &Registry{
+	r := &Registry{
 		Config:       cfg,
 		lists:        lists,
 		counter:      counter,
@@ -219,7 +220,11 @@ func New(cfg Config) (*Registry, error) {
 		slowHosts:    newSlowHosts(),
 		failedHeads:  newFailedHeads(),
 		encoder:      newEncoder(sockets.OrSystem(cfg.Sockets), codings),
-	}, nil
+	}
+	if err := r.forgetLostPushes(); err != nil {
+		return nil, fmt.Errorf("forgetting the gateway's lost files: %w", err)
+	}
+	return r, nil
 }
 
 // expireInterval is how often abandoned uploads are removed.

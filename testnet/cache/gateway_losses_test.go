@@ -27,6 +27,12 @@ func TestGatewayWithoutItsFiles(t *testing.T) {
 		if s, err := gateway.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
 			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
 		}
+		later := gateway.Push("acme/app:later", x.image(1000))
+		time.Sleep(5 * time.Minute)
+		x.must(gateway.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
+		if gateway.Has(later) {
+			t.Error("the lost files stop the eviction of others")
+		}
 		gateway.Pull(img.ByDigest()).WantImage(img)
 		gateway.Pull(img.Name).WantImage(img)
 		gateway.Push("acme/app:2", img)
@@ -46,6 +52,7 @@ func TestGatewayRefusesRevokedDigest(t *testing.T) {
 
 func TestGatewayKeepsReleasesOfFormerKeeper(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
+		t.SetTimeout(time.Hour)
 		x := newTeam(t)
 		gateway := x.laptop
 		x.server.Follow(gateway, "*")
@@ -59,8 +66,31 @@ func TestGatewayKeepsReleasesOfFormerKeeper(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		x.must(gateway.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
 		if !gateway.Has(img) {
-			t.Error("the only copy was evicted")
+			t.Fatal("the only copy was evicted")
 		}
+
+		next := x.w.Site(1, world.NoSecret)[0]
+		world.Keeper(next)(&gateway.Config)
+		gateway.Restart()
+		time.Sleep(time.Minute)
+		next.Follow(gateway, "*")
+		gateway.Push("acme/app:2", x.image(1000))
+		time.Sleep(20 * time.Minute)
+		x.must(gateway.API().Collect(t.Context(), api.CollectRequest{To: new(int64(0))}, nil))
+		if gateway.Has(img) || !next.Has(img) {
+			t.Errorf("the gateway has the image: %t, and its new keeper: %t", gateway.Has(img), next.Has(img))
+		}
+	})
+}
+
+func TestUsedGatewayNeedsItsKey(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		gateway := x.gateway()
+		network := gateway.Node.Exchange().Ledger.Network()
+		gateway.Stop()
+		gateway.Config.CIKey, gateway.Config.Network = "", network
+		x.wantError(gateway.TryStart(), "DOCKCHAIN_CI_KEY")
 	})
 }
 

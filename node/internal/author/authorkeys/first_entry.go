@@ -57,6 +57,12 @@ func (d Dir) Accepts(k keepers.CIKey) bool {
 	return errors.Is(err, fs.ErrNotExist) && (id == "" || id == ledger.AuthorIDOf(k.FirstEntry))
 }
 
+// LacksSigningKey reports whether d has an author but not her signing key, as a node with a key for CI leaves it.
+func (d Dir) LacksSigningKey() bool {
+	_, err := os.Stat(d.path(signingKeyFile))
+	return d.HasAuthor() && errors.Is(err, fs.ErrNotExist)
+}
+
 // OpenWith is [Dir.Open] for the author of k. The signing key is never written to the disk.
 func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (identity.Author, error) {
 	key, err := ledger.ParsePrivate([]byte(k.SigningKey))

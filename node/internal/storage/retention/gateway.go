@@ -27,7 +27,10 @@ const confirmedKey = "confirmed/"
 // recordConfirmed saves that the keeper has stored the release ih. Only a gateway needs that record, and only if it has
 // no key for CI: see isConfirmed.
 func (pn *Pinner) recordConfirmed(ih metainfo.Infohash) {
-	if len(pn.deps.Gateway) == 0 || pn.deps.HasCIKey {
+	if len(pn.deps.Gateway) == 0 {
+		return
+	}
+	if isKnown, _ := pn.isConfirmed(ih); isKnown { // after an error, the update logs its own
 		return
 	}
 	err := pn.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(confirmedKey+ih.String(), []byte(pn.keeper())) })

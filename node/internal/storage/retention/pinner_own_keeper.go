@@ -139,6 +139,7 @@ func (pn *Pinner) askKeeper(ctx context.Context, r release, keeper peer.ID) bool
 	pn.atKeeper.set(r.infohash, keeperAnswer{from: keeper, has: err == nil, asked: asked})
 	if err == nil && pn.hasPlatforms(ctx, r.infohash, nil) {
 		pn.setCopied(r.infohash, true, asked)
+		pn.recordConfirmed(r.infohash)
 	}
 	return true
 }

@@ -107,12 +107,18 @@ type Pulled struct {
 	Said string
 	// Deleted means that the registry no longer has the tag. Root is served because it is pinned.
 	Deleted bool
+	// InOutage means that the registry gave no answer now, so a deleted tag may have returned.
+	InOutage bool
 }
 
 // Old returns a warning for users if the tag was resolved from stale data, and "" otherwise.
 func (p Pulled) Old() string {
 	if p.Stale.IsZero() {
 		return ""
+	}
+	if p.Deleted && p.InOutage {
+		return "the registry does not answer; it had deleted this tag, which is pinned, and this is the answer of " +
+			p.Stale.UTC().Format(time.RFC3339)
 	}
 	if p.Deleted {
 		return "the registry no longer has this tag; it is pinned, and this is the answer of " +

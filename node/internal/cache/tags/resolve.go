@@ -234,7 +234,7 @@ func (ts *Resolver) apply(ctx context.Context, who access.Requester, ref upstrea
 			ts.health.countStale(ref)
 		}
 		got := transfers.Pulled{Root: rec.Root, Stale: rec.Checked, Whose: rec.FromMember, People: rec.By, Said: said}
-		got.Deleted = action == servePinned && !r.outcome.isOutage() // the tag may have returned meanwhile
+		got.Deleted, got.InOutage = action == servePinned, r.outcome.isOutage()
 		return got, nil
 	}
 	isOpen := ts.IsOpen(ref, images[0]) && !who.IsOutsider() // it may be only a mirror's word

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/gateway"
@@ -62,11 +60,6 @@ func (r *Registry) Confined() http.Handler {
 
 func (r *Registry) confinedError() *Error {
 	return newError(http.StatusForbidden, "DENIED", "this login reaches only "+r.Gateway.String())
-}
-
-// isRevokedAtGateway reports whether a gateway must ignore its pushed manifest d, as if it had evicted it.
-func (r *Registry) isRevokedAtGateway(x *requestState, d digest.Digest) bool {
-	return x.repo.isGateway && errors.Is(r.Releases.CheckRelease(x.req.Context(), x.repo.name, d), ledger.ErrRevoked)
 }
 
 // refuseDeletion returns an error if ref, which was found in a gateway's repository, is a release or a part of one.

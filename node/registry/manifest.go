@@ -88,7 +88,10 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		if err != nil {
 			return manifestInfo{}, nil, err
 		}
-		if ok && !r.isRevokedAtGateway(x, m.digest) {
+		if ok && repo.isGateway && r.Releases.IsRevoked(x.req.Context(), repo.name, m.digest) {
+			ok = false // as if it were evicted, so that its release is refused
+		}
+		if ok {
 			err := r.refuseBlocked(repo, m.digest)
 			if err == nil && x.req.Method == http.MethodHead && r.needsPush(x, m) {
 				err = noManifest(ref.String())

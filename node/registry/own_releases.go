@@ -14,6 +14,8 @@ type ownReleases interface {
 	ReleasedAs(ctx context.Context, name, tag string) (_ digest.Digest, isValid bool, _ error)
 	// CheckRelease returns an error if the local log shows that the image root can never be released there.
 	CheckRelease(ctx context.Context, name string, root digest.Digest) error
+	// IsRevoked reports whether the local log revokes the digest root.
+	IsRevoked(ctx context.Context, name string, root digest.Digest) bool
 	// IsPart reports whether the blob d is in a valid release whose manifests are here, in a repository for which match
 	// is true. match gets names without their author.
 	IsPart(ctx context.Context, d digest.Digest, match func(repo string) bool) bool
@@ -33,6 +35,8 @@ func (e exchangeReleases) ReleasedAs(ctx context.Context, name, tag string) (dig
 }
 
 func (exchangeReleases) CheckRelease(context.Context, string, digest.Digest) error { return nil }
+
+func (exchangeReleases) IsRevoked(context.Context, string, digest.Digest) bool { return false }
 
 func (exchangeReleases) IsPart(context.Context, digest.Digest, func(string) bool) bool { return false }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/site"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/gateway"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/storage/retention"
@@ -109,10 +108,10 @@ func (r *StatusReader) Brief() (s Status, err error) {
 }
 
 // MissingReleases returns the author's current releases that are not completely on the disk, or nil if there are none.
-// It leaves out those that the user revoked or removed, and the repositories in cached, which the node may evict.
-func (r *StatusReader) MissingReleases(ctx context.Context, cached gateway.Patterns) (*MissingReleases, error) {
+// It leaves out those that the user revoked or removed, and the repositories whose releases the node treats as cache.
+func (r *StatusReader) MissingReleases(ctx context.Context, isCached func(repo string) bool) (*MissingReleases, error) {
 	return r.own.missing(ctx, func(own ownRelease) bool {
-		return !cached.Match(own.repo) && !r.deps.Inventory.HasComplete(own.infohash) && !r.deps.LocalImages.IsRemoved(own.infohash)
+		return !isCached(own.repo) && !r.deps.Inventory.HasComplete(own.infohash) && !r.deps.LocalImages.IsRemoved(own.infohash)
 	})
 }
 

@@ -108,8 +108,8 @@ var newerOutput = []string{
 	"trust add maker AUTHOR", "trust require 1 quay.io/org/* --of maker", "trust",
 }
 
-// freshOutput lists commands that are new in 79119c3 and 76728a5, to run in this order on a new node.
-// LAYOUT, PREDICATE and CONFIG stand for paths.
+// freshOutput lists commands that are new in 79119c3, 76728a5 and 15ca45e, to run in this order on a new node.
+// LAYOUT, PREDICATE, CONFIG and STICK stand for paths.
 var freshOutput = []string{
 	"publish oci:LAYOUT --as me/app:1",
 	"author reader-key",
@@ -117,6 +117,8 @@ var freshOutput = []string{
 	"open me 3",
 	"disclose me 3 --to all --yes",
 	"publish oci:LAYOUT --as me/app:2",
+	"fetch me/app:1 --export oci:STICK --with-signatures",
+	"pin oci:STICK",
 	"search app --group",
 	"diff me/app:1 me/app:2",
 	"rebuild me/app:1 --source https://example.com/app.git --revision main",
@@ -219,8 +221,9 @@ func TestReleasedOutput(t *testing.T) {
 	if _, err := buildLayout(t.Context(), layout, predicate, "test"); err != nil {
 		t.Fatal(err)
 	}
-	config := filepath.Join(dir, "config.toml")
-	addFreshOutput(t, documents, strings.NewReplacer("PREDICATE", predicate, "LAYOUT", layout, "CONFIG", config))
+	config, stick := filepath.Join(dir, "config.toml"), filepath.Join(dir, "stick")
+	paths := strings.NewReplacer("PREDICATE", predicate, "LAYOUT", layout, "CONFIG", config, "STICK", stick)
+	addFreshOutput(t, documents, paths)
 	addKeeperOutput(t, documents, layout)
 	env := loopbackEnv(home)
 	say := func(ctx context.Context, line ...string) (int, []byte, string) {

@@ -46,6 +46,7 @@ func fullViews(u *ui) map[string]view {
 		"peers":            fullFor(u, peersView),
 		"pin":              pinsView(filled[[]api.Pin](), u.now()),
 		"pin ls":           pinListView(u, filled[api.Pins](), u.now()),
+		"pin oci:DIR":      {value: filled[api.StickResult]()},
 		"preheat":          fullFor(u, preheatedView),
 		"publish":          publishedView(publishedUnderOneName()),
 		"pulls":            fullFor(u, pullsView),

@@ -15,8 +15,9 @@ import (
 )
 
 // requests lists, for each data directory of a release, the requests to send to its node in order.
-// The node is connected to its partner. AUTHOR stands for its author's id, and SIZE for the size of
-// that author's log. The text of a request names its answer, so it must be unique.
+// The node is connected to its partner. AUTHOR stands for its author's id, SIZE for the size of
+// that author's log, and DIR for a temporary directory. The text of a request names its answer, so it must be
+// unique.
 var requests = map[string][]string{"8170be9/a": {
 	`GET /api/v1/version`,
 	`GET /api/v1/status`,
@@ -129,6 +130,10 @@ var requests = map[string][]string{"8170be9/a": {
 	`GET /api/v1/kept-releases`,
 	`GET /api/v1/lost-blobs`,
 	`GET /api/v1/unpublished`,
+}, "15ca45e/a": {
+	`POST /api/v1/audience {"releases":["me/new:1"],"signs":[{"kind":"network","network":"acme","text":"a test"}]}`,
+	`POST /api/v1/sticks/export {"targets":[{"name":"me/five:1"},{"name":"me/ten:1"}],"export":"oci:DIR/stick"}`,
+	`POST /api/v1/sticks/import {"source":"oci:DIR/stick"}`,
 }}
 
 // partners maps a data directory to another one of the same release and network.
@@ -143,6 +148,8 @@ func onDayOfData(release string) func(*node.Config) {
 		day = time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 	case "4ea78d7":
 		day = time.Date(2027, 1, 3, 20, 0, 0, 0, time.UTC)
+	case "15ca45e":
+		day = time.Date(2027, 1, 5, 20, 0, 0, 0, time.UTC)
 	}
 	age := time.Since(day)
 	return func(cfg *node.Config) { cfg.Now = func() time.Time { return time.Now().Add(-age) } }
@@ -169,7 +176,8 @@ func TestReleasedAnswers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			status, answer := n.ask(t, method, path, strings.NewReplacer("AUTHOR", me.Author, "SIZE", fmt.Sprint(me.Size)).Replace(body))
+			words := strings.NewReplacer("AUTHOR", me.Author, "SIZE", fmt.Sprint(me.Size), "DIR", dir)
+			status, answer := n.ask(t, method, path, words.Replace(body))
 			if answers[r] = last(answer); status >= 400 && !strings.Contains(r, "never-was") {
 				t.Errorf("%s: status %d: %s", r, status, answer)
 			}

@@ -38,8 +38,8 @@ type expectedKeeper struct {
 
 // A keeper's data opens, its rule still applies, and its author's key for CI still publishes.
 func TestReleasedKeeper(t *testing.T) {
-	dayAfterData := time.Date(2027, time.January, 4, 12, 0, 0, 0, time.UTC) // jobs refuse entries from the future
-	for _, commit := range []string{"35ef913", "1d45a4f", "4ea78d7"} {
+	dayAfterData := time.Date(2027, time.January, 6, 12, 0, 0, 0, time.UTC) // jobs refuse entries from the future
+	for _, commit := range []string{"35ef913", "1d45a4f", "4ea78d7", "15ca45e"} {
 		t.Run(commit, func(t *testing.T) {
 			sim.RunAt(t, dayAfterData, func(t *sim.T) { checkReleasedKeeper(t, "testdata/"+commit+"/keeper") })
 		})

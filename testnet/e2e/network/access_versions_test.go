@@ -34,7 +34,7 @@ const beforeOrigins = "76728a5"
 
 func TestAccessAfterUpgradeAndRollback(t *testing.T) {
 	t.Parallel()
-	l := newVersionLab(t)
+	l := newVersionLab(t, beforeOrigins)
 	holder := l.machine()
 	var public, private []versionImage
 	for range 2 { // the second round begins with a rollback
@@ -75,7 +75,7 @@ func TestAccessAfterUpgradeAndRollback(t *testing.T) {
 
 func TestAccessInMixedSite(t *testing.T) {
 	t.Parallel()
-	l := newVersionLab(t)
+	l := newVersionLab(t, beforeOrigins)
 	verified := l.verifiedRegistry()
 	site := []string{"--site", "team", "--site-secret", l.file("secret", "what only this team knows")}
 	old, current := l.machine(), l.machine()
@@ -122,10 +122,10 @@ type versionLab struct {
 	images          uint64
 }
 
-func newVersionLab(t *testing.T) *versionLab {
+func newVersionLab(t *testing.T, oldCommit string) *versionLab {
 	l := &versionLab{
 		serveLab: &serveLab{roadLab: newRoadLab(t)},
-		old:      fixture.ProgramOf(t, beforeOrigins),
+		old:      fixture.ProgramOf(t, oldCommit),
 		current:  fixture.Program(t),
 	}
 	l.at = l.mustPlace(l.Home(netns.Cone, netns.Link{}))
@@ -269,7 +269,7 @@ func (m *versionMachine) start(program string, args ...string) {
 	}
 	l := m.lab
 	config := l.file("config.toml", fmt.Sprintf("[upstream]\ninsecure = [%q, %q]\n", l.public.Host, l.private.Host))
-	within := append(m.place.Within(), "env", "DOCKER_CONFIG="+filepath.Dir(m.home), "SSL_CERT_FILE="+l.ca)
+	within := append(m.place.WithinResolving(os.DevNull), "env", "DOCKER_CONFIG="+filepath.Dir(m.home), "SSL_CERT_FILE="+l.ca)
 	common := []string{"--config", config, "--registry", "127.0.0.1:5000", "--serve", "private", "--mainline-dht=false"}
 	m.Process = testnet.RunWithin(l.t, within, program, m.home, append(common, args...)...)
 }

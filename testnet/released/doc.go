@@ -1,22 +1,29 @@
-// Package released checks backward compatibility. Its tests, and those named Released in
-// other packages, fail when the program breaks a released API. Commits 8170be9, e6f5ef7,
-// 79119c3, 76728a5, 6e7a6d8, 35ef913, 1d45a4f and 4ea78d7 count as released.
+// Package released checks the promises to users. Its tests, and those named Released in other packages, fail when the
+// program breaks one of them:
 //
-//	testdata/names.txt       exported Go names with their types, see [Names]
-//	testdata/packages.txt    the public packages; any other must be below an internal directory
+//   - A program that follows the manual of commit 15ca45e keeps working. The manual is README.md, docs/ and --help.
+//   - A rolling upgrade from that commit works. TestReleasedPeer in testnet/e2e/network runs its program as a peer.
+//     That test builds a second program, so only .ci/nightly runs it.
+//   - The stored data of every version opens whole.
+//
+// Everything else may change, including packages and Go names that docs/go.md does not show. Break one of the first two
+// promises only where users gain from it, and give the changelog an upgrade step.
+//
 //	testdata/commands.txt    each command with its flags
 //	testdata/output.txt      the fields that -o json prints, with their types
-//	testdata/name_output.txt what -o name prints; for pin ls, 76728a5 counts
+//	testdata/name_output.txt what -o name prints
 //	testdata/codes.txt       the error codes, with their HTTP status and exit code
 //	testdata/failures.txt    the error codes of requests that a real node refuses
 //	testdata/routes.txt      the routes of the API and of docker search
 //	testdata/answers.txt     the fields in the answers of the API
 //	testdata/metrics.txt     the metrics, with their types and labels
 //	testdata/chart.txt       the values of the Helm chart, with their types and choices
-//	testdata/COMMIT/         data directories that a release wrote, and what a newer
-//	                         program must answer from them
+//	testdata/15ca45e/go/     the programs of docs/go.md, in a module of their own
 //
-// Each release keeps the promises of those before it, so one file holds them all.
+// # Stored data
+//
+// testdata/COMMIT has data directories that a version wrote, and what a newer program must answer from them. In order,
+// the commits are 8170be9, e6f5ef7, 79119c3, 76728a5, 6e7a6d8, 35ef913, 1d45a4f, 4ea78d7 and 15ca45e.
 //
 // The data of 76728a5 includes c, a site member that has cached four images of registry.example: a public one, a pinned
 // one, one behind the node's login, and one behind a client's login that the node relayed.
@@ -25,26 +32,18 @@
 // From 35ef913 on, testdata/COMMIT/keeper has a keeper with its rule and releases, and a key for CI. The key's author
 // exists only there.
 //
-// # Internal types
-//
-// The exported fields and methods of an internal type are promised if other modules can reach
-// them, through an alias, a field or a signature. names.txt refers to such a type by its public
-// alias. If it has none, NAME#N stands for the Nth defined type in the type of NAME. Internal
-// packages and types can therefore be renamed. The name of an embedded field must stay: when you
-// rename its type, embed an alias with the old name.
-//
-// Exchange.Rooms is an exception. The method must exist, but its result is not promised.
+// testdata/15ca45e/stick has a stick with a signed release, its author's log, and an image of registry.example. The log
+// revokes a second release, whose blobs are left from an earlier export into the same folder.
 //
 // # Add a release
 //
 // Check out the commit to be released, and run:
 //
-//	go run ./testnet/released/keep HEAD
 //	go test ./testnet/released ./cmd/dockchain ./node/internal/errdefs -run Released -update
 //	git diff testnet/released/testdata
 //
-// The diff may only add names, flags, routes, fields, metrics and values. If a test fails, fix the program and not the
-// file. Then:
+// The diff may only add commands, flags, routes, fields, metrics and values. If a test fails, fix the program and not
+// the file. Then:
 //
 //   - Run the tests a few times. Add a question mark to the type of each field that is
 //     sometimes missing: number?.
@@ -54,5 +53,8 @@
 //   - If the release writes anything new to the disk, add its data. Run two nodes: a publishes
 //     images, and b fetches from it. Use the new features, stop both nodes, and pack their data
 //     directories in testdata/COMMIT/data.tar.gz, without db/reserve. Write an expected.json
-//     like those of the other releases.
+//     like those of the other releases. Do the same for a keeper and a stick.
+//   - If its docs/go.md shows new code or names, copy them into the module of Go programs, as a new file.
+//   - Set rollingUpgradeFrom in testnet/e2e/network to the commit.
+//   - Give the commit a heading in CHANGELOG.md, and a row in the table of versions in docs/upgrade.md.
 package released

@@ -63,7 +63,7 @@ var groups = []struct {
 			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
 			~notices ~overview ~preheat ~publish ~pull ~pulled ~remotesearch ~retention ~scrub ~sealing ~seed ~seeders
 			~share ~signatures ~signing ~site ~tags ~talk ~timestamps ~trustpolicy ~views ~completion ~copies ~stick`},
-		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
+		{"node/exchange", 3, "the earlier Go API; forwards to the services, and gets no new features", base + `
 			node/journal ~authorlog ~delta ~documents ~donation ~fetch ~journalcopies ~login ~machine ~mirror ~preheat ~publish
 			~pull ~retention ~seed ~seeders ~services ~share ~signatures ~signing ~site ~tags ~trustpolicy ~views`},
 		{"internal/diagnosis", 5, "the problems that a node knows, for `status`, `doctor`, the page and the metrics", `
@@ -358,7 +358,7 @@ var groups = []struct {
 		{"testnet/e2e", 6, "scenarios that need root, other programs or much time", ""},
 		{"testnet/browser", 6, "the page in a real browser, against real nodes", ""},
 		{"testnet/rules", 6, "checks of the source tree, such as the import rules", ""},
-		{"testnet/released", 6, "names, output and data of earlier versions", ""},
+		{"testnet/released", 6, "the released commands, routes and output, and the data of earlier versions", ""},
 		{"testnet/bench", 6, "measurements, next to the fastest comparable programs", `
 			ledger node node/api node/engine node/exchange node/image node/journal node/kv node/store p2p p2p/swarm
 			p2p/swarm/metainfo reputation reputation/runs testnet/harness testnet/internal testnet/netns`},

@@ -38,6 +38,8 @@ func allows(o Origin, who Requester, repository string) bool {
 	case o.Source == FromPush:
 		isClient := who.Role == Local || who.Role == User
 		return isClient && sameRepository
+	case o.Scope == Network && who.Role == OtherAccount:
+		return false
 	case o.Source == FromRelease:
 		isInNetwork := who.Role != Guest && who.Role != Served
 		return o.Scope == Public || (o.Scope == Network && isInNetwork)
@@ -62,6 +64,8 @@ func allows(o Origin, who Requester, repository string) bool {
 	case Member:
 		permitCoversBlob := o.IsConfirmed() && sameRepository
 		return !o.NeedsLogin() || permitCoversBlob
+	case OtherAccount:
+		return !o.NeedsLogin() && o.Source > FromOldVersion
 	case User:
 		wasMarkedPublic := o.Source == FromOldMark && sameRepository
 		return !o.NeedsLogin() || wasMarkedPublic

@@ -15,26 +15,26 @@ func TestDecide(t *testing.T) {
 	// A allows, P asks for a proof, and - refuses. The last two words are for approved requesters.
 	requesters := []Requester{
 		As(Stranger), As(Guest), As(Served), As(Neighbour), {Role: Neighbour, SameMachine: true},
-		As(Member), As(User), As(Local), As(Member).WithApproval(), As(Local).WithApproval(),
+		As(Member), As(OtherAccount), As(User), As(Local), As(Member).WithApproval(), As(Local).WithApproval(),
 	}
 	for origin, want := range map[string]string{
-		"none none":             "---- -PPP -PPP ---- ---- PPPP -PPP -PPP PPPP -PPP",
-		"containerd public":     "---- -PPP -PPP ---- ---- PPPP -PPP -PPP PPPP -PPP",
-		"push public":           "---- -PPP -PPP ---- ---- PPPP -APP -APP PPPP -APP",
-		"release public":        "AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
-		"release network":       "AAAA -PPP -PPP AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
-		"swarm network":         "---- -PPP -PPP AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
-		"registry public":       "---- AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
-		"member public":         "---- AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
-		"neighbour public":      "---- -PPP -PPP AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
-		"registry intranet":     "---- -AAP -AAP ---- AAAA AAAA AAAA AAAA AAAA AAAA",
-		"old intranet":          "---- -PPP -PPP ---- ---- AAAA AAAA AAAA AAAA AAAA",
-		"registry node-login":   "---- -PPP -PPP ---- ---- PAPP -PPP -APP PAPP -APP",
-		"redirect node-login":   "---- -PPP -PPP ---- ---- PPPP -PPP -APP PPPP -APP",
-		"old node-login":        "---- -PPP -PPP ---- ---- PPPP -PPP -APP PPPP -APP",
-		"old-mark node-login":   "---- -PPP -PPP ---- ---- PPPP -APP -APP PPPP -APP",
-		"registry client-login": "---- -PPP -PPP ---- ---- PAPP -PPP -PPP PAPP -APP",
-		"old client-login":      "---- -PPP -PPP ---- ---- PPPP -PPP -PPP PPPP -APP",
+		"none none":             "---- -PPP -PPP ---- ---- PPPP -PPP -PPP -PPP PPPP -PPP",
+		"containerd public":     "---- -PPP -PPP ---- ---- PPPP -PPP -PPP -PPP PPPP -PPP",
+		"push public":           "---- -PPP -PPP ---- ---- PPPP -PPP -APP -APP PPPP -APP",
+		"release public":        "AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
+		"release network":       "AAAA -PPP -PPP AAAA AAAA AAAA -PPP AAAA AAAA AAAA AAAA",
+		"swarm network":         "---- -PPP -PPP AAAA AAAA AAAA -PPP AAAA AAAA AAAA AAAA",
+		"registry public":       "---- AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
+		"member public":         "---- AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
+		"neighbour public":      "---- -PPP -PPP AAAA AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
+		"registry intranet":     "---- -AAP -AAP ---- AAAA AAAA AAAA AAAA AAAA AAAA AAAA",
+		"old intranet":          "---- -PPP -PPP ---- ---- AAAA -PPP AAAA AAAA AAAA AAAA",
+		"registry node-login":   "---- -PPP -PPP ---- ---- PAPP -PPP -PPP -APP PAPP -APP",
+		"redirect node-login":   "---- -PPP -PPP ---- ---- PPPP -PPP -PPP -APP PPPP -APP",
+		"old node-login":        "---- -PPP -PPP ---- ---- PPPP -PPP -PPP -APP PPPP -APP",
+		"old-mark node-login":   "---- -PPP -PPP ---- ---- PPPP -PPP -APP -APP PPPP -APP",
+		"registry client-login": "---- -PPP -PPP ---- ---- PAPP -PPP -PPP -PPP PAPP -APP",
+		"old client-login":      "---- -PPP -PPP ---- ---- PPPP -PPP -PPP -PPP PPPP -APP",
 	} {
 		var got []byte
 		for _, who := range requesters {
@@ -65,7 +65,7 @@ func TestMixOpensNothing(t *testing.T) {
 	}
 	for _, a := range all {
 		for _, b := range all {
-			for _, role := range []Role{Stranger, Guest, Served, Neighbour, User} {
+			for _, role := range []Role{Stranger, Guest, Served, Neighbour, OtherAccount, User} {
 				if who := As(role); allows(Mix(a, b), who, app) && !(allows(a, who, app) && allows(b, who, app)) {
 					t.Fatalf("role %d reads %q, the mix of %q and %q", role, Mix(a, b), a, b)
 				}

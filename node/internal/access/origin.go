@@ -83,6 +83,8 @@ func Mix(a, b Origin) Origin {
 		return Origin{}
 	case a.NeedsLogin() && !b.NeedsLogin():
 		b.Source = a.Source
+	case a.Scope == Intranet && b.Scope == Network:
+		a.Source = FromOldVersion // other accounts reach the intranet, but not the private network
 	case b.Scope == Intranet && !a.isOnHostOf(b.Repository):
 		a.Source = min(a.Source, FromNeighbour) // neither registry is known to have it all
 	}

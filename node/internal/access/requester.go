@@ -1,19 +1,27 @@
 package access
 
-import "github.com/dockchains/dockchain/node/internal/cache/login"
+import (
+	"errors"
+
+	"github.com/dockchains/dockchain/node/internal/cache/login"
+)
+
+// ErrNeedsLogin means that a registry requires a login for an image, and the requester may not use the node's.
+var ErrNeedsLogin = errors.New("requires a login")
 
 // A Role says how a [Requester] is related to this node, such as a guest, a member or a local client.
 type Role int
 
 // The roles that a requester can have, from the least trusted to the most.
 const (
-	Stranger  Role = iota // a peer or BitTorrent client that can connect; a private network admits only its own nodes
-	Guest                 // a visitor of the guest listener, or the audience of a shared image
-	Served                // a machine without a node, in a range of the setting Serve
-	Neighbour             // a node on the local network
-	Member                // a node with the site's secret
-	User                  // a client of the local registry that may not use the node's logins
-	Local                 // a client that may use the node's logins, or the node itself
+	Stranger     Role = iota // a peer or BitTorrent client that can connect; a private network admits only its own nodes
+	Guest                    // a visitor of the guest listener, or the audience of a shared image
+	Served                   // a machine without a node, in a range of the setting Serve
+	Neighbour                // a node on the local network
+	Member                   // a node with the site's secret
+	OtherAccount             // an account of this machine that is not admitted; it gets no login, push or private network
+	User                     // a client of the local registry that may not use the node's logins
+	Local                    // a client that may use the node's logins, or the node itself
 )
 
 // A Requester is somebody who asks for a blob. The zero value is a stranger.

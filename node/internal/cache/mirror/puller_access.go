@@ -91,12 +91,15 @@ func explainDenial(who access.Requester, name string, err error) error {
 	if who.Role == access.Local || !isAboutLogin || (res.Forbids() && res.Reason != "") {
 		return err
 	}
-	why := "this node gives other machines only images that need none"
-	if who.Role == access.User {
-		why = "you may not use the logins of this node (its owner sets --logins-for)"
-	}
 	host, _, _ := strings.Cut(name, "/")
-	return fmt.Errorf("%w: %s requires a login for %s, and %s", errdefs.ErrUpstreamDenied, host, name, why)
+	err = fmt.Errorf("%w: %s %w for %s", errdefs.ErrUpstreamDenied, host, access.ErrNeedsLogin, name)
+	switch who.Role {
+	case access.OtherAccount: // the registry knows the account, and adds its advice
+		return err
+	case access.User:
+		return fmt.Errorf("%w, and you may not use the logins of this node (its owner sets --logins-for)", err)
+	}
+	return fmt.Errorf("%w, and this node gives other machines only images that need none", err)
 }
 
 // explainOutage adds advice to the error of a pull that failed in an outage: nearby nodes may have the tag or the

@@ -57,7 +57,7 @@ var groups = []struct {
 			~guests ~healing ~identity ~imageio ~imagesearch ~journalcopies ~keeper ~keeperstate ~lazypull ~leakcheck ~linkhints
 			~listeners ~machine ~members ~metrics ~mirror ~multinet ~news ~peers ~publish ~retention ~sealing ~seed
 			~services ~signing ~site ~talk ~timestamps ~transfers ~trustpolicy ~views
-			~delta`},
+			~delta ~accounts`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~actions ~authorlog ~claims ~contentstore ~delta ~documents ~donation ~fetch ~gateway
 			~guests ~imagediff ~imagesearch ~journalcopies ~keeper ~lazypull ~listing ~machine ~members ~mirror ~news
@@ -100,6 +100,7 @@ var groups = []struct {
 			node/markdown ~authorlog ~documents ~mirror ~publish ~pulled ~seed ~views`},
 		{"node/internal/serve/listeners", 5, "sockets, and which remote clients they serve", `
 			node/api node/upstream p2p p2p/reach typed ~errdefs`},
+		{"node/internal/serve/accounts", 0, "which account of this machine has connected, and whether it has the owner's rights", ""},
 		{"node/internal/serve/metrics", 5, "the Prometheus metrics, as tables", `
 			ledger node/bandwidth node/engine node/journal node/notify node/upstream p2p ~authorlog ~lazypull ~mirror
 			~news ~retention ~site ~tags ~timestamps ~transfers ~views`},

@@ -34,6 +34,7 @@ var socketExceptions = []exception{
 	{"p2p/routes.go", `netroute`, "only on the operating system's stack"},
 	{"p2p/addr_hints.go", `InterfaceByName`, "only on the operating system's stack"},
 	{"node/internal/serve/listeners/ranges.go", `InterfaceByName`, "only on the operating system's stack"},
+	{"node/internal/serve/accounts", `unix.Socket`, "netlink, only on the operating system's stack"},
 	{"p2p/tcp.go", `NewTCPTransport`, "replaces its dialler and listener"},
 	{"p2p/swarm/config.go", `ResolveTCPAddr`, "validates a listen address"},
 	{"internal/ports/socket.go", `ResolveIPAddr`, "compares listen addresses"},

@@ -13,7 +13,7 @@ func TestPushRedirects(t *testing.T) {
 	t.Parallel()
 	const node, other = "http://node.example", "https://one.example"
 	r := newFixture(t).registry
-	for name, h := range map[string]http.Handler{"local": r.Handler(), "remote": r.Served("", openHub{})} {
+	for name, h := range map[string]http.Handler{"local": r.Handler(), "remote": r.Served("", openHub{}), "other account": r.OtherAccounts("", nil)} {
 		for _, tt := range []struct {
 			method, path, registry string
 			status                 int

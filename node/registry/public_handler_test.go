@@ -112,3 +112,42 @@ func TestServedMirror(t *testing.T) {
 		}
 	}
 }
+
+// Other accounts pull what is public, and hear why they get nothing else.
+func TestOtherAccounts(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	img, pushed := makeImage(t, "released"), makeImage(t, "only pushed")
+	f.exchange.release(img, "me/app:1", "alice/app:1", "intranet.example/org/app:1")
+	f.push("me/app", "2", pushed)
+	f.push("app", "1", pushed)
+	const reason = "user carol may pull only public images"
+	handler := f.registry.OtherAccounts("", func(*http.Request) string { return reason })
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	for request, want := range map[string]int{
+		"GET /v2/":                                     200,
+		"GET /v2/me/app/manifests/1":                   200,
+		"GET /v2/alice/app/manifests/1":                200,
+		"GET /v2/intranet.example/org/app/manifests/1": 200,
+		"GET /v2/alice/app/manifests/2":                404,
+		"GET /v2/me/app/manifests/sha256-" + img.digest.Encoded() + ".sig": 404,
+		"HEAD /v2/me/app/blobs/" + pushed.digest.String():                  404,
+		"GET /v2/me/app/manifests/2":                                       403,
+		"GET /v2/me/app/manifests/3":                                       403, // the same answer as for a pushed tag
+		"GET /v2/me/app/manifests/" + pushed.digest.String():               403,
+		"GET /v2/app/manifests/1":                                          403,
+		"GET /v2/none/manifests/1":                                         403,
+		"GET /v2/app/tags/list":                                            403,
+		"GET /v2/_catalog":                                                 403,
+		"POST /v2/me/app/blobs/uploads/":                                   403,
+		"PUT /v2/me/app/manifests/1":                                       403,
+		"DELETE /v2/me/app/manifests/1":                                    403,
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		a := send(t, server.Client(), method, server.URL+path, nil)
+		if a.status != want || strings.Contains(string(a.body), reason) != (want == 403) {
+			t.Errorf("%s: %d %s, want %d", request, a.status, a.body, want)
+		}
+	}
+}

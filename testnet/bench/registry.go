@@ -60,6 +60,11 @@ func (r *rig) registry(ctx context.Context, plan []plannedRow, s series) error {
 			return err
 		}
 	}
+	if wants("new-connection") {
+		if err := r.newConnectionHeads(ctx, s); err != nil {
+			return err
+		}
+	}
 	if err := r.datasetRequests(ctx, plan, s); err != nil {
 		return err
 	}

@@ -69,9 +69,6 @@ func (n *Node) tasks() []services.Task {
 // httpTasks lists one server for each listener that is open.
 func (n *Node) httpTasks() (tasks []services.Task) {
 	serve := func(l net.Listener, h http.Handler) { tasks = append(tasks, serveHTTP(l, h)) }
-	serveClients := func(l net.Listener, h http.Handler) {
-		serve(l, n.registryGuard.Clients(n.services.Guests.PrioritizeOwner(n.upstream.RejectLoops(n.confineLogins(h)))))
-	}
 	if n.apiSocket != nil {
 		serve(n.apiSocket, api.GuardSocket(withProfiles(n.handler)))
 	}
@@ -82,10 +79,12 @@ func (n *Node) httpTasks() (tasks []services.Task) {
 		serve(n.apiTCP, n.apiGuard.API(n.handler, n.token))
 	}
 	if n.registryListener != nil {
-		serveClients(n.registryListener, n.withPod(n.withSearch(n.registry.Handler())))
+		h := n.byAccount(n.withSearch(n.registry.Handler()), "")
+		tasks = append(tasks, n.serveClients(n.registryListener, n.withPod(h)))
 	}
 	if n.mirrorListener != nil {
-		serveClients(n.mirrorListener, n.registry.Mirror(mirroredRegistry))
+		h := n.byAccount(n.registry.Mirror(mirroredRegistry), mirroredRegistry)
+		tasks = append(tasks, n.serveClients(n.mirrorListener, h))
 	}
 	if n.metricsServer != nil {
 		serve(n.metricsServer.listener, n.metricsServer.handler)
@@ -94,6 +93,15 @@ func (n *Node) httpTasks() (tasks []services.Task) {
 		serve(n.events.listener, n.events.handler)
 	}
 	return tasks
+}
+
+// serveClients returns the task that serves h to the clients of the registry or the mirror.
+func (n *Node) serveClients(l net.Listener, h http.Handler) services.Task {
+	h = n.registryGuard.Clients(n.services.Guests.PrioritizeOwner(n.upstream.RejectLoops(n.confineLogins(h))))
+	if n.accounts == nil {
+		return serveHTTP(l, h)
+	}
+	return func(ctx context.Context) error { return api.ServeConns(ctx, l, h, n.accounts.ConnContext) }
 }
 
 func serveHTTP(l net.Listener, h http.Handler) services.Task {

@@ -21,6 +21,7 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 		s.Talk, err = n.services.Talk.Unread()
 	}
 	s.FurtherNetworks, s.Proxy = n.secondaries.names(), upstream.Proxy()
+	s.RefusedUsers = n.refusedUsers()
 	if n.host != nil {
 		s.Joined = string(n.host.CameBy())
 		stats := n.host.Stats()

@@ -118,8 +118,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Site.Zone, "site-zone", "", "`zone` of this member, or the absolute path of a file with it")
 	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid",
 		"`time`: how long site members pass on a private image while its registry is down; 0 for never (default 24h)")
-	f.StringArrayVar(&c.OpenInOutage, "open-in-outage", nil, "`pattern`: private repositories that every user and pod "+
-		"on this machine and the site's members may pull without a login while the registry is down; repeatable")
+	f.StringArrayVar(&c.OpenInOutage, "open-in-outage", nil, "`pattern`: private repositories that the clients and pods "+
+		"of this node and the site's members may pull without a login while the registry is down; repeatable")
 	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before it starts early")
 	f.BoolVar(&c.Early.Site, "early-site", false, "start images of other registries early, trusting each member of the site")
 	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")
@@ -129,6 +129,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.API, "api", c.API, "`address`: JSON API and metrics")
 	f.StringVar(&c.Metrics, "metrics", "", "`address`: metrics-only listener, readable by anyone who reaches it, such as 0.0.0.0:4781")
 	f.StringVar(&c.GroupSocket, "group-socket", "", "`file`: socket for commands of other users in the directory's group, who then sign as you")
+	f.StringArrayVar(&c.LocalUsers, "local-users", nil, "`user`: further account, @group or all, that may push, and pull "+
+		"private and pushed images (default: root, you, and the groups of Docker's socket and --group-socket); repeatable")
 	f.BoolVar(&c.OnlyThisMachine, "only-this-machine", false,
 		"restrict registry, mirror and API to this machine, for containers whose ports are published on 127.0.0.1 only")
 	f.StringArrayVar(&c.Peer, "peer", c.Peer, "`multiaddr`: listener for other nodes; repeatable")

@@ -48,6 +48,7 @@ type fileConfig struct {
 	GroupSocket      *string  `toml:"group_socket"`
 	APICert          *string  `toml:"api_cert"`
 	APIKey           *string  `toml:"api_key"`
+	LocalUsers       []string `toml:"local_users"`
 	OnlyThisMachine  *bool    `toml:"only_this_machine"`
 	Peer             []string `toml:"peer"`
 	Reach            *string  `toml:"reach"`
@@ -168,6 +169,7 @@ func (c fileConfig) settings() []setting {
 		{"api", text(c.API)},
 		{"metrics", text(c.Metrics)},
 		{"group_socket", text(c.GroupSocket)},
+		{"local_users", c.LocalUsers},
 		{"api_cert", text(c.APICert)},
 		{"api_key", text(c.APIKey)},
 		{"only_this_machine", truth(c.OnlyThisMachine)},

@@ -50,7 +50,7 @@ func runHeadings() []heading {
 		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic "+
 			"guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
 		newHeading("In a container", "only-this-machine"),
-		newHeading("Other users of this machine", "group-socket"),
+		newHeading("Other users of this machine", "local-users group-socket"),
 		newHeading("Notifications of other registries", "events events-cert events-key events-token-file"),
 		newHeading("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-trustees journal-need journal-copies-of"),
 		newHeading("News of your images", "news"),

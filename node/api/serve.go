@@ -27,13 +27,21 @@ const (
 // Serve serves h on ln until ctx is done, then gives requests in flight up to five seconds to finish. It closes ln.
 // Cancellation of ctx is not an error.
 func Serve(ctx context.Context, ln net.Listener, h http.Handler) error {
-	return serve(ctx, ln, h, serverTimeouts{header: headerTimeout, read: readTimeout})
+	return ServeConns(ctx, ln, h, withConn)
 }
+
+// ServeConns is like Serve, but derives the context of each connection with connContext, as [http.Server] does. It is
+// not for the API, whose handler needs the connection to protect the node's keys.
+func ServeConns(ctx context.Context, ln net.Listener, h http.Handler, connContext connContextFunc) error {
+	return serve(ctx, ln, h, connContext, serverTimeouts{header: headerTimeout, read: readTimeout})
+}
+
+type connContextFunc = func(context.Context, net.Conn) context.Context
 
 // serverTimeouts limit the time to read a request's header and the whole request.
 type serverTimeouts struct{ header, read time.Duration }
 
-func serve(ctx context.Context, ln net.Listener, h http.Handler, l serverTimeouts) error {
+func serve(ctx context.Context, ln net.Listener, h http.Handler, connContext connContextFunc, l serverTimeouts) error {
 	base, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	s := &http.Server{
@@ -44,7 +52,7 @@ func serve(ctx context.Context, ln net.Listener, h http.Handler, l serverTimeout
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeader,
 		BaseContext:       func(net.Listener) context.Context { return base },
-		ConnContext:       withConn,
+		ConnContext:       connContext,
 		ErrorLog:          log.New(discard{}, "", 0), // do not log malformed requests
 	}
 	drained := make(chan error, 1)

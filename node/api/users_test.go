@@ -143,7 +143,7 @@ func TestSlowAndLongHeaders(t *testing.T) {
 	}
 	l := serverTimeouts{header: 2 * time.Second, read: time.Minute}
 	ended := make(chan error, 1)
-	go func() { ended <- serve(t.Context(), ln, http.NotFoundHandler(), l) }()
+	go func() { ended <- serve(t.Context(), ln, http.NotFoundHandler(), withConn, l) }()
 	t.Cleanup(func() { _ = ln.Close(); <-ended })
 	dial := func() net.Conn {
 		c, err := net.Dial("tcp", ln.Addr().String())

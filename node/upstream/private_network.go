@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 )
 
-// PrivateHeader is set on every response from the registry of a private dockchain network. It marks the content as
-// private, even if the registry requires no login.
+// PrivateHeader is set on every response from the registry of a private dockchain network, and on those that a node gives
+// to the accounts with its owner's rights. It marks the content as private, even if the registry requires no login.
 const PrivateHeader = "Dockchain-Private"
 
 // privateKey returns ref's host and first path component, the key under which a private dockchain network is
@@ -32,7 +32,7 @@ func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*ht
 		return res, nil
 	}
 	discard(res)
-	return nil, fmt.Errorf("%w: %s belongs to a private network", ErrDenied, ref.Repository())
+	return nil, fmt.Errorf("%w: %s is private to the node that has it", ErrDenied, ref.Repository())
 }
 
 // IsPrivate reports whether any response so far has marked ref's repository as part of a private network.

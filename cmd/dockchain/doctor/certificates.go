@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
@@ -11,7 +12,8 @@ import (
 
 // checkListeners checks that the node's listeners answer, and that their certificates are valid.
 func checkListeners(ctx context.Context, p *Patient) []Line {
-	return overrule(append(checkRegistry(ctx, p), checkGuests(ctx, p)...), checkCertificates(ctx, p))
+	lines := slices.Concat(checkRegistry(ctx, p), checkAccounts(ctx, p), checkGuests(ctx, p))
+	return overrule(lines, checkCertificates(ctx, p))
 }
 
 // checkCertificates checks the certificates that the running node presents, or else those in its files.

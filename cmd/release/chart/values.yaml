@@ -33,12 +33,12 @@ ports:
 # Registries that containerd asks without the node, such as [registry.example:5000].
 except: []
 
-# Lets the node use the logins in containerd's own configuration, where k3s, rke2 and Talos put them. Every user of a
-# machine, and every pod there with hostNetwork, can then pull all images that these logins open.
+# Lets the node use the logins in containerd's own configuration, where k3s, rke2 and Talos put them. Every pod with
+# hostNetwork that runs as root can then pull all images that these logins open.
 machineLogins: false
 
 # Private repositories, such as ["registry.example/team/*"], whose cached images need no login while their registry is
-# down. Every pod of every namespace, and every user of a machine, can then pull them.
+# down. Every pod of every namespace can then pull them.
 openInOutage: []
 
 # A Secret with the site's secret under the key "secret". Without one, a Job creates it.

@@ -33,6 +33,7 @@ func TestPod(t *testing.T) {
 
 	l.pullFromAllRegistries(machines)
 	typeManual(t, first)
+	wantAccountsSeparated(t, first)
 
 	// The second pod finds a data directory that belongs to the node's user, and serves what the first one pulled.
 	image := l.push(cluster.OpenHost)
@@ -79,6 +80,19 @@ func wantConfined(t *testing.T, m *cluster.Machine, container string, uid int) {
 	wantText(t, m.ReadFile(proc+"/status"),
 		fmt.Sprintf("Uid:\t%d\t", uid), "CapBnd:\t0000000000000000", "NoNewPrivs:\t1", "Seccomp:\t2")
 	wantText(t, m.ReadFile(proc+"/mounts"), " / overlay ro,")
+}
+
+// wantAccountsSeparated checks that a pod with the host's network gets no more than any account by sharing the node's
+// user id, and that probes still work.
+func wantAccountsSeparated(t *testing.T, m *cluster.Machine) {
+	t.Helper()
+	get := func(user, path string) string {
+		return m.Run("setpriv", "--reuid", user, "bash", "-c",
+			`exec 3<>/dev/tcp/127.0.0.1/5000 && printf 'GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n' "$0" >&3 && cat <&3`, path)
+	}
+	wantText(t, get("0", "/v2/_catalog"), "200 OK")
+	wantText(t, get("65534", "/v2/_catalog"), "403 Forbidden", "user 65534")
+	wantText(t, get("65534", "/dockchain/ready"), "200 OK")
 }
 
 // typeManual runs every command that the manual runs in the pod.

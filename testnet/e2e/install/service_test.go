@@ -49,6 +49,10 @@ func TestService(t *testing.T) {
 	m.says("bob", "dockchain author create", "/home/bob/.local/share/dockchain")
 	typeFirstExample(t, func(script string) string { return m.as("alice", script) })
 	m.says("alice", "dockchain publish sample: && dockchain rm --yes me/sample", "published me/sample:latest")
+	m.says("alice", askRegistry("GET /v2/_catalog"), "200 OK")
+	m.says("bob", askRegistry("GET /v2/_catalog"), "403 Forbidden", "user bob", "sudo usermod -aG dockchain bob")
+	m.as("root", "usermod -aG dockchain bob")
+	m.says("bob", askRegistry("POST /v2/app/blobs/uploads/"), "202 Accepted")
 	m.tryLoader()
 
 	m.typed(page["Settings"]...)
@@ -90,6 +94,11 @@ func TestService(t *testing.T) {
 	m.typed(install)
 	m.typed(purge)
 	m.says("root", "ls /var/backups/dockchain | wc -l", "2")
+}
+
+// askRegistry returns a script that sends a request, such as "GET /v2/", to the registry.
+func askRegistry(request string) string {
+	return `exec 3<>/dev/tcp/127.0.0.1/5000 && printf '` + request + ` HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3 && cat <&3`
 }
 
 // tryLoader follows an image on a machine without Docker. Only the second unit looks for one, and it has no network.

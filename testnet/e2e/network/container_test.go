@@ -180,6 +180,7 @@ func TestContainer(t *testing.T) {
 	u.hub(l.host)
 	u.typed(start[len(start)-1])
 	u.typed(page["Commands"]...)
+	u.separatesAccounts()
 	u.openPage()
 
 	u.again()
@@ -209,6 +210,19 @@ func TestContainer(t *testing.T) {
 		}
 	}
 	u.typed(page["Give it to others"]...)
+}
+
+// separatesAccounts checks a container with the host's network. Its node runs as nobody, but only Docker and the node
+// itself have its owner's rights.
+func (u *containerUser) separatesAccounts() {
+	u.t.Helper()
+	u.docker.Must("tag", "localhost:5000/docker.io/library/postgres:17", "localhost:5000/pushed:1")
+	u.docker.Must("push", "localhost:5000/pushed:1")
+	u.typed("docker exec dockchain dockchain publish docker://localhost:5000/pushed:1 --as me/released:1 --yes")
+	const inspect = "setpriv --reuid 65534 --regid 65534 --clear-groups env HOME=/none REGISTRY_AUTH_FILE=/none " +
+		"skopeo inspect --raw --tls-verify=false docker://localhost:5000/"
+	u.typed(inspect + "me/released:1")
+	fixture.WantWords(u.t, "nobody's skopeo", u.typed("! "+inspect+"pushed:1"), "user 65534", "local_users")
 }
 
 // asker is a program that prints the answer of a web server: there is none in the image.

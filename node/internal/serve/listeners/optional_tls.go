@@ -119,6 +119,9 @@ type batchingConn struct {
 
 func (c batchingConn) Write(b []byte) (int, error) { return c.records.Batch(c.Conn, b) }
 
+// NetConn returns the connection that c wraps.
+func (c batchingConn) NetConn() net.Conn { return c.records.Conn }
+
 func (c batchingConn) Close() error { return c.records.CloseTLS(c.Conn) }
 
 var copyBuffers = sync.Pool{New: func() any { return new([2 * tlsbatch.Size]byte) }}
@@ -144,6 +147,9 @@ func (c *peekedConn) Read(b []byte) (int, error) {
 	c.unread = c.unread[n:]
 	return n, nil
 }
+
+// NetConn returns the connection that c wraps.
+func (c *peekedConn) NetConn() net.Conn { return c.Conn }
 
 // ReadFrom lets an HTTP server use sendfile.
 func (c *peekedConn) ReadFrom(r io.Reader) (int64, error) { return io.Copy(c.Conn, r) }

@@ -68,6 +68,8 @@ type Status struct {
 	RegistriesAway []tags.UnreachableRegistry `json:"registries_away,omitempty"`
 	// Pod describes how the machine's containerd uses the node; absent outside of Kubernetes.
 	Pod *podcheck.Report `json:"pod,omitempty"`
+	// RefusedUsers lists up to 20 accounts of this machine that the registry has refused since the node's start.
+	RefusedUsers []RefusedUser `json:"refused_users,omitempty"`
 	// Proxy is the URL of the node's proxy for HTTPS, without credentials; absent if it has none.
 	Proxy string `json:"proxy,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.
@@ -118,6 +120,12 @@ type Status struct {
 	// Copies are other nodes that run with this node's keys, from a copy of its data
 	// directory.
 	Copies []identity.Copy `json:"copies,omitempty"`
+}
+
+// A RefusedUser is an account of this machine that has tried to push, or asked for an image that is not public.
+type RefusedUser struct {
+	User string `json:"user"` // the name and number, such as "carol (1003)"
+	Fix  string `json:"fix"`  // how to admit the user
 }
 
 // KeeperStatus describes the releases that a keeper stores for others.

@@ -15,7 +15,7 @@ import (
 )
 
 func (h *Host) newDHT(prefix protocol.ID) (*dht.IpfsDHT, error) {
-	return dht.New(h.base,
+	return dht.New(lengthGuardHost{h.base},
 		dht.ProtocolPrefix(prefix),
 		dht.Mode(dhtMode(h.cfg)),
 		dht.RoutingTableRefreshPeriod(24*time.Hour), // see refreshTable

@@ -83,7 +83,7 @@ func newGossip(h host.Host, prefix string, site int) (_ *gossip, err error) {
 			stop()
 		}
 	}()
-	ps, err := pubsub.NewGossipSub(ctx, h,
+	ps, err := pubsub.NewGossipSub(ctx, lengthGuardHost{h},
 		pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign),
 		pubsub.WithNoAuthor(),
 		pubsub.WithMessageIdFn(messageID),

@@ -67,6 +67,16 @@ func TestFrameGuard(t *testing.T) {
 	}
 }
 
+// Readers cut their buffers to what is left of a message, so a client's length must not turn negative on 32 bits.
+func TestFrameScannerWithHugeLength(t *testing.T) {
+	t.Parallel()
+	var s frameScanner
+	s.scan(append(hello(InfohashOf([]byte("x"))), 255, 255, 255, 255, frameExtended))
+	if left := s.left(); int32(left) <= 0 {
+		t.Errorf("left() = %d, want a positive 32-bit number", left)
+	}
+}
+
 // The guard's verdict does not depend on how the input is split.
 func FuzzFrameGuard(f *testing.F) {
 	ih := InfohashOf([]byte("x"))

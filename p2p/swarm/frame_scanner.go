@@ -1,6 +1,9 @@
 package swarm
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math"
+)
 
 const handshakeSize = len(protocolHeader) + 8 + 2*len(Infohash{})
 
@@ -73,7 +76,7 @@ func (s *frameScanner) left() int {
 	case s.handshakeLen < handshakeSize:
 		return handshakeSize - s.handshakeLen
 	case s.skip > 0:
-		return int(s.skip)
+		return int(min(s.skip, math.MaxInt32))
 	}
 	return max(4-len(s.head), 1)
 }

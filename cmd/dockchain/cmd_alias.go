@@ -86,7 +86,8 @@ func newAliasRemoveCommand(g *global) command {
 		Short:   "Remove short names",
 		Long: `Remove short names. If only some of them exist, the exit code is 3.
 
-For a domain or an account that no longer names its author, the node forgets whom it meant.`,
+For a domain or an account that no longer names its author, the node forgets whom it meant. It does
+the same for a domain that has begun to run a registry, so that the name then means that registry.`,
 		Example: `  dockchain alias rm alice`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runAliasRemove(cmd.Context(), g, args) },

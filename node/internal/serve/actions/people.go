@@ -76,11 +76,14 @@ func (p *People) setAlias(ctx context.Context, a authorlog.Alias) error {
 	return p.deps.Syncer.SetAlias(ctx, a)
 }
 
-// RemoveAlias removes a local name for an author. If name is not an alias but a name, such as a domain, whose claim is
-// no longer valid, the node forgets which author had claimed it.
+// RemoveAlias removes a local name for an author. If name is a claimed name that is no longer valid, or a domain that
+// has begun to run a registry, the node also forgets which author it meant.
 func (p *People) RemoveAlias(ctx context.Context, name string) error {
 	err := p.deps.Syncer.RemoveAlias(ctx, name)
-	if errors.Is(err, errdefs.ErrNoAlias) && p.deps.Names != nil && p.deps.Names.Forget(name) {
+	if p.deps.Names == nil || (err != nil && !errors.Is(err, errdefs.ErrNoAlias)) {
+		return err
+	}
+	if forgot := p.deps.Names.Forget(ctx, name); forgot {
 		return nil
 	}
 	return err

@@ -3,10 +3,10 @@
 // names the author. Package nameproof defines where the proofs are.
 //
 // Viewing an image never contacts a host: a name is checked at a random time within an hour after its claim arrives,
-// and then weekly. Only [Names.Claim], [Names.Lookup] and [Names.WithDomainLookup] check immediately.
+// and then weekly. Only [Names.Claim], [Names.Lookup], [Names.Forget] and [Names.WithDomainLookup] check immediately.
 //
-// So these ask at once: trust add and alias add; a fetch, pin or pull by a domain that has no registry; and verify, or
-// a pull that lacks a signature, in a claimed namespace. Other checks run one in 5 seconds
+// So these ask at once: trust add, alias add and alias rm; a fetch, pin or pull by a domain that has no registry; and
+// verify, or a pull that lacks a signature, in a claimed namespace. Other checks run one in 5 seconds
 // (dockchain_names_checked_total). Each takes one request, plus one for /v2/ of a domain that names somebody. A failed
 // check is retried after an hour, with backoff. Backups keep the results.
 //

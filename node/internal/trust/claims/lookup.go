@@ -95,7 +95,11 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 	}
 	author, claimed := n.deps.Resolver.resolve(domain)
 	if author != "" {
-		return use()
+		err := use()
+		if name := n.deps.Resolver.snapshot(domain); name.hidesRegistry() && errors.Is(err, errdefs.ErrNotFound) {
+			return withRegistryHint(err, domain)
+		}
+		return err
 	}
 	if claimed {
 		asked, why := n.lookupUnlessRegistry(ctx, domain)
@@ -150,7 +154,7 @@ func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked 
 // It sends no request.
 func (r *Resolver) isKnownRegistry(domain string) (is bool) {
 	name := r.snapshot(domain)
-	if name.Registry || r.isRegistry(domain) {
+	if name.meansRegistry() || r.isRegistry(domain) {
 		return true
 	}
 	_ = r.deps.Store.Upstream().View(func(tx kv.Txn) error { // on error, the caller probes the host

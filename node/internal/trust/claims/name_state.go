@@ -27,7 +27,8 @@ type record struct {
 	Checked    time.Time       `json:"asked,omitzero"`
 	Problem    string          `json:"problem,omitempty"`  // why the last check found no author
 	Failures   int             `json:"failures,omitempty"` // checks in a row that confirmed no claim
-	// Used is set once this node has resolved an image name through the domain.
+	// Used is set once this node has resolved an image name through the domain. From then on, only the user can make
+	// the domain mean a registry.
 	Used bool `json:"used,omitempty"`
 	// Declined is a new owner whom the user has chosen not to accept.
 	Declined ledger.AuthorID `json:"declined,omitempty"`
@@ -54,10 +55,16 @@ func (n *nameState) isValid(now time.Time) bool {
 	return n.isConfirmed() && n.HostAuthor == n.Owner && now.Sub(n.Answered) < confirmationTTL
 }
 
+// meansRegistry reports whether image names that begin with the domain refer to the registry that it runs.
+func (n *nameState) meansRegistry() bool { return n.Registry && !n.Used }
+
+// hidesRegistry reports whether the domain stands for an author although it has begun to run a registry.
+func (n *nameState) hidesRegistry() bool { return n.Registry && n.Used }
+
 // namesImages reports whether the name can stand for an author in image references, as in example.com/app. It must be
-// a domain that runs no registry and has served an ownership proof.
+// a domain that has served an ownership proof, and does not mean a registry.
 func (n *nameState) namesImages() bool {
-	return nameproof.KindOf(n.text) == nameproof.Domain && !n.Registry && !n.Since.IsZero()
+	return nameproof.KindOf(n.text) == nameproof.Domain && !n.meansRegistry() && !n.Since.IsZero()
 }
 
 // addClaimant records that author claims the name.

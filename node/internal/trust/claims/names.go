@@ -50,11 +50,13 @@ func (n *Names) Changed() []ChangedName { return n.deps.Resolver.Changed() }
 // CheckSoon schedules an immediate check of the names that author claims, unless they have been checked before.
 func (n *Names) CheckSoon(author ledger.AuthorID) { n.deps.Resolver.CheckSoon(author) }
 
-// HasNoRegistry reports whether domain is known to run no container registry.
+// HasNoRegistry reports whether domain is known to mean no container registry.
 func (n *Names) HasNoRegistry(domain string) bool { return n.deps.Resolver.HasNoRegistry(domain) }
 
 // SetOwner records which author the user accepts as the owner of name. See [Resolver.SetOwner].
 func (n *Names) SetOwner(name string, author ledger.AuthorID) { n.deps.Resolver.SetOwner(name, author) }
 
-// Forget clears the recorded owner of a name that is no longer verified, and reports whether it did.
-func (n *Names) Forget(name string) bool { return n.deps.Resolver.Forget(name) }
+// Forget clears the recorded owner of a name, and reports whether it did. See [Resolver.Forget].
+func (n *Names) Forget(ctx context.Context, name string) bool {
+	return n.deps.Resolver.Forget(ctx, name)
+}

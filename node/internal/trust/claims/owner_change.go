@@ -2,6 +2,7 @@ package claims
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -52,7 +53,7 @@ func (r *Resolver) Changed() (all []ChangedName) {
 	return all[:min(len(all), maxChanged)]
 }
 
-// HasNoRegistry reports whether domain is known to run no registry. The user can then use domain as an alias for an
+// HasNoRegistry reports whether domain is known to mean no registry. The user can then use domain as an alias for an
 // author without hiding a registry's images.
 func (r *Resolver) HasNoRegistry(domain string) bool {
 	name := r.snapshot(domain)
@@ -71,11 +72,16 @@ func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 	})
 }
 
-// Forget clears the recorded owner of the claimed name text if its ownership is no longer verified, and reports
-// whether it did.
-func (r *Resolver) Forget(text string) (was bool) {
+// Forget clears the recorded owner of the claimed name text if its ownership is no longer verified, or if it hides a
+// registry. It reports whether it did. If the name is in use, Forget first asks its host, which may have just changed.
+func (r *Resolver) Forget(ctx context.Context, text string) (was bool) {
+	if domain, err := nameproof.Parse(text); err == nil && r.cfg.Check && r.snapshot(domain).Used {
+		r.check(ctx, domain)
+	}
 	r.update(text, func(name *nameState) {
-		if was = name.Owner != "" && !name.isValid(r.deps.Clock.SafeNow()); was {
+		hasLapsed := (name.Owner != "" || name.Used) && !name.isValid(r.deps.Clock.SafeNow())
+		was = hasLapsed || name.hidesRegistry()
+		if was {
 			name.Owner, name.Used, name.Declined = "", false, ""
 			name.assignOwner()
 		}

@@ -2,6 +2,7 @@ package claims
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,25 +23,32 @@ func (r *Resolver) AuthorOf(domain string) (ledger.AuthorID, error) {
 	if !namesImages {
 		return "", nil
 	}
-	if p := r.deps.People().Person(domain); p != nil && len(p.Authors()) > 0 {
-		return p.Authors()[0], nil
-	}
+	person := r.deps.People().Person(domain)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := r.deps.Clock.SafeNow()
+	author, now := name.Owner, r.deps.Clock.SafeNow()
 	switch {
+	case person != nil && len(person.Authors()) > 0:
+		author = person.Authors()[0]
 	case name.isValid(now):
-		if !name.Used {
-			name.Used, r.dirty[nameKey+domain] = true, true
-		}
-		return name.Owner, nil
 	case name.Used, name.ownerChanged():
-		return "", name.checkOwner("", now)
+		return "", withRegistryHint(name.checkOwner("", now), domain)
+	default:
+		return "", nil
 	}
-	return "", nil
+	if !name.Used {
+		name.Used, r.dirty[nameKey+domain] = true, true
+	}
+	return author, nil
 }
 
-// DomainOf returns a verified domain to display as author's name, or "". It skips domains that run a registry, or that
+// withRegistryHint adds to err how the user can make domain mean a registry. The hint is part of the error, so that
+// the registry's clients show it too.
+func withRegistryHint(err error, domain string) error {
+	return fmt.Errorf("%w; %s has named an author here; to use it as a registry, run dockchain alias rm %[2]s", err, domain)
+}
+
+// DomainOf returns a verified domain to display as author's name, or "". It skips domains that mean a registry, or that
 // equal or resemble the user's name for another author. It implements [authorlog.Claims].
 func (r *Resolver) DomainOf(author ledger.AuthorID) string {
 	for _, name := range r.NamesOf(author) {
@@ -75,7 +83,7 @@ func (r *Resolver) NamesOf(author ledger.AuthorID) []authorlog.Name {
 func (r *Resolver) validNames(author ledger.AuthorID) (all []authorlog.Name) {
 	for _, c := range r.claims[author] {
 		if name := r.names[c.Name]; name.Owner == author && name.isValid(r.deps.Clock.SafeNow()) {
-			all = append(all, authorlog.Name{Name: c.Name, Checked: name.Answered, Registry: name.Registry})
+			all = append(all, authorlog.Name{Name: c.Name, Checked: name.Answered, Registry: name.meansRegistry()})
 		}
 	}
 	return all

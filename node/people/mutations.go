@@ -38,6 +38,7 @@ func (t *Trust) Add(name string, keys ...Key) {
 			p.Keys[i] = p.Keys[i].replacedBy(k)
 		}
 	}
+	t.mergeTwins()
 }
 
 // Remove removes the named person or, if ids are given, only the matching keys. A person left without keys is removed

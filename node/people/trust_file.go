@@ -27,6 +27,9 @@ type Rule struct {
 	As         string   // role that a signer must state in the signature; if empty, roles are ignored
 
 	pattern pattern
+	// domain is set if Images begins with a person whose name is a domain. pattern then covers that author's images,
+	// and domain those of a registry at that host. See twins.go.
+	domain *pattern
 }
 
 // Trust is a parsed trust file. The zero value trusts nobody and requires no signatures.
@@ -118,6 +121,7 @@ func (t *Trust) validateRule(i int) (err error) {
 	if r.pattern, err = t.names().pattern(r.Images); err != nil {
 		return err
 	}
+	r.domain = r.domainPattern()
 	if r.As, err = normalizeRole(r.As); err != nil {
 		return err
 	}
@@ -203,9 +207,14 @@ func (t *Trust) PeopleOf(r Rule) (all []Person) {
 func (t *Trust) RuleFor(repository string) (r Rule, ok bool) { return t.ruleAs(repository, "") }
 
 func (t *Trust) ruleAs(repository, role string) (r Rule, ok bool) {
+	var best pattern
 	for _, other := range t.Rules {
-		if other.As == role && other.pattern.matches(repository) && (!ok || other.pattern.outranks(r.pattern)) {
-			r, ok = other, true
+		p := other.pattern
+		if other.domain != nil && other.domain.matches(repository) {
+			p = *other.domain
+		}
+		if other.As == role && p.matches(repository) && (!ok || p.outranks(best)) {
+			r, best, ok = other, p, true
 		}
 	}
 	return r, ok

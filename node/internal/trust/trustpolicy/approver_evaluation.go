@@ -24,7 +24,7 @@ type Use struct {
 	Inside       []digest.Digest // indexes that contain the image; their signatures count too
 	Publisher    ledger.AuthorID // the author who released the image, or ""
 	Outside      string          // the requested HOST/REPO, for an upstream image
-	// Domains lists DOMAIN/REPO for each verified domain of the author. Rules written before a domain was verified use
+	// Domains lists DOMAIN/REPO for each domain that means the author. Rules written before a domain was verified use
 	// such names.
 	Domains []string
 
@@ -66,9 +66,17 @@ func (ap *Approver) repositories(target string) (u Use, own bool, err error) {
 	return u, t.Author == ap.deps.Me.ID, nil
 }
 
+// domainNames returns DOMAIN/REPO for each domain that means the author of one of the repositories. A domain that is
+// also an alias does so even if its host no longer proves it.
 func (ap *Approver) domainNames(repositories []string) (all []string) {
 	for _, r := range repositories {
 		author, repo, _ := strings.Cut(r, "/")
+		aliases, _ := ap.deps.Store.NamesOf(ledger.AuthorID(author)) // a broken store cannot resolve them either
+		for _, alias := range aliases {
+			if upstream.IsHost(alias) {
+				all = append(all, alias+"/"+repo)
+			}
+		}
 		for _, n := range ap.deps.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
 			if !n.Registry && !strings.Contains(n.Name, "/") {
 				all = append(all, n.Name+"/"+repo)
@@ -80,9 +88,12 @@ func (ap *Approver) domainNames(repositories []string) (all []string) {
 
 // matchingRules returns the rules that match any of u's names, without duplicates.
 func matchingRules(t *people.Trust, u Use) (all []people.Rule) {
-	for i, name := range slices.Concat(u.Repositories, u.Domains) {
+	names := slices.Concat(u.Repositories, u.Domains)
+	for i, name := range names {
 		for _, r := range t.RulesFor(name) {
-			holds := i < len(u.Repositories) || r.Images != "*" // "*" must not override an exception for the author
+			// A rule that also covers the author's id is weighed there, so that it cannot override an exception.
+			hasTwin := func(other string) bool { return other != name && isAuthors(other) && t.HasTwin(r, other) }
+			holds := i < len(u.Repositories) || (r.Images != "*" && !slices.ContainsFunc(names, hasTwin))
 			if holds && !slices.ContainsFunc(all, r.IsSame) {
 				all = append(all, r)
 			}

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -161,9 +163,10 @@ func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (Tr
 	})
 }
 
-// Require adds or replaces a rule that requires signatures on images.
+// Require adds or replaces a rule that requires signatures on images. A rule for an author's domain is stored for both
+// the author's id and the domain. An exemption is stored only for the id, so that it never covers a registry there.
 func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
-	images, err := ap.portablePattern(r.Images)
+	images, domain, err := ap.portablePattern(r.Images)
 	if err != nil {
 		return TrustStatus{}, err
 	}
@@ -174,7 +177,16 @@ func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error)
 				notes = append(notes, fmt.Sprintf("this node has no key of %s yet: dockchain trust add %s KEY", name, name))
 			}
 		}
-		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, ap.deps.Clock.Now())
+		rule := people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}
+		if err := t.Require(rule, ap.deps.Clock.Now()); err != nil || domain == "" {
+			return err
+		}
+		if r.Signatures == 0 {
+			_ = t.ForgetAs(domain, r.As) // there may be no such rule
+			return nil
+		}
+		rule.Images = domain
+		return t.Require(rule, ap.deps.Clock.Now())
 	})
 	s.Notes = notes
 	return s, err
@@ -187,30 +199,50 @@ func (ap *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, 
 
 // UnrequireAs removes the rule for an image pattern that requires the given role.
 func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
-	images, err := ap.portablePattern(images)
-	if err != nil {
-		return TrustStatus{}, err
+	images, domain, unresolved := ap.portablePattern(images)
+	if unresolved != nil && domain == "" {
+		return TrustStatus{}, unresolved
 	}
-	return ap.updatePolicy(func(t *people.Trust) error { return t.ForgetAs(images, role) })
+	return ap.updatePolicy(func(t *people.Trust) error {
+		err := unresolved
+		if err == nil {
+			err = t.ForgetAs(images, role)
+		}
+		if domain == "" {
+			return err
+		}
+		if domainErr := t.ForgetAs(domain, role); domainErr != nil {
+			return err
+		}
+		return nil // either rule may be missing
+	})
 }
 
 // portablePattern rewrites an image pattern so that it means the same on other machines. It strips this node's
-// registry host and replaces a local alias with the author id.
-func (ap *Approver) portablePattern(images string) (string, error) {
+// registry host and replaces a local alias or a domain with the author id. If it replaces a domain, or fails to, it
+// also returns the pattern with that domain.
+func (ap *Approver) portablePattern(images string) (portable, domain string, _ error) {
 	images = ap.file.withoutHost(images)
 	first, rest, more := strings.Cut(images, "/")
 	trust, _, err := ap.file.read()
 	if trust == nil {
-		return "", err
+		return "", "", err
 	}
-	if p := trust.Person(first); !more || (p != nil && len(p.Authors()) > 0) {
-		return images, nil
+	first = nameproof.ASCII(first)
+	if p := trust.Person(first); more && p != nil && len(p.Authors()) > 0 {
+		return first + "/" + rest, "", nil
+	}
+	if !more {
+		return images, "", nil
 	}
 	id, err := ap.deps.Catalog.ResolveAuthor(first)
 	if errors.Is(err, errdefs.ErrNoAlias) {
-		return images, nil
+		return images, "", nil
 	}
-	return string(id) + "/" + rest, err
+	if upstream.IsHost(first) {
+		domain = first + "/" + rest
+	}
+	return string(id) + "/" + rest, domain, err
 }
 
 // CheckAlias returns ErrAliasTaken if name belongs to a trusted person with a different author.

@@ -194,16 +194,23 @@ func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, e
 	if !several || !upstream.IsHost(first) {
 		name = "docker.io/" + name
 	}
+	ref, err = ParseRegistryName(name)
+	return ref, err == nil, err
+}
+
+// ParseRegistryName parses HOST/REPO[:TAG][@DIGEST] as an upstream image name, even if HOST now means an author. The
+// node may still have pins, shares and images from the time when it did not.
+func ParseRegistryName(name string) (ref upstream.Ref, err error) {
 	if ref, err = upstream.ParseRef(name); err != nil {
-		return ref, false, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if ref, err = upstream.ParseRef(ref.Repository() + strings.TrimPrefix(ref.String(), ref.Name())); err != nil {
-		return ref, false, errors.Join(errdefs.ErrBadRequest, err)
+		return ref, errors.Join(errdefs.ErrBadRequest, err)
 	}
 	if ref.Tag == "" && ref.Digest == "" {
 		ref.Tag = image.DefaultTag
 	}
-	return ref, true, nil
+	return ref, nil
 }
 
 // MatchShare reports whether s, the given author's announcement of seeding an upstream image, matches the image

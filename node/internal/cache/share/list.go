@@ -69,7 +69,11 @@ func (s *Sharer) describe(e shareEntry) (Shared, error) {
 
 // Unshare stops seeding a shared image and following its tag. Signed entries stay in the log.
 func (s *Sharer) Unshare(ctx context.Context, name string) error {
-	ref, err := s.parseTag(name)
+	// An author may have claimed the name's host since the tag was shared.
+	ref, err := authorlog.ParseRegistryName(s.deps.Catalog.Normalize(name))
+	if err != nil || ref.Tag == "" {
+		ref, err = s.parseTag(name)
+	}
 	if err != nil {
 		return err
 	}

@@ -86,6 +86,11 @@ func followName(catalog releaseCatalog, key string) string {
 // isFollowed reports whether the node keeps the newest image of the repository or tag name pinned. key is the
 // canonical form of name.
 func (pn *Pinner) isFollowed(name string) (key string, ok bool) {
+	if key, err := parseFollowedTag(pn.NormalizeName(name)); err == nil { // even if an author has claimed the host since
+		if _, ok := pn.deps.PinState.Pins.followed(key); ok {
+			return key, true
+		}
+	}
 	key, err := pn.parseFollow(name)
 	if err != nil {
 		return "", false

@@ -310,11 +310,22 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 				(p.Author == "" && p.Name == shared.String())
 		}, nil
 	}
+	// A pin or followed tag may be from before an author claimed the domain, and that claim may have lapsed since.
+	earlier := pinNames{}.with(target)
+	isEarlier := func(p pinRecord) bool {
+		return len(earlier) > 0 && (slices.Contains(p.names, earlier[0]) || p.Follows == earlier[0])
+	}
 	t, err := pn.deps.Catalog.ParseTarget(target)
+	if err != nil && slices.ContainsFunc(pn.deps.PinState.Pins.List(), isEarlier) {
+		return isEarlier, nil
+	}
 	if err != nil {
 		return nil, err
 	}
 	return func(p pinRecord) bool {
+		if isEarlier(p) {
+			return true
+		}
 		if t.Magnet != nil {
 			return p.Infohash == t.Infohash()
 		}

@@ -126,6 +126,17 @@ func (gc *Collector) find(ctx context.Context, text string) (c selection, err er
 		c.local, err = gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
 		return c, err
 	}
+	c, err = gc.byName(ctx, text)
+	if ref, refErr := authorlog.ParseRegistryName(gc.deps.Catalog.Normalize(text)); refErr == nil && c.isEmpty() {
+		if earlier, err := gc.byThirdPartyName(ref); err != nil || !earlier.isEmpty() {
+			return earlier, err // it was pulled before an author claimed the domain
+		}
+	}
+	return c, err
+}
+
+// byName selects the local image that the name text means now.
+func (gc *Collector) byName(ctx context.Context, text string) (c selection, err error) {
 	ref, outside, refErr := gc.deps.Shares.ParseUpstreamRef(text)
 	if outside && refErr == nil {
 		if c, err = gc.byThirdPartyName(ref); err != nil || !c.isEmpty() {

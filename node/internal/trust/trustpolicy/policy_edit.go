@@ -171,6 +171,9 @@ func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error)
 		return TrustStatus{}, err
 	}
 	notes := []string{"the rule covers " + people.Covers(images)}
+	if domain != "" && r.Signatures > 0 {
+		notes[0] += ", and " + people.Covers(domain)
+	}
 	s, err := ap.updatePolicy(func(t *people.Trust) error {
 		for _, name := range r.Of {
 			if t.Person(name) == nil {

@@ -49,6 +49,14 @@ func (c Config) loopbackCertificate() (*tls.Certificate, error) {
 	return &cert, nil
 }
 
+// openPushListener prepares the listener that redirects pushes over TLS, if the node has a registry.
+func (n *Node) openPushListener() {
+	if n.online && n.primary == nil && n.cfg.Registry != "" {
+		n.pushListener = listeners.NewPushListener(n.cfg.Sockets, filepath.Join(n.cfg.Home, "push.key"), n.log)
+		n.onClose(n.pushListener.Close)
+	}
+}
+
 // servedCertificates returns the certificates that the registry and the API serve now, by the name of their setting.
 func (n *Node) servedCertificates() map[string]*x509.Certificate {
 	if n.primary != nil {

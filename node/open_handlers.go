@@ -54,6 +54,7 @@ func (n *Node) openRegistry() error {
 
 // openHandlers builds the API, connects peers to the services, and binds the HTTP listeners.
 func (n *Node) openHandlers() error {
+	n.openPushListener()
 	b, metrics := backend{n.exchange, n}, n.metrics()
 	options := n.apiOptions(b)
 	options.Metrics = metrics
@@ -126,6 +127,9 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Stock:        b,
 		Remover:      s.Collector,
 		Events:       n.notify.Handler(""), // the API's middleware checks the token
+	}
+	if n.pushListener != nil {
+		options.OpenPushListener = n.pushListener.Open
 	}
 	if n.online {
 		options.Turn = n.awaitWebSeed

@@ -86,6 +86,9 @@ func (n *Node) httpTasks() (tasks []services.Task) {
 		h := n.byAccount(n.registry.Mirror(mirroredRegistry), mirroredRegistry)
 		tasks = append(tasks, n.serveClients(n.mirrorListener, h))
 	}
+	if n.pushListener != nil {
+		serve(n.pushListener, n.registry.PushRedirects())
+	}
 	if n.metricsServer != nil {
 		serve(n.metricsServer.listener, n.metricsServer.handler)
 	}

@@ -13,6 +13,10 @@
 //
 // The registry is in a header because upload locations may be relative. containerd resolves those against the node's
 // address, which drops the path, and keeps the headers (core/remotes/docker/pusher.go).
+//
+// An http:// entry must have no ca, client or skip_verify. With one of them, containerd falls back from TLS to plain
+// HTTP, also after the redirect (core/remotes/docker/config/hosts.go). The entry of a registry with such settings
+// therefore names the node's push listener, which speaks TLS and only redirects.
 package pushredirect
 
 import (
@@ -25,6 +29,9 @@ const (
 	// Header is the HTTP request header that tells the node where to redirect a push. Its value is the registry's
 	// scheme and host, such as https://quay.io.
 	Header = "dockchain-push"
+	// FallbackHeader has the value "http" for an insecure registry. The node then redirects to plain HTTP if the
+	// registry has no TLS, which the client would otherwise find out by itself.
+	FallbackHeader = "dockchain-push-fallback"
 	// Prefix is prepended to the URL path of a push that the node should redirect to another registry. Without it, an
 	// older node that ignores [Header] would store the pushed image itself.
 	Prefix = "/_push"

@@ -1,6 +1,11 @@
 package pushredirect
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
 	"net/url"
 	"strings"
 	"testing"
@@ -24,6 +29,28 @@ func FuzzLocation(f *testing.F) {
 		_, host, _ := strings.Cut(registry, "://")
 		if got, err := url.Parse(to.String()); err != nil || got.Host != host || got.User != nil {
 			t.Errorf("Location(%q, %q) = %s, %v", registry, uri, to, err)
+		}
+	})
+}
+
+// No certificate sends pushes anywhere but to the listener's loopback address.
+func FuzzListenerAddr(f *testing.F) {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	for _, name := range []string{ListenerIP + ":12345", ListenerIP + ":1@one.example", "192.0.2.7:443"} {
+		template := &x509.Certificate{Subject: pkix.Name{CommonName: name}}
+		der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(der)
+	}
+	f.Fuzz(func(t *testing.T, der []byte) {
+		addr, err := ListenerAddr(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+		if err != nil {
+			return
+		}
+		if got, err := url.Parse("https://" + addr); err != nil || got.Hostname() != ListenerIP {
+			t.Errorf("ListenerAddr = %q", addr)
 		}
 	})
 }

@@ -25,6 +25,8 @@ const (
 	AudienceRule
 	// Sticks exports images with their signatures and logs, and imports them.
 	Sticks
+	// PushListener redirects pushes over TLS, and finds out whether an insecure registry has TLS.
+	PushListener
 
 	// Current is the revision of this program.
 	Current = iota - 1

@@ -115,6 +115,7 @@ func (s *server) router() *router {
 	s.limitsRoutes(mux)
 	s.backupsRoutes(mux)
 	s.stopRoutes(mux)
+	s.pushListenerRoutes(mux)
 	s.pageRoutes(mux)
 	mux.HandleFunc("GET /api/v1/clock", s.clock)
 	mux.HandleFunc("/api/", func(w http.ResponseWriter, r *http.Request) {

@@ -188,6 +188,12 @@ func nodeRouteDocs() []Route {
 			Plain: "nothing",
 		},
 		{
+			Pattern: "POST /api/v1/push-listener",
+			Does: "Opens the loopback listener that redirects pushes over TLS for `dockchain setup --strict`, and " +
+				"returns its certificate. The listener stays open, also after a restart.",
+			Answer: pushListenerResponse{},
+		},
+		{
 			Pattern: "POST /api/v1/index/rebuild",
 			Does:    "Rebuilds the search index from the logs.",
 			Body:    rebuildRequest{},

@@ -45,6 +45,7 @@ func TestRoutesAreDocumented(t *testing.T) {
 		Overview:     func(context.Context, bool) (Overview, error) { return Overview{}, nil },
 		Shelf:        &Client{}, Trust: &Client{}, Statistics: &Client{}, Savings: &Client{}, Readmes: &Client{}, Fetches: &Client{}, Shares: &Client{}, News: &Client{}, Top: &Client{}, Stock: &Client{}, Remover: &Client{}, FullNames: &Client{}, Backups: noBackups{}, LostBlobs: (&Client{}).LostBlobs, Audience: (&Client{}).CheckAudience, Stop: func() {}, Metrics: found, Events: found, Witness: found, Logs: ledger.NewMem(), WebSeed: oneFile{}, Looker: noLooker{}, Page: &Page{Files: found},
 	}}
+	s.OpenPushListener = func() ([]byte, error) { return nil, nil }
 	for _, p := range s.router().patterns {
 		if p == "/api/" { // what is no route
 			continue

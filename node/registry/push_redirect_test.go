@@ -45,3 +45,27 @@ func TestPushRedirects(t *testing.T) {
 		}
 	}
 }
+
+// An insecure registry gets plain HTTP only if it has no TLS, and only clients on this machine can find that out.
+func TestPushRedirectsFallBack(t *testing.T) {
+	t.Parallel()
+	secure, plain := httptest.NewTLSServer(http.NotFoundHandler()), httptest.NewServer(http.NotFoundHandler())
+	defer secure.Close()
+	defer plain.Close()
+	h := newFixture(t).registry.PushRedirects()
+	for _, tt := range []struct{ registry, fallback, client, want string }{
+		{secure.Listener.Addr().String(), "http", "127.0.0.1:1", "https"},
+		{plain.Listener.Addr().String(), "http", "127.0.0.1:1", "http"},
+		{plain.Listener.Addr().String(), "", "127.0.0.1:1", "https"},
+		{plain.Listener.Addr().String(), "http", "192.0.2.7:1", "https"},
+	} {
+		req, w := httptest.NewRequest(http.MethodHead, "/_push/v2/", nil), httptest.NewRecorder()
+		req.RemoteAddr = tt.client
+		req.Header.Set(pushredirect.Header, "https://"+tt.registry)
+		req.Header.Set(pushredirect.FallbackHeader, tt.fallback)
+		h.ServeHTTP(w, req)
+		if got, want := w.Header().Get("Location"), tt.want+"://"+tt.registry+"/v2/"; got != want {
+			t.Errorf("%v: redirected to %q, want %q", tt, got, want)
+		}
+	}
+}

@@ -37,17 +37,25 @@ func LoadOrCreateCertificate(keyFile, publicFile string) (tls.Certificate, error
 	return cert, durable.Write(publicFile, encodeCertificate(cert.Certificate[0]), 0o644)
 }
 
-// newLoopbackCertificate returns a certificate and its key as PEM. The certificate cannot sign others, because
-// containerd trusts a mirror's authorities for token servers too.
 func newLoopbackCertificate() ([]byte, error) {
+	return newCertificate(x509.Certificate{
+		Subject:     pkix.Name{CommonName: "dockchain node"},
+		DNSNames:    []string{"localhost"},
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+	})
+}
+
+// newCertificate returns a self-signed certificate for the subject and addresses of names, and its key, as PEM. The
+// certificate cannot sign others, because containerd trusts a mirror's authorities for token servers and redirects too.
+func newCertificate(names x509.Certificate) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 	template := &x509.Certificate{
-		Subject:               pkix.Name{CommonName: "dockchain node"},
-		DNSNames:              []string{"localhost"},
-		IPAddresses:           []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+		Subject:               names.Subject,
+		DNSNames:              names.DNSNames,
+		IPAddresses:           names.IPAddresses,
 		NotBefore:             time.Unix(0, 0),
 		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // no expiry (RFC 5280, 4.1.2.5)
 		KeyUsage:              x509.KeyUsageDigitalSignature,

@@ -15,7 +15,9 @@ func secretFiles(home string) (paths []string) {
 			paths = append(paths, path)
 		}
 	}
-	names := []string{"peer.key", "witness.key", "registry.key", "api.token", "invitation", "invitation.staged"}
+	names := []string{
+		"peer.key", "witness.key", "registry.key", "push.key", "api.token", "invitation", "invitation.staged",
+	}
 	for _, name := range names {
 		add(filepath.Join(home, name))
 	}

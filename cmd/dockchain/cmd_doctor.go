@@ -105,6 +105,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 			lost = g.checkAsOwner(ctx, p, home, network)
 		}
 		p.Bypasses, p.Registries = g.bypasses(ctx, c), g.usedRegistries(ctx, c)
+		p.Pushes = g.setupEnvironment().Pushes(setup.Options{Root: systemRoot})
 		lines = append(lines, withLostBlobs(doctor.Examine(ctx, p), lost)...)
 		if c == nil && g.isForeignData() && !g.useService && !g.actsAsOwner() {
 			lines = append(lines, doctor.Line{

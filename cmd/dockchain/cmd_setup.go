@@ -72,7 +72,9 @@ that the node rejects. With --strict it asks only the node, and gets nothing whi
 down. This applies to all registries for containerd and docker, and to those named with --host for
 podman. Docker needs the containerd image store for that. With the classic store, docker pull
 localhost:5000/docker.io/library/debian follows your rules. Pushes of containerd and docker need a
-running node too, which redirects them to the registry.
+running node too, which redirects them to the registry. If a registry has TLS settings in certs.d or
+is in insecure-registries, the node must also run during the setup. With --node, pushes to registries
+with TLS fail.
 
 With --ca, containerd reaches the node over TLS, and pulls private images through it with its own
 logins. Name the file that the node writes with --registry-ca. --host _default stands for all
@@ -118,6 +120,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 				return &usageError{err: errors.New("--ca is for a node on this machine"), command: "dockchain setup"}
 			}
 			o.AllHosts = !cmd.Flags().Changed("host")
+			o.OpenPushListener = func() ([]byte, error) { return o.openPushListener(cmd.Context(), g) }
 			var notes []string
 			if o.remote == "" {
 				notes = o.queryNode(cmd.Context(), g, cmd.Flags().Changed)

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -80,6 +81,29 @@ func (o *setupOptions) detectTLS(ctx context.Context) (notes []string) {
 	}
 	o.Registry = covered
 	return []string{"the node's registry uses TLS; dockchain doctor checks that the client trusts its certificate"}
+}
+
+// openPushListener implements setup.Options.OpenPushListener. Its errors say what to do.
+func (o *setupOptions) openPushListener(ctx context.Context, g *global) (certificate []byte, err error) {
+	if o.print {
+		return nil, errors.New("they are added without --print, when the node opens a port for them")
+	}
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
+	defer cancel()
+	err = g.withSetupNode(ctx, func(c *api.Client) (err error) {
+		if err := requireRevision(ctx, c, revision.PushListener); err != nil {
+			return err
+		}
+		certificate, err = c.OpenPushListener(ctx)
+		return err
+	})
+	switch {
+	case errors.Is(err, errOlderNode):
+		return nil, fmt.Errorf("%w; restart it, and repeat the setup", errOlderNode)
+	case err != nil:
+		return nil, fmt.Errorf("%w; repeat the setup while the node runs", err)
+	}
+	return certificate, nil
 }
 
 // statusForSetup returns the status of the node that clients are set up for.

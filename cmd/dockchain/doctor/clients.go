@@ -27,6 +27,9 @@ func checkClients(ctx context.Context, p *Patient) (lines []Line) {
 			}
 		}
 	}
+	for _, pushes := range p.Pushes {
+		lines = append(lines, pushLines(ctx, pushes, p.Running)...)
+	}
 	return append(lines, bypassLines(p.Bypasses, describeRule(ctx, p, isRegistry) != "")...)
 }
 

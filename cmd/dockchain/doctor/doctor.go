@@ -113,6 +113,8 @@ type Patient struct {
 	// Bypasses lists the container runtimes that can pull an image directly from its registry even if the node refuses
 	// it.
 	Bypasses []setup.Bypass
+	// Pushes describes the pushes of the container runtimes that are set up with --strict.
+	Pushes []setup.Pushes
 	// Room returns the free bytes and inodes of the file system that contains dir.
 	Room func(dir string) (bytes, files uint64, err error)
 	// LookUp resolves a host name. Nil means the system resolver.

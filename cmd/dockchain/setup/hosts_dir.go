@@ -147,7 +147,7 @@ func (d HostsDir) mirrorFolder(name string, dirs []string) error {
 func (d HostsDir) hostsText(host string, own []byte, config hostsConfig) ([]byte, error) {
 	o := Options{Registry: d.Registry, CA: nodeCAFile}
 	if d.Strict {
-		lines, err := config.strictLines(&Plan{}, host, o, false)
+		lines, err := config.strictLines(&Plan{}, host, o, nil)
 		if err != nil {
 			return nil, err
 		}

@@ -16,6 +16,9 @@ const nodeCAFile = "dockchain-ca.pem"
 // tlsKeys are the settings in a hosts.toml that name files.
 var tlsKeys = []string{"ca", "client"}
 
+// tlsSettings are all settings in a hosts.toml that configure TLS.
+var tlsSettings = []string{"ca", "client", "skip_verify"}
+
 var errNoHostsFiles = errors.New("--ca needs hosts.toml files: it is for containerd, " +
 	"for Docker with the containerd image store, and with --watch for k3s and rke2")
 
@@ -89,10 +92,10 @@ func (p *Plan) copyCA(dir string, o Options, old record) error {
 
 func (f File) isNodeCA() bool { return filepath.Base(f.Path) == nodeCAFile }
 
-// removeCALast moves the removals of the node's certificate to the end of p.
+// removeCALast moves the removals of the node's certificates to the end of p.
 func (p *Plan) removeCALast() {
 	rank := func(f File) int {
-		if f.isNodeCA() && f.Action == Remove {
+		if (f.isNodeCA() || filepath.Base(f.Path) == pushCAFile) && f.Action == Remove {
 			return 1
 		}
 		return 0

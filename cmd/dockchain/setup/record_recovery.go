@@ -28,7 +28,7 @@ func recoverRecord(client, dir string, o Options) (record, error) {
 				continue // the service runs only for containerd
 			}
 			w := recordedFile{Path: path}
-			if client == "docker" && filepath.Base(path) != hostsTOML && !isPassedOn(path) {
+			if client == "docker" && filepath.Base(path) == "daemon.json" {
 				w.Added = []string{o.url(o.Mirror)}
 				if o.Mirror != "" && bytes.Contains(text, []byte(`"`+w.Added[0]+`"`)) {
 					r.Files = append(r.Files, w)
@@ -58,7 +58,8 @@ func candidateGlobs(client string, o Options) []string {
 			filepath.Join(o.Root, "var/snap/docker/current/config"),
 			filepath.Join(o.Root, "var/snap/docker/current/etc/docker"),
 		} {
-			files = append(files, filepath.Join(dir, "daemon.json"), filepath.Join(dir, "certs.d", "*", hostsTOML))
+			files = append(files, filepath.Join(dir, "daemon.json"), filepath.Join(dir, "certs.d", "*", hostsTOML),
+				filepath.Join(dir, "certs.d", pushCAFile))
 		}
 		return files
 	case EarlyClient:
@@ -78,6 +79,7 @@ func candidateGlobs(client string, o Options) []string {
 		filepath.Join(etc, "containerd", "conf.d", "*.toml"),
 		filepath.Join(etc, "containerd", "certs.d", "*", hostsTOML),
 		filepath.Join(etc, "containerd", "certs.d", nodeCAFile),
+		filepath.Join(etc, "containerd", "certs.d", pushCAFile),
 	}
 	if o.User == nil {
 		files = append(files, filepath.Join(o.Root, k0sConfig), filepath.Join(o.Root, k0sFolder, "*.toml"))

@@ -231,5 +231,6 @@ func (s Standing) addressFlags(classic bool) string {
 	if s.Node == "" || IsLocal(s.Node) { // a local node reports its address
 		return ""
 	}
-	return endpoint.Route{Classic: classic}.AddressFlags(s.Node, !s.Plain)
+	isNamedDirectly := !s.Plain || s.usesRootlessHost() // --node would probe it from the wrong network
+	return endpoint.Route{Classic: classic}.AddressFlags(s.Node, isNamedDirectly)
 }

@@ -92,8 +92,7 @@ func (c *clientMirrors) addHostsDir(certs string) {
 			e := endpointAt(host.url)
 			e.SkipVerify = host.settings["skip_verify"] == true
 			addTLSFiles(&e, host.settings, filepath.Dir(path))
-			hasTLS := host.settings["skip_verify"] != nil || e.CAs != nil || e.KeyPairs != nil
-			if !e.TLS && hasTLS && !strings.HasSuffix(e.Addr, ":80") {
+			if host.triesTLSFirst() {
 				e.TLS, e.Fallback = true, true
 			}
 			c.add(hostOfFolder(name), path, e)

@@ -83,6 +83,9 @@ type Options struct {
 	// CA is the file that the node writes with --registry-ca. If it is set, hosts.toml files name the node by https,
 	// with a copy of that file.
 	CA string
+	// OpenPushListener makes the node open its push listener, and returns its PEM certificate. A strict setup without
+	// CA calls it for registries with their own TLS settings. If it is nil or fails, their pushes lack those settings.
+	OpenPushListener func() ([]byte, error)
 	// Hosts are the upstream registries to pull through the node.
 	Hosts []string
 	// AllHosts adds all other registries, where the client allows it. podman, BuildKit and Docker's classic image store

@@ -84,9 +84,6 @@ func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
 	}
 	names = slices.Concat(names, []string{defaultHostDir, localName(o.Registry), o.Registry}, o.Hosts)
 	p.note("pulls and pushes now need a running node, which redirects pushes to their registries")
-	if o.Plain {
-		p.note("pushed manifests, and for some registries layers, first go to %s without encryption", o.Registry)
-	}
 	slices.Sort(names)
 	others, _ := d.hostsWithFolders() // the client does not need an unreadable folder of another tool
 	for _, name := range slices.Concat(names, others) {
@@ -130,15 +127,14 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 		return "", unsupportedKeyError(filepath.Join(dir, hostsTOML), key)
 	}
 	host := hostOfFolder(name)
-	isDocker := d.inherited != nil
-	if isDocker && len(config.hosts) == 0 {
+	if d.inherited != nil && len(config.hosts) == 0 {
 		for key, value := range d.inherited(host).topLevel {
 			if config.topLevel[key] == nil {
 				config.topLevel[key] = value
 			}
 		}
 	}
-	lines, err := config.strictLines(p, host, o, isDocker)
+	lines, err := config.strictLines(p, host, o, func() (hostEntry, error) { return p.pushListener(d.read[0], o) })
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", dir, err)
 	}
@@ -146,30 +142,32 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 }
 
 // strictLines returns the hosts.toml that replaces h, the settings of the registry host. Warnings go to p.
-func (h hostsConfig) strictLines(p *Plan, host string, o Options, isDocker bool) (string, error) {
+// listener returns the node's push listener. It may be nil if the node has TLS.
+func (h hostsConfig) strictLines(p *Plan, host string, o Options, listener func() (hostEntry, error)) (string, error) {
 	node := h.nodeEntry(o)
 	if i := slices.IndexFunc(h.hosts, func(e hostEntry) bool { return e.url == node.url }); i >= 0 && o.CA == "" {
-		node = h.hosts[i] // keep its TLS settings
+		node = h.hosts[i].withoutHTTPFallback() // keep the user's settings for it
 	}
 	node.settings = withValue(node.settings, "yes", "header", strictHeader)
 	node.settings["capabilities"] = []any{"pull", "resolve"}
 	strict := hostsConfig{topLevel: node.settings, hosts: []hostEntry{node}}
+	marker := ""
 	if host == localName(o.Registry) || host == o.Registry {
 		node.settings["capabilities"] = []any{"pull", "resolve", "push"}
 	} else if registry := h.pushHost(host, node.url); registry.url != "" {
-		push, err := registry.redirectedVia(node, isDocker)
+		push, lacksTLS, err := p.pushEntry(registry, node, o, listener)
 		if err != nil {
 			return "", err
 		}
-		if o.CA != "" && push.settings["skip_verify"] == true { // containerd also sends pulls to this entry
-			delete(push.settings, "skip_verify")
-			p.note("pushes to %s now need its ca, because skip_verify would also apply to the node", registry.url)
+		if push.url != "" {
+			strict.hosts = append(strict.hosts, push)
 		}
-		p.notePushLimits(registry, node.url)
-		strict.hosts = append(strict.hosts, push)
+		if lacksTLS {
+			marker = lacksTLSMarker
+		}
 	}
 	above, below := strict.lines("", "", nil)
-	return fmt.Sprintf("server = %q\n%s%s", node.url, above, below), nil
+	return fmt.Sprintf("%sserver = %q\n%s%s", marker, node.url, above, below), nil
 }
 
 // planStrict makes the node the only source for k3s or rke2, and disables their default fallback to the upstream

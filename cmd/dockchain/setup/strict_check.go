@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/dockchains/dockchain/internal/pushredirect"
 )
 
 // checkStrict rereads the files that "setup --strict" wrote. It returns an error if they now let the container runtime
@@ -37,7 +39,8 @@ func (r record) checkStrict(node string) error {
 }
 
 // checkOnlyHost returns an error unless the server setting and every [host] table in the hosts.toml at path point to
-// node. It ignores each host's capabilities list, because containerd downloads blobs from all hosts regardless.
+// node or its push listener. It ignores each host's capabilities list, because containerd downloads blobs from all
+// hosts regardless.
 func checkOnlyHost(path, node string) error {
 	text, err := readConfig(path)
 	if errors.Is(err, fs.ErrPermission) {
@@ -53,7 +56,7 @@ func checkOnlyHost(path, node string) error {
 		return fmt.Errorf("%s is missing, or does not make the node the only source", path)
 	}
 	for _, url := range append(slices.Sorted(maps.Keys(hosts)), server) {
-		if host, _, _ := strings.Cut(hostOf(url), "/"); host != node {
+		if host, _, _ := strings.Cut(hostOf(url), "/"); host != node && !pushredirect.IsListener(host) {
 			return fmt.Errorf("%s lists %s, and layers are downloaded from every listed host", path, host)
 		}
 	}

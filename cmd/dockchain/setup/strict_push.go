@@ -1,15 +1,27 @@
 package setup
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/internal/hoststoml"
 	"github.com/dockchains/dockchain/internal/pushredirect"
 )
+
+// pushCAFile is the copy of the push listener's certificate, beside nodeCAFile.
+const pushCAFile = "dockchain-push-ca.pem"
+
+// lacksTLSMarker is a line of a hosts.toml whose pushes go without the registry's TLS settings.
+const lacksTLSMarker = "# pushes lack the TLS settings of this registry\n"
+
+var errNoPushListener = errors.New("they need a node on this machine's loopback, or one with TLS and --ca")
 
 // pushHost returns where containerd would push images for registry if the dockchain node at the URL node were not
 // configured. That is the first [host] table that allows pushes, or else the registry's server. The url is empty for a
@@ -34,10 +46,67 @@ func (h hostsConfig) pushHost(registry, node string) hostEntry {
 	return hostEntry{server, h.topLevel}
 }
 
+// isHTTP reports whether e names its host without TLS.
+func (e hostEntry) isHTTP() bool { return strings.HasPrefix(e.url, "http://") }
+
+// hasTLSSettings reports whether e has one of tlsSettings.
+func (e hostEntry) hasTLSSettings() bool {
+	return slices.ContainsFunc(tlsSettings, func(key string) bool { return e.settings[key] != nil })
+}
+
+// triesTLSFirst reports whether containerd tries TLS for e, and falls back to plain HTTP. It then does so for the
+// targets of redirects too, whatever their scheme is.
+func (e hostEntry) triesTLSFirst() bool {
+	return e.isHTTP() && e.hasTLSSettings() && !strings.HasSuffix(endpointAt(e.url).Addr, ":80")
+}
+
+// withoutHTTPFallback returns e, without its TLS settings if it is an http:// entry.
+func (e hostEntry) withoutHTTPFallback() hostEntry {
+	if e.isHTTP() {
+		e.settings = maps.Clone(e.settings)
+		maps.DeleteFunc(e.settings, func(key string, _ any) bool { return slices.Contains(tlsSettings, key) })
+	}
+	return e
+}
+
+// pushEntry returns the hosts.toml entry for pushes to registry, and whether it lacks that registry's TLS settings.
+// The entry has no url if no redirect is as safe as a direct push. listener returns the node's push listener.
+func (p *Plan) pushEntry(
+	registry, node hostEntry, o Options, listener func() (hostEntry, error),
+) (push hostEntry, lacksTLS bool, err error) {
+	usesTLS := !registry.isHTTP() || registry.triesTLSFirst()
+	if o.Plain && usesTLS { // anybody on the path could read the image, and redirect the login to plain HTTP
+		p.note("pushes to registries with TLS now fail, because they would first go to %s without encryption: "+
+			"to push, use a node on this machine, or one with TLS and --ca", o.Registry)
+		return hostEntry{}, false, nil
+	}
+	if node.isHTTP() && registry.hasTLSSettings() {
+		secure, err := listener()
+		if lacksTLS = err != nil; lacksTLS {
+			p.note("pushes to %s lack its TLS settings, and may fail: %v", registry.url, err)
+		} else {
+			node = secure
+		}
+	}
+	if push, err = registry.redirectedVia(node); err != nil {
+		return push, false, err
+	}
+	if o.CA != "" && push.settings["skip_verify"] == true { // containerd also sends pulls to this entry
+		delete(push.settings, "skip_verify")
+		p.note("pushes to %s now need its ca, because skip_verify would also apply to the node", registry.url)
+	}
+	headers, _ := registry.settings["header"].(map[string]any)
+	for name := range headers {
+		if strings.EqualFold(name, "Authorization") {
+			p.note("redirects drop the Authorization header for %s: log in to push there", registry.url)
+		}
+	}
+	return push.withoutHTTPFallback(), lacksTLS, nil
+}
+
 // redirectedVia returns a hosts.toml entry that sends pushes to node, which redirects them to the registry e. The
-// container runtime uses one TLS configuration for both requests, so the entry lists the certificates of both. Set
-// tlsFirst if the runtime tries TLS before plain HTTP for entries with skip_verify.
-func (e hostEntry) redirectedVia(node hostEntry, tlsFirst bool) (hostEntry, error) {
+// container runtime uses one TLS configuration for both requests, so the entry lists the certificates of both.
+func (e hostEntry) redirectedVia(node hostEntry) (hostEntry, error) {
 	if !strings.Contains(e.url, "://") {
 		e.url = "https://" + e.url
 	}
@@ -49,14 +118,16 @@ func (e hostEntry) redirectedVia(node hostEntry, tlsFirst bool) (hostEntry, erro
 	if e.settings["override_path"] != true && !strings.HasSuffix(base, "/v2") {
 		base = path.Join(base, "v2")
 	}
-	if tlsFirst && e.settings["skip_verify"] == true && strings.HasPrefix(node.url, "http://") && to.Port() != "80" {
+	settings := e.settings
+	if e.triesTLSFirst() {
 		to.Scheme = "https"
+		settings = withValue(settings, "http", "header", pushredirect.FallbackHeader)
 	}
-	settings := withValue(e.settings, to.Scheme+"://"+to.Host, "header", pushredirect.Header)
+	settings = withValue(settings, to.Scheme+"://"+to.Host, "header", pushredirect.Header)
 	delete(settings, "server")
 	delete(settings, hoststoml.Rewrite) // containerd also sends pulls here, and the rules must see their real names
 	settings["capabilities"], settings["override_path"] = []any{"push"}, true
-	for _, key := range []string{"ca", "client"} {
+	for _, key := range tlsKeys {
 		if files := slices.Concat(asList(settings[key]), asList(node.settings[key])); len(files) > 0 {
 			settings[key] = files
 		}
@@ -64,20 +135,27 @@ func (e hostEntry) redirectedVia(node hostEntry, tlsFirst bool) (hostEntry, erro
 	return hostEntry{node.url + path.Join(pushredirect.Prefix, base), settings}, nil
 }
 
-// notePushLimits adds to p a warning for each hosts.toml setting of registry that behaves differently once pushes go
-// to the node and are redirected from there.
-func (p *Plan) notePushLimits(registry hostEntry, node string) {
-	hasCertificates := registry.settings["ca"] != nil || registry.settings["client"] != nil
-	if hasCertificates && strings.HasPrefix(node, "http://") {
-		p.note("%s has its own certificates, and the node has no TLS: pushes can now fall back to plain HTTP "+
-			"if the registry's address answers without TLS", registry.url)
+// pushListener returns the entry of the node's push listener, and adds to p a copy of its certificate in certs, the
+// directory of the registries' folders. If the node cannot be asked, the copy of an earlier setup stays.
+func (p *Plan) pushListener(certs string, o Options) (hostEntry, error) {
+	if o.OpenPushListener == nil || o.NodeElsewhere || !IsLocal(o.Registry) {
+		return hostEntry{}, errNoPushListener
 	}
-	headers, _ := registry.settings["header"].(map[string]any)
-	for name := range headers {
-		if strings.EqualFold(name, "Authorization") {
-			p.note("redirects drop the Authorization header for %s: log in to push there", registry.url)
+	file := filepath.Join(certs, pushCAFile)
+	ca, err := o.OpenPushListener()
+	if err != nil {
+		if ca, _ = probe.ReadCA(file); ca == nil {
+			return hostEntry{}, err
 		}
 	}
+	addr, err := pushredirect.ListenerAddr(ca)
+	if err != nil {
+		return hostEntry{}, fmt.Errorf("%s: %w", file, err)
+	}
+	if err := p.replace(file, string(ca)); err != nil {
+		return hostEntry{}, err
+	}
+	return hostEntry{"https://" + addr, map[string]any{"ca": []any{"../" + pushCAFile}}}, nil
 }
 
 // asList returns a TOML value that may be a list or a single element as a list.

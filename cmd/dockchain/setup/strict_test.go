@@ -96,7 +96,7 @@ func TestStrictLeavesNoFolder(t *testing.T) {
 	o := options(root)
 	o.Hosts = []string{"ghcr.io"}
 	apply(t, "containerd", o)
-	apply(t, "containerd", strictly(root))
+	apply(t, "containerd", withPushListener(t, strictly(root)))
 	certs := filepath.Join(root, "etc/containerd/certs.d")
 	for _, name := range []string{defaultHostDir, "registry.lan", "ghcr.io", "quay.io", "localhost:5000"} {
 		doc, err := parseTOML([]byte(read(t, filepath.Join(certs, name, "hosts.toml"))))
@@ -110,7 +110,7 @@ func TestStrictLeavesNoFolder(t *testing.T) {
 		}
 	}
 	lan, _ := parseTOML([]byte(read(t, filepath.Join(certs, "registry.lan/hosts.toml"))))
-	if ca := stringList(lookup(lan, "host", "http://127.0.0.1:5000/_push/v2", "ca")); len(ca) != 1 || ca[0] != "ca.crt" {
+	if ca := stringList(lookup(lan, "host", "https://"+listenerAddr+"/_push/v2", "ca")); len(ca) != 2 || ca[0] != "ca.crt" {
 		t.Errorf("pushes go by %v", lan)
 	}
 }

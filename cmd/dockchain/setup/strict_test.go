@@ -110,7 +110,8 @@ func TestStrictLeavesNoFolder(t *testing.T) {
 		}
 	}
 	lan, _ := parseTOML([]byte(read(t, filepath.Join(certs, "registry.lan/hosts.toml"))))
-	if ca := stringList(lookup(lan, "host", "https://"+listenerAddr+"/_push/v2", "ca")); len(ca) != 2 || ca[0] != "ca.crt" {
+	ca := stringList(lookup(lan, "host", "https://"+listenerAddr+"/_push/v2", "ca"))
+	if len(ca) != 2 || ca[0] != "ca.crt" {
 		t.Errorf("pushes go by %v", lan)
 	}
 }

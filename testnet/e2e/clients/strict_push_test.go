@@ -56,7 +56,9 @@ func testStrictPushKeepsTLS(t *testing.T, client string) {
 		hostsTOML := `[host."http://` + host + `"]` + "\nskip_verify = true"
 		return &teamRegistry{host: host, addr: addr, insecure: true, hostsTOML: hostsTOML}
 	}
-	own := &teamRegistry{host: "ca.example", addr: "203.0.113.1:443", ca: "/etc/team.pem", hostsTOML: `ca = "/etc/team.pem"`}
+	own := &teamRegistry{
+		host: "ca.example", addr: "203.0.113.1:443", ca: "/etc/team.pem", hostsTOML: `ca = "/etc/team.pem"`,
+	}
 	l := newTeamLab(t, client, []*teamRegistry{
 		own, insecure("unverified.example", "203.0.113.2:443"), insecure("http.example:81", "203.0.113.3:81"),
 	})
@@ -68,7 +70,8 @@ func testStrictPushKeepsTLS(t *testing.T, client string) {
 	certs := "/etc/" + client + "/certs.d"
 	push := func(image string) (string, error) {
 		if client == "containerd" {
-			return l.client.Try("images", "push", "--local", "--hosts-dir", certs, "--user", "alice:right", image, own.image())
+			return l.client.Try("images", "push", "--local", "--hosts-dir", certs, "--user", "alice:right",
+				image, own.image())
 		}
 		l.client.Must("tag", own.image(), image)
 		return l.client.Try("push", image)
@@ -79,7 +82,8 @@ func testStrictPushKeepsTLS(t *testing.T, client string) {
 			if out, err := push(r.host + "/org/app:" + tag); err != nil {
 				t.Errorf("pushing to %s: %v: %s", r.host, err, out)
 			}
-			fixture.WantResponse(t, http.DefaultClient, "http://"+r.origin.Host+"/v2/org/app/manifests/"+tag, http.StatusOK)
+			pushed := "http://" + r.origin.Host + "/v2/org/app/manifests/" + tag
+			fixture.WantResponse(t, http.DefaultClient, pushed, http.StatusOK)
 		}
 	}
 

@@ -9,7 +9,6 @@ import (
 	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/keepers"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
 // unchosenNetworkFile exists if an author has joined an open network only because of Config.EmptySetting. It is beside
@@ -50,28 +49,22 @@ func (n *Node) checkPushAudience(ctx context.Context, name string) (audiencerule
 
 // startSigns returns the signs of the node's start, and of the first start of its data directory.
 func (n *Node) startSigns(hasPrivateNetwork bool) []audiencerule.Sign {
-	signs := slices.Clone(n.cfg.AudienceSigns)
+	start := audiencerule.Start{
+		Names:         n.cfg.AudienceSigns,
+		HasInvitation: n.invitedTo != "" && !n.hasLeftInvited.Load(),
+		InvitedTo:     n.invitedTo,
+		Empty:         n.cfg.EmptySetting,
+	}
+	signs := start.Signs(n.cfg.Network, n.hasPublished)
 	if n.requestedNetwork == n.cfg.Network {
 		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Named, Source: audiencerule.Setting, Network: n.cfg.Network})
 	}
-	if n.invitedTo != "" && !n.hasLeftInvited.Load() {
-		signs = append(signs, audiencerule.InvitationSign(audiencerule.Setting, "the node was started with", n.invitedTo))
+	if start.Empty == "" && hasPrivateNetwork && n.isNetworkUnchosen() {
+		const text = "the data directory was created without its invitation"
+		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Empty, Text: text})
 	}
-	if n.online {
+	if n.online { // these come last, because a refusal names the first sign, and the others are harder to remove
 		signs = append(signs, audiencerule.RememberedRequest(n.cfg.Home)...)
-	}
-	empty := audiencerule.Sign{Kind: audiencerule.Empty, Text: n.cfg.EmptySetting + " was empty when the node started"}
-	switch {
-	case n.cfg.EmptySetting == "":
-		if hasPrivateNetwork && n.isNetworkUnchosen() {
-			empty.Text = "the data directory was created without its invitation"
-			signs = append(signs, empty)
-		}
-	case n.cfg.Network == datadir.DefaultNetwork:
-		signs = append(signs, empty)
-	case !n.hasPublished(): // the missing invitation may be for a private network of this name
-		empty.Network = n.cfg.Network
-		signs = append(signs, empty)
 	}
 	for i := range signs {
 		signs[i].AtStart = true

@@ -59,6 +59,9 @@ func ReadInvitation(fileOrLine string) (string, error) {
 	return InvitationText(b)
 }
 
+// ErrEmptyInvitation means that the file or pipe of an invitation is blank, as it is when a script lacks its secret.
+var ErrEmptyInvitation = fmt.Errorf("%w: it is empty", errdefs.ErrBadInvitation)
+
 // InvitationText converts the bytes of an invitation file or pipe to UTF-8 text. Blank input is an error.
 func InvitationText(b []byte) (string, error) {
 	text, err := typed.Document(b)
@@ -66,7 +69,7 @@ func InvitationText(b []byte) (string, error) {
 		text = strings.ToValidUTF8(string(b), " ") // the invitation itself is ASCII
 	}
 	if strings.TrimSpace(text) == "" {
-		return "", fmt.Errorf("%w: it is empty", errdefs.ErrBadInvitation)
+		return "", ErrEmptyInvitation
 	}
 	if m := filetype.Detect(b); m != "" && !strings.Contains(strings.ToLower(text), members.Scheme) {
 		if _, err := members.Parse(text); err != nil { // an HTML email may have one that is split across lines

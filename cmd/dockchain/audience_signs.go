@@ -47,6 +47,16 @@ func (g *global) namingSigns() (signs []audiencerule.Sign) {
 	return signs
 }
 
+// namedNetwork returns the network that a node would start in by this command's flag, variable or setting, or "".
+func (g *global) namedNetwork() string {
+	for _, s := range g.namingSigns() { // the nearest comes first
+		if s.Kind == audiencerule.Named {
+			return s.Network
+		}
+	}
+	return ""
+}
+
 func networkName(value string) string { return strings.ToLower(typed.Word(value)) }
 
 // statementSigns returns the signs of a command that signs something other than an image. Only an empty flag stops it.
@@ -90,17 +100,18 @@ func (g *global) invitationSign() (audiencerule.Sign, bool) {
 	if isEmptyValue(value) {
 		return audiencerule.Sign{}, false
 	}
-	return audiencerule.InvitationSign(source, where+" gives", g.invitedNetwork(value)), true
+	text, _ := g.peekInvitation(value) // it is a sign all the same
+	return audiencerule.InvitationSign(source, where+" gives", api.InvitedTo(text).Network), true
 }
 
-// invitedNetwork returns the network of an invitation, or "" if it cannot be read. It reads no pipe, because that
+// peekInvitation returns the text of an invitation's file, and any other value as it is. It reads no pipe, because that
 // could block, or take the image from standard input.
-func (g *global) invitedNetwork(fileOrLine string) string {
+func (g *global) peekInvitation(fileOrLine string) (string, error) {
 	path := g.expandPath(typed.Word(fileOrLine))
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		fileOrLine, _ = node.ReadInvitation(path) // it is a sign all the same
+		return node.ReadInvitation(path)
 	}
-	return api.InvitedTo(fileOrLine).Network
+	return fileOrLine, nil
 }
 
 // privateNameSigns returns a sign if the image that source names belongs to one of the private networks, as
@@ -138,9 +149,22 @@ func isVariableRune(r rune) bool {
 	return r == '_' || ('0' <= r && r <= '9') || ('A' <= r && r <= 'Z') || ('a' <= r && r <= 'z')
 }
 
+// withSigns returns cfg with the signs of this command. They are the same for a node that the command starts with cfg,
+// and for one that it finds running.
+func (g *global) withSigns(cfg node.Config) node.Config {
+	cfg.AudienceSigns = g.namingSigns()
+	cfg.EmptySetting = g.emptySetting(cfg)
+	return cfg
+}
+
+// hasChosenNetwork reports whether no invitation could change the first network of a node that starts with cfg.
+func (g *global) hasChosenNetwork(cfg node.Config) bool {
+	return strings.EqualFold(cfg.Network, publicNetwork) || g.ciKey != ""
+}
+
 // emptySetting returns node.Config.EmptySetting for a node that starts with cfg.
 func (g *global) emptySetting(cfg node.Config) string {
-	if strings.EqualFold(cfg.Network, publicNetwork) || g.ciKey != "" {
+	if g.hasChosenNetwork(cfg) {
 		return ""
 	}
 	invitation, flag := g.emptyInvitation(), g.emptyAudienceFlag

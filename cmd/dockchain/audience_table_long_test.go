@@ -57,6 +57,10 @@ var audienceSigns = map[string]sign{
 	"empty-invitation+variable": {env: []string{"DOCKCHAIN_INVITATION="}, commandEnv: []string{"DOCKCHAIN_NETWORK=public"}},
 	"empty-invitation+default":  {env: []string{"DOCKCHAIN_INVITATION="}, config: `default_network = "public"`},
 	"empty-invitation+key":      {env: []string{"DOCKCHAIN_INVITATION=", "DOCKCHAIN_CI_KEY=$publicKey"}},
+	"empty-invitation-run":      {runFlags: []string{"--invitation", ""}},
+	"empty-invitation-setting":  {config: `invitation = ""`},
+	"empty-invitation+run-flag": {runFlags: []string{"--invitation", "", "--network", "public"}},
+	"empty-network-run":         {runFlags: []string{"--network", ""}},
 }
 
 var (
@@ -100,8 +104,14 @@ func readAudienceTable(t *testing.T) (rows []audienceRow) {
 func TestAudienceTable(t *testing.T) {
 	t.Parallel()
 	rows := readAudienceTable(t)
+	if *audienceBefore == "" {
+		checkRunningAgrees(t, rows)
+	}
 	// The sample always has the leaks that the rule was made for.
-	leaks := []string{"invitation/cache", "invitation/running", "variable-acme/member", "private-key/running", "private-name/member"}
+	leaks := []string{
+		"invitation/cache", "invitation/running", "variable-acme/member", "private-key/running", "private-name/member",
+		"empty-invitation-run/running",
+	}
 	sample := testenv.Sample(t, rows, 2)
 	lab := newAudienceLab(t)
 	for i, row := range rows {
@@ -117,5 +127,20 @@ func TestAudienceTable(t *testing.T) {
 				t.Errorf("%s %s: for %v, got %v, want %v", row.sign, row.history, audienceWays, got, row.want)
 			}
 		})
+	}
+}
+
+// checkRunningAgrees checks that rows give a job's images to the same people, whether it starts the node or finds it
+// running. It leaves out jobs that cannot start a node, and the temporary node, which follows no run.
+func checkRunningAgrees(t *testing.T, rows []audienceRow) {
+	results := map[string][]string{}
+	for _, row := range rows {
+		results[row.sign+"/"+row.history] = row.want[:slices.Index(audienceWays, "temp-node")]
+	}
+	for name := range audienceSigns {
+		started, found := results[name+"/cache"], results[name+"/running"]
+		if started[0] != "no-node" && !slices.Equal(started, found) {
+			t.Errorf("%s: a node that the job starts gives %v, but one that it finds gives %v", name, started, found)
+		}
 	}
 }

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -30,7 +32,8 @@ could not start with them, it keeps running, and the command fails.
 The node stays in its terminal or container, and keeps its flags and environment, which override
 the file. To drop those, use dockchain stop and start it again. The service is restarted through
 systemd, which needs sudo. A restart does not change the node's network, so --network must name one
-that it has.`,
+that it has. An invitation or an empty value in this command guards the open network, as it does
+with dockchain run --detach.`,
 		Example: `  dockchain config set mirror 127.0.0.1:5005
   dockchain restart`,
 		Args: cobra.NoArgs,
@@ -77,10 +80,16 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	} else {
 		res.Restarted, err = g.restartOrStart(ctx)
 	}
-	if err == nil && isFurther { // the user may believe that the node has changed its network
-		err = g.withNode(ctx, func(c *api.Client) error {
-			return g.rememberRequest(ctx, c, node.Config{Network: g.givenNetwork}, "")
-		})
+	if err != nil {
+		return err
+	}
+	if isFurther { // the user may believe that the node has changed its network
+		g.warnOfOtherNetwork(ctx, g.givenNetwork)
+	}
+	// The service and another user's node never start with this command's variables.
+	isOwnNode := !s.service && g.rejectForeignDataDir() == nil
+	if isOwnNode || isFurther {
+		err = g.leaveRestartSigns(ctx)
 	}
 	if err != nil {
 		return err
@@ -94,6 +103,26 @@ func runRestart(ctx context.Context, g *global) (err error) {
 		defer g.warnOpenNetwork()
 	}
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
+}
+
+// leaveRestartSigns gives the node the signs of this command's flags and variables, which a node that restarts does not
+// see. It leaves out those of settings: the node reads the file at each restart, and must forget what was removed.
+func (g *global) leaveRestartSigns(ctx context.Context) error {
+	_, _ = g.readCIKey() // an unusable key is no sign, and does not concern a running node
+	var cfg node.Config
+	cfg.Invitation, _ = g.env(invitationEnv)
+	cfg.Network = g.namedNetwork()
+	text, readErr := g.peekInvitation(cfg.Invitation)
+	start := g.startOf(g.withSigns(cfg), text, readErr)
+	start.Names = slices.DeleteFunc(start.Names, func(s audiencerule.Sign) bool { return s.Source == audiencerule.Setting })
+	if start.Empty == invitationSetting {
+		start.Empty = ""
+	}
+	save := audiencerule.AddToRequest // a restart keeps the flags of earlier commands, unless it has its own
+	if g.givenNetwork != "" {
+		save = audiencerule.RememberRequest
+	}
+	return g.withNode(ctx, func(c *api.Client) error { return g.leaveSigns(ctx, c, start, save) })
 }
 
 // checkRestartNetwork returns an error if --network names a network that the node does not have, which no restart

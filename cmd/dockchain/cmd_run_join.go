@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/revision"
@@ -11,68 +12,82 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// adoptRunningNode tells a node that is already running which network this command is meant for, and has it join the
-// invitation of cfg. The node then guards its open network as if it had been started with that invitation.
+// adoptRunningNode gives a node that is already running the signs of cfg, and has it join the invitation of cfg. The
+// node then guards its open network as if it had been started with cfg.
 func (g *global) adoptRunningNode(ctx context.Context, c *api.Client, cfg node.Config) error {
-	if cfg.Invitation == "" && cfg.Network == "" && g.defaultNetwork() == "" && g.givenKey == nil {
-		return nil
-	}
 	if err := g.checkKeyAuthor(ctx, c); err != nil { // the job may only pull, or use dockchain publish
 		g.warn("%s", oneLine(err.Error()))
 	}
-	if cfg.Invitation == "" {
-		return g.rememberRequest(ctx, c, cfg, "")
+	g.warnOfOtherNetwork(ctx, cfg.Network)
+	var text string
+	var readErr error
+	if cfg.Invitation != "" {
+		text, readErr = node.ReadInvitation(cfg.Invitation)
 	}
-	text, err := node.ReadInvitation(cfg.Invitation)
 	// A script may go on after a failure, so even an invitation that cannot be read or used is remembered.
-	if err = errors.Join(err, g.rememberRequest(ctx, c, cfg, text)); err != nil {
+	err := errors.Join(readErr, g.leaveSigns(ctx, c, g.startOf(cfg, text, readErr), audiencerule.RememberRequest))
+	if err != nil || text == "" {
 		return err
 	}
 	return g.joinUnlessMember(ctx, c, text)
 }
 
-// rememberRequest leaves this command's signs with the running node, if its first network is open. invitation is the
-// text of cfg.Invitation.
-func (g *global) rememberRequest(ctx context.Context, c *api.Client, cfg node.Config, invitation string) error {
+// startOf returns the signs of cfg, which comes from withSigns. text and readErr are the result of reading its
+// invitation.
+func (g *global) startOf(cfg node.Config, text string, readErr error) audiencerule.Start {
+	start := audiencerule.Start{
+		Names:         cfg.AudienceSigns,
+		HasInvitation: cfg.Invitation != "",
+		InvitedTo:     api.InvitedTo(text).Network,
+		Empty:         cfg.EmptySetting,
+	}
+	if errors.Is(readErr, node.ErrEmptyInvitation) && !g.hasChosenNetwork(cfg) { // a new node would not even start
+		start.Empty = "the invitation's file"
+	}
+	return start
+}
+
+// warnOfOtherNetwork warns if the command names network, and the running node has another first network.
+func (g *global) warnOfOtherNetwork(ctx context.Context, network string) {
 	first, err := newAudience(g.networks(ctx), "")
-	if err != nil {
-		return err
+	if err != nil || network == "" || network == first.network {
+		return
 	}
 	// The rule knows which name outranks which: a key for CI, for example, outranks the setting. These signs raise no
 	// doubts, so it asks for no repository and cannot fail.
 	named, _ := audiencerule.Decide(first.network, g.namingSigns(), nil)
-	isOther := cfg.Network != "" && cfg.Network != first.network
-	if isOther && (named.Refuses || cfg.Network == "public") { // the name public refuses nothing
+	if named.Refuses || network == publicNetwork { // the name public refuses nothing
 		g.warn("the running node stays in the network %s; for %s, add --network to each command if the node has joined it, "+
-			"or else use another data directory", first.network, cfg.Network)
+			"or else use another data directory", first.network, network)
 	}
-	if first.private {
+}
+
+// A signSaver records signs for the running node of home.
+type signSaver func(home string, signs []audiencerule.Sign) error
+
+// leaveSigns saves the signs of start for the running node, if there are any and its first network is open.
+func (g *global) leaveSigns(ctx context.Context, c *api.Client, start audiencerule.Start, save signSaver) error {
+	if start.IsZero() {
 		return nil
 	}
-	var signs []audiencerule.Sign
-	request := func(what, network string) {
-		text := fmt.Sprintf("an earlier run or restart gave this node %s the network %s", what, network)
-		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Request, Network: network, Text: text})
+	first, err := newAudience(g.networks(ctx), "")
+	if err != nil || first.private {
+		return err
 	}
-	if k := g.givenKey; k != nil && k.Network != first.network {
-		request("a key for CI of", k.Network)
+	signs := start.Request(first.network, func() bool {
+		found, _ := hasLogEntry(ctx, c.In(first.network), func(e api.LogEntry) bool { return e.Type == "release" })
+		return found // if the log is unreadable, the sign stays
+	})
+	if len(signs) == 0 {
+		return nil
 	}
-	if isOther && named.Refuses {
-		request("the name of", cfg.Network)
-	}
-	if cfg.Invitation != "" {
-		network := api.InvitedTo(invitation).Network
-		signs = append(signs, audiencerule.InvitationSign(audiencerule.Setting, "run --detach gave this node", network))
-	}
-	if cfg.Network == first.network || g.defaultNetwork() == first.network {
-		signs = append(signs, audiencerule.Sign{Kind: audiencerule.Named, Network: first.network})
-	} else if signs != nil && errors.Is(requireRevision(ctx, c, revision.AudienceRule), errOlderNode) {
+	isNamed := slices.ContainsFunc(signs, func(s audiencerule.Sign) bool {
+		return s.Kind == audiencerule.Named || s.Kind == audiencerule.Default
+	})
+	if !isNamed && errors.Is(requireRevision(ctx, c, revision.AudienceRule), errOlderNode) {
 		g.warn("%v, and still publishes pushes to %s; restart it: dockchain restart", errOlderNode, first)
 	}
-	if signs == nil {
-		return nil
-	}
-	if err := audiencerule.RememberRequest(g.home, signs); err != nil {
+	if err := save(g.home, signs); err != nil {
 		return fmt.Errorf("recording the requested network: %w", err)
 	}
 	return nil

@@ -39,13 +39,15 @@ func (g *global) isEnvEmpty(name string) bool {
 	return isSet && isEmptyValue(value)
 }
 
+const invitationSetting = "the setting invitation"
+
 // emptyInvitation names the variable or setting that gives an empty invitation, or returns "".
 func (g *global) emptyInvitation() string {
 	switch {
 	case g.isEnvEmpty(invitationEnv):
 		return invitationEnv
 	case g.file.Invitation != nil && isEmptyValue(*g.file.Invitation):
-		return "the setting invitation"
+		return invitationSetting
 	}
 	return ""
 }

@@ -115,7 +115,7 @@ func scriptPath(t *testing.T) string {
 //	await FILE               waits for a ready file
 //	jsonenv VAR FILE KEY...  sets a variable from a JSON document
 //	layout DIR [TEXT]        writes an OCI image layout with a small image
-//	push DIR REF             pushes the image of a layout to a registry
+//	push DIR REF             pushes the image of a layout to a registry; with !, stderr has the error
 //	listen VAR               listens on a port of loopback for as long as the script runs
 //	get URL [SOCKET]         prints a node's answer; -host NAME and -token FILE set headers
 //	resolve URL              waits until a registry has a manifest, and prints its digest
@@ -259,7 +259,7 @@ func scriptLayout(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 }
 
-func scriptPush(ts *testscript.TestScript, _ bool, args []string) {
+func scriptPush(ts *testscript.TestScript, neg bool, args []string) {
 	images, err := layout.ImageIndexFromPath(ts.MkAbs(args[0]))
 	ts.Check(err)
 	m, err := images.IndexManifest()
@@ -268,7 +268,14 @@ func scriptPush(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	ref, err := name.ParseReference(args[1], name.Insecure)
 	ts.Check(err)
-	ts.Check(remote.Write(ref, img))
+	switch err := remote.Write(ref, img); {
+	case !neg:
+		ts.Check(err)
+	case err == nil:
+		ts.Fatalf("the push succeeded")
+	default:
+		fmt.Fprintln(ts.Stderr(), err)
+	}
 }
 
 func scriptListen(ts *testscript.TestScript, _ bool, args []string) {

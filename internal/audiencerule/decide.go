@@ -119,13 +119,13 @@ func (r rule) isUnansweredEmpty(s Sign) bool {
 	})
 }
 
-// isUnansweredDoubt reports whether s suggests another network, and the user has not written the open one's name. A key
-// for CI does not show that name. A request came after the node's start, so only the command can answer it.
+// isUnansweredDoubt reports whether s suggests another network, and the user has not written the open one's name. A
+// request came after the node's start, so only the command can answer it.
 func (r rule) isUnansweredDoubt(s Sign) bool {
 	isDoubt := s.Kind == Invitation || s.Kind == PrivateName || s.Kind == Request
 	answers := func(other Sign) bool {
 		isOutdated := s.Kind == Request && other.AtStart
-		return other.names(r.network) && other.Kind != Key && !isOutdated
+		return other.showsName(r.network) && !isOutdated
 	}
 	return isDoubt && !r.has(answers)
 }

@@ -64,7 +64,7 @@ func (d Decision) hint(caller Caller, localNames map[string]string) string {
 	case Push:
 		private = fmt.Sprintf("write %s/me/ instead of me/, in repo set and in the push", name)
 		open = "repeat run --detach with --network " + d.network
-		if s.Kind != Invitation && s.Kind != Request { // only a new start removes the others
+		if s.Kind != Invitation && !s.isRemembered { // only a new start removes the others
 			open = "stop the node and start it with --network " + d.network
 		}
 	default:

@@ -11,15 +11,27 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// requestedFile holds the signs of the last "dockchain run --detach" that had any, and found the node running. They
-// contain no secret. The node's flags and variables last through a restart, and these signs must too, so they are not
-// kept in memory.
+// requestedFile holds the signs of the last "dockchain run --detach" that had any, and found the node running, and those
+// of later restarts. They contain no secret. The node's flags and variables last through a restart, and these signs
+// must too, so they are not kept in memory.
 const requestedFile = "network.requested"
 
 // RememberRequest records signs for the running node of home. They replace those of an earlier job.
 func RememberRequest(home string, signs []Sign) error {
 	b, _ := json.Marshal(signs) // cannot fail
 	return durable.Write(filepath.Join(home, requestedFile), b, 0o600)
+}
+
+// AddToRequest is like [RememberRequest], but keeps the earlier signs.
+func AddToRequest(home string, signs []Sign) error {
+	all := RememberedRequest(home)
+	for _, s := range signs {
+		isKnown := slices.ContainsFunc(all, func(known Sign) bool { return known.Kind == s.Kind && known.Network == s.Network })
+		if !isKnown {
+			all = append(all, s)
+		}
+	}
+	return RememberRequest(home, all)
 }
 
 // RememberedRequest returns the signs that [RememberRequest] has recorded. They count as signs of the node's start.
@@ -32,7 +44,9 @@ func RememberedRequest(home string) (signs []Sign) {
 		signs = []Sign{{Kind: Request, Text: "the node's file " + requestedFile + " is unreadable"}}
 	}
 	for i := range signs {
-		signs[i].Source, signs[i].AtStart = Setting, true
+		signs[i].Source = Setting
+		signs[i].AtStart = true
+		signs[i].isRemembered = true
 	}
 	return signs
 }

@@ -8,6 +8,8 @@ type Sign struct {
 	Text    string `json:"text"`              // a clause for messages, such as "--as is empty"
 	// AtStart is true if the sign comes from the node's start, and not from the command.
 	AtStart bool `json:"-"`
+
+	isRemembered bool // it comes from a command that found the node running, and the next such command can replace it
 }
 
 // Kind says what a [Sign] is.
@@ -52,6 +54,9 @@ func (s Sign) isNearerThan(other Sign) bool {
 func (s Sign) names(network string) bool {
 	return s.Network == network && (s.Kind == Named || s.Kind == Default || s.Kind == Key)
 }
+
+// showsName reports whether the user has written the name of network in s. A key for CI does not show that name.
+func (s Sign) showsName(network string) bool { return s.names(network) && s.Kind != Key }
 
 // InvitationSign returns the sign for an invitation. lead begins its text, as in "the node was started with". network is ""
 // if the invitation cannot be read.

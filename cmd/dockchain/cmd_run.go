@@ -79,11 +79,10 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.node = g.withSigns(o.node)
 			if o.detach {
 				return runDetached(cmd.Context(), g, o)
 			}
-			o.node.EmptySetting = g.emptySetting(o.node)
-			o.node.AudienceSigns = g.namingSigns()
 			return runRun(cmd.Context(), g, o)
 		},
 	}

@@ -58,6 +58,9 @@ func (c Config) AcceptsCIKey() bool {
 	return err == nil && c.authorDir().Accepts(k)
 }
 
+// UsesCIKey reports whether c.Home belongs to a node that signs with a key for CI, and so has no keys of its own.
+func (c Config) UsesCIKey() bool { return c.authorDir().UsesCIKey() }
+
 // applyCIKey takes the network and the keeper from Config.CIKey, if that is set.
 func (n *Node) applyCIKey() error {
 	c := &n.cfg

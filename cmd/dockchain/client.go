@@ -59,10 +59,11 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 
 // use calls do with a client for the command's network, and then confirms what it has signed.
 func (g *global) use(ctx context.Context, c *api.Client, do func(*api.Client) error) error {
-	if err := do(c.In(g.network)); err != nil {
-		return err
+	err := do(c.In(g.network))
+	if err == nil {
+		err = g.afterSigning(ctx, c)
 	}
-	return g.afterSigning(ctx, c)
+	return g.withCIKeyHint(ctx, c.In(g.network), err)
 }
 
 // errRootNode means that a command run with sudo looked for root's node. The user probably meant their own.

@@ -85,6 +85,8 @@ func newAuthorRotateCommand(g *global) command {
 has. If you founded the private network, your member key is replaced too. Earlier signatures
 remain valid. If this is interrupted, either all keys have changed or none.
 
+All keys for CI end. Give each job and gateway a new one from dockchain author ci-key.
+
 If another node signs with a copy of your keys, run this on the node that should continue. Never
 do this on both nodes: neither change would count, and the log would be frozen for good.
 

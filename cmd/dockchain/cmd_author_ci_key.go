@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -168,6 +169,23 @@ func (g *global) checkKeyAuthor(ctx context.Context, c *api.Client) error {
 		"to sign with the key, use dockchain publish in place of the push, or give the job a node of its own with " +
 			"--home DIR and push to its port; to sign as this node's author, unset " + ciKeyEnv,
 	}
+}
+
+// withCIKeyHint gives err the hint for a key for CI, if it has one and the node of c signs with such a key.
+func (g *global) withCIKeyHint(ctx context.Context, c *api.Client, err error) error {
+	hint, isKeeperAbsent := api.CIKeyAdvice(err), errors.Is(err, api.ErrKeeperAbsent)
+	if hint == "" && !isKeeperAbsent {
+		return err
+	}
+	s, _ := c.Status(ctx) // on a gateway, only the node has the variable
+	if isKeeperAbsent && s.Private != nil && s.Private.State == "refused" {
+		hint = keyadvice.For(true).Invitation // a founder's change of keys also ends her invitation
+	}
+	usesCIKey := g.ciKey != "" || s.UsesCIKey
+	if hint == "" || !usesCIKey {
+		return err
+	}
+	return &nameError{err, hint}
 }
 
 // checkKeyNetwork returns an error if the flag of "dockchain run" names another network than its key for CI.

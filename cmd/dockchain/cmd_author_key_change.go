@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -63,7 +64,7 @@ func protectiveText(e api.LogEntry) string {
 }
 
 // keyChangeAdvice returns the lines that end the output of a change of keys: what earlier copies of the data
-// directory can still do, and how to stop that.
+// directory can still do, how to stop that, and what needs the new keys.
 func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 	networks, _ := c.Networks(ctx) // nodes of early releases lack the route, and have one open network
 	var lines []string
@@ -80,7 +81,11 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 				" is the same: if a lost machine has it, ask the founder to remove you and invite you again")
 		}
 	}
-	return append(lines, backupReminder)
+	return append(lines, g.ciKeysEnd(), backupReminder)
+}
+
+func (g *global) ciKeysEnd() string {
+	return keyadvice.CIKeysEnd + g.commandLine("author ci-key"+g.networkArgs())
 }
 
 // noteProposalLimits warns that changing the author's keys with --propose appends only one log entry. Old copies of
@@ -90,6 +95,7 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, change api.KeyChange) error {
 	g.ui.note("Earlier copies of this data directory have the key that takes over. " +
 		"If one is lost, rotate once more. A proposal does not replace a member key.")
+	g.ui.note("Once it is appended, earlier keys for CI can no longer sign.")
 	if change.VoidFrom == 0 {
 		return nil
 	}

@@ -25,7 +25,7 @@ func newAuthorRecoverCommand(g *global) command {
 		Short: "Replace stolen keys, and revoke what they signed",
 		Long: `Replace the keys as dockchain author rotate does, and revoke every entry of your log from ENTRY
 on. Use this if somebody stole signing.key. dockchain ledger log me lists the entries. Entries
-before the last change of keys cannot be revoked.
+before the last change of keys cannot be revoked. All keys for CI end, so make new ones afterwards.
 
 Protective entries among them are signed again in the same step: revocations, removals of members,
 closed threads, and ended vouches and names. A thief may have signed some, so on a terminal the

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -17,16 +18,18 @@ const backupReminder = "make a new backup: older ones can no longer change the k
 // runNobodyElse tells a node restored from a backup that nobody else has a newer copy of its author's log. The node
 // then resumes signing, without waiting for peers to confirm that. The user's keeper gets the same assurance.
 func runNobodyElse(ctx context.Context, g *global) error {
+	var before api.Status
 	err := runAuthorAs(ctx, g, "continuing without other copies of your log", func(a api.AuthorStatus) view {
 		v := authorView(a)
 		if a.CanSign || a.Threshold > 1 {
 			v.lines = append(v.lines, fmt.Sprintf("this node signs for your author again, from after entry %d on", a.Size-1))
 		} else {
-			v.lines = append(v.lines, doctor.KeysReplaced+": another node changed them; "+doctor.ReplacedFix)
+			advice := keyadvice.For(before.UsesCIKey)
+			v.lines = append(v.lines, doctor.KeysReplaced+": another node changed them; "+advice.Replaced)
 		}
 		return v
 	}, func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
-		before, _ := c.Status(ctx) // only for the note
+		before, _ = c.Status(ctx) // only for notes and advice
 		a, err := c.NobodyElse(ctx)
 		if k := before.Keeper; err == nil && k != nil && len(k.Unconfirmed) > 0 {
 			g.ui.note("This keeper takes entries again from: %s.", strings.Join(k.Unconfirmed, ", "))

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -253,27 +254,28 @@ func siteSummary(s *api.SiteStatus) string {
 // addAuthorProblems adds status rows for problems with signing: a pending restore, a frozen log, replaced keys or a
 // cloned node.
 func addAuthorProblems(add func(name, value string), s api.Status) {
+	advice := keyadvice.For(s.UsesCIKey)
 	if s.Restored != "" && !s.Replaced {
 		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
 	}
 	switch {
 	case slices.ContainsFunc(s.Copies, func(c api.Copy) bool { return c.Decided }):
 	case s.Thaws:
-		add("frozen", s.Frozen+" of your log were signed; "+doctor.ThawFix)
+		add("frozen", s.Frozen+" of your log were signed; "+advice.Frozen)
 	case s.Frozen != "":
 		add("frozen", s.Frozen+"; dockchain doctor shows more")
 	}
 	if s.Replaced && !slices.ContainsFunc(s.Copies, func(c api.Copy) bool { return c.Decided }) {
-		add("replaced", "another node changed the keys of your author, so this node can no longer sign; "+doctor.ReplacedFix)
+		add("replaced", "another node changed the keys of your author, so this node can no longer sign; "+advice.Replaced)
 	}
 	for _, c := range s.Copies {
 		switch {
 		case c.Decided:
-			add("copy", "your author continues at "+c.Addr+", not here; "+doctor.ReplacedFix)
+			add("copy", "your author continues at "+c.Addr+", not here; "+advice.Replaced)
 		case c.Signs:
-			add("copy", "another node signs with your keys, at "+c.Addr+"; "+doctor.CopyFix)
+			add("copy", "another node signs with your keys, at "+c.Addr+"; "+advice.Copied)
 		case c.Peer != "":
-			add("copy", "a node with a backup of your keys runs at "+c.Addr+", but does not sign yet; "+doctor.BackupFix)
+			add("copy", "a node with a backup of your keys runs at "+c.Addr+", but does not sign yet; "+advice.Backup)
 		default:
 			add("copy", "another node has this node's peer id, at "+c.Addr+"; dockchain doctor shows more")
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -73,13 +74,14 @@ func pod(f Facts) found {
 
 func memberships(f Facts) (all found) {
 	for _, n := range f.Networks {
-		all = append(all, MembershipProblem(n, f.Now))
+		all = append(all, MembershipProblem(n, f.Now, f.Status.UsesCIKey && n.First))
 	}
 	return all
 }
 
 // MembershipProblem returns why the node cannot take part in the network n, now or soon. Otherwise it returns nil.
-func MembershipProblem(n api.Network, now time.Time) *health.Problem {
+// isFromCIKey says that the node's invitation came in a key for CI.
+func MembershipProblem(n api.Network, now time.Time, isFromCIKey bool) *health.Problem {
 	text := n.Name + ": " + Membership(n)
 	switch {
 	case !n.Private, n.State == "left", n.State == "member" && (n.Until.IsZero() || n.Until.Sub(now) > expiryWarning):
@@ -90,7 +92,7 @@ func MembershipProblem(n api.Network, now time.Time) *health.Problem {
 	case n.State == "broken":
 		return warn(text, "its data is in "+n.Location, "fix the cause, and run dockchain network")
 	}
-	return warn(text, "only the founder decides who is in", "ask for a new invitation, and run dockchain network join")
+	return warn(text, "only the founder decides who is in", keyadvice.For(isFromCIKey).Invitation)
 }
 
 // Membership describes the node's membership status in the private network n.

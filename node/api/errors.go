@@ -114,6 +114,9 @@ func Advice(err error) (exit int, hint string, ok bool) {
 	return p.Exit, p.Hint, ok
 }
 
+// CIKeyAdvice returns the hint for err from a node with [Status.UsesCIKey], or "" if that of [Advice] applies there too.
+func CIKeyAdvice(err error) string { return errdefs.CIKeyHint(err) }
+
 // Error is an error that came over the wire. It unwraps to the sentinel of its
 // code; a rejection unwraps to a *RejectedError with the verdict.
 type Error struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -61,7 +62,7 @@ func (r *Registry) awaitPublish(x *requestState, p push, replaced map[string]tag
 	select {
 	case <-task.Done:
 		if task.Err != nil {
-			return false, cannotPublish(clip(task.Err.Error()))
+			return false, cannotPublish(r.explain(task.Err))
 		}
 		return true, nil
 	case <-x.req.Context().Done():
@@ -75,6 +76,15 @@ func (r *Registry) awaitPublish(x *requestState, p push, replaced map[string]tag
 	x.w.Header().Set("Location", "?"+query.Encode())
 	x.w.WriteHeader(http.StatusTemporaryRedirect)
 	return false, nil
+}
+
+// explain returns why a push was not published. Registry clients see no hint, so it adds the one for a key for CI.
+func (r *Registry) explain(err error) string {
+	why := clip(err.Error())
+	if hint := errdefs.CIKeyHint(err); hint != "" && r.AwaitPublish {
+		return why + "; " + hint
+	}
+	return why
 }
 
 // publishNow publishes p. If that fails, cosign's tags get their earlier records back, which replaced holds. A tool that

@@ -201,6 +201,7 @@ var groups = []struct {
 			~gzipchunks ~gzipupdate`},
 		{"node/internal/author/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
 		{"internal/audiencerule", 0, "decides from flags, variables, keys and invitations whether an image may go to an open network", ""},
+		{"internal/keyadvice", 0, "what to do when a node cannot sign, by where its key came from", ""},
 		{"internal/keepers", 0, "the setting keeper, and the key for CI", "ledger typed"},
 		{"node/internal/author/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/internal/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},

@@ -6,14 +6,8 @@ import (
 	"github.com/dockchains/dockchain/internal/diagnosis"
 )
 
-// Suggested fixes for an author who cannot sign here.
-const (
-	ThawFix     = diagnosis.ThawFix     // for a frozen log
-	CopyFix     = diagnosis.CopyFix     // for two nodes that sign with the same keys
-	RestoredFix = diagnosis.RestoredFix // for a node that was restored from a backup
-	BackupFix   = diagnosis.BackupFix   // for its original, if that still runs
-	ReplacedFix = diagnosis.ReplacedFix // for a node whose keys were rotated on another machine
-)
+// RestoredFix is the suggested fix for a node that was restored from a backup, and does not sign yet.
+const RestoredFix = diagnosis.RestoredFix
 
 // KeysReplaced is the problem text for a node whose keys were rotated on another machine.
 const KeysReplaced = diagnosis.KeysReplaced

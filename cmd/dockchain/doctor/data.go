@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/filemode"
 	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -139,8 +139,7 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 		return ownershipLine("store", NotYours(p.Home))
 	case p.OpenErr != nil:
 		return fail("store", "cannot open the database", p.OpenErr.Error(),
-			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: "+
-				"the node gets the rest of your log from others before it signs. Without a backup, "+diagnosis.NewAuthorFix)
+			keyadvice.For(node.Config{Home: p.Home}.UsesCIKey()).Database)
 	case p.Node == nil:
 		return nil // no database yet
 	}
@@ -271,6 +270,9 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 	}
 	if lines != nil {
 		return lines
+	}
+	if (node.Config{Home: p.Home}).UsesCIKey() {
+		return ok("keys", "only you can read them; the key for CI is not stored here")
 	}
 	return ok("keys", "only you can read them; keep a copy of "+filepath.Join(p.Home, "author")+" elsewhere: without it, nobody can sign for your author")
 }

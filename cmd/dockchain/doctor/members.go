@@ -15,7 +15,7 @@ func Membership(n api.Network) string {
 // checkMembers lists the private networks that need no attention.
 func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 	for _, n := range p.networks(ctx) {
-		if n.Private && diagnosis.MembershipProblem(n, p.Now()) == nil {
+		if n.Private && diagnosis.MembershipProblem(n, p.Now(), false) == nil {
 			lines = append(lines, ok("members", n.Name+": "+Membership(n))...)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"syscall"
 
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/bandwidth"
@@ -26,7 +27,9 @@ type Problem struct {
 }
 
 // Problems returns the table of known errors. Order matters: [Lookup] returns the first that matches with errors.Is.
-func Problems() []Problem {
+func Problems() []Problem { return problems(keyadvice.For(false)) }
+
+func problems(advice keyadvice.Advice) []Problem {
 	return []Problem{
 		{ErrRejected, "rejected", http.StatusUnprocessableEntity, 12,
 			"do not use this image; dockchain verify TARGET lists the reasons"},
@@ -35,18 +38,11 @@ func Problems() []Problem {
 				"dockchain ledger log AUTHOR shows when"},
 		{ledger.ErrRetired, "retired", http.StatusConflict, 1,
 			"this author has ended its log; to start a new author, use another directory with --home DIR"},
-		{ErrOwnFrozen, "own_log_frozen", http.StatusConflict, 1,
-			"run dockchain author recover on the one machine that should continue; " +
-				"this unfreezes the log everywhere. Do not run it on a second machine"},
+		{ErrOwnFrozen, "own_log_frozen", http.StatusConflict, 1, advice.Frozen},
 		{ledger.ErrFrozen, "frozen", http.StatusConflict, 1,
 			"do not trust anything new by this author; dockchain ledger log AUTHOR shows the evidence"},
-		{ErrReplaced, "replaced", http.StatusConflict, 1,
-			"publish on that machine; to use this one instead, " +
-				"stop both nodes and copy the author/ directory from there"},
-		{ErrCopied, "copied", http.StatusConflict, 1,
-			"stop the other node, or run dockchain author rotate on the node that should continue, " +
-				"so that the other can no longer sign. " +
-				"To publish from several machines, name the same keeper on each: dockchain publish --help"},
+		{ErrReplaced, "replaced", http.StatusConflict, 1, advice.Replaced},
+		{ErrCopied, "copied", http.StatusConflict, 1, advice.Copied},
 		{ErrKeeperAbsent, "keeper_absent", http.StatusBadGateway, 1,
 			"check that its node runs and its peer port is open, and run the command again"},
 		{ErrKeeperChanged, "keeper_changed", http.StatusBadGateway, 1,
@@ -60,21 +56,14 @@ func Problems() []Problem {
 		{ErrKeeperRefused, "keeper_refused", http.StatusBadGateway, 1, "run dockchain doctor on the keeper"},
 		{ErrNotFollowed, "not_followed", http.StatusForbidden, 4,
 			"on the keeper, run dockchain pin --follow 'AUTHOR/*', with the id from dockchain author show"},
-		{ErrOldKey, "old_key", http.StatusForbidden, 4,
-			"on the machine that changed the keys, run dockchain author ci-key again, or copy its folder author/"},
-		{ErrUnanswered, "unanswered", http.StatusConflict, 1,
-			"run the command with that keeper; if it stays away, first run dockchain author rotate --keeper none"},
-		{ErrBehind, "behind", http.StatusConflict, 1,
-			"this copy is older than the log: connect to a node that has the missing entries, " +
-				"and they are fetched automatically; " +
-				"if nobody has them, continue with dockchain author recover --without-missing"},
+		{ErrOldKey, "old_key", http.StatusForbidden, 4, advice.OldKey},
+		{ErrUnanswered, "unanswered", http.StatusConflict, 1, advice.Unanswered},
+		{ErrBehind, "behind", http.StatusConflict, 1, advice.Behind},
 		{ErrRestored, "restored", http.StatusConflict, 1,
 			"wait until the node runs and has peers (dockchain peers); " +
 				"it asks them automatically. If too few have your log, and dockchain ledger log me shows " +
 				"the last entry that you signed: dockchain restore --nobody-else"},
-		{ErrDiverged, "diverged", http.StatusConflict, 1,
-			"your key signed two histories: use the newest copy of the data directory, " +
-				"or replace the keys with dockchain author recover --without-missing"},
+		{ErrDiverged, "diverged", http.StatusConflict, 1, advice.Diverged},
 		{ErrUnwitnessed, "unwitnessed", http.StatusServiceUnavailable, 1,
 			"check that the node runs and can reach its witnesses (dockchain witness); " +
 				"to sign without them, leave out --witness-policy"},
@@ -82,9 +71,7 @@ func Problems() []Problem {
 			"the repository was transferred to another author; dockchain ledger log AUTHOR shows who it is"},
 		{ledger.ErrWrongState, "wrong_state", http.StatusConflict, 1,
 			"the log breaks its own rules and is no longer updated here; do not trust anything new by this author"},
-		{ledger.ErrBadSignature, "bad_signature", http.StatusConflict, 1,
-			"it was not signed with a current key of the author; " +
-				"restore the newest copy of the author/ directory, or sign the proposal with a key that it names"},
+		{ledger.ErrBadSignature, "bad_signature", http.StatusConflict, 1, advice.BadSignature},
 		{ErrOverQuota, "over_quota", http.StatusTooManyRequests, 4,
 			"authors with a short name have no limits: dockchain alias add NAME AUTHOR-ID; " +
 				"to change the limits, see dockchain help quotas"},
@@ -278,4 +265,19 @@ func Lookup(err error) (Problem, bool) {
 		}
 	}
 	return Problem{}, false
+}
+
+// CIKeyHint returns the hint for err on a node that signs with a key for CI, or "" if that of [Lookup] applies there too.
+func CIKeyHint(err error) string {
+	general := Problems()
+	for i, p := range problems(keyadvice.For(true)) {
+		if !errors.Is(err, p.Err) {
+			continue
+		}
+		if p.Hint == general[i].Hint {
+			break
+		}
+		return p.Hint
+	}
+	return ""
 }

@@ -63,6 +63,14 @@ func (d Dir) LacksSigningKey() bool {
 	return d.HasAuthor() && errors.Is(err, fs.ErrNotExist)
 }
 
+// UsesCIKey reports whether a key for CI has opened d, and d has no keys of its own.
+func (d Dir) UsesCIKey() bool { return d.has(ciFile) && !d.has(signingKeyFile) && !d.has(nextKeyFile) }
+
+func (d Dir) has(name string) bool {
+	_, err := os.Stat(d.path(name))
+	return err == nil
+}
+
 // OpenWith is [Dir.Open] for the author of k. The signing key is never written to the disk.
 func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (identity.Author, error) {
 	key, err := ledger.ParsePrivate([]byte(k.SigningKey))
@@ -73,10 +81,13 @@ func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (i
 	if !d.HasAuthor() {
 		err = errors.Join(os.MkdirAll(d.dir, 0o700), durable.Write(d.path(authorIDFile), []byte(id+"\n"), 0o600))
 	}
+	if err == nil && !d.has(ciFile) {
+		_ = os.WriteFile(d.path(ciFile), nil, 0o600) // only advice depends on it, and the next start tries again
+	}
 	if err == nil {
 		_, err = l.Resume(ctx, k.FirstEntry, key)
 	}
-	return identity.Author{ID: id, Key: key, Files: jobKeys{key}, Again: true}, err
+	return identity.Author{ID: id, Key: key, Files: jobKeys{key}, UsesCIKey: true, Again: true}, err
 }
 
 // jobKeys implements [identity.AuthorFiles] for a key for CI.

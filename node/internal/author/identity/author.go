@@ -8,6 +8,8 @@ type Author struct {
 	ID    ledger.AuthorID
 	Key   ledger.Key // the current signing key; only signing.Signer may use it, under its lock
 	Files AuthorFiles
+	// UsesCIKey is set if the node signs with a key for CI. Key is zero if it was opened without that key this time.
+	UsesCIKey bool
 	// Again is set if this node lost the author's log and recreated its first entry.
 	// The remaining entries must come from peers.
 	Again bool

@@ -266,9 +266,12 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 }
 
 // Replaced reports whether another node has changed this author's keys to keys that this node lacks. It returns false
-// if this node still has a valid next key.
+// if this node still has a valid next key, or was opened without its key for CI.
 func (r *Restoration) Replaced() bool {
 	x := r.signer
+	if x.deps.Me.UsesCIKey && !x.deps.Keeper.IsJob {
+		return false
+	}
 	keys, err := x.deps.Ledger.Keys(x.deps.Me.ID)
 	if err != nil || keys.Threshold > 1 || keys.Has(x.identity.Load().key) {
 		return false

@@ -117,6 +117,8 @@ type Status struct {
 	Restored string `json:"restored,omitempty"`
 	// Replaced is true if another node has rotated the author's keys, so that this node can no longer sign.
 	Replaced bool `json:"replaced,omitempty"`
+	// UsesCIKey is true if the node signs with a key for CI, and so cannot change the author's keys.
+	UsesCIKey bool `json:"uses_ci_key,omitempty"`
 	// Copies are other nodes that run with this node's keys, from a copy of its data
 	// directory.
 	Copies []identity.Copy `json:"copies,omitempty"`

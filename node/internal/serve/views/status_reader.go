@@ -84,6 +84,7 @@ func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 	s.Copies = r.deps.CopyFinder.Unexpected()
 	s.Restored = r.deps.Me.Restored.Lacks()
 	s.Replaced = r.deps.Signer.Restoration.Replaced()
+	s.UsesCIKey = r.deps.Me.UsesCIKey
 	if r.deps.Net != nil {
 		l := r.deps.Quotas.Limits()
 		s.Limits = &l

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/sealed"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
@@ -64,8 +65,8 @@ func (s *Sealer) checkOwnKey() error {
 	if id, err := s.identity(); err == nil && id.Recipient().String() == recipient {
 		return nil
 	}
-	return fmt.Errorf("%w: your log announces one, but %s does not have it; restore that file from a backup, or run dockchain author reader-key --replace",
-		errdefs.ErrNoReaderKey, s.cfg.KeyFile)
+	return fmt.Errorf("%w: your log announces one, but %s does not have it; %s",
+		errdefs.ErrNoReaderKey, s.cfg.KeyFile, keyadvice.For(s.deps.Me.UsesCIKey).ReaderKey)
 }
 
 // ReaderKey creates, if needed, the key with which this node's author decrypts documents. It announces the public key
@@ -127,7 +128,7 @@ func (s *Sealer) formatNames(authors []ledger.AuthorID) string {
 // Problems returns warnings about missing encryption keys: that of this node's author, and those of the people who
 // hold shares of the journal's key. It does not use the network.
 func (s *Sealer) Problems() (all []string) {
-	if err := s.checkOwnKey(); err != nil {
+	if err := s.checkOwnKey(); err != nil && !s.deps.Me.UsesCIKey { // that key stays on the author's machine
 		all = append(all, err.Error())
 	}
 	trustees, _, err := s.trustees(s.cfg.Journal)

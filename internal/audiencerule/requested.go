@@ -26,8 +26,8 @@ func RememberRequest(home string, signs []Sign) error {
 func AddToRequest(home string, signs []Sign) error {
 	all := RememberedRequest(home)
 	for _, s := range signs {
-		isKnown := slices.ContainsFunc(all, func(known Sign) bool { return known.Kind == s.Kind && known.Network == s.Network })
-		if !isKnown {
+		isSame := func(known Sign) bool { return known.Kind == s.Kind && known.Network == s.Network }
+		if !slices.ContainsFunc(all, isSame) {
 			all = append(all, s)
 		}
 	}

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// earlierCommand is what messages call a command that found the node running.
+const earlierCommand = "an earlier run or restart"
+
 // A Start is what a command gives the node that it starts. If the command finds the node running, that node gets the
 // same signs through [Start.Request].
 type Start struct {
@@ -29,7 +32,7 @@ func (s Start) Signs(network string, hasPublished func() bool) []Sign {
 // against the open network nor choose it are left out, so that they do not replace the signs of an earlier command.
 func (s Start) Request(network string, hasPublished func() bool) (signs []Sign) {
 	r := rule{network, s.Names}
-	for _, sign := range s.signs(network, hasPublished, "an earlier run or restart gave this node", "in an earlier run or restart") {
+	for _, sign := range s.signs(network, hasPublished, earlierCommand+" gave this node", "in "+earlierCommand) {
 		switch {
 		case r.namesAnother(sign):
 			signs = append(signs, requestFor(sign))
@@ -63,6 +66,6 @@ func requestFor(name Sign) Sign {
 	if name.Kind == Key {
 		what = "a key for CI"
 	}
-	text := fmt.Sprintf("an earlier run or restart gave this node %s of the network %.64s", what, name.Network)
+	text := fmt.Sprintf("%s gave this node %s of the network %.64s", earlierCommand, what, name.Network)
 	return Sign{Kind: Request, Network: name.Network, Text: text}
 }

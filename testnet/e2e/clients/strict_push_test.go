@@ -42,9 +42,9 @@ func TestStrictPushReachesRegistry(t *testing.T) {
 	fixture.WantResponse(t, http.DefaultClient, "http://"+g.Host+"/v2/org/app/manifests/2", http.StatusOK)
 }
 
-func TestStrictPushKeepsTLSWithDocker(t *testing.T) { testStrictPushKeepsTLS(t, "docker") }
+func TestThreatStrictPushLosesTLSWithDocker(t *testing.T) { testStrictPushKeepsTLS(t, "docker") }
 
-func TestStrictPushKeepsTLSWithCtr(t *testing.T) { testStrictPushKeepsTLS(t, "containerd") }
+func TestThreatStrictPushLosesTLSWithCtr(t *testing.T) { testStrictPushKeepsTLS(t, "containerd") }
 
 // A push uses TLS wherever it does so without the node, even if port 80 answers.
 func testStrictPushKeepsTLS(t *testing.T, client string) {

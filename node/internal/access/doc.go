@@ -6,6 +6,7 @@
 // passes it on as an argument. [Decide] compares the two, and a [Gate] opens stored blobs accordingly. If no origin
 // fits, the requester may give a proof: the registry that it names supplies a sample of the bytes, or all of them. That
 // adds an origin. [Origins] stores the origins, and converts the marks that earlier versions kept instead (marks.go).
+// If an earlier version has opened a blob to outsiders, its registry is asked once more (recheck.go).
 //
 // A member is a node that has the same site secret as this one. A permit is a member's claim that a registry lets it
 // read a private image. A waiver lets members and local clients read a private blob without a login while its registry

@@ -12,6 +12,7 @@ type Origin struct {
 	Scope  Scope
 	// Repository is a canonical HOST/REPO, or the name of a pushed repository. It is "" for a release.
 	Repository string
+	Check      Check // not part of the origin's text; see recheck.go
 }
 
 // A Source is the kind of sender from which bytes came.
@@ -92,6 +93,9 @@ func Mix(a, b Origin) Origin {
 		a.Source = min(a.Source, FromSwarm) // a repository is confirmed only if it has supplied every byte
 	}
 	a.Source = min(a.Source, b.Source)
+	if a.IsOldMark() || b.IsOldMark() {
+		return a.WithoutCheck().FromEarlierVersion()
+	}
 	return a
 }
 
@@ -116,5 +120,5 @@ func ParseOrigin(text string) Origin {
 	if source <= 0 || scope <= 0 {
 		return Origin{}
 	}
-	return Origin{Source(source), Scope(scope), words[2]}
+	return Origin{Source: Source(source), Scope: Scope(scope), Repository: words[2]}
 }

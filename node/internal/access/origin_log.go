@@ -19,7 +19,11 @@ import (
 //
 //	sha256:…	partial	registry public quay.io/org/app	5c1e90aa
 //	sha256:…	stored	registry public quay.io/org/app	0b77d3f1
+//
+// The line of an origin that is no old mark is repeated with checkedSuffix. Earlier versions skip that repetition.
 type originLog string
+
+const checkedSuffix = "\tchecked"
 
 // A logEntry is one line of an originLog. It gives the origin of a blob whose download has begun, or is complete.
 type logEntry struct {
@@ -40,11 +44,14 @@ func (e logEntry) line() string {
 // parseLog parses the text of a file of unsaved origins (an originLog), and returns its intact entries.
 func parseLog(text string) (entries []logEntry) {
 	for line := range strings.SplitSeq(text, "\n") {
+		if last := len(entries) - 1; last >= 0 && line == entries[last].line()+checkedSuffix {
+			entries[last].origin.Check = NoCheck
+		}
 		fields := strings.Split(line, "\t")
 		if len(fields) != 4 {
 			continue
 		}
-		e := logEntry{digest.Digest(fields[0]), fields[1] == "stored", ParseOrigin(fields[2])}
+		e := logEntry{digest.Digest(fields[0]), fields[1] == "stored", ParseOrigin(fields[2]).FromEarlierVersion()}
 		if e.line() == line {
 			entries = append(entries, e)
 		}
@@ -57,7 +64,11 @@ func (l originLog) append(e logEntry) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString("\n" + e.line() + "\n") // the last line may be torn
+	text := "\n" + e.line() + "\n" // the last line may be torn
+	if e.origin.IsChecked() {
+		text += e.line() + checkedSuffix + "\n"
+	}
+	_, err = f.WriteString(text)
 	return errors.Join(err, f.Close())
 }
 

@@ -62,13 +62,16 @@ func LoadOrigins(records kv.Bucket, isPrivate bool) (*Origins, error) {
 		s.network = Network
 	}
 	err := records.View(func(tx kv.Txn) error {
+		checked := map[string][]string{}
+		for d, b := range tx.Each(checkedKey, "") {
+			checked[d] = strings.Split(string(b), "\n")
+			s.stored[digest.Digest(d)] = nil // for Prune, in case an earlier version has deleted the blob
+		}
 		for d, b := range tx.Each(originsKey, "") {
-			for line := range strings.SplitSeq(string(b), "\n") {
-				s.stored[digest.Digest(d)] = append(s.stored[digest.Digest(d)], ParseOrigin(line))
-			}
+			s.stored[digest.Digest(d)] = parseAllSaved(string(b), checked[d])
 		}
 		for d, b := range tx.Each(partialKey, "") {
-			s.partial[digest.Digest(d)] = ParseOrigin(string(b))
+			s.partial[digest.Digest(d)] = parseSaved(string(b), checked[d])
 		}
 		return tx.Err()
 	})
@@ -108,19 +111,29 @@ func (s *Origins) Add(d digest.Digest, o Origin) error {
 	return s.save(d)
 }
 
-// insert adds o in memory, and reports whether it is new.
+// insert adds o in memory, and reports whether that has changed d's origins.
 func (s *Origins) insert(d digest.Digest, o Origin) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if o.Source < FromOldVersion || slices.Contains(s.stored[d], o) {
+	known := s.stored[d]
+	o = current(known, o)
+	if o.Source < FromOldVersion || slices.Contains(known, o) {
 		return false
 	}
-	all := append([]Origin{o}, s.stored[d]...)
+	all := confirmedBy(o, known)
+	if !slices.ContainsFunc(all, func(k Origin) bool { return k.WithoutCheck() == o.WithoutCheck() }) {
+		all = ranked(append([]Origin{o}, all...))
+	}
+	s.stored[d] = all
+	return !slices.Equal(all, known)
+}
+
+// ranked sorts a blob's origins, the widest first, and returns up to maxOrigins of them.
+func ranked(all []Origin) []Origin {
 	slices.SortStableFunc(all, func(a, b Origin) int {
 		return cmp.Or(cmp.Compare(b.Scope, a.Scope), cmp.Compare(b.Source, a.Source))
 	})
-	s.stored[d] = all[:min(len(all), maxOrigins)]
-	return true
+	return all[:min(len(all), maxOrigins)]
 }
 
 // OfPartial returns the origin of the bytes in d's partial file. ok is false if none is recorded.
@@ -263,7 +276,9 @@ func (s *Origins) write(tx kv.Txn, d digest.Digest) error {
 	for _, o := range stored {
 		lines = append(lines, o.String())
 	}
+	checked := checkedRecord(append(slices.Clip(stored), partial))
 	return errors.Join(
+		setIf(tx, checked != "", checkedKey+d.String(), checked),
 		setIf(tx, len(lines) > 0, originsKey+d.String(), strings.Join(lines, "\n")),
 		setIf(tx, isResumable(partial), partialKey+d.String(), partial.String()),
 		writeMarks(tx, d, stored),

@@ -14,8 +14,8 @@ import (
 
 var (
 	layer   = digest.FromString("layer")
-	public  = Origin{FromRegistry, Public, elsewhere}
-	private = Origin{FromRegistry, NodeLogin, app}
+	public  = Origin{Source: FromRegistry, Scope: Public, Repository: elsewhere}
+	private = Origin{Source: FromRegistry, Scope: NodeLogin, Repository: app}
 )
 
 func must(t *testing.T, errs ...error) {
@@ -47,7 +47,7 @@ func marksOf(t *testing.T, records kv.Bucket) (all string) {
 
 func TestRepositoryMustSupplyEveryByte(t *testing.T) {
 	t.Parallel()
-	for _, o := range []Origin{private, {FromRegistry, Public, private.Repository}} {
+	for _, o := range []Origin{private, {Source: FromRegistry, Scope: Public, Repository: private.Repository}} {
 		if got := Mix(Mix(public, o), o); got.IsConfirmed() || got.Scope != o.Scope {
 			t.Errorf("parts from %v and %v have the origin %v", public, o, got)
 		}
@@ -58,7 +58,7 @@ func TestOriginsAddUpAndLast(t *testing.T) {
 	t.Parallel()
 	records := new(kv.Mem)
 	s := loadOrigins(t, records)
-	open := Origin{FromRegistry, Public, private.Repository}
+	open := Origin{Source: FromRegistry, Scope: Public, Repository: private.Repository}
 	must(t, s.AddToPartial(layer, open), s.AddToPartial(layer, private), s.AddToPartial(layer, open))
 	must(t, loadOrigins(t, records).CommitPartial(layer))
 	if got := marksOf(t, records); got != "login/team.example origins/" {
@@ -70,7 +70,7 @@ func TestOriginsAddUpAndLast(t *testing.T) {
 		t.Errorf("origins: %v", got)
 	}
 	for i := range 2 * maxOrigins {
-		s.insert(layer, Origin{FromRegistry, ClientLogin, fmt.Sprint(app, i)})
+		s.insert(layer, Origin{Source: FromRegistry, Scope: ClientLogin, Repository: fmt.Sprint(app, i)})
 	}
 	if got := s.Of(layer); len(got) != maxOrigins || got[0] != public {
 		t.Errorf("after a flood: %d origins, the first is %v", len(got), got[0])
@@ -127,7 +127,7 @@ func TestRefusedOldMarkIsForLoginsOnly(t *testing.T) {
 	t.Parallel()
 	records := new(kv.Mem)
 	s := loadOrigins(t, records)
-	must(t, s.Add(layer, Origin{FromOldMark, NodeLogin, app}), s.DropOldMarks(app))
+	must(t, s.Add(layer, Origin{Source: FromOldMark, Scope: NodeLogin, Repository: app}), s.DropOldMarks(app))
 	if got := loadOrigins(t, records).Of(layer); Decide(As(User), app, got...) == Allow || Decide(As(Local), app, got...) != Allow {
 		t.Errorf("origins: %v", got)
 	}

@@ -26,7 +26,7 @@ func TestOriginsAfterCrash(t *testing.T) {
 	add := func(o Origin) func(*Origins) error { return func(s *Origins) error { return s.AddToPartial(layer, o) } }
 	steps := map[string]func(*Origins) error{
 		"public":   add(public),
-		"intranet": add(Origin{FromRegistry, Intranet, app}),
+		"intranet": add(Origin{Source: FromRegistry, Scope: Intranet, Repository: app}),
 		"private":  add(private),
 		"pieces":   add(Origin{}),
 		"commit":   func(s *Origins) error { return s.CommitPartial(layer) },
@@ -50,6 +50,9 @@ func TestOriginsAfterCrash(t *testing.T) {
 			must(t, os.WriteFile(path, log[:n], 0o600))
 			after := loadWithLog(t, records, path)
 			got, ok := after.OfPartial(layer)
+			if n < len(log) {
+				got = got.WithoutCheck() // a torn line may cost a check
+			}
 			if n == len(log) && (got != want || !slices.Equal(after.Of(layer), s.Of(layer))) ||
 				hasFile && got != want && (ok || want.NeedsLogin()) {
 				t.Errorf("%s, with %d of %d bytes: partial %v, stored %v", history, n, len(log), got, after.Of(layer))

@@ -42,11 +42,11 @@ func TestWaiverGoesByOrigin(t *testing.T) {
 	const app = "r.example/app"
 	for role := Stranger; role <= Local; role++ {
 		for o, isWaivable := range map[Origin]bool{
-			{FromRegistry, ClientLogin, app}:               true,
-			{FromOldVersion, NodeLogin, app}:               true,
-			{FromRedirect, ClientLogin, app}:               false,
-			{FromContainerd, ClientLogin, app}:             false,
-			{FromRegistry, ClientLogin, "r.example/other"}: false,
+			Origin{Source: FromRegistry, Scope: ClientLogin, Repository: app}:               true,
+			Origin{Source: FromOldVersion, Scope: NodeLogin, Repository: app}:               true,
+			Origin{Source: FromRedirect, Scope: ClientLogin, Repository: app}:               false,
+			Origin{Source: FromContainerd, Scope: ClientLogin, Repository: app}:             false,
+			Origin{Source: FromRegistry, Scope: ClientLogin, Repository: "r.example/other"}: false,
 		} {
 			got := Decide(Requester{Role: role, Waived: true}, app, o) == Allow
 			if want := isWaivable && (role == Member || role == Local); got != want {

@@ -42,8 +42,10 @@ func (p *Puller) MayRead(ctx context.Context, who access.Requester, ref upstream
 func (p *Puller) openStored(
 	ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor,
 ) (*os.File, error) {
+	p.AwaitRecheck(ctx, who, ref.Repository(), blob.Digest, access.ReadBlob)
 	if !p.HasLayer(blob) || p.gate.Decide(ctx, who, ref.Repository(), blob.Digest) == access.Prove {
 		who = p.proveLayer(ctx, who, ref, blob)
+		p.AwaitRecheck(ctx, who, ref.Repository(), blob.Digest, access.ReadBlob) // a member may have named an old mark
 	}
 	return p.gate.Open(ctx, who, ref.Repository(), blob.Digest)
 }
@@ -85,7 +87,12 @@ func (p *Puller) awaitCommit(ctx context.Context, d digest.Digest) {
 func (p *Puller) shareProof(
 	ctx context.Context, who access.Requester, ref upstream.Ref, prove func(context.Context) error,
 ) error {
-	task, leave, err := p.startProof(access.RequestKey(who, ref), prove)
+	return p.awaitProof(ctx, access.RequestKey(who, ref), prove)
+}
+
+// awaitProof runs prove, or joins the running proof with this key, and waits for the result.
+func (p *Puller) awaitProof(ctx context.Context, key string, prove func(context.Context) error) error {
+	task, leave, err := p.startProof(key, prove)
 	if err != nil {
 		return err
 	}

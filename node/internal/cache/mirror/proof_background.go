@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -35,12 +36,19 @@ const (
 )
 
 // Run does periodic upkeep until ctx ends. It proves the blobs that came from earlier versions, mere neighbours or
-// passed-on mirrors, and deletes expired records.
+// passed-on mirrors, rechecks old marks, and deletes expired records.
 func (p *Puller) Run(ctx context.Context) {
+	var rechecking sync.WaitGroup
+	defer rechecking.Wait()
+	rechecks := make(chan struct{}, 1) // a round of them may take hours
+	rechecking.Go(func() { p.runRechecks(ctx, rechecks) })
 	var pruned time.Time
 	// The first round assumes a neighbour, because none has connected yet.
 	for audience := p.audience(true); ctx.Err() == nil; audience = p.audience(p.deps.Site.HasMereNeighbours()) {
 		p.skipsChecks.Store(!p.hasOutsiders())
+		if p.hasOutsiders() && p.deps.Registries != nil && len(rechecks) == 0 {
+			rechecks <- struct{}{}
+		}
 		p.unchecked.Store(new(p.proveHearsay(ctx, audience)))
 		// Only outsiders that this node or a member serves need confirmed tags. Mere neighbours get no tags.
 		if p.siteServesOthers() {
@@ -80,7 +88,9 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 		for _, o := range origins {
 			who, isKnown := repositories[o.Repository]
 			switch {
-			case o.IsFromMirror() && hasOutsiders && p.checkPauses[o.Host()].isOver():
+			case o.IsRefused():
+				continue
+			case o.IsFromMirror() && hasOutsiders && p.checkPauses.isOver(o.Host()):
 				// Prove it for guests even if this node has none, because a member may serve some.
 				who = access.As(access.Guest)
 			case o.Source == access.FromOldMark:
@@ -101,7 +111,11 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 		return nil
 	}
 	hasAnswered := map[string]bool{} // by registry, for the checks that only other nodes need
-	defer p.pauseChecks(hasAnswered)
+	defer func() {
+		for host, ok := range hasAnswered {
+			p.checkPauses.update(host, ok)
+		}
+	}()
 	all, _ := p.deps.Pulled.Images() // the next round tries again
 	for _, a := range all {
 		ref, err := upstream.ParseRef(a.Name)
@@ -173,7 +187,8 @@ func (p *Puller) proveIfMirrored(who access.Requester, ref upstream.Ref, documen
 // refused it to the requester, or has sent other bytes.
 func (p *Puller) isPrivateToMirror(who access.Requester, ref upstream.Ref, d digest.Digest) bool {
 	_, hasFailed := p.failedProofs.Get(access.RequestKey(who, access.WithDigest(ref, d)))
-	return hasFailed && p.deps.Client.IsOnlyFromMirror(ref, d)
+	wasRefused := who.IsOutsider() && slices.ContainsFunc(p.origins.Of(d), access.Origin.IsRefused)
+	return (hasFailed || wasRefused) && p.deps.Client.IsOnlyFromMirror(ref, d)
 }
 
 func (p *Puller) isInOpenImage(ctx context.Context, ref upstream.Ref) bool {

@@ -42,7 +42,7 @@ func TestMirroredManifestIsProvenForServedMachines(t *testing.T) {
 				if err := p.Obtain(ctx, local, ref.Name(), root, nil); err != nil {
 					t.Fatal(err)
 				}
-				awaitProof(t, p, ref)
+				awaitBackgroundProof(t, p, ref)
 			} else {
 				p.proveHearsay(ctx, p.audience(true))
 			}
@@ -53,7 +53,7 @@ func TestMirroredManifestIsProvenForServedMachines(t *testing.T) {
 	}
 }
 
-func awaitProof(t *testing.T, p *Puller, ref upstream.Ref) {
+func awaitBackgroundProof(t *testing.T, p *Puller, ref upstream.Ref) {
 	t.Helper()
 	task, leave, err := p.startProof(ref.String(), func(context.Context) error { return nil })
 	if err != nil {

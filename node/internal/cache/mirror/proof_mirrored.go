@@ -61,27 +61,26 @@ func (p *Puller) siteServesOthers() bool {
 	return p.deps.ServesOthers || p.deps.Site.HasServingMember()
 }
 
-// A checkPause stops the background checks at a registry that has not answered them. A firewall may permanently let the
-// node reach only the mirror, so the pause grows with each failure. A node that serves outsiders itself never pauses.
-// It reports the registry in [Puller.Unchecked] instead.
+// checkPauses stop the background checks at the registries that have not answered them. A firewall may permanently let
+// the node reach only the mirror, so a pause grows with each failure. A node that serves outsiders itself never pauses
+// the checks that would open a blob. It reports the registry in [Puller.Unchecked] instead.
+type checkPauses map[string]checkPause
+
 type checkPause struct {
 	length time.Duration
 	until  time.Time
 }
 
-func (c checkPause) isOver() bool { return !time.Now().Before(c.until) }
+func (c checkPauses) isOver(host string) bool { return !time.Now().Before(c[host].until) }
 
-// pauseChecks updates the checkPause of each registry that was asked in a round. It doubles the pause of one that has
-// not answered, up to proofRetry, and ends the pause of one that has.
-func (p *Puller) pauseChecks(hasAnswered map[string]bool) {
-	for host, ok := range hasAnswered {
-		if ok {
-			delete(p.checkPauses, host)
-			continue
-		}
-		length := min(max(2*p.checkPauses[host].length, upkeepInterval/2), proofRetry)
-		p.checkPauses[host] = checkPause{length, time.Now().Add(length)}
+// update ends the pause of a registry that has answered, or else doubles it, up to proofRetry.
+func (c checkPauses) update(host string, hasAnswered bool) {
+	if hasAnswered {
+		delete(c, host)
+		return
 	}
+	length := min(max(2*c[host].length, upkeepInterval/2), proofRetry)
+	c[host] = checkPause{length, time.Now().Add(length)}
 }
 
 // awaitRound waits for the next round of upkeep, and reports whether ctx is still alive.

@@ -29,6 +29,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/storage/contentstore"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // PullerDeps are the dependencies of [Puller].
@@ -108,9 +109,13 @@ type Puller struct {
 	proofs       *transfers.Tasks[any]
 	unchecked    atomic.Pointer[[]string]
 	failedProofs *cache.LRU[string, time.Time] // by blob and identity
-	checkPauses  map[string]checkPause         // by registry; only Run uses it
+	checkPauses  checkPauses                   // only Run uses it
 	hasUnchecked chan struct{}                 // starts a round of Run early
 	skipsChecks  atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
+
+	recheckWaits   waitBudgets
+	failedRechecks transfers.Cooldown               // by registry
+	lastConfirmed  *cache.LRU[string, upstream.Ref] // by registry: the last blob that has passed a recheck
 
 	mirrorFailures transfers.Cooldown // registries whose blobs outsiders get from there, and not from its mirror
 }
@@ -124,22 +129,24 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 	defaults := blobfetch.DefaultPolicy()
 	policy := defaults.ScaledDown(max(deps.Scale, 1))
 	return &Puller{
-		deps:         deps,
-		log:          log,
-		layers:       transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
-		available:    availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
-		policy:       policy,
-		connections:  blobfetch.NewPool(policy, perRegistry),
-		checksums:    newChecksumCache(),
-		probedLayers: cache.New[string, struct{}](maxPermits),
-		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
-		origins:      deps.Transfers.Origins,
-		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),
-		failedProofs: cache.New[string, time.Time](maxHints),
-		checkPauses:  map[string]checkPause{},
-		hasUnchecked: make(chan struct{}, 1),
-		probes:       transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
-		arrivals:     make(chan image.Descriptor, maxArrivals),
+		deps:          deps,
+		log:           log,
+		layers:        transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
+		available:     availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
+		policy:        policy,
+		connections:   blobfetch.NewPool(policy, perRegistry),
+		checksums:     newChecksumCache(),
+		probedLayers:  cache.New[string, struct{}](maxPermits),
+		gate:          access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
+		origins:       deps.Transfers.Origins,
+		proofs:        transfers.NewTasks[any](maxProofs, proofLinger),
+		failedProofs:  cache.New[string, time.Time](maxHints),
+		checkPauses:   checkPauses{},
+		recheckWaits:  waitBudgets{byRepository: cache.New[string, *waitBudget](maxHints)},
+		lastConfirmed: cache.New[string, upstream.Ref](maxHints),
+		hasUnchecked:  make(chan struct{}, 1),
+		probes:        transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
+		arrivals:      make(chan image.Descriptor, maxArrivals),
 	}
 }
 

@@ -15,6 +15,12 @@ import (
 func (p *Puller) Document(ctx context.Context, who access.Requester, ref upstream.Ref) (d image.Descriptor, err error) {
 	err = p.deps.Client.retryLimited(ctx, who, func() error {
 		d, err = p.documentOnce(ctx, who, ref)
+		if err != nil {
+			return err
+		}
+		if isClosed := p.AwaitRecheck(ctx, who, ref.Repository(), d.Digest, access.ReadManifest); isClosed {
+			d, err = p.documentOnce(ctx, who, ref) // fails as for any private image
+		}
 		return err
 	})
 	return d, err

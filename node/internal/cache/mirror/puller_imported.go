@@ -3,6 +3,9 @@ package mirror
 import (
 	"context"
 	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -50,4 +53,41 @@ func (p *Puller) importedReferrers(
 		return ReferrersResult{}, false
 	}
 	return ReferrersResult{Manifests: filterByArtifactType(list.Manifests, artifactType), Old: got.Old()}, true
+}
+
+// exemptImports confirms the old marks of the images that an earlier version has imported from a file. They came
+// through no mirror of this node, and the registry that they name may be unknown here.
+func (p *Puller) exemptImports() {
+	marks := map[access.Origin]bool{}
+	for _, d := range p.origins.WithOldMarks() {
+		for _, o := range p.origins.Of(d) {
+			if o.IsOldMark() && o.Source == access.FromRegistry && o.Scope == access.Intranet {
+				marks[o] = true
+			}
+		}
+	}
+	for mark := range marks {
+		for _, d := range p.storedBelow(p.importedWith(mark)) {
+			if slices.Contains(p.origins.Of(d), mark) {
+				p.addOrigin(d, mark.WithoutCheck())
+			}
+		}
+	}
+}
+
+// importedWith returns the images that were imported with this origin, and their attachments. An import leaves a
+// list of referrers with its origin, both as a record and under the image's fallback tag.
+func (p *Puller) importedWith(origin access.Origin) (roots []image.Descriptor) {
+	for tag, rec := range p.deps.Tags.CachedTags(origin.Repository + ":sha256-") {
+		name, _, _ := strings.Cut(tag.Tag, ".") // as in sha256-DIGEST.sig
+		subject := digest.Digest(strings.Replace(name, "-", ":", 1))
+		if image.CheckDigest(subject) != nil {
+			continue
+		}
+		list := p.deps.Pulled.Referrers(access.WithDigest(tag, subject)).List
+		if list != nil && list.Origin == origin.String() {
+			roots = append(roots, rec.Root, p.describe(subject))
+		}
+	}
+	return roots
 }

@@ -2,8 +2,6 @@ package mirror
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -21,13 +19,11 @@ import (
 func (p *Puller) Migrate(wasStrict bool) error {
 	defer p.deps.Tags.RememberCachedTags() // after the origins, which show the public ones
 
-	if p.deps.Registries == nil { // offline, the node's logins and mirrors are unknown
+	p.exemptImports()
+	if p.deps.Registries == nil { // offline, the node's logins are unknown
 		return nil
 	}
-	hasMirrors := func(host string) bool {
-		return p.deps.Registries.Route(context.Background(), upstream.Ref{Host: host}).HasMirrors
-	}
-	return errors.Join(p.migrateMarks(wasStrict), p.origins.MigrateMirrored(hasMirrors))
+	return p.migrateMarks(wasStrict)
 }
 
 // migrateMarks gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].

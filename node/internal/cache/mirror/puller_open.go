@@ -69,6 +69,7 @@ func (p *Puller) OpenUpstream(
 func (p *Puller) openDocument(
 	ctx context.Context, who access.Requester, ref upstream.Ref, want image.Descriptor,
 ) (transfers.Content, error) {
+	p.AwaitRecheck(ctx, who, ref.Repository(), want.Digest, access.ReadManifest)
 	if !p.HasBlob(want) || !p.MayRead(ctx, who, ref, want.Digest) {
 		got, err := p.Document(ctx, who, ref)
 		if err != nil {
@@ -181,7 +182,8 @@ func (p *Puller) readCheck(
 				// Another registry could spoil the pull of a private image with wrong bytes.
 				isForeign := o.Source == access.FromRegistry && o.Host() != access.HostOf(ref) &&
 					p.deps.Client.expectsLogin(who, ref, blob.Digest)
-				last, ok = o, !isForeign && access.Decide(who, ref.Repository(), o) == access.Allow
+				current := p.recheckArriving(ctx, who, ref.Repository(), blob.Digest, o)
+				last, ok = o, !isForeign && access.Decide(who, ref.Repository(), current) == access.Allow
 			}
 			return ok
 		},

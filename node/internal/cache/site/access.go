@@ -95,11 +95,31 @@ func atMember(o access.Origin) access.Origin {
 	return o
 }
 
+// originText returns the text in which this node names its origin o to a member. Earlier versions never name a better
+// source than "member", and read "registry" as "member". So "registry" is free to say that the origin is no old mark.
+func originText(o access.Origin) string {
+	if o.IsConfirmed() && o.IsChecked() {
+		o.Source = access.FromRegistry
+		return o.String()
+	}
+	return atMember(o).String()
+}
+
+// parseOriginText parses the origin that a member has named. See [originText].
+func parseOriginText(text string) access.Origin {
+	o := access.ParseOrigin(text)
+	if o.Source != access.FromRegistry {
+		return o.FromEarlierVersion()
+	}
+	return o
+}
+
 // originFrom returns the origin of the bytes with which p answers q. said is the origin that p names, or "". ok is
 // false if p sends them because of a permit that this download does not have.
 func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *Permit) (o access.Origin, ok bool) {
 	o = access.Origin{Source: access.FromNeighbour, Scope: access.Intranet, Repository: w.terms.Expected.Repository}
-	isOld, theirs := q.Repository == "", access.ParseOrigin(said)
+	isOld := q.Repository == ""
+	theirs := w.site.deps.Transfers.Origins.Current(q.Digest, parseOriginText(said))
 	switch {
 	case q.Copy:
 		o, ok = w.site.originOfCopy(q, theirs)

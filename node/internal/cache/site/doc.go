@@ -57,7 +57,7 @@
 // origin of the bytes. Earlier versions close such a stream, and are asked again without:
 //
 //	{"digest":"sha256:…","from":0,"sent":false,"repository":"quay.io/org/app"}
-//	{"size":3145728,"by":"","ask":null,"origin":"member public quay.io/org/app"}
+//	{"size":3145728,"by":"","ask":null,"origin":"registry public quay.io/org/app"}
 //
 // For a private blob, a member first sends a permit ([Permit]), or shows a sample from its registry (sample.go).
 //

@@ -322,8 +322,8 @@ func (src *uploadSource) accepts(o access.Origin) bool {
 	if src.repository == "" || !src.s.IsMember(src.peer) {
 		return true
 	}
-	src.said = cmp.Or(src.said, atMember(o).String())
-	return src.said == atMember(o).String()
+	src.said = cmp.Or(src.said, originText(o))
+	return src.said == originText(o) || src.said == atMember(o).String() // an old mark may have been checked since
 }
 
 func (src *uploadSource) openStored(ctx context.Context) (err error) {

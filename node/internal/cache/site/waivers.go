@@ -65,5 +65,5 @@ func (s *Site) waivable(q peerRequest) (upstream.Ref, bool) {
 // the narrowest scope, because no login of this node has earned them.
 func waivedOrigin(theirs access.Origin) access.Origin {
 	theirs.Scope = access.ClientLogin
-	return atMember(theirs)
+	return atMember(theirs.WithoutCheck())
 }

@@ -139,7 +139,7 @@ func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest b
 // wrote only the cached tags.
 func (ts *Resolver) RememberCachedTags() {
 	isChanged := false
-	for ref, rec := range ts.cachedTags("") {
+	for ref, rec := range ts.CachedTags("") {
 		a := ts.memory.get(canonicalTag(ref))
 		isKnown := a.Image != nil && a.Image.Root.Digest == rec.Root.Digest // only the memory has corrected times
 		if !isKnown && a.time().Before(rec.Checked) {

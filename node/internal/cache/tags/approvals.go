@@ -138,7 +138,7 @@ func (ts *Resolver) isPinnedFor(who access.Requester, ref upstream.Ref) bool {
 			next = append(next, parentsOf(d)...)
 		}
 	}
-	for tag, rec := range ts.cachedTags(ref.Repository() + ":") {
+	for tag, rec := range ts.CachedTags(ref.Repository() + ":") {
 		if above[rec.Root.Digest] && ts.deps.IsPinned(tag, rec.Root.Digest) {
 			return true
 		}

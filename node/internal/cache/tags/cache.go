@@ -45,8 +45,8 @@ func (ts *Resolver) IsOpen(ref upstream.Ref, a pulled.TagRecord) bool {
 	return a.Anonymous || isPublicAtMember || ts.deps.Source.IsOpenIn(ref, a.Root.Digest)
 }
 
-// cachedTags returns the cached tags whose names begin with prefix.
-func (ts *Resolver) cachedTags(prefix string) map[upstream.Ref]pulled.TagRecord {
+// CachedTags returns the cached tags whose names begin with prefix.
+func (ts *Resolver) CachedTags(prefix string) map[upstream.Ref]pulled.TagRecord {
 	all := map[upstream.Ref]pulled.TagRecord{}
 	err := ts.deps.Records.View(func(tx kv.Txn) error {
 		for rest, b := range tx.Each(pulled.TagKey+prefix, "") {
@@ -122,7 +122,7 @@ func (ts *Resolver) ServableTags(ctx context.Context, who access.Requester, ref 
 
 // storedTags returns the tags of ref's repository whose manifests who may get from this node, newest first.
 func (ts *Resolver) storedTags(who access.Requester, ref upstream.Ref) (tags []upstream.Ref) {
-	all := ts.cachedTags(ref.Repository() + ":")
+	all := ts.CachedTags(ref.Repository() + ":")
 	for t := range all {
 		if _, ok := ts.storedImage(who, t); ok {
 			tags = append(tags, t)

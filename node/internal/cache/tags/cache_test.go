@@ -34,7 +34,7 @@ func (s tagStore) put(tag, content string, second int) {
 }
 
 func (s tagStore) list() (tags []string) {
-	for ref := range s.cachedTags("") {
+	for ref := range s.CachedTags("") {
 		tags = append(tags, ref.Tag)
 	}
 	slices.Sort(tags)

@@ -18,6 +18,16 @@ func (m *Answers) IsPartOfOutage(ref upstream.Ref, err error) bool {
 	return outcomeOf(err).isOutage()
 }
 
+// IsDecision reports whether err, the result of a request for ref, is a refusal or a 404 by the registry itself, and no
+// part of an outage. It may send requests to find that out.
+func (ts *Resolver) IsDecision(ctx context.Context, ref upstream.Ref, err error) bool {
+	o := ts.classify(ctx, ref, err).outcome
+	return o == refused || o == missing || (o == rejecting && ts.memory.rejectingFor(ref) > maxRejection)
+}
+
+// IsFailing reports whether ref's registry is in a known outage of any kind.
+func (ts *Resolver) IsFailing(ref upstream.Ref) bool { return ts.health.state(ref).symptom != healthy }
+
 // IsOutage reports whether err means that a registry could not answer.
 func IsOutage(err error) bool { return outcomeOf(err).isOutage() }
 

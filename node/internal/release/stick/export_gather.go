@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/documents"
@@ -174,6 +175,7 @@ func (e *export) gatherUpstream(ctx context.Context, name string, t Target) (Ima
 
 // markAudience records who may read img, so that the site gives it to nobody whom this node would refuse.
 func (e *export) markAudience(ctx context.Context, img *Image) {
+	e.deps.Puller.RecheckBlobs(ctx, pulled.Digests(blobsOf([]Image{*img}))) // the site that imports img will not check it
 	isClosedTo := func(isAllowed func(access.Origin) bool) bool {
 		return slices.ContainsFunc(img.Blobs, func(b Blob) bool {
 			return !slices.ContainsFunc(e.deps.Origins.Of(b.Digest), isAllowed) && !e.deps.Gates.IsPublic(ctx, b.Digest)

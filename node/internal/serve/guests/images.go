@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -22,6 +23,9 @@ type Images interface {
 	Repository(ctx context.Context, name string) (Repository, error)
 	// Open opens a blob of an image that a Repository returned, if its origins let guests read it.
 	Open(ctx context.Context, img Image, d digest.Digest) (*os.File, error)
+	// AwaitRecheck waits briefly for the registry of img, if only an earlier version has marked blob d as public. A
+	// pull calls it before Open.
+	AwaitRecheck(ctx context.Context, img Image, d digest.Digest, kind access.Kind)
 	// About returns the README and signers for an image's page.
 	About(img Image) (About, error)
 }

@@ -14,6 +14,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
@@ -56,6 +57,7 @@ func (d *Server) handleManifest(q *request) error {
 	if err != nil {
 		return err
 	}
+	d.images.AwaitRecheck(q.Context(), img, file, access.ReadManifest)
 	doc, b, err := loadDocument(blobsOf(q.Context(), d.images, img), file)
 	if err != nil {
 		return missingBlobError(q, img, err)
@@ -107,6 +109,7 @@ func (d *Server) handleBlob(q *request) error {
 	if err != nil {
 		return err
 	}
+	d.images.AwaitRecheck(q.Context(), img, file, access.ReadBlob)
 	f, err := d.images.Open(q.Context(), img, file)
 	if err != nil {
 		return missingBlobError(q, img, err)

@@ -21,6 +21,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -61,9 +62,10 @@ func (o *oneImage) List(context.Context, []string, string, int) ([]Image, error)
 func (o *oneImage) Open(_ context.Context, _ Image, d digest.Digest) (*os.File, error) {
 	return os.Open(filepath.Join(o.dir, d.Encoded()))
 }
-func (o *oneImage) About(Image) (About, error)                   { return About{}, nil }
-func (o *oneImage) Tags(context.Context, string, int) []string   { return []string{o.img.Tag} }
-func (o *oneImage) Newest(context.Context, int) ([]Image, error) { return []Image{o.img}, nil }
+func (o *oneImage) AwaitRecheck(context.Context, Image, digest.Digest, access.Kind) {}
+func (o *oneImage) About(Image) (About, error)                                      { return About{}, nil }
+func (o *oneImage) Tags(context.Context, string, int) []string                      { return []string{o.img.Tag} }
+func (o *oneImage) Newest(context.Context, int) ([]Image, error)                    { return []Image{o.img}, nil }
 
 func (o *oneImage) Repository(_ context.Context, name string) (Repository, error) {
 	if name != o.img.Name {

@@ -154,6 +154,13 @@ func (s *VisibleImages) Open(ctx context.Context, img Image, d digest.Digest) (*
 	return f, err
 }
 
+// AwaitRecheck implements [Images].
+func (s *VisibleImages) AwaitRecheck(ctx context.Context, img Image, d digest.Digest, kind access.Kind) {
+	if img.Author == "" {
+		s.deps.Puller.AwaitRecheck(ctx, access.As(access.Guest), img.Name, d, kind)
+	}
+}
+
 // maxSigners limits the signers shown on an image's page.
 const maxSigners = 20
 

@@ -145,7 +145,7 @@ var kinds = []Kind{
 	{"upstream/open/", "marks of public blobs", Disposable},
 	{"upstream/inner/", "marks of intranet blobs", Disposable},
 	{"upstream/login/", "marks of blobs that needed a login", Disposable},
-	{"upstream/mirrors-migrated", "the migration of mirrored origins", Disposable},
+	{"upstream/checked/", "origins that need no further check", Disposable},
 
 	// Peers, statistics and the progress of background work.
 	{"upstream/site-members", "members of the site", Disposable},

@@ -1,0 +1,176 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// An old mark is an origin by which an earlier version has opened a blob to outsiders, perhaps wrongly (see package
+// access). To recheck it, the node asks the mark's repository for the blob, without a login and without passed-on
+// mirrors. That takes a HEAD request for a document, and one byte of any other blob, so Docker Hub counts no pull. A
+// sample would show no more, because a recheck never opens a blob.
+
+const (
+	// recheckTimeout limits the request of a recheck.
+	recheckTimeout = 10 * time.Second
+	// recheckOutage is how long the failure of a recheck counts as an outage of its registry.
+	recheckOutage = time.Minute
+)
+
+// RecheckBlobs rechecks the old marks of stored blobs at once, for a caller that is about to vouch for their origins.
+// It leaves out the registries that are in an outage.
+func (p *Puller) RecheckBlobs(ctx context.Context, blobs []digest.Digest) {
+	for _, d := range blobs {
+		for _, o := range p.origins.Of(d) {
+			if o.IsOldMark() {
+				_ = p.recheck(ctx, d, o) // the mark stays
+			}
+		}
+	}
+}
+
+// recheck confirms or refuses an old mark of blob d. After an error, the mark stays. Concurrent callers share one
+// request, which continues if ctx ends.
+func (p *Puller) recheck(ctx context.Context, d digest.Digest, mark access.Origin) error {
+	ref, err := upstream.ParseRef(mark.Repository + "@" + d.String())
+	switch {
+	case err != nil:
+		return err
+	case p.deps.Registries == nil:
+		return errdefs.ErrOffline
+	case p.isInKnownOutage(mark.Host()):
+		return upstream.ErrUnreachable
+	}
+	return p.awaitProof(ctx, "recheck "+ref.String(), func(ctx context.Context) error {
+		if !p.origins.Current(d, mark).IsOldMark() {
+			return nil
+		}
+		err := p.askAnonymously(ctx, ref)
+		switch {
+		case err == nil:
+			p.addOrigin(d, mark.WithoutCheck())
+			p.lastConfirmed.Set(mark.Host(), ref)
+		case p.isRefusal(ctx, ref, err):
+			p.refuse(d, mark)
+		default:
+			p.failedRechecks.Set(mark.Host(), time.Now().Add(recheckOutage))
+			return err
+		}
+		return nil
+	})
+}
+
+// isInKnownOutage reports whether a registry is failing for pulls, or has just failed a recheck.
+func (p *Puller) isInKnownOutage(host string) bool {
+	return p.failedRechecks.Active(host, time.Now()) || p.deps.Tags.IsFailing(upstream.Ref{Host: host})
+}
+
+// askAnonymously returns nil if ref's registry itself offers the blob ref.Digest without a login.
+func (p *Puller) askAnonymously(ctx context.Context, ref upstream.Ref) error {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), recheckTimeout)
+	defer cancel()
+	_, _, err := p.deps.Client.Check(ctx, access.As(access.Guest).Identity(), ref, accessKind(p.describe(ref.Digest)))
+	if err != nil {
+		return errdefs.UpstreamError(err)
+	}
+	return nil
+}
+
+// describe returns a descriptor of blob d, which has a media type only if d is a stored document. Its size is 0 if d is
+// not stored.
+func (p *Puller) describe(d digest.Digest) image.Descriptor {
+	size, _ := p.deps.Layers.Stat(d)
+	if size <= image.MaxManifest {
+		b, readErr := p.deps.Content.ReadBlob(d, image.MaxManifest)
+		if doc, err := describeDocument(d, b); errors.Join(readErr, err) == nil {
+			return doc
+		}
+	}
+	return image.Descriptor{Digest: d, Size: size}
+}
+
+// isRefusal reports whether err, the result of a recheck, is the decision of ref's registry.
+func (p *Puller) isRefusal(ctx context.Context, ref upstream.Ref, err error) bool {
+	if !access.IsRefusal(err) || response.HostOf(err).IsStorage { // a redirect to storage is the registry's consent
+		return false
+	}
+	// A broken registry may reject all tokens. The resolver tells that from tags that it believes to be public, but those
+	// may rest on old marks too. A blob that has passed its recheck is better evidence.
+	control, hasControl := p.lastConfirmed.Get(access.HostOf(ref))
+	if !hasControl || !response.Of(err).RejectsToken() {
+		return p.deps.Tags.IsDecision(ctx, ref, err)
+	}
+	controlErr := p.askAnonymously(ctx, control)
+	if controlErr != nil {
+		p.lastConfirmed.Delete(access.HostOf(ref)) // it may have become private
+	}
+	return controlErr == nil
+}
+
+// refuse closes blob d, whose old mark the registry has refused.
+//
+// A layer has the origin of the first repository from which it was pulled, so a public image may depend on a private
+// one's mark. An image that waits for its own recheck therefore inherits the mark. Any other image must prove the
+// layer, because anybody can list a private layer in a new public manifest.
+func (p *Puller) refuse(d digest.Digest, mark access.Origin) {
+	blob := p.describe(d)
+	var others []pulledManifest
+	if pulled.IsDocument(blob) {
+		p.log.Info("a registry refuses an image that was marked as public; other machines no longer get it",
+			"repository", mark.Repository, "digest", d)
+	} else {
+		others = p.otherManifestsWith(d, mark)
+	}
+	for _, m := range others {
+		isOldImage := slices.ContainsFunc(p.origins.Of(m.Digest), func(o access.Origin) bool {
+			return o.IsOldMark() && o.Repository == m.ref.Repository()
+		})
+		if isOldImage {
+			inherited := mark
+			inherited.Repository = m.ref.Repository()
+			p.addOrigin(d, inherited)
+		}
+	}
+	if err := p.origins.Refuse(d, mark); err != nil {
+		p.log.Warn("cannot save that a cached image is private; it will be checked again after a restart", "err", err)
+	}
+	for _, m := range others {
+		if slices.ContainsFunc(p.origins.Of(m.Digest), access.Origin.IsChecked) {
+			p.ProveInBackground("shared "+access.WithDigest(m.ref, d).String(), func(ctx context.Context) error {
+				return p.proveOnce(ctx, access.As(access.Guest), m.ref, blob)
+			})
+		}
+	}
+}
+
+// A pulledManifest is a manifest that was pulled from ref's repository.
+type pulledManifest struct {
+	image.Descriptor
+	ref upstream.Ref
+}
+
+// otherManifestsWith returns the manifests of other repositories, whose layer or config d outsiders get thanks to mark.
+func (p *Puller) otherManifestsWith(d digest.Digest, mark access.Origin) (all []pulledManifest) {
+	names, _ := p.deps.Pulled.NamesWith(d) // an outsider's pull proves the layer too
+	for _, name := range names {
+		ref, err := upstream.ParseRef(name)
+		isOther := err == nil && ref.Repository() != mark.Repository
+		if isOther && access.Decide(access.As(access.Served), ref.Repository(), mark) == access.Allow {
+			for _, m := range p.deps.Pulled.ManifestsWith(name, d) {
+				all = append(all, pulledManifest{m, ref})
+			}
+		}
+	}
+	return all
+}

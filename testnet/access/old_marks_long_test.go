@@ -54,7 +54,7 @@ func TestOnlyRefusalClosesOldMark(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				c := newOldCache(t, true)
 				repair := fail(c.registry)
-				counted := c.registry.Requests("GET /v2/library/app/manifests/")
+				counted := c.countedPulls()
 				c.upgrade(world.Serve)
 				c.runner.Pull(c.public.ByDigest()).WantImage(c.public).WantWithin(2600 * time.Millisecond)
 				time.Sleep(30 * time.Second)
@@ -62,7 +62,7 @@ func TestOnlyRefusalClosesOldMark(t *testing.T) {
 				if n := c.requestsDuring(func() { time.Sleep(30 * time.Minute) }); n > 20 {
 					t.Errorf("the failing registry got %d requests in half an hour", n)
 				}
-				if n := c.registry.Requests("GET /v2/library/app/manifests/") - counted; n != 0 {
+				if n := c.countedPulls() - counted; n != 0 {
 					t.Errorf("the checks took %d counted pulls", n)
 				}
 				repair()

@@ -82,6 +82,11 @@ func (c *oldCache) requestsDuring(f func()) int {
 	return c.registry.Requests("") - before
 }
 
+// countedPulls returns how many requests for the two images Docker Hub would have counted.
+func (c *oldCache) countedPulls() int {
+	return c.registry.Requests("GET /v2/library/app/manifests/") + c.registry.Requests("GET /v2/corp/api/manifests/")
+}
+
 func (c *oldCache) wantNoRequests(when string) {
 	c.t.Helper()
 	if n := c.requestsDuring(func() { time.Sleep(3 * time.Minute) }); n != 0 {
@@ -101,16 +106,15 @@ func (c *oldCache) wantOnlyPublicInOutage() {
 func TestOldMarksAreCheckedOnce(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		c := newOldCache(t, true)
-		counted := c.registry.Requests("GET /v2/library/app/manifests/") + c.registry.Requests("GET /v2/corp/api/manifests/")
+		before := c.countedPulls()
 		c.upgrade()
 		c.wantNoRequests("while the node is alone")
 
 		world.Serve(&c.node.Config)
 		c.node.Restart()
 		time.Sleep(time.Minute)
-		counted -= c.registry.Requests("GET /v2/library/app/manifests/") + c.registry.Requests("GET /v2/corp/api/manifests/")
-		if counted != 0 {
-			t.Errorf("the checks took %d counted pulls", -counted)
+		if n := c.countedPulls() - before; n != 0 {
+			t.Errorf("the checks took %d counted pulls", n)
 		}
 		c.pull(c.registry.Push("library/new:1", 100_000))
 		c.wantNoRequests("after the checks and a new pull")

@@ -59,7 +59,7 @@ func TestMixOpensNothing(t *testing.T) {
 				continue
 			}
 			if scope != Network || source == FromSwarm || source == FromRelease {
-				all = append(all, Origin{Source: source, Scope: scope, Repository: app}, Origin{Source: source, Scope: scope, Repository: elsewhere})
+				all = append(all, Origin{source, scope, app, NoCheck}, Origin{source, scope, elsewhere, NoCheck})
 			}
 		}
 	}

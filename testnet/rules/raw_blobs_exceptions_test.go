@@ -44,6 +44,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/private/leakcheck", `.`, "lists layers"},
 	{"node/internal/trust/trustpolicy", `^(document|storedDocument|localDocument|hashContent):`, "verify images"},
 	{"node/internal/transfers", `^document:`, "attributes reads to pulls"},
+	{"node/internal/cache/mirror/recheck.go", `^describe:`, "tells documents from layers, to ask their registry"},
 	{"node/internal/release/seed", `^(DeriveTorrents|layerTorrent|NewImageHashing):`, "compute torrents"},
 	{"node/internal/release/fetch", `^deriveMap:`, "computes torrents"},
 	{"node/internal/release/seed", `^(matchesStored|HasDiffID|CheckIndexContains):`, "test a blob"},

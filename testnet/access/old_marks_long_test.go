@@ -291,3 +291,19 @@ func TestOldMarksAndSticks(t *testing.T) {
 		c.runner.WantNoPartOf(c.private, c.private.ByDigest())
 	})
 }
+
+// A 404 is a refusal only if the registry hides the whole repository. A public one has merely deleted the image.
+func TestOldMarkOfDeletedImageStays(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		c := newOldCache(t, false)
+		c.registry.Refuse("deleted and hidden images", http.StatusNotFound, func(r *http.Request) bool {
+			isDeleted := strings.HasPrefix(r.URL.Path, "/v2/library/app/") && !strings.HasSuffix(r.URL.Path, "/tags/list")
+			return isDeleted || strings.HasPrefix(r.URL.Path, "/v2/corp/api/")
+		})
+		c.upgrade(world.Serve)
+		time.Sleep(time.Minute)
+		c.wantNoRequests("after the checks")
+		c.runner.Pull(c.public.ByDigest()).WantImage(c.public)
+		c.runner.WantNoPartOf(c.private)
+	})
+}

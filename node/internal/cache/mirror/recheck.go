@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"errors"
+	"net/url"
 	"slices"
 	"time"
 
@@ -77,10 +78,17 @@ func (p *Puller) isInKnownOutage(host string) bool {
 }
 
 // askAnonymously returns nil if ref's registry itself offers the blob ref.Digest without a login.
+//
+// A 404 may hide a private repository, or mean that a public one has deleted the image. In that case, the cache may be
+// the only copy for other machines. So the repository's list of tags then decides.
 func (p *Puller) askAnonymously(ctx context.Context, ref upstream.Ref) error {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), recheckTimeout)
 	defer cancel()
-	_, _, err := p.deps.Client.Check(ctx, access.As(access.Guest).Identity(), ref, accessKind(p.describe(ref.Digest)))
+	anonymous := access.As(access.Guest).Identity()
+	_, _, err := p.deps.Client.Check(ctx, anonymous, ref, accessKind(p.describe(ref.Digest)))
+	if errors.Is(err, upstream.ErrNotFound) {
+		_, _, err = p.deps.Registries.As(anonymous, nil).Tags(ctx, ref, url.Values{"n": {"1"}})
+	}
 	if err != nil {
 		return errdefs.UpstreamError(err)
 	}

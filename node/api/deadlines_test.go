@@ -30,7 +30,9 @@ func TestSlowHandlerOutlivesTimeouts(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- serve(ctx, ln, Handler(b, Options{}), withConn, serverTimeouts{header: timeout, read: timeout}) }()
+	go func() {
+		ended <- serve(ctx, ln, Handler(b, Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
+	}()
 	c := NewTCPClient(ln.Addr().String(), "")
 	for name, ask := range map[string]func() error{
 		"without a body": func() error { _, err := c.Status(t.Context()); return err },

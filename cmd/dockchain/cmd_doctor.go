@@ -106,6 +106,9 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		}
 		p.Bypasses, p.Registries = g.bypasses(ctx, c), g.usedRegistries(ctx, c)
 		p.Pushes = g.setupEnvironment().Pushes(setup.Options{Root: systemRoot})
+		for i, pushes := range p.Pushes { // setup must find this node, to open its push listener
+			p.Pushes[i].Fix = strings.Replace(pushes.Fix, "dockchain setup", g.commandLine("setup"), 1)
+		}
 		lines = append(lines, withLostBlobs(doctor.Examine(ctx, p), lost)...)
 		if c == nil && g.isForeignData() && !g.useService && !g.actsAsOwner() {
 			lines = append(lines, doctor.Line{

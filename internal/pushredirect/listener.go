@@ -4,7 +4,9 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"net"
 	"net/netip"
+	"slices"
 )
 
 // ListenerIP is the loopback address of the push listener. The client trusts the listener's certificate for the
@@ -22,7 +24,10 @@ func ListenerAddr(certificate []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !IsListener(cert.Subject.CommonName) {
+	// The node may be another user's. Its certificate must not vouch for a registry, itself or by signing another one.
+	isForOthers := cert.IsCA || len(cert.DNSNames) > 0 ||
+		slices.ContainsFunc(cert.IPAddresses, func(ip net.IP) bool { return ip.String() != ListenerIP })
+	if !IsListener(cert.Subject.CommonName) || isForOthers || cert.Version < 3 {
 		return "", errors.New("not the certificate of a push listener")
 	}
 	return cert.Subject.CommonName, nil

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"net"
 	"net/url"
 	"strings"
 	"testing"
@@ -31,6 +32,25 @@ func FuzzLocation(f *testing.F) {
 			t.Errorf("Location(%q, %q) = %s, %v", registry, uri, to, err)
 		}
 	})
+}
+
+func TestListenerCertificateVouchesForNoRegistry(t *testing.T) {
+	t.Parallel()
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	for name, template := range map[string]*x509.Certificate{
+		"an authority":    {IsCA: true, BasicConstraintsValid: true},
+		"a host's name":   {DNSNames: []string{"registry.example"}},
+		"another address": {IPAddresses: []net.IP{net.ParseIP(ListenerIP), net.ParseIP("192.0.2.7")}},
+	} {
+		template.Subject.CommonName = ListenerIP + ":12345"
+		der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ListenerAddr(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})); err == nil {
+			t.Errorf("a certificate with %s is accepted", name)
+		}
+	}
 }
 
 // No certificate sends pushes anywhere but to the listener's loopback address.

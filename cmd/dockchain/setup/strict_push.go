@@ -21,7 +21,8 @@ const pushCAFile = "dockchain-push-ca.pem"
 // lacksTLSMarker is a line of a hosts.toml whose pushes go without the registry's TLS settings.
 const lacksTLSMarker = "# pushes lack the TLS settings of this registry\n"
 
-var errNoPushListener = errors.New("they need a node on this machine's loopback, or one with TLS and --ca")
+var errNoPushListener = errors.New("they need a node of this machine, which --home names if it is not yours, " +
+	"or one with TLS and --ca")
 
 // pushHost returns where containerd would push images for registry if the dockchain node at the URL node were not
 // configured. That is the first [host] table that allows pushes, or else the registry's server. The url is empty for a
@@ -138,11 +139,14 @@ func (e hostEntry) redirectedVia(node hostEntry) (hostEntry, error) {
 // pushListener returns the entry of the node's push listener, and adds to p a copy of its certificate in certs, the
 // directory of the registries' folders. If the node cannot be asked, the copy of an earlier setup stays.
 func (p *Plan) pushListener(certs string, o Options) (hostEntry, error) {
-	if o.OpenPushListener == nil || o.NodeElsewhere || !IsLocal(o.Registry) {
+	if o.OpenPushListener == nil || !IsLocal(o.Registry) {
 		return hostEntry{}, errNoPushListener
 	}
 	file := filepath.Join(certs, pushCAFile)
-	ca, err := o.OpenPushListener()
+	ca, err := []byte(nil), errNoPushListener
+	if !o.NodeElsewhere {
+		ca, err = o.OpenPushListener()
+	}
 	if err != nil {
 		if ca, _ = probe.ReadCA(file); ca == nil {
 			return hostEntry{}, err

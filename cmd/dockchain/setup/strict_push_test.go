@@ -124,6 +124,11 @@ func TestStrictPushWithStoppedNode(t *testing.T) {
 	if d := cmp.Diff(running, tree(t, root)); d != "" {
 		t.Errorf("a setup without the node changes working files: %s", d)
 	}
+	stopped.NodeElsewhere = true // it runs with another data directory
+	apply(t, "containerd", stopped)
+	if push := pushEntryIn(t, root); push.isHTTP() {
+		t.Errorf("a setup that does not find the node sends pushes to %s", push.url)
+	}
 }
 
 // A node on another machine without TLS gets only the pushes that have no TLS anyway.

@@ -94,18 +94,27 @@ func TestThreatNameBecomesRegistry(t *testing.T) {
 
 // A user who moves a registry to an author's domain need not wait for the weekly check.
 func TestMoveRegistryToName(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		l := fixture.NewClaimLab(t)
-		pub := l.Alice.Publish("app:1", fixture.TinyImage(4511))
-		l.Prove(l.Alice, "alice.example")
-		l.WantFetch("alice.example/app:1", pub.Digest)
-		runRegistryAt(t, l, "alice.example")
-		l.ClockOffset.Add(int64(fixture.Day))
-		if err := fixture.APIOf(l.Bob).RemoveAlias(t.Context(), "alice.example"); err != nil {
-			t.Fatal(err)
-		}
-		fixture.WantRegistryResponse(t, l.Bob, "alice.example/app/manifests/1", http.StatusOK, `"layers":[]`)
-	})
+	for name, isTrusted := range map[string]bool{"used": false, "trusted": true} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				l := fixture.NewClaimLab(t)
+				pub := l.Alice.Publish("app:1", fixture.TinyImage(4511))
+				l.Prove(l.Alice, "alice.example")
+				if isTrusted {
+					if _, err := fixture.APIOf(l.Bob).Trust(t.Context(), api.TrustRequest{Name: "alice.example"}); err != nil {
+						t.Fatal(err)
+					}
+				}
+				l.WantFetch("alice.example/app:1", pub.Digest)
+				runRegistryAt(t, l, "alice.example")
+				l.ClockOffset.Add(int64(fixture.Day))
+				if err := fixture.APIOf(l.Bob).RemoveAlias(t.Context(), "alice.example"); err != nil {
+					t.Fatal(err)
+				}
+				fixture.WantRegistryResponse(t, l.Bob, "alice.example/app/manifests/1", http.StatusOK, `"layers":[]`)
+			})
+		})
+	}
 }
 
 // A copied rule covers a domain on a node that knows it only as a registry, whatever the author is called in the file.
@@ -161,6 +170,28 @@ func TestRuleForDomainAndAuthor(t *testing.T) {
 		}
 		wantRules(t, l.Bob, pub.Author+"/nightly", "alice.example/*")
 		l.WantFetch("alice.example/nightly:1", pub.Digest)
+	})
+}
+
+// A rule for a domain can be changed and removed by any name of its author.
+func TestRuleForDomainByAlias(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := fixture.NewClaimLab(t)
+		pub := l.Alice.Publish("app:1", fixture.TinyImage(4516))
+		l.Prove(l.Alice, "alice.example")
+		l.WantFetch("alice.example/app:1", pub.Digest)
+		fixture.Trust(t, l.Bob, map[string]*testnet.Node{"alice": l.Alice, "carol": l.Carol})
+		for _, name := range []string{"alice", pub.Author} {
+			requireOf(t, l.Bob, 1, "alice.example/*", "carol")
+			l.WantFetchError("alice/app:1", "carol")
+			requireOf(t, l.Bob, 1, name+"/*", "alice")
+			l.WantFetch("alice/app:1", pub.Digest)
+			wantRules(t, l.Bob, name+"/*", "alice.example/*")
+			if _, err := fixture.APIOf(l.Bob).Unrequire(t.Context(), name+"/*"); err != nil {
+				t.Fatal(err)
+			}
+			wantRules(t, l.Bob)
+		}
 	})
 }
 

@@ -73,9 +73,10 @@ func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 }
 
 // Forget clears the recorded owner of the claimed name text if its ownership is no longer verified, or if it hides a
-// registry. It reports whether it did. If the name is in use, Forget first asks its host, which may have just changed.
+// registry. It reports whether it did. It first asks the host of a domain, which may have just changed.
 func (r *Resolver) Forget(ctx context.Context, text string) (was bool) {
-	if domain, err := nameproof.Parse(text); err == nil && r.cfg.Check && r.snapshot(domain).Used {
+	domain, _ := nameproof.Parse(text) // no state has the name ""
+	if name := r.snapshot(domain); r.cfg.Check && name.namesImages() {
 		r.check(ctx, domain)
 	}
 	r.update(text, func(name *nameState) {

@@ -1,6 +1,7 @@
 package trustpolicy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -174,6 +175,7 @@ func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error)
 	if domain != "" && r.Signatures > 0 {
 		notes[0] += ", and " + people.Covers(domain)
 	}
+	twins := ap.twinPatterns(images, domain)
 	s, err := ap.updatePolicy(func(t *people.Trust) error {
 		for _, name := range r.Of {
 			if t.Person(name) == nil {
@@ -181,15 +183,15 @@ func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error)
 			}
 		}
 		rule := people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}
-		if err := t.Require(rule, ap.deps.Clock.Now()); err != nil || domain == "" {
-			return err
+		err := t.Require(rule, ap.deps.Clock.Now())
+		for _, twin := range twins {
+			hadRule := t.ForgetAs(twin, r.As) == nil
+			if r.Signatures > 0 && (hadRule || twin == domain) {
+				rule.Images = twin
+				err = cmp.Or(err, t.Require(rule, ap.deps.Clock.Now()))
+			}
 		}
-		if r.Signatures == 0 {
-			_ = t.ForgetAs(domain, r.As) // there may be no such rule
-			return nil
-		}
-		rule.Images = domain
-		return t.Require(rule, ap.deps.Clock.Now())
+		return err
 	})
 	s.Notes = notes
 	return s, err
@@ -206,18 +208,35 @@ func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustSt
 	if unresolved != nil && domain == "" {
 		return TrustStatus{}, unresolved
 	}
+	twins := ap.twinPatterns(images, domain)
 	return ap.updatePolicy(func(t *people.Trust) error {
 		err := unresolved
 		if err == nil {
 			err = t.ForgetAs(images, role)
 		}
-		if domain == "" {
-			return err
+		for _, twin := range twins {
+			if twinErr := t.ForgetAs(twin, role); twinErr == nil {
+				err = nil // either rule may be missing
+			}
 		}
-		if domainErr := t.ForgetAs(domain, role); domainErr != nil {
-			return err
-		}
-		return nil // either rule may be missing
+		return err
+	})
+}
+
+// twinPatterns returns the results of [Approver.portablePattern] once for each domain that means their author. A change
+// to her rule applies to the rules for those too, whichever of her names the user has typed.
+func (ap *Approver) twinPatterns(images, domain string) []string {
+	t := ap.file.People()
+	first, rest, _ := strings.Cut(images, "/")
+	if p := t.Person(first); p != nil && len(p.Authors()) > 0 {
+		first = string(p.Authors()[0])
+	}
+	all := append(ap.domainNames([]string{first + "/" + rest}), domain)
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(pattern string) bool {
+		host, _, _ := strings.Cut(pattern, "/")
+		p := t.Person(host)
+		return pattern == "" || (p != nil && len(p.Authors()) > 0) // one rule covers such a domain and the id
 	})
 }
 

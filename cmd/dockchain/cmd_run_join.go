@@ -87,6 +87,10 @@ func (g *global) leaveSigns(ctx context.Context, c *api.Client, start audienceru
 	if !isNamed && errors.Is(requireRevision(ctx, c, revision.AudienceRule), errOlderNode) {
 		g.warn("%v, and still publishes pushes to %s; restart it: dockchain restart", errOlderNode, first)
 	}
+	if slices.ContainsFunc(signs, func(s audiencerule.Sign) bool { return s.Kind == audiencerule.Empty }) {
+		g.warn("%s is empty, so the running node now refuses to publish to %s, also for other jobs; "+
+			"if they mean that network, they need --network %s", start.Empty, first, first.network)
+	}
 	if err := save(g.home, signs); err != nil {
 		return fmt.Errorf("recording the requested network: %w", err)
 	}

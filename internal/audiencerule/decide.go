@@ -120,11 +120,13 @@ func (r rule) isUnansweredEmpty(s Sign) bool {
 }
 
 // isUnansweredDoubt reports whether s suggests another network, and the user has not written the open one's name. A
-// request came after the node's start, so only the command can answer it.
+// name that the node was started with does not answer the signs of a later command, and only the command itself can
+// answer a request.
 func (r rule) isUnansweredDoubt(s Sign) bool {
 	isDoubt := s.Kind == Invitation || s.Kind == PrivateName || s.Kind == Request
 	answers := func(other Sign) bool {
-		isOutdated := s.Kind == Request && other.AtStart
+		isEarlier := s.isRemembered && !other.isRemembered
+		isOutdated := other.AtStart && (isEarlier || s.Kind == Request)
 		return other.showsName(r.network) && !isOutdated
 	}
 	return isDoubt && !r.has(answers)

@@ -110,8 +110,8 @@ var (
 	ErrDiverged = errors.New("other nodes have a different history of your log")
 	// ErrCopied means that another node is running with this node's author keys.
 	ErrCopied = errors.New("another node signs with your keys: it runs with a copy of this data directory")
-	// ErrReplaced means that a copy of this node has rotated the author's keys, so this node can no longer sign.
-	ErrReplaced = errors.New("another node changed the keys of your author: it runs with a copy of this data directory")
+	// ErrReplaced means that another node has rotated the author's keys, so this node can no longer sign.
+	ErrReplaced = errors.New("another node changed the keys of your author")
 	// ErrOwnFrozen means that this author's log is frozen because it forked. Changing the keys unfreezes it.
 	ErrOwnFrozen = fmt.Errorf("your keys signed two histories of your log: %w", ledger.ErrFrozen)
 	// ErrNoPolicy means that the request needs a witness policy, which lists the servers that must cosign author logs,

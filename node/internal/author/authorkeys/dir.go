@@ -27,7 +27,7 @@ const (
 	authorIDFile         = "id"
 	restartedFile        = "again" // marker file: the log was lost with the database and was started again
 	sharedFile           = "given" // marker file: other nodes may have a copy of the log, even an empty one
-	ciFile               = "ci"    // marker file: a key for CI has opened the directory
+	ciFile               = "ci"    // the fingerprint of the last key for CI that has opened the directory
 	workFile             = "work"  // holds the bits and nonce of the proof of work in the log's first entry
 )
 
@@ -73,6 +73,9 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 		return identity.Author{}, fmt.Errorf("updating the key files: %w", err)
 	}
 	a := identity.Author{ID: id, Key: key, Files: d, UsesCIKey: d.UsesCIKey()}
+	if a.UsesCIKey {
+		a.AbsentCIKey = d.lastCIKey()
+	}
 	restored, err := d.IsRestored()
 	if err != nil {
 		return identity.Author{}, fmt.Errorf("checking whether the author was restored: %w", err)

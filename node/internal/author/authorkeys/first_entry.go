@@ -66,6 +66,12 @@ func (d Dir) LacksSigningKey() bool {
 // UsesCIKey reports whether a key for CI has opened d, and d has no keys of its own.
 func (d Dir) UsesCIKey() bool { return d.has(ciFile) && !d.has(signingKeyFile) && !d.has(nextKeyFile) }
 
+// lastCIKey returns the fingerprint of the key for CI that has opened d last, or "".
+func (d Dir) lastCIKey() string {
+	b, _ := os.ReadFile(d.path(ciFile))
+	return string(b)
+}
+
 func (d Dir) has(name string) bool {
 	_, err := os.Stat(d.path(name))
 	return err == nil
@@ -81,8 +87,8 @@ func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (i
 	if !d.HasAuthor() {
 		err = errors.Join(os.MkdirAll(d.dir, 0o700), durable.Write(d.path(authorIDFile), []byte(id+"\n"), 0o600))
 	}
-	if err == nil && !d.has(ciFile) {
-		_ = os.WriteFile(d.path(ciFile), nil, 0o600) // only advice depends on it, and the next start tries again
+	if fingerprint := key.Public().Fingerprint(); err == nil && d.lastCIKey() != fingerprint {
+		_ = durable.Write(d.path(ciFile), []byte(fingerprint), 0o600) // only advice depends on it
 	}
 	if err == nil {
 		_, err = l.Resume(ctx, k.FirstEntry, key)

@@ -13,6 +13,9 @@ import (
 
 // Next returns the key that takes over at the next rotation.
 func (d Dir) Next() (ledger.Key, error) {
+	if d.UsesCIKey() {
+		return ledger.Key{}, errNoNextKey
+	}
 	key, found, err := loadKey(d.path(nextKeyFile))
 	if err == nil && !found {
 		err = fmt.Errorf("%w: %s; put it back there", fs.ErrNotExist, d.path(nextKeyFile))

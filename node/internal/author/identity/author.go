@@ -10,6 +10,8 @@ type Author struct {
 	Files AuthorFiles
 	// UsesCIKey is set if the node signs with a key for CI. Key is zero if it was opened without that key this time.
 	UsesCIKey bool
+	// AbsentCIKey is then the fingerprint of the key that it had last.
+	AbsentCIKey string
 	// Again is set if this node lost the author's log and recreated its first entry.
 	// The remaining entries must come from peers.
 	Again bool

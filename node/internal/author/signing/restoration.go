@@ -1,6 +1,7 @@
 package signing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -266,14 +267,13 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 }
 
 // Replaced reports whether another node has changed this author's keys to keys that this node lacks. It returns false
-// if this node still has a valid next key, or was opened without its key for CI.
+// if this node still has a valid next key.
 func (r *Restoration) Replaced() bool {
 	x := r.signer
-	if x.deps.Me.UsesCIKey && !x.deps.Keeper.IsJob {
-		return false
-	}
+	own := cmp.Or(x.deps.Me.AbsentCIKey, x.identity.Load().key.Fingerprint())
 	keys, err := x.deps.Ledger.Keys(x.deps.Me.ID)
-	if err != nil || keys.Threshold > 1 || keys.Has(x.identity.Load().key) {
+	isCurrent := slices.ContainsFunc(keys.Keys, func(k ledger.PublicKey) bool { return k.Fingerprint() == own })
+	if err != nil || keys.Threshold > 1 || isCurrent {
 		return false
 	}
 	next, err := x.deps.Me.Files.Next()

@@ -5,6 +5,7 @@ package access
 import (
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -58,8 +59,8 @@ func TestOnlyRefusalClosesOldMark(t *testing.T) {
 				c.upgrade(world.Serve)
 				c.runner.Pull(c.public.ByDigest()).WantImage(c.public).WantWithin(2600 * time.Millisecond)
 				time.Sleep(30 * time.Second)
-				c.runner.Pull(c.private.ByDigest()).WantImage(c.private).WantWithin(100 * time.Millisecond)
-				if n := c.requestsDuring(func() { time.Sleep(30 * time.Minute) }); n > 20 {
+				c.runner.Pull(c.private.ByDigest()).WantImage(c.private).WantWithin(400 * time.Millisecond)
+				if n := c.requestsDuring(func() { time.Sleep(30 * time.Minute) }); n > 40 {
 					t.Errorf("the failing registry got %d requests in half an hour", n)
 				}
 				if n := c.countedPulls() - counted; n != 0 {
@@ -75,24 +76,67 @@ func TestOnlyRefusalClosesOldMark(t *testing.T) {
 
 // A registry that rejects all tokens answers as it does for a private image.
 func TestOldMarksTellRejectedTokensFromRefusals(t *testing.T) {
+	for name, hasControl := range map[string]bool{"after a passed check": true, "from the start": false} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				c := newOldCache(t, true)
+				other := c.registry.Push("a/app:1", 70_000)
+				c.pull(other)
+				isBroken := new(atomic.Bool)
+				c.registry.Refuse("all tokens", http.StatusUnauthorized, func(req *http.Request) bool {
+					return isBroken.Load() && strings.HasPrefix(req.Header.Get("Authorization"), "Bearer ")
+				})
+				isBroken.Store(!hasControl)
+				c.upgrade(world.Serve)
+				if hasControl {
+					c.runner.Pull(other.ByDigest()).WantImage(other)
+					isBroken.Store(true)
+				}
+				time.Sleep(10 * time.Minute)
+				if hasControl {
+					c.runner.Pull(c.public.ByDigest()).WantImage(c.public)
+				}
+				isBroken.Store(false)
+				time.Sleep(20 * time.Minute) // no pull has to open the image again
+				c.wantOnlyPublicInOutage()
+			})
+		})
+	}
+}
+
+// A cache with only private images does not take their refusals for an outage.
+func TestOldMarksOfOnlyPrivateImages(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		c := newOldCache(t, true)
-		var others []*world.Image
-		for _, name := range []string{"a/app:1", "b/app:1", "c/app:1"} {
-			others = append(others, c.registry.Push(name, 70_000))
+		all := []*world.Image{c.public, c.private}
+		for _, name := range []string{"a/app", "b/app", "c/app"} {
+			img := c.registry.Push(name+":1", 70_000)
+			c.pull(img)
+			c.registry.MakePrivate(name, "ann")
+			all = append(all, img)
 		}
-		c.pull(others...)
-		repair := c.registry.Refuse("all tokens", http.StatusUnauthorized, func(req *http.Request) bool {
-			return strings.HasPrefix(req.Header.Get("Authorization"), "Bearer ")
-		})
+		c.registry.MakePrivate("library/app", "ann")
 		c.upgrade(world.Serve)
-		time.Sleep(10 * time.Minute)
-		for _, img := range append(others, c.public) {
-			c.runner.Pull(img.ByDigest()).WantImage(img)
+		time.Sleep(time.Minute)
+		for _, img := range all {
+			c.runner.WantNoPartOf(img)
 		}
+	})
+}
+
+// A failure that is over, or that concerns something else, does not stop the check of an image.
+func TestOldMarkIsCheckedDespiteOtherFailures(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		c := newOldCache(t, true)
+		c.registry.Refuse("one repository", http.StatusInternalServerError, func(req *http.Request) bool {
+			return strings.HasPrefix(req.URL.Path, "/v2/library/app/")
+		})
+		repair := c.registry.Fail(http.StatusServiceUnavailable)
+		c.upgrade(world.Serve)
+		time.Sleep(2 * time.Second)
 		repair()
-		time.Sleep(time.Hour)
-		c.wantOnlyPublicInOutage()
+		c.runner.Pull(c.public.ByDigest()).WantImage(c.public)
+		c.runner.WantNoPartOf(c.private)
 	})
 }
 

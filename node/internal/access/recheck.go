@@ -76,7 +76,7 @@ func current(known []Origin, o Origin) Origin {
 			return o
 		}
 	}
-	if slices.ContainsFunc(known, Origin.IsRefused) {
+	if slices.ContainsFunc(known, Origin.IsFromMirror) {
 		return o.asMirrored()
 	}
 	return o
@@ -106,10 +106,13 @@ func (s *Origins) WithOldMarks() (all []digest.Digest) {
 }
 
 // Refuse records that the repository of an old mark has refused blob d to an anonymous request. Clients and members
-// keep their access. If saving fails, the refusal still applies in memory until the node stops.
-func (s *Origins) Refuse(d digest.Digest, mark Origin) error {
+// keep their access. Unless the refusal is final, d is then proved like any blob from a passed-on mirror. If saving
+// fails, the refusal still applies in memory until the node stops.
+func (s *Origins) Refuse(d digest.Digest, mark Origin, isFinal bool) error {
 	refused := mark.asMirrored()
-	refused.Check = CheckRefused
+	if isFinal {
+		refused.Check = CheckRefused
+	}
 	s.mu.Lock()
 	kept := slices.DeleteFunc(slices.Clone(s.stored[d]), func(o Origin) bool {
 		return o.Repository == mark.Repository && (o.IsOldMark() || o.IsFromMirror())

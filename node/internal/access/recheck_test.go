@@ -73,7 +73,7 @@ func TestRefusalOutlastsOldMarks(t *testing.T) {
 	t.Parallel()
 	records := new(kv.Mem)
 	saveAsEarlierVersion(t, records, originsKey, falseMark.String())
-	must(t, loadOrigins(t, records).Refuse(layer, oldMark))
+	must(t, loadOrigins(t, records).Refuse(layer, oldMark, true))
 	if got := marksOf(t, records); got != "checked/inner/origins/" {
 		t.Errorf("a refused blob has the keys %q", got)
 	}

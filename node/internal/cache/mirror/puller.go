@@ -114,8 +114,9 @@ type Puller struct {
 	skipsChecks  atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
 
 	recheckWaits   waitBudgets
-	failedRechecks transfers.Cooldown               // by registry
-	lastConfirmed  *cache.LRU[string, upstream.Ref] // by registry: the last blob that has passed a recheck
+	failedRechecks transfers.Cooldown                   // by registry
+	controls       *cache.LRU[controlKey, upstream.Ref] // the last blob that has passed a recheck
+	doubts         *cache.LRU[upstream.Ref, doubt]      // by blob
 
 	mirrorFailures transfers.Cooldown // registries whose blobs outsiders get from there, and not from its mirror
 }
@@ -129,24 +130,25 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 	defaults := blobfetch.DefaultPolicy()
 	policy := defaults.ScaledDown(max(deps.Scale, 1))
 	return &Puller{
-		deps:          deps,
-		log:           log,
-		layers:        transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
-		available:     availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
-		policy:        policy,
-		connections:   blobfetch.NewPool(policy, perRegistry),
-		checksums:     newChecksumCache(),
-		probedLayers:  cache.New[string, struct{}](maxPermits),
-		gate:          access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
-		origins:       deps.Transfers.Origins,
-		proofs:        transfers.NewTasks[any](maxProofs, proofLinger),
-		failedProofs:  cache.New[string, time.Time](maxHints),
-		checkPauses:   checkPauses{},
-		recheckWaits:  waitBudgets{byRepository: cache.New[string, *waitBudget](maxHints)},
-		lastConfirmed: cache.New[string, upstream.Ref](maxHints),
-		hasUnchecked:  make(chan struct{}, 1),
-		probes:        transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
-		arrivals:      make(chan image.Descriptor, maxArrivals),
+		deps:         deps,
+		log:          log,
+		layers:       transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
+		available:    availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
+		policy:       policy,
+		connections:  blobfetch.NewPool(policy, perRegistry),
+		checksums:    newChecksumCache(),
+		probedLayers: cache.New[string, struct{}](maxPermits),
+		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
+		origins:      deps.Transfers.Origins,
+		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),
+		failedProofs: cache.New[string, time.Time](maxHints),
+		checkPauses:  checkPauses{},
+		recheckWaits: waitBudgets{byRepository: cache.New[string, *waitBudget](maxHints)},
+		controls:     cache.New[controlKey, upstream.Ref](maxHints),
+		doubts:       cache.New[upstream.Ref, doubt](maxHints),
+		hasUnchecked: make(chan struct{}, 1),
+		probes:       transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
+		arrivals:     make(chan image.Descriptor, maxArrivals),
 	}
 }
 

@@ -41,7 +41,7 @@ func (p *Puller) ListTags(
 	}
 	err = errdefs.UpstreamError(wrapTimeout(asking, err))
 	if !p.deps.Tags.AllowsOldAnswer(ctx, who, ref, err, hasCached) {
-		return nil, nil, err
+		return nil, nil, explainDenial(who, name, err)
 	}
 	names, next = tagPage(cached, query)
 	return names, next, nil

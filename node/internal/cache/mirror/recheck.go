@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"errors"
+	"net"
 	"net/url"
 	"slices"
 	"time"
@@ -20,12 +21,16 @@ import (
 // An old mark is an origin by which an earlier version has opened a blob to outsiders, perhaps wrongly (see package
 // access). To recheck it, the node asks the mark's repository for the blob, without a login and without passed-on
 // mirrors. That takes a HEAD request for a document, and one byte of any other blob, so Docker Hub counts no pull. A
-// sample would show no more, because a recheck never opens a blob.
+// sample would show no more, because the blob was open before.
+//
+// A broken registry may refuse everything, which looks like a private image. So after a refusal, the node asks for a
+// control: a blob of the same kind that has passed its recheck. If that fails too, the mark stays. A cache may have only
+// private images, though. Without a control, the refusal therefore closes the blob, but is doubted and repeated later.
 
 const (
 	// recheckTimeout limits the request of a recheck.
 	recheckTimeout = 10 * time.Second
-	// recheckOutage is how long the failure of a recheck counts as an outage of its registry.
+	// recheckOutage is how long a recheck's timeout or rate limit counts as an outage of its registry.
 	recheckOutage = time.Minute
 )
 
@@ -57,22 +62,42 @@ func (p *Puller) recheck(ctx context.Context, d digest.Digest, mark access.Origi
 		if !p.origins.Current(d, mark).IsOldMark() {
 			return nil
 		}
-		err := p.askAnonymously(ctx, ref)
-		switch {
-		case err == nil:
-			p.addOrigin(d, mark.WithoutCheck())
-			p.lastConfirmed.Set(mark.Host(), ref)
-		case p.isRefusal(ctx, ref, err):
-			p.refuse(d, mark)
-		default:
-			p.failedRechecks.Set(mark.Host(), time.Now().Add(recheckOutage))
-			return err
-		}
-		return nil
+		return p.settle(ctx, ref, mark)
 	})
 }
 
-// isInKnownOutage reports whether a registry is failing for pulls, or has just failed a recheck.
+// settle asks for the blob ref.Digest, and confirms or refuses its mark. After an error, nothing has changed.
+func (p *Puller) settle(ctx context.Context, ref upstream.Ref, mark access.Origin) error {
+	key := controlKey{mark.Host(), accessKind(p.describe(ref.Digest))}
+	err := p.askAnonymously(ctx, ref, key.kind)
+	control, hasControl := p.controls.Get(key)
+	switch {
+	case err == nil:
+		p.addOrigin(ref.Digest, mark.WithoutCheck())
+		p.controls.Set(key, ref)
+	case !p.isRefusal(ctx, ref, err):
+		return err
+	case !hasControl:
+		p.refuse(ref.Digest, mark, false)
+		p.doubt(ref, mark)
+		return nil
+	default:
+		if err := p.askAnonymously(ctx, control, key.kind); err != nil {
+			return err
+		}
+		p.refuse(ref.Digest, mark, true)
+	}
+	p.doubts.Delete(ref)
+	return nil
+}
+
+// A controlKey is a registry, with the kind of blob that it is asked for.
+type controlKey struct {
+	host string
+	kind access.Kind
+}
+
+// isInKnownOutage reports whether a registry is failing for pulls, or has just left a recheck unanswered.
 func (p *Puller) isInKnownOutage(host string) bool {
 	return p.failedRechecks.Active(host, time.Now()) || p.deps.Tags.IsFailing(upstream.Ref{Host: host})
 }
@@ -81,18 +106,26 @@ func (p *Puller) isInKnownOutage(host string) bool {
 //
 // A 404 may hide a private repository, or mean that a public one has deleted the image. In that case, the cache may be
 // the only copy for other machines. So the repository's list of tags then decides.
-func (p *Puller) askAnonymously(ctx context.Context, ref upstream.Ref) error {
+func (p *Puller) askAnonymously(ctx context.Context, ref upstream.Ref, kind access.Kind) error {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), recheckTimeout)
 	defer cancel()
 	anonymous := access.As(access.Guest).Identity()
-	_, _, err := p.deps.Client.Check(ctx, anonymous, ref, accessKind(p.describe(ref.Digest)))
+	_, _, err := p.deps.Client.Check(ctx, anonymous, ref, kind)
 	if errors.Is(err, upstream.ErrNotFound) {
 		_, _, err = p.deps.Registries.As(anonymous, nil).Tags(ctx, ref, url.Values{"n": {"1"}})
 	}
-	if err != nil {
-		return errdefs.UpstreamError(err)
+	if err == nil || response.HostOf(err).IsStorage { // a redirect to storage is the registry's consent
+		return nil
 	}
-	return nil
+	if isTimeout(err) || errors.Is(err, upstream.ErrRateLimited) { // other failures cost a pull no time
+		p.failedRechecks.Set(access.HostOf(ref), time.Now().Add(recheckOutage))
+	}
+	return errdefs.UpstreamError(err)
+}
+
+func isTimeout(err error) bool {
+	late, ok := errors.AsType[net.Error](err)
+	return ok && late.Timeout()
 }
 
 // describe returns a descriptor of blob d, which has a media type only if d is a stored document. Its size is 0 if d is
@@ -108,22 +141,10 @@ func (p *Puller) describe(d digest.Digest) image.Descriptor {
 	return image.Descriptor{Digest: d, Size: size}
 }
 
-// isRefusal reports whether err, the result of a recheck, is the decision of ref's registry.
+// isRefusal reports whether err, the result of a recheck, is a refusal by ref's registry, and not by a proxy. The
+// resolver cannot judge a rejected token, because the tags that it believes to be public may rest on old marks too.
 func (p *Puller) isRefusal(ctx context.Context, ref upstream.Ref, err error) bool {
-	if !access.IsRefusal(err) || response.HostOf(err).IsStorage { // a redirect to storage is the registry's consent
-		return false
-	}
-	// A broken registry may reject all tokens. The resolver tells that from tags that it believes to be public, but those
-	// may rest on old marks too. A blob that has passed its recheck is better evidence.
-	control, hasControl := p.lastConfirmed.Get(access.HostOf(ref))
-	if !hasControl || !response.Of(err).RejectsToken() {
-		return p.deps.Tags.IsDecision(ctx, ref, err)
-	}
-	controlErr := p.askAnonymously(ctx, control)
-	if controlErr != nil {
-		p.lastConfirmed.Delete(access.HostOf(ref)) // it may have become private
-	}
-	return controlErr == nil
+	return access.IsRefusal(err) && (response.Of(err).RejectsToken() || p.deps.Tags.IsDecision(ctx, ref, err))
 }
 
 // refuse closes blob d, whose old mark the registry has refused.
@@ -131,13 +152,14 @@ func (p *Puller) isRefusal(ctx context.Context, ref upstream.Ref, err error) boo
 // A layer has the origin of the first repository from which it was pulled, so a public image may depend on a private
 // one's mark. An image that waits for its own recheck therefore inherits the mark. Any other image must prove the
 // layer, because anybody can list a private layer in a new public manifest.
-func (p *Puller) refuse(d digest.Digest, mark access.Origin) {
+func (p *Puller) refuse(d digest.Digest, mark access.Origin, isFinal bool) {
 	blob := p.describe(d)
 	var others []pulledManifest
-	if pulled.IsDocument(blob) {
-		p.log.Info("a registry refuses an image that was marked as public; other machines no longer get it",
+	if p.origins.Current(d, mark).IsOldMark() { // not when a doubted refusal is repeated
+		p.log.Info("a registry refuses a blob that was marked as public; other machines no longer get it",
 			"repository", mark.Repository, "digest", d)
-	} else {
+	}
+	if !pulled.IsDocument(blob) {
 		others = p.otherManifestsWith(d, mark)
 	}
 	for _, m := range others {
@@ -150,7 +172,7 @@ func (p *Puller) refuse(d digest.Digest, mark access.Origin) {
 			p.addOrigin(d, inherited)
 		}
 	}
-	if err := p.origins.Refuse(d, mark); err != nil {
+	if err := p.origins.Refuse(d, mark, isFinal); err != nil {
 		p.log.Warn("cannot save that a cached image is private; it will be checked again after a restart", "err", err)
 	}
 	for _, m := range others {

@@ -1,7 +1,10 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -32,12 +35,48 @@ func (p *Puller) runRechecks(ctx context.Context, rounds <-chan struct{}) {
 			return
 		case <-rounds:
 			p.recheckStored(ctx, pauses)
+			p.repeatDoubted(ctx)
 		}
 	}
 }
 
-// recheckStored rechecks the old marks of all stored blobs, except at the registries that have a pause. Documents come
-// last, so that images can still inherit the marks of shared layers (see [Puller.refuse]).
+// A doubt is a refusal that no control has confirmed.
+type doubt struct {
+	mark        access.Origin
+	first, last time.Time // when the registry has refused
+}
+
+// maxDoubt is how long a refusal is doubted, and so the longest outage after which its blob opens without a pull or a
+// restart.
+const maxDoubt = 12 * time.Hour
+
+// doubt records that the registry has refused the blob ref.Digest, without a control.
+func (p *Puller) doubt(ref upstream.Ref, mark access.Origin) {
+	known, _ := p.doubts.Get(ref)
+	now := time.Now()
+	p.doubts.Set(ref, doubt{mark: mark, first: cmp.Or(known.first, now), last: now})
+}
+
+// repeatDoubted repeats the requests whose refusals are doubted. Each waits twice as long as its doubt has lasted.
+func (p *Puller) repeatDoubted(ctx context.Context) {
+	for ref, d := range maps.Collect(p.doubts.All()) {
+		age := d.last.Sub(d.first)
+		switch {
+		case age > maxDoubt:
+			p.doubts.Delete(ref)
+		case time.Since(d.last) < 2*age, p.isInKnownOutage(d.mark.Host()):
+		case !p.awaitIdle(ctx, ref):
+			return
+		default:
+			if err := p.settle(ctx, ref, d.mark); err != nil {
+				p.doubt(ref, d.mark)
+			}
+		}
+	}
+}
+
+// recheckStored rechecks the old marks of all stored blobs, except where a registry or repository has a pause.
+// Documents come last, so that images can still inherit the marks of shared layers (see [Puller.refuse]).
 func (p *Puller) recheckStored(ctx context.Context, pauses checkPauses) {
 	var documents []image.Descriptor
 	for _, d := range p.origins.WithOldMarks() {
@@ -70,14 +109,15 @@ func (p *Puller) recheckSlowly(ctx context.Context, blob image.Descriptor, pause
 			p.addOrigin(blob.Digest, o)
 		}
 		err := p.recheck(ctx, blob.Digest, mark)
-		pauses.update(mark.Host(), err == nil)
+		pauses.update(mark.Repository, err == nil)
+		pauses.update(mark.Host(), !upstream.IsAway(err) && !errors.Is(err, upstream.ErrRateLimited))
 	}
 }
 
 // nextMark returns an old mark of blob d whose registry may be asked now.
 func (p *Puller) nextMark(d digest.Digest, pauses checkPauses) (_ access.Origin, ok bool) {
 	for _, o := range p.origins.Of(d) {
-		if o.IsOldMark() && pauses.isOver(o.Host()) && !p.isInKnownOutage(o.Host()) {
+		if o.IsOldMark() && pauses.isOver(o.Host()) && pauses.isOver(o.Repository) && !p.isInKnownOutage(o.Host()) {
 			return o, true
 		}
 	}

@@ -22,11 +22,14 @@ func (m *Answers) IsPartOfOutage(ref upstream.Ref, err error) bool {
 // part of an outage. It may send requests to find that out.
 func (ts *Resolver) IsDecision(ctx context.Context, ref upstream.Ref, err error) bool {
 	o := ts.classify(ctx, ref, err).outcome
-	return o == refused || o == missing || (o == rejecting && ts.memory.rejectingFor(ref) > maxRejection)
+	return o == refused || o == missing
 }
 
-// IsFailing reports whether ref's registry is in a known outage of any kind.
-func (ts *Resolver) IsFailing(ref upstream.Ref) bool { return ts.health.state(ref).symptom != healthy }
+// IsFailing reports whether ref's registry is in a known outage, other than one in which it rejects all tokens.
+func (ts *Resolver) IsFailing(ref upstream.Ref) bool {
+	s := ts.health.state(ref).symptom
+	return s != healthy && s != rejectsAll
+}
 
 // IsOutage reports whether err means that a registry could not answer.
 func IsOutage(err error) bool { return outcomeOf(err).isOutage() }

@@ -129,7 +129,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Metrics, "metrics", "", "`address`: metrics-only listener, readable by anyone who reaches it, such as 0.0.0.0:4781")
 	f.StringVar(&c.GroupSocket, "group-socket", "", "`file`: socket for commands of other users in the directory's group, who then sign as you")
 	f.StringArrayVar(&c.LocalUsers, "local-users", nil, "`user`: further account, @group or all, that may push, and pull "+
-		"private and pushed images (default: root, you, and the groups of Docker's socket and --group-socket); repeatable")
+		"private and pushed images, as root and Docker's group may; repeatable")
 	f.BoolVar(&c.OnlyThisMachine, "only-this-machine", false,
 		"restrict registry, mirror and API to this machine, for containers whose ports are published on 127.0.0.1 only")
 	f.StringArrayVar(&c.Peer, "peer", c.Peer, "`multiaddr`: listener for other nodes; repeatable")

@@ -136,7 +136,8 @@ func scriptParams(t *testing.T, setup func(*testscript.Env) error) testscript.Pa
 			e.Setenv("DOCKCHAIN_BITTORRENT", "127.0.0.1:0")
 			e.Setenv("DOCKCHAIN_PEER", "/ip4/127.0.0.1/tcp/0")
 			e.Setenv("DOCKCHAIN_MDNS", "false")
-			e.Setenv("DOCKCHAIN_PORT_MAPPING", "false") // it asks the router, whatever the listeners are
+			e.Setenv("DOCKCHAIN_PORT_MAPPING", "false")                   // it asks the router, whatever the listeners are
+			e.Setenv("DOCKCHAIN_LOCAL_USERS", strconv.Itoa(os.Geteuid())) // a node of the user nobody admits only itself
 			e.Setenv("DOCKER_HOST", os.Getenv("DOCKER_HOST"))
 			e.Setenv("RUN", strings.ToLower(rand.Text())) // for names that others see
 			e.Defer(func() { stopAll(t, e.WorkDir) })

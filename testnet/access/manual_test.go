@@ -28,6 +28,7 @@ var manualRows = map[string]string{
 // manualAudiences gives the waysOut that each phrase in those rows stands for.
 var manualAudiences = map[string][]string{
 	"clients":                                {"local", "local with login", "user"},
+	"clients with your rights":               {"local", "local with login", "user"},
 	"clients that may use the node's logins": {"local", "local with login"},
 	"clients with their own login":           {"local with login"},
 	"pushes that mount it":                   {"mount"},

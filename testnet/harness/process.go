@@ -103,6 +103,8 @@ func launch(t testing.TB, within []string, binary, home string, args []string) *
 		"--registry", "127.0.0.1:0", "--api", "127.0.0.1:0", "--bittorrent", "127.0.0.1:0",
 	}, args)
 	p.cmd = exec.Command(line[0], line[1:]...)
+	// A node of the user nobody admits only itself. Earlier programs would refuse the flag.
+	p.cmd.Env = append(os.Environ(), fmt.Sprint("DOCKCHAIN_LOCAL_USERS=", os.Geteuid()))
 	p.cmd.Stdout, p.cmd.Stderr = p.logBuf, p.logBuf
 	if err := p.cmd.Start(); err != nil {
 		t.Fatalf("starting a process: %v", err)

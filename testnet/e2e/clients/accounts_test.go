@@ -144,6 +144,7 @@ func TestThreatOtherAccount(t *testing.T) {
 			l.wantStatus(user, path, "403")
 		}
 	}
+	fixture.WantWords(t, "the tags", l.get("carol", "5000", l.private.Host+"/org/app/tags/list"), " 403 ", "user carol")
 	byMirror := "org/app/manifests/1?ns=" + l.private.Host
 	fixture.WantWords(t, "the mirror", l.get("owner", "5005", byMirror), " 200 ")
 	fixture.WantWords(t, "the mirror", l.get("carol", "5005", byMirror), " 404 ", "user carol")

@@ -17,7 +17,7 @@ const (
 	newConnectionTurn  = 100 * time.Millisecond
 )
 
-// newConnectionHeads measures a HEAD of a cached manifest on a new connection, for which the node must find the client's
+// newConnectionHeads measures a HEAD of a cached layer on a new connection, for which the node must find the client's
 // account. It compares with the program of -before.
 func (r *rig) newConnectionHeads(ctx context.Context, s series) error {
 	hub, err := r.startDebianRegistry(ctx, "")
@@ -46,7 +46,8 @@ func (r *rig) newConnectionHeads(ctx context.Context, s series) error {
 		if err := pullByTag(ctx, base, img.layers[0]); err != nil { // fills the cache
 			return n.failure(err)
 		}
-		heads[who] = func(ctx context.Context, _ int64) error { return headOnNewConnection(ctx, base+"manifests/1") }
+		layer := base + "blobs/sha256:" + img.layers[0] // a tag would add a request to its registry
+		heads[who] = func(ctx context.Context, _ int64) error { return headOnNewConnection(ctx, layer) }
 	}
 	perSecond := map[string]float64{}
 	for turn := range 2 * newConnectionTurns {
@@ -69,7 +70,6 @@ func headOnNewConnection(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Accept", acceptManifests)
 	req.Close = true
 	c, err := net.Dial("tcp", req.URL.Host)
 	if err != nil {

@@ -21,7 +21,7 @@ func registryRows() []plannedRow {
 		"docker pull of 1 GiB in ten layers that only a peer has, beside one that is at the registry", rate,
 		"pull-from-peer", within(1.3))
 	fromPeer.peer = "registry/" + debianRegistry + "/pull"
-	newConnection := row("head-new-connection", "HEAD of a cached tag on a new connection, beside -before", "µs",
+	newConnection := row("head-new-connection", "HEAD of a cached layer on a new connection, beside -before", "µs",
 		"new-connection", &aim{ratio: true, bound: 1.05})
 	newConnection.who, newConnection.peer = earlier, "registry/"+earlier+"/new-connection"
 	return []plannedRow{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -110,7 +111,7 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			g.ui.note("the claim stays, and a running node keeps checking it; to see its status: dockchain author claim")
 			return ctx.Err()
 		}
-		if res, err = recheckClaim(ctx, g, req); err != nil {
+		if res.Claim, err = recheckClaim(ctx, g, name); err != nil {
 			return err
 		}
 	}
@@ -127,16 +128,21 @@ func requestClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api
 	return res, err
 }
 
-// recheckClaim asks the node to check again the proof that the user owns req.Name, such as a domain. It sets
-// req.Propose so that the node appends nothing to the log. If the user withdrew the claim in the meantime, the call
-// therefore fails instead of renewing the claim.
-func recheckClaim(ctx context.Context, g *global, req api.ClaimRequest) (api.Claimed, error) {
-	req.Propose = true
-	res, err := requestClaim(ctx, g, req)
-	if err == nil && res.Proposal != "" {
-		err = fmt.Errorf("claiming %s: the claim was ended meanwhile", req.Name)
+// recheckClaim asks the node to check the proof of name again. It fails if the user has ended the claim meanwhile.
+func recheckClaim(ctx context.Context, g *global, name string) (*api.OwnClaim, error) {
+	var all []api.OwnClaim
+	err := g.withData(ctx, func(c *api.Client) (err error) {
+		all, err = c.CheckClaim(ctx, name)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("claiming %s: %w", name, err)
 	}
-	return res, err
+	i := slices.IndexFunc(all, func(c api.OwnClaim) bool { return c.Name == name })
+	if i < 0 {
+		return nil, fmt.Errorf("claiming %s: the claim was ended meanwhile", name)
+	}
+	return &all[i], nil
 }
 
 func claimedView(res api.Claimed) view {

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"net/url"
 
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/trust/claims"
@@ -34,6 +35,7 @@ type (
 // Claims manages the names, such as domains, that the node's author claims. [Client] implements it.
 type Claims interface {
 	Claims(context.Context) ([]OwnClaim, error)
+	CheckClaim(ctx context.Context, name string) ([]OwnClaim, error)
 	Claim(context.Context, ClaimRequest) (Claimed, error)
 	EndClaim(context.Context, ClaimRequest) (Said, error)
 }
@@ -48,6 +50,10 @@ func (s *server) claimsRoutes(mux *router) {
 	}
 	mux.HandleFunc("GET /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (claimsResponse, error) {
+			if name := r.URL.Query().Get("check"); name != "" {
+				all, err := s.Claims.CheckClaim(ctx, name)
+				return claimsResponse{orEmpty(all)}, err
+			}
 			all, err := s.Claims.Claims(ctx)
 			return claimsResponse{orEmpty(all)}, err
 		})
@@ -66,6 +72,13 @@ var _ Claims = (*Client)(nil)
 func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
 	var res claimsResponse
 	err := c.call(ctx, http.MethodGet, "author/claims", nil, &res)
+	return res.Claims, err
+}
+
+// CheckClaim is like [Client.Claims], but first checks the proof of name if the author claims it. It signs nothing.
+func (c *Client) CheckClaim(ctx context.Context, name string) ([]OwnClaim, error) {
+	var res claimsResponse
+	err := c.call(ctx, http.MethodGet, "author/claims?check="+url.QueryEscape(name), nil, &res)
 	return res.Claims, err
 }
 

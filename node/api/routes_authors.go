@@ -13,7 +13,8 @@ func authorRouteDocs() []Route {
 		},
 		{
 			Pattern: "GET /api/v1/author/claims",
-			Does:    "Lists the names that the node's author claims.",
+			Does:    "Lists the names that the node's author claims. With check, it first checks that claim's proof.",
+			Query:   "check=NAME",
 			Answer:  claimsResponse{},
 		},
 		{

@@ -42,6 +42,21 @@ type Claimed struct {
 // Claims lists the names that this node's author claims.
 func (n *Names) Claims(context.Context) ([]OwnClaim, error) { return n.deps.Resolver.ownClaims(), nil }
 
+// CheckClaim checks the proof of name if this node's author claims it, and then lists all claims. It signs nothing, so
+// it needs no keeper and cannot renew a claim that has ended.
+func (n *Names) CheckClaim(ctx context.Context, name string) ([]OwnClaim, error) {
+	text, err := nameproof.Parse(name)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	r := n.deps.Resolver
+	isClaimed := slices.ContainsFunc(r.claimsOf(n.deps.Me.ID), func(c claim) bool { return c.Name == text })
+	if isClaimed && r.cfg.Check {
+		r.check(ctx, text)
+	}
+	return n.Claims(ctx)
+}
+
 func (r *Resolver) ownClaims() []OwnClaim {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -72,8 +72,9 @@ var (
 // version is the index format version. Increase it when documents or their analysis change, or when other data derived
 // from log entries must be rebuilt. Version 3 added OpenPGP signature keys; 4, images shared from other registries; 5,
 // one document per name of such an image; 6, reputation scores and run reports; 7, several terms per field; 8,
-// stems, version lines, preferred names and inherited descriptions; and 9, parts of compound words.
-const version = "9"
+// stems, version lines, preferred names and inherited descriptions; 9, parts of compound words; and 10, the descriptions
+// that revoked tags gave.
+const version = "10"
 
 var (
 	versionKey = []byte("dockchain/version")

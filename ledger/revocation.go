@@ -18,6 +18,7 @@ type revocationCheck struct {
 	others []*Entry // restrictions, and the entries that set their keys
 
 	ignoresOtherTags bool // leaves out the rule for replaced releases
+	ignoresTags      bool // leaves out all revocations and withdrawals of tags
 }
 
 func (l *Ledger) newRevocationCheck(e *Entry) (c revocationCheck, err error) {
@@ -84,16 +85,17 @@ func (c revocationCheck) isVoid() bool {
 }
 
 func (c revocationCheck) releaseReason(r *Release) (string, error) {
-	if why := c.ledger.withdrawnReason(c.entry); why != "" {
+	withdrawable := c.entry
+	if c.ignoresTags {
+		withdrawable = withoutTag(c.entry)
+	}
+	if why := c.ledger.withdrawnReason(withdrawable); why != "" {
 		return why, nil
 	}
 	if why, err := c.digestReason(r.Image.Digest, "the image"); why != "" || err != nil {
 		return why, err
 	}
-	if why, err := c.find(Revoke{Repo: r.Repo, Tag: r.Tag}, r.Repo+":"+r.Tag); why != "" || err != nil {
-		return why, err
-	}
-	if why, err := c.replacedReason(r); why != "" || err != nil {
+	if why, err := c.tagReason(r); why != "" || err != nil {
 		return why, err
 	}
 	o, err := c.ledger.Ownership(c.entry.Author, r.Repo)
@@ -101,6 +103,17 @@ func (c revocationCheck) releaseReason(r *Release) (string, error) {
 		return fmt.Sprintf("the repository %s was transferred to %s in entry %d", r.Repo, o.Transferred, o.Index), nil
 	}
 	return "", err
+}
+
+// tagReason returns an explanation if the revocation of r's own tag or of another one has ended r.
+func (c revocationCheck) tagReason(r *Release) (string, error) {
+	if c.ignoresTags {
+		return "", nil
+	}
+	if why, err := c.find(Revoke{Repo: r.Repo, Tag: r.Tag}, r.Repo+":"+r.Tag); why != "" || err != nil {
+		return why, err
+	}
+	return c.replacedReason(r)
 }
 
 func (c revocationCheck) digestReason(d digest.Digest, what string) (string, error) {

@@ -47,6 +47,7 @@ type Claim struct {
 	Infohash string        // requested infohash, or ""
 	Digest   digest.Digest // requested digest, or ""
 	Tagged   bool          // requested by tag, so only the latest release is acceptable
+	ForTexts bool          // only the release's title and description are wanted; see [Ledger.TextsEnded]
 	Cosigned [][]byte      // additional checkpoints of the log that may carry cosignatures
 	Content  *Content      // describes the downloaded image; nil before the download
 }
@@ -185,6 +186,9 @@ func (t *evaluation) checkUnrevoked() (bool, string) {
 		return false, fmt.Sprintf("The %s is no longer valid: %s.", noun, reasonVoid)
 	}
 	s, err := t.ledger.Standing(t.entry)
+	if err == nil && t.claim.ForTexts {
+		s.Revoked, err = t.ledger.TextsEnded(t.entry)
+	}
 	if err != nil {
 		return false, fmt.Sprintf("Cannot check whether the author revoked the %s: %v.", noun, err)
 	}

@@ -8,7 +8,6 @@ func (s *Services) buildRemoteSearch(cfg Config, deps Deps) error {
 		Net:       deps.Net,
 		Peers:     s.Peers,
 		Ledger:    deps.Ledger,
-		Index:     deps.Index,
 		Validator: s.Validator,
 		Quotas:    s.Quotas,
 	}

@@ -32,21 +32,41 @@ func (c *Catalog) indexDescribed(entries []*ledger.Entry) error {
 	return c.deps.Index.Apply(describedLedger{c.deps.Ledger, c.Descriptions}, append(outdated, entries...)...)
 }
 
-// revokedIn returns the repositories in which entries revoke a tag or an image, each with the last such entry's index.
-// After other revocations, the search index checks all releases by itself.
+// revokedIn returns the repositories in which entries revoke an image, each with the last such entry's index. Revoking
+// a tag ends no text. After other revocations, the search index checks all releases by itself.
 func (c *Catalog) revokedIn(entries []*ledger.Entry) map[index.Repo]uint64 {
 	repos := map[index.Repo]uint64{}
 	for _, e := range entries {
-		switch r, ok := e.Statement.(*ledger.Revoke); {
-		case ok && r.Tag != "":
-			repos[index.Repo{Author: e.Author, Name: r.Repo}] = e.Index
-		case ok && r.Digest != "":
+		if r, ok := e.Statement.(*ledger.Revoke); ok && r.Digest != "" {
 			for _, rec := range c.ReleasesBy(e.Author, r.Digest) {
 				repos[index.Repo{Author: e.Author, Name: rec.Repo}] = e.Index
 			}
 		}
 	}
 	return repos
+}
+
+// TextsHold reports whether author has a release of image whose texts hold. The image's README needs one, because a
+// cancelled publish may have signed a README, but no release.
+func (c *Catalog) TextsHold(author ledger.AuthorID, image digest.Digest) (bool, error) {
+	places, err := c.deps.Store.ReleasesOfDigestBy(image, author)
+	if err != nil {
+		return false, err
+	}
+	for _, at := range places[:min(len(places), maxImageReleases)] {
+		e, _, err := c.EntryAt(store.EntryAt(at))
+		if errdefs.IsNotFound(err) || (err == nil && e.Release == nil) {
+			continue // the history was replaced, and is indexed again
+		}
+		if err != nil {
+			return false, err
+		}
+		why, err := c.deps.Ledger.TextsEnded(e)
+		if why == "" {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // ReleasesBy returns author's releases of an image, newest first. It leaves out those that cannot be read.

@@ -36,8 +36,13 @@ func TestRevokedDescriptionLeavesAllTags(t *testing.T) {
 	}
 	nodetest.ImportLog(t, x.Ledger, author)
 	want(0, tags+1, tags)
-	p := sign(&ledger.Revoke{Repo: "app", Tag: "0"})
-	_, err := x.Ledger.Extend(t.Context(), author.ID, p.Index, [][]byte{p.Entry}, p.Checkpoint)
-	must(t, err)
-	want(p.Index, p.Index+1, 0)
+	revoke := func(r ledger.Revoke, matches int) {
+		t.Helper()
+		p := sign(&r)
+		_, err := x.Ledger.Extend(t.Context(), author.ID, p.Index, [][]byte{p.Entry}, p.Checkpoint)
+		must(t, err)
+		want(p.Index, p.Index+1, matches)
+	}
+	revoke(ledger.Revoke{Repo: "app", Tag: "0"}, tags-1)
+	revoke(ledger.Revoke{Digest: ledgertest.Release("app", "0", 0).Image.Digest}, 0)
 }

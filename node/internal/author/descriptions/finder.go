@@ -1,8 +1,9 @@
 // Package descriptions finds the title, description and README that a release inherits from its repository.
 //
-// A release that lacks one of them shows the newest one that its author gave the repository before, and has not revoked.
-// Signatures and other referrers neither give nor inherit any. Nothing is signed or saved for this: a log is read at its
-// first use, and then only its new entries are. The search index stores the inherited texts with each release.
+// A release that lacks one of them shows the newest one that its author gave the repository before, and that still
+// holds: see [ledger.Ledger.TextsEnded]. Signatures and other referrers neither give nor inherit any. Nothing is signed
+// or saved for this: a log is read at its first use, and then only its new entries are. The search index stores the
+// inherited texts with each release.
 package descriptions
 
 import (
@@ -64,8 +65,8 @@ func (f *Finder) Describe(r *index.Record) error {
 	return err
 }
 
-// Source returns the newest valid entry up to the release r that gives its repository the part, or nil. That is an
-// attestation for a README, and otherwise a release.
+// Source returns the newest entry up to the release r that gives its repository the part and whose texts hold, or nil.
+// That is an attestation for a README, and otherwise a release.
 func (f *Finder) Source(r index.Record, part Part) (*ledger.Entry, error) {
 	if image.IsBesideTag(r.Tag) {
 		return nil, nil
@@ -77,7 +78,7 @@ func (f *Finder) Source(r index.Record, part Part) (*ledger.Entry, error) {
 	return e, nil
 }
 
-// maxRevoked limits the revoked entries that one lookup skips.
+// maxRevoked limits the entries with ended texts that one lookup skips.
 const maxRevoked = 64
 
 func (f *Finder) newest(author ledger.AuthorID, k key, upTo uint64) (*ledger.Entry, error) {
@@ -95,7 +96,7 @@ func (f *Finder) newest(author ledger.AuthorID, k key, upTo uint64) (*ledger.Ent
 		if err != nil {
 			return nil, err
 		}
-		why, err := f.ledger.Stands(e)
+		why, err := f.ledger.TextsEnded(e)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +107,7 @@ func (f *Finder) newest(author ledger.AuthorID, k key, upTo uint64) (*ledger.Ent
 	return nil, nil
 }
 
-// Orphans returns the log indexes, below end, of the releases of repo whose inherited title or description was revoked.
+// Orphans returns the log indexes, below end, of the releases of repo whose inherited title or description has ended.
 func (f *Finder) Orphans(repo index.Repo, end uint64) (orphans []uint64, _ error) {
 	for _, k := range []key{{repo.Name, Title}, {repo.Name, Description}} {
 		sources, heirs, err := f.summaryOf(repo.Author).lookUp(f.ledger, repo.Author, k)

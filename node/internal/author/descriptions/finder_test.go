@@ -40,7 +40,10 @@ func TestDescribe(t *testing.T) {
 		{"another repository", release("tool:1", 5, "Tool", ""), "Tool/"},
 		{"a signature", release(signature, 6, "Signature", ""), "Signature/"},
 		{"the newest", release("app:3", 7, "", ""), "App/new"},
-		{"a revoked source", &ledger.Revoke{Repo: "app", Tag: "2"}, "App/old"},
+		{"a revoked tag", &ledger.Revoke{Repo: "app", Tag: "2"}, "App/new"},
+		{"a revoked digest", &ledger.Revoke{Digest: release("app:2", 4, "", "").Image.Digest}, "App/old"},
+		{"the image under another tag", release("app:alias", 2, "", ""), "App/old"},
+		{"that tag revoked, which ends the replaced release", &ledger.Revoke{Repo: "app", Tag: "alias"}, "App/old"},
 	} {
 		p, err := l.Append(t.Context(), author, []ledger.Key{key}, step.append)
 		if err != nil {

@@ -158,8 +158,8 @@ type request struct {
 	Digest digest.Digest `json:"digest"` // digest of the requested document
 }
 
-// HandleDocument answers a peer's request with the stored document. It returns ErrNotFound if the image is
-// revoked or blocked, or if the author's log is frozen.
+// HandleDocument answers a peer's request with the stored document. It returns ErrNotFound if the document has ended
+// with a revocation, the image is blocked, or the author's log is frozen.
 func (r *Service) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q request
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -169,15 +169,27 @@ func (r *Service) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]by
 	if err = errors.Join(err, image.CheckDigest(q.Image), image.CheckDigest(q.Digest)); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	var b []byte
+	if r.deps.Validator.IsFrozen(author) || r.deps.Validator.IsReleaseBlocked(author, q.Image) {
+		return nil, errdefs.ErrNotFound
+	}
 	for _, kind := range kinds {
-		if b == nil && err == nil {
-			b, err = r.load(kind, author, q.Image, q.Digest)
+		b, err := r.load(kind, author, q.Image, q.Digest)
+		if err != nil {
+			return nil, errors.Join(errdefs.ErrNotFound, err)
+		}
+		if b != nil && !r.hasEnded(kind, author, q.Image) {
+			return b, nil
 		}
 	}
-	if err != nil || b == nil || r.deps.Validator.IsFrozen(author) ||
-		r.deps.Validator.CheckNotRevoked(author, q.Image) != nil || r.deps.Validator.IsReleaseBlocked(author, q.Image) {
-		return nil, errors.Join(errdefs.ErrNotFound, err)
+	return nil, errdefs.ErrNotFound
+}
+
+// hasEnded reports whether a revocation has ended author's document for image. A README belongs to the repository, and
+// other documents end with the image's last release. If in doubt, it has ended.
+func (r *Service) hasEnded(kind *Kind, author ledger.AuthorID, image digest.Digest) bool {
+	if r.deps.Validator.CheckNotRevoked(author, image) == nil {
+		return false
 	}
-	return b, nil
+	holds, _ := r.deps.Catalog.TextsHold(author, image)
+	return kind != ReadmeKind || !holds
 }

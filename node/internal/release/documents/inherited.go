@@ -1,6 +1,8 @@
 package documents
 
 import (
+	"math"
+
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
@@ -17,18 +19,39 @@ func (r *Service) readmeOf(rec index.Record) (*Signed, error) {
 	if s != nil || err != nil || rec.Revoked != "" {
 		return s, err
 	}
+	return r.repositoryReadme(rec)
+}
+
+// repositoryReadme returns the README that rec's repository has as of the entry rec.Index, or nil.
+func (r *Service) repositoryReadme(rec index.Record) (*Signed, error) {
 	for {
 		e, err := r.deps.Catalog.Descriptions.Source(rec, descriptions.Readme)
 		if e == nil {
 			return nil, err
 		}
 		source := signedDocumentOf(e).Image
-		// A cancelled publish may have signed a README, but no release.
-		if r.releasedInfohash(rec.Author, source) != "" && !r.deps.Validator.IsReleaseBlocked(rec.Author, source) {
+		holds, err := r.deps.Catalog.TextsHold(rec.Author, source)
+		if err != nil {
+			return nil, err
+		}
+		if holds && !r.deps.Validator.IsReleaseBlocked(rec.Author, source) {
 			return r.Of(ReadmeKind, rec.Author, source) // it may have been replaced since
 		}
 		rec.Index = e.Index - 1
 	}
+}
+
+// awaitsHeirs reports whether the next release of one of this author's repositories would inherit the README of image.
+// If in doubt, it does.
+func (r *Service) awaitsHeirs(image digest.Digest) bool {
+	for _, rec := range r.deps.Catalog.ReleasesBy(r.deps.Me.ID, image) {
+		rec.Index = math.MaxInt64
+		s, err := r.repositoryReadme(rec)
+		if err != nil || (s != nil && s.Image == image) {
+			return true
+		}
+	}
+	return false
 }
 
 // releasedInfohash returns the infohash of a valid release of image by author, or "".

@@ -176,7 +176,8 @@ func ignoreMissing(err error) error {
 }
 
 // Referenced maps each image for which isKept returns true to the digests of its attached and inherited documents.
-// For all other images, it deletes the database records of documents whose blobs no longer exist.
+// For all other images, it deletes the database records of documents whose blobs no longer exist. The backup of a README
+// stays while this author's next release would inherit it.
 func (r *Service) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
 	heirs, err := r.heirs()
 	if err != nil {
@@ -201,7 +202,7 @@ func (r *Service) Referenced(isKept func(image digest.Digest) bool) (map[digest.
 func (r *Service) addReferenced(
 	kind *Kind, keptWith func(image digest.Digest) []digest.Digest, needs map[digest.Digest][]digest.Digest,
 ) error {
-	var stale []string
+	collected := map[digest.Digest][]string{} // the record keys of documents without a blob, by image
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, document := range tx.Each(kind.name+"/", "") {
 			image, _, _ := strings.Cut(key, "/")
@@ -211,7 +212,7 @@ func (r *Service) addReferenced(
 					needs[image] = append(needs[image], d)
 				}
 			} else if _, err := r.deps.Blobs.Stat(d); errdefs.IsNotFound(err) {
-				stale = append(stale, kind.name+"/"+key, kind.backupKey(digest.Digest(image)))
+				collected[digest.Digest(image)] = append(collected[digest.Digest(image)], kind.name+"/"+key)
 			}
 		}
 		return tx.Err()
@@ -219,6 +220,12 @@ func (r *Service) addReferenced(
 	if err == nil {
 		if err := r.backUpOwn(kind, needs); err != nil {
 			r.log.Debug("cannot back up a document in the database", "err", err)
+		}
+	}
+	var stale []string
+	for image, keys := range collected {
+		if kind != ReadmeKind || !r.awaitsHeirs(image) {
+			stale = append(append(stale, keys...), kind.backupKey(image))
 		}
 	}
 	if err != nil || len(stale) == 0 {

@@ -33,7 +33,6 @@ type ClientDeps struct {
 	Net       network // nil if the node is offline
 	Peers     scorer
 	Ledger    *ledger.Ledger
-	Index     ranker
 	Validator validator
 	Quotas    quotas
 	Members   memberList // nil unless the network is private
@@ -186,7 +185,7 @@ func (c *Client) ask(ctx context.Context, p peer.ID, q index.Query) (answer, err
 			a.results = append(a.results, r)
 		}
 	}
-	err = c.addTexts(ctx, p, a.results, c.unmatched(ctx, q, a.results))
+	err = c.addTexts(ctx, p, a.results)
 	if errdefs.IsForgery(err) || errors.Is(err, errdefs.ErrMalformed) {
 		return answer{}, err
 	}

@@ -154,9 +154,6 @@ func TestResultsOutlastAFailedRequestForTexts(t *testing.T) {
 			asked++
 			return nil, io.ErrUnexpectedEOF
 		}})
-		if out := l.Search(t.Context(), index.Query{Text: "apps"}); asked != 0 || len(out.Results) != 1 {
-			t.Errorf("a plural gives %d results, after %d requests for texts", len(out.Results), asked)
-		}
 		out := l.Search(t.Context(), index.Query{Text: "database"})
 		if score := l.deps.Peers.PeerScore("index"); asked != 1 || len(out.Results) != 1 || score < 0 {
 			t.Errorf("after %d requests for texts: %d results, and the score %v", asked, len(out.Results), score)

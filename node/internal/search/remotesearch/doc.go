@@ -28,8 +28,8 @@
 // # Texts
 //
 // A release without a title or description inherits it from an earlier one, which an index node sends along. But a
-// release whose tag has moved on has no CURRENT. So an index node asks for the sources of an excerpt's texts, and a
-// client for those of the results that lack a word of her query:
+// release whose tag has moved on or was revoked has no CURRENT, and its texts still hold. So an index node asks for the
+// sources of an excerpt's texts, and a client for those of her results:
 //
 //	texts        {"releases":[{"author":"bafk…","entry":8990},…]}
 //	             → {"proofs":[PROVED,…]}

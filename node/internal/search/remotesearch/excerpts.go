@@ -167,6 +167,18 @@ func (x *Excerpts) load(ctx context.Context) error {
 }
 
 func (x *Excerpts) loadOne(ctx context.Context, author ledger.AuthorID) error {
+	if !x.cfg.FullIndex {
+		return x.remove(author)
+	}
+	v := x.saved(ctx, author)
+	if v == nil { // a damaged one is fetched again
+		return x.remove(author)
+	}
+	return x.addToIndex(v)
+}
+
+// saved returns the saved excerpt of author's log, or nil if it is missing or invalid.
+func (x *Excerpts) saved(ctx context.Context, author ledger.AuthorID) *verifiedExcerpt {
 	w := wireExcerpt{Head: x.read(headKey + string(author))}
 	var texts []json.RawMessage
 	err := x.deps.Records.View(func(tx kv.Txn) error {
@@ -178,14 +190,14 @@ func (x *Excerpts) loadOne(ctx context.Context, author ledger.AuthorID) error {
 		}
 		return tx.Err()
 	})
-	if err != nil || !x.cfg.FullIndex {
-		return x.remove(author)
+	if err != nil {
+		return nil
 	}
-	v, _ := x.deps.Client.verifyExcerpt(ctx, author, w) // a damaged one is fetched again
+	v, _ := x.deps.Client.verifyExcerpt(ctx, author, w)
 	if v == nil || x.deps.Client.attachTexts(ctx, v.results, texts) != nil {
-		return x.remove(author)
+		return nil
 	}
-	return x.addToIndex(v)
+	return v
 }
 
 func (v *verifiedExcerpt) size() int64 {

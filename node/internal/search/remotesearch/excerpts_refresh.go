@@ -47,6 +47,7 @@ func newRefresher(x *Excerpts) *refresher {
 type schedule struct {
 	last      time.Time // when the last refresh began
 	isPending bool      // the log is new, or a source failed
+	hasTexts  bool      // a source has answered for the texts of the stored excerpt since the node started
 	rate      *rate.Limiter
 }
 
@@ -81,7 +82,11 @@ func (r *refresher) next() (next ledger.AuthorID) {
 	for author, at := range refused {
 		s := r.schedules[author]
 		if s == nil { // it joins the end of the queue, so that a flood of new authors cannot starve the others
-			s = &schedule{time.Now(), true, rate.NewLimiter(rate.Every(refreshInterval), refreshBurst)}
+			s = &schedule{
+				last:      time.Now(),
+				isPending: true,
+				rate:      rate.NewLimiter(rate.Every(refreshInterval), refreshBurst),
+			}
 			r.schedules[author] = s
 		}
 		isDue := s.isPending || !at.Before(s.last) || time.Since(s.last) >= pollInterval
@@ -110,6 +115,12 @@ func (r *refresher) refreshNext(ctx context.Context) error {
 	s.isPending = len(sources) == 0
 	for _, p := range sources {
 		v, err := r.fetch(ctx, author, p)
+		if v == nil && err == nil && !s.hasTexts {
+			v, err = r.fetchTexts(ctx, author, p)
+		}
+		if v != nil {
+			s.hasTexts = err == nil
+		}
 		s.isPending = s.isPending || err != nil
 		if !peers.IsRefusal(err) { // earlier releases lack the operation
 			r.client.penalize(p, err)
@@ -144,5 +155,17 @@ func (r *refresher) fetch(ctx context.Context, author ledger.AuthorID, p peer.ID
 	if v == nil || !have.isWorseThan(v.excerptRequest) {
 		return nil, err
 	}
-	return v, r.client.addTexts(request, p, v.results, lacksOwnText) // its releases are proven even after an error
+	return v, r.client.addTexts(request, p, v.results) // its releases are proven even after an error
+}
+
+// fetchTexts returns the stored excerpt of author's log with the texts that p adds, or nil if there is no excerpt. An
+// excerpt may have been saved without some of its texts, and its log may never grow again.
+func (r *refresher) fetchTexts(ctx context.Context, author ledger.AuthorID, p peer.ID) (*verifiedExcerpt, error) {
+	v := r.excerpts.saved(ctx, author)
+	if v == nil || ctx.Err() != nil { // it may be incomplete then
+		return nil, nil
+	}
+	request, cancel := context.WithTimeout(ctx, sourceTimeout)
+	defer cancel()
+	return v, r.client.addTexts(request, p, v.results)
 }

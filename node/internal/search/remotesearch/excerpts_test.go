@@ -97,6 +97,28 @@ func TestExcerptsAreVerifiedAndBounded(t *testing.T) {
 	}
 }
 
+func TestSavedExcerptGainsTheTextsOfARevokedTag(t *testing.T) {
+	t.Parallel()
+	first, second, revocation := release("1", 0), release("2", 1), &ledger.Revoke{Repo: "app", Tag: "1"}
+	first.Description, second.Description = "walrus", ""
+	part, whole := newLog(t, "public", first, revocation), newLog(t, "public", first, revocation, second)
+	sendsNoTexts := whole.peer().answering(func(op string, _ []byte) bool { return op == opTexts }, []byte("{}"))
+	sources := map[peer.ID]fakePeer{"author": sendsNoTexts}
+	x := newExcerpts(t, part, maxResponse, sources)
+	wantFound := func(want int) {
+		t.Helper()
+		if found, _, err := x.Search(t.Context(), index.Query{Text: "walrus"}); err != nil || len(found) != want {
+			t.Errorf("found %d releases, want %d (%v)", len(found), want, err)
+		}
+	}
+	wantFound(0)
+	sources["author"] = whole.peer()
+	if err := newRefresher(x).refreshNext(t.Context()); err != nil { // as after a restart
+		t.Fatal(err)
+	}
+	wantFound(1)
+}
+
 func TestOldPartOfOversizedLogIsMarked(t *testing.T) {
 	t.Parallel()
 	part, whole := newLog(t, "public", release("1", 0)), newLog(t, "public", release("1", 0), release("1", 1))

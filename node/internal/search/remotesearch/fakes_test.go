@@ -129,21 +129,10 @@ func newLaptop(nodes map[peer.ID]fakePeer) *laptop {
 		Net:       l,
 		Peers:     peers.New(peers.Deps{Reputation: reputation.New(reputation.Config{})}, discard),
 		Ledger:    ledger.New(ledger.NewMem(), "public"),
-		Index:     l,
 		Validator: l,
 		Quotas:    l,
 	}, discard)
 	return l
-}
-
-// Rank knows only plurals.
-func (l *laptop) Rank(_ context.Context, q index.Query, hits []index.Hit) (ranked []index.Hit, _ error) {
-	for _, h := range hits {
-		if q.Text == h.Repo+"s" {
-			ranked = append(ranked, h)
-		}
-	}
-	return ranked, nil
 }
 
 func (l *laptop) LacksEntries() bool            { return true }

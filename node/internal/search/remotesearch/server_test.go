@@ -143,7 +143,7 @@ func FuzzWire(f *testing.F) {
 				t.Error(diff)
 			}
 		}
-		_ = l.addTexts(t.Context(), "a", a.results, lacksOwnText)
+		_ = l.addTexts(t.Context(), "a", a.results)
 		_ = l.askNewerHeads(t.Context(), "a", map[ledger.AuthorID]bool{log.author: true})
 		if size := l.MinLogSize(log.author); size > 2 {
 			t.Errorf("accepted a head of size %d", size)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
@@ -125,12 +123,12 @@ func (s *Server) proveText(ctx context.Context, at releaseAt) []byte {
 	return p.Encode()
 }
 
-// addTexts asks p for the texts of those results for which needsText is true, and adds them to the results. An error
-// means that p lied or was silent. Its refusal is none, because earlier releases lack the operation.
-func (c *Client) addTexts(ctx context.Context, p peer.ID, results []Result, needsText func(Result) bool) error {
+// addTexts asks p for the texts of the results that may inherit one, and adds them to the results. An error means that
+// p lied or was silent. Its refusal is none, because earlier releases lack the operation.
+func (c *Client) addTexts(ctx context.Context, p peer.ID, results []Result) error {
 	var req textsRequest
 	for _, r := range results {
-		if r.Entry.Release != nil && needsText(r) {
+		if r.Entry.Release != nil && lacksOwnText(r) {
 			req.Releases = append(req.Releases, releaseAt{r.Entry.Author, r.Entry.Index})
 		}
 	}
@@ -183,37 +181,9 @@ func (c *Client) verifyText(ctx context.Context, proof []byte) (_ provenText, ok
 	if err != nil {
 		return provenText{}, false, err
 	}
-	ok = isUsable(c.deps.Validator.VerdictOnCurrent(context.WithoutCancel(ctx), ledger.Claim{Proved: proved}))
+	claim := ledger.Claim{Proved: proved, ForTexts: true}
+	ok = isUsable(c.deps.Validator.VerdictOnCurrent(context.WithoutCancel(ctx), claim))
 	return provenText{e, provenVersion(e, proved, checkpoint), proof}, ok, nil
-}
-
-// unmatched returns a filter for the results that lack a text, and do not match all words of q. They can have matched
-// at the index node by an inherited text whose source is not among results.
-func (c *Client) unmatched(ctx context.Context, q index.Query, results []Result) func(Result) bool {
-	words := strings.Fields(strings.ToLower(q.Text))
-	var doubtful []index.Hit
-	for _, r := range results {
-		h := r.DescribedHit(results)
-		known := strings.ToLower(fmt.Sprint(h.Ref(), h.Title, h.Description, h.Labels))
-		isMissing := func(word string) bool { return !strings.Contains(known, word) }
-		if (h.Title == "" || h.Description == "") && slices.ContainsFunc(words, isMissing) {
-			doubtful = append(doubtful, h)
-		}
-	}
-	if len(doubtful) > 0 { // a plural or a typo matches too, which only the index can tell
-		q.Group = false
-		ranked, _ := c.deps.Index.Rank(ctx, q, doubtful) // after a failure, all remain doubtful
-		for _, h := range ranked {
-			if len(h.Missing) == 0 {
-				doubtful = slices.DeleteFunc(doubtful, isSameRelease(h))
-			}
-		}
-	}
-	return func(r Result) bool { return slices.ContainsFunc(doubtful, isSameRelease(r.Hit())) }
-}
-
-func isSameRelease(a index.Hit) func(index.Hit) bool {
-	return func(b index.Hit) bool { return a.Author == b.Author && a.Ref() == b.Ref() && a.Digest == b.Digest }
 }
 
 // lacksOwnText reports whether the release r may inherit a text.

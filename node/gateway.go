@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/gateway"
+	"github.com/dockchains/dockchain/node/internal/serve/views"
 )
 
 // gateway returns the patterns of PublishPushes.
@@ -53,12 +55,26 @@ func (n *Node) prepareGateway() error {
 	return given.checkGatewayAudience()
 }
 
-// cachedAtGateway returns the repositories whose releases a gateway leaves to its keeper.
-func (n *Node) cachedAtGateway() gateway.Patterns {
-	if n.services.Signer.Keeper().Address == "" {
-		return nil
+// missingReleases returns the author's releases that belong on this disk but are not there. A gateway leaves releases
+// to its keeper. It misses one only if it has the author's own keys, does not treat the repository as cache, and the
+// keeper has said that it lacks the release too.
+func (n *Node) missingReleases(ctx context.Context, r *views.StatusReader) (*views.MissingReleases, error) {
+	patterns := n.cfg.gateway()
+	if len(patterns) == 0 || n.services.Signer.Keeper().Address == "" {
+		return r.MissingReleases(ctx, func(_, _ string) bool { return true })
 	}
-	return n.cfg.gateway()
+	if n.ciKey != nil {
+		return nil, nil
+	}
+	tags, err := n.services.Pinner.OwnCopies(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("listing your releases: %w", err)
+	}
+	keeperLacks := map[string]bool{}
+	for _, t := range tags {
+		keeperLacks[t.Repo+":"+t.Tag] = !t.IsAtKeeper && !t.KeeperAsked.IsZero()
+	}
+	return r.MissingReleases(ctx, func(repo, tag string) bool { return keeperLacks[repo+":"+tag] && !patterns.Match(repo) })
 }
 
 // checkGatewayNames returns an error if patterns would change what an existing name means.

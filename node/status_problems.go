@@ -54,7 +54,7 @@ func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (views.S
 		s.Revoked, err = n.services.Collector.Revoked(ctx)
 	}
 	if err == nil {
-		s.MissingReleases, err = r.MissingReleases(ctx, n.cachedAtGateway().Match)
+		s.MissingReleases, err = n.missingReleases(ctx, r)
 	}
 	if err == nil {
 		s.News, err = n.newsCounts(ctx)

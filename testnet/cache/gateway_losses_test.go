@@ -3,6 +3,7 @@ package cache
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -103,5 +104,43 @@ func TestPrivateGatewayNeedsItsKey(t *testing.T) {
 		m.Config.Home, m.Config.Network, m.Config.BitTorrent = node.FurtherHome(m.Config.Home, "corp"), "", ""
 		asGateway(&m.Config)
 		x.wantError(m.TryStart(), "DOCKCHAIN_CI_KEY")
+	})
+}
+
+func TestGatewayMissesNoReleaseOfItsKeeper(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		gateway := x.gateway()
+		x.publish(x.laptop, "app:1", x.image(100))
+		gateway.Push("acme/app:1", x.image(100))
+		if s, err := gateway.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
+			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
+		}
+	})
+}
+
+func TestSigningGatewayMissesWhatItsKeeperLacks(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		t.SetTimeout(time.Hour)
+		x := newTeam(t)
+		gateway := x.laptop
+		kept := x.publish(gateway, "app:1", x.image(100)).Image
+		keeper := gateway.Config.Keeper
+		gateway.Config.Keeper = nil
+		gateway.Restart()
+		lost := x.image(100)
+		x.must(nil, gateway.StartPublish("other:1", lost).Wait().Err)
+		gateway.Config.Keeper, gateway.Config.Network = keeper, gateway.Node.Exchange().Ledger.Network()
+		asGateway(&gateway.Config)
+		gateway.Stop()
+		for _, img := range []*world.Image{kept, lost} {
+			x.must(nil, os.Remove(filepath.Join(gateway.Config.Home, "blobs", "sha256", img.Root.Digest.Encoded())))
+		}
+		gateway.Start()
+		time.Sleep(5 * time.Minute)
+		s, err := gateway.API().Status(t.Context())
+		if m := s.MissingReleases; err != nil || m == nil || !slices.Equal(m.Refs, []string{"me/other:1"}) {
+			t.Errorf("the status misses %+v, %v; want only me/other:1", m, err)
+		}
 	})
 }

@@ -30,7 +30,7 @@ type ownReleases struct {
 	current []ownRelease // newest first; replaced, never modified
 }
 
-type ownRelease struct{ ref, repo, infohash string }
+type ownRelease struct{ ref, repo, tag, infohash string }
 
 // missing returns the releases for which isMissing is true, or nil if there are none.
 func (o *ownReleases) missing(ctx context.Context, isMissing func(ownRelease) bool) (*MissingReleases, error) {
@@ -68,7 +68,8 @@ func (o *ownReleases) list(ctx context.Context) ([]ownRelease, error) {
 		}
 		s, err := o.ledger.Standing(e)
 		if s.Latest == e.Index && s.Revoked == "" {
-			current = append(current, ownRelease{authorlog.SelfAuthor + "/" + r.Repo + ":" + r.Tag, r.Repo, r.Infohash})
+			ref := authorlog.SelfAuthor + "/" + r.Repo + ":" + r.Tag
+			current = append(current, ownRelease{ref, r.Repo, r.Tag, r.Infohash})
 		}
 		return err
 	})

@@ -109,10 +109,13 @@ func (r *StatusReader) Brief() (s Status, err error) {
 }
 
 // MissingReleases returns the author's current releases that are not completely on the disk, or nil if there are none.
-// It leaves out those that the user revoked or removed, and the repositories whose releases the node treats as cache.
-func (r *StatusReader) MissingReleases(ctx context.Context, isCached func(repo string) bool) (*MissingReleases, error) {
+// It leaves out those that the user revoked or removed, and those that the node is not expected to store.
+func (r *StatusReader) MissingReleases(
+	ctx context.Context, isExpected func(repo, tag string) bool,
+) (*MissingReleases, error) {
 	return r.own.missing(ctx, func(own ownRelease) bool {
-		return !isCached(own.repo) && !r.deps.Inventory.HasComplete(own.infohash) && !r.deps.LocalImages.IsRemoved(own.infohash)
+		return isExpected(own.repo, own.tag) &&
+			!r.deps.Inventory.HasComplete(own.infohash) && !r.deps.LocalImages.IsRemoved(own.infohash)
 	})
 }
 

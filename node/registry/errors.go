@@ -109,6 +109,19 @@ func isVerdict(sentinel error) bool {
 	return sentinel == errdefs.ErrRejected || sentinel == errdefs.ErrChangedHands || sentinel == errdefs.ErrUnproven
 }
 
+// spaceAdvice returns what to do about err, a lack of space. The node collects its garbage by itself when space is
+// short, so dockchain gc would free nothing.
+func spaceAdvice(err error, isGateway bool) string {
+	enlarge := "free space on the node's disk"
+	if errors.Is(err, blobs.ErrQuota) {
+		enlarge = "raise the node's storage_quota"
+	}
+	if isGateway {
+		return "try again when other pushes have ended, delete the tags of unused build caches, or " + enlarge
+	}
+	return "remove images with dockchain rm, dockchain unpin or dockchain repo rm, or " + enlarge
+}
+
 // writeError sends err as an OCI error response. It logs internal errors, but not client disconnects.
 func (r *Registry) writeError(x *requestState, err error) {
 	e := toRegistryError(err)
@@ -127,7 +140,7 @@ func (r *Registry) writeError(x *requestState, err error) {
 		}
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
-		e.Message += "; to make room, run dockchain gc on the node (dockchain gc --dry-run shows what it removes)"
+		e.Message += "; " + spaceAdvice(err, x.repo.isGateway)
 	}
 	if errors.Is(err, sentinel.ErrRelayBudget) && x.repo.owner == ownAuthor && !x.isMirrorClient() {
 		e.Status = http.StatusFailedDependency // containerd would not show the message of a 404

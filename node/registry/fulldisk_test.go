@@ -46,7 +46,7 @@ func TestDeletingOnAFullDisk(t *testing.T) {
 	bucket.full = true
 
 	a := f.want(f.do("PUT", "/v2/a/b/manifests/3", two.manifest, "Content-Type", two.mediaType), 507)
-	if !bytes.Contains(a.body, []byte("dockchain gc")) {
+	if !bytes.Contains(a.body, []byte("dockchain repo rm")) {
 		t.Errorf("it does not say what makes room: %s", a.body)
 	}
 	f.want(f.do("DELETE", "/v2/a/b/manifests/1", nil), 202)
@@ -86,7 +86,7 @@ func TestBlobUploadOnFullDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := f.want(answer{res.StatusCode, res.Header, b}, 403)
-		if !bytes.Contains(a.body, []byte("dockchain gc")) {
+		if !bytes.Contains(a.body, []byte("dockchain repo rm")) {
 			t.Errorf("%s: it does not say what makes room: %s", name, a.body)
 		}
 		f.want(f.do("GET", loc, nil), 404)

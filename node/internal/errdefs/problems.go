@@ -78,7 +78,7 @@ func problems(advice keyadvice.Advice) []Problem {
 		{ErrStorageQuota, "storage_quota", http.StatusInsufficientStorage, 1,
 			"free space with dockchain rm, dockchain unpin or dockchain repo rm, " +
 				"or raise the limit with dockchain run --storage-quota; " +
-				"dockchain gc --dry-run shows what can be removed"},
+				"dockchain images shows what takes the space"},
 		{ErrPaused, "paused", http.StatusServiceUnavailable, 4,
 			"resume traffic with dockchain limits --resume; dockchain limits shows who paused it and until when"},
 		{ErrNoSpace, "no_space", http.StatusInsufficientStorage, 1,

@@ -15,6 +15,13 @@ func (k *Keeper) DigestOf(name, tag string) (digest.Digest, error) {
 	return m.digest, nil
 }
 
+// WasTagged reports whether the last push of manifest d to a gateway's repository had a tag. A gateway stores no tag of
+// an image, so only this tells a failed push from a platform that waits for its merge.
+func (k *Keeper) WasTagged(name string, d digest.Digest) (bool, error) {
+	m, _, _, err := k.repositories.manifest(name, reference{digest: d})
+	return m.WasTagged, err
+}
+
 // NamesOf returns the repositories to which manifest d was pushed.
 func (k *Keeper) NamesOf(d digest.Digest) ([]string, error) {
 	all, err := k.repositoryNames()

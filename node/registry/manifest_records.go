@@ -76,6 +76,7 @@ func (s *repoStore) put(p push) (queued bool, replaced map[string]tagRecord, err
 func (s *repoStore) write(tx kv.Txn, p push) error {
 	m := manifestRecord{
 		MediaType: p.document.MediaType, Size: p.size, ArtifactType: artifactType(p.document), Time: s.now().UTC(),
+		WasTagged: p.isGateway && len(p.tags) > 0,
 	}
 	errs := []error{tx.Delete(tombstoneKey(p.name, tombstoneManifest, p.digest.String()))}
 	if p.document.Subject != nil {

@@ -43,6 +43,7 @@ type (
 		ArtifactType string        `json:"artifact_type,omitempty"`
 		Subject      digest.Digest `json:"subject,omitempty"`
 		Time         time.Time     `json:"time"`
+		WasTagged    bool          `json:"tagged,omitempty"` // only on a gateway; see Keeper.WasTagged
 	}
 )
 

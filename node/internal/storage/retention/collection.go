@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
@@ -21,7 +22,8 @@ import (
 // A collection has four steps. After a crash in any of them, the next collection finishes the work.
 //
 //  1. The local registry drops unused links and, on request, untagged manifests (registry.Keeper).
-//  2. Images are evicted: the record is deleted first, and then seeding and announcing stop.
+//  2. Images are evicted: the record is deleted first, and then seeding and announcing stop. On a gateway, the
+//     registry then drops the untagged pushes that were evicted.
 //  3. Unused files and abandoned downloads are deleted (blobs.Store.Collect).
 //  4. The torrents of deleted content are forgotten.
 //
@@ -182,9 +184,9 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	// Space is short, so unused files get no grace period. Deleting them may spare an image from eviction.
 	if overLimit {
 		before = began
-	}
-	if err := c.evictTo(ctx, s, before, target, overLimit); err != nil {
-		return err
+		if err := c.makeRoom(ctx, s, before, target); err != nil {
+			return err
+		}
 	}
 	needed := s.needed()
 	maps.Copy(needed, s.leased)
@@ -251,11 +253,17 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 // need a collection too.
 func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	u := c.gc.deps.Blobs.Usage()
-	used := u.Used()
-	bytes = used
+	bytes = c.limit(u, slack)
 	if c.req.To != nil {
 		bytes = min(bytes, *c.req.To)
 	}
+	return max(bytes, 0), bytes < u.Used()
+}
+
+// limit is the part of target that the quota, the disk and a waiting write require. It may be negative.
+func (c *collection) limit(u blobs.Usage, slack int64) (bytes int64) {
+	used := u.Used()
+	bytes = used
 	if u.Quota > 0 && used > u.Quota {
 		bytes = min(bytes, u.Quota-slack)
 	}
@@ -263,7 +271,7 @@ func (c *collection) target(slack int64) (bytes int64, overLimit bool) {
 	if c.wantBytes > 0 {
 		bytes = min(bytes, used-c.wantBytes-slack)
 	}
-	return max(bytes, 0), bytes < used
+	return bytes
 }
 
 // giveUpDamaged decides whether the replaced releases that have lost files (s.damaged) must be deleted for space. They

@@ -39,7 +39,8 @@
 //     command succeeds. An upload is the set of images that a publish sends to it. This node may be a keeper for
 //     others, and the user may have a keeper of her own.
 //   - A gateway is a node that publishes the images that CI jobs push to its local registry. Once its keeper has
-//     confirmed a release, the gateway's own copy is only cache.
+//     confirmed a release, the gateway's own copy is only cache. So are its pushes that have neither a tag nor a
+//     release; see untaggedPush.
 //   - A site is a group of nodes, its members, that share one cache of other registries. Neighbours are nodes on the
 //     same local network.
 //   - A load makes Docker pull a followed image from the node. The loader is the program that talks to Docker for that.

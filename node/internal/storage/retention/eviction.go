@@ -30,13 +30,25 @@ const (
 	cooldownFactor, maxCooldown = 10, 10 * time.Second
 )
 
-// evictTo evicts images in s until at most target bytes are used. Unreferenced files that have been idle since the
-// time before count as already deleted. It evicts nothing if overLimit is false, or if a blocked write needs more
-// space than eviction can free.
-func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, overLimit bool) error {
-	if !overLimit {
-		return nil
+// makeRoom is evictTo for the images in s, and for a gateway's untagged pushes.
+func (c *collection) makeRoom(ctx context.Context, s *liveSet, before time.Time, target int64) error {
+	if c.gc.deps.LocalRegistry == nil || len(c.gc.deps.Pinner.deps.Gateway) == 0 {
+		return c.evictTo(ctx, s, before, target)
 	}
+	pushes, err := c.gc.markUntaggedPushes(ctx, s)
+	if err != nil {
+		return fmt.Errorf("reading the gateway's untagged pushes: %w", err)
+	}
+	if err := c.evictTo(ctx, s, before, target); err != nil {
+		return err
+	}
+	return c.dropEvictedPushes(ctx, s, pushes)
+}
+
+// evictTo evicts images in s until at most target bytes are used. Unreferenced files that have been idle since the
+// time before count as already deleted. It evicts nothing if a blocked write needs more space than eviction can
+// free.
+func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64) error {
 	p, err := c.newPlan(s, before)
 	if err != nil {
 		return err
@@ -45,7 +57,11 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	set := pins.wanted.Load()
 	cached, replaced := set.splitReplaced(evictionQueue(s.images, pins.Cfg.KeepSeeders, c.gc.deps.Clock.Now()))
 	inUse := func(u *storedImage) bool { return c.isInUse(s, u, before) }
+	cached, waiting := splitWaiting(cached)
 	victims := p.choose(cached, target, inUse)
+	if !c.forCache {
+		victims = append(victims, p.choose(waiting, c.limit(c.gc.deps.Blobs.Usage(), 0), inUse)...)
+	}
 	if limit, _ := c.target(0); p.used > limit && len(replaced) > 0 && !c.forCache {
 		// Evicting the idle images is not enough. Take recently used images next, and replaced releases only after
 		// those.
@@ -61,6 +77,10 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	for _, v := range victims {
 		// A pull may have begun since the plan was made.
 		if slices.ContainsFunc(v.parents, stays) || c.isInUse(s, v, before) {
+			continue
+		}
+		if v.push != nil {
+			v.push.isEvicted = true // dropEvictedPushes removes and reports it
 			continue
 		}
 		if p.trimmed[v] {

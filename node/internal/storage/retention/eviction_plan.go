@@ -133,10 +133,14 @@ func (u *storedImage) idleTime(now time.Time) time.Duration { return now.Sub(u.l
 
 // evictionClass returns u's primary sort key for eviction; lower values are evicted first. It is 0 for images that
 // fail validation or fill donated space. It is 2 for images that fewer than keep other nodes have, unless they came
-// from a registry. It is 3 for images that containerd stores almost entirely, whose eviction frees little. Otherwise
-// it is 1.
+// from a registry. It is 3 for images that containerd stores almost entirely, whose eviction frees little. It is 4
+// for a gateway's merges that may be repeated. Otherwise it is 1.
 func (u *storedImage) evictionClass(keep int) int {
 	switch {
+	case u.push != nil && u.push.state == failedMerge:
+		return 4
+	case u.push != nil:
+		return 1
 	case u.refused, u.reason == donatedImage:
 		return 0
 	case keep > 0 && u.reason != upstreamImage && u.holders < keep:

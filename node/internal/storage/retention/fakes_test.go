@@ -339,6 +339,8 @@ func (r fakeRegistry) Needs(_ context.Context, _ Sweep, need func(digest.Digest)
 	return nil
 }
 
+func (fakeRegistry) WasTagged(string, digest.Digest) (bool, error) { return false, nil }
+
 // fakeNet has ten peers, "0" to "9", each in its own subnet. The first few hold an image.
 type fakeNet struct {
 	peers.Network

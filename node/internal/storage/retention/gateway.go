@@ -18,6 +18,8 @@ import (
 //
 // Two things keep the files of that copy on the disk: the record of the released image, and the local registry's
 // records of the push. A collection first lets the registry drop its records, and may then evict the image.
+//
+// Pushes that are no release are evicted too, unless they have a tag; see untaggedPush.
 
 // confirmedKey is the database key prefix for the releases that a gateway's keeper has confirmed storing. The value
 // is that keeper's peer ID. Unlike a record under copiedKey, this one stays when the keeper's follow rules later drop the
@@ -85,19 +87,18 @@ func (pn *Pinner) gatewayNames(ih metainfo.Infohash) (names []string, _ error) {
 	return names, nil
 }
 
+// A pushedFile is a manifest or blob in a repository of the local registry, such as me/acme/app.
+type pushedFile struct {
+	repository string
+	digest     digest.Digest
+}
+
 // cachedPushes returns the function for [Sweep.IsCached], which tells the local registry which pushed files it can
 // forget. These are the idle files of the images in s that a gateway treats as cache. It returns nil if there are no
 // such images.
 func (gc *Collector) cachedPushes(s *liveSet) (func(name string, d digest.Digest) bool, error) {
-	type file struct {
-		name   string
-		digest digest.Digest
-	}
-	cached := map[file]bool{}
-	for _, u := range s.images {
-		if u.reason != gatewayImage {
-			continue
-		}
+	cached := map[pushedFile]bool{}
+	for _, u := range s.confirmed {
 		ih, err := metainfo.ParseInfohash(u.infohash)
 		if err != nil {
 			return nil, err
@@ -108,34 +109,31 @@ func (gc *Collector) cachedPushes(s *liveSet) (func(name string, d digest.Digest
 		}
 		for _, name := range slices.Compact(names) {
 			for _, d := range u.files {
-				cached[file{name, d}] = true
+				cached[pushedFile{name, d}] = true
 			}
 		}
 	}
 	if len(cached) == 0 {
 		return nil, nil
 	}
-	// Leave recently used files alone. A client may just have found that the registry has one, and be about to push a
-	// manifest that lists it.
-	settled := time.Now().Add(-gc.deps.PinState.Cfg.Settle)
 	return func(name string, d digest.Digest) bool {
-		return cached[file{name, d}] && gc.deps.Blobs.IsIdle(d, settled)
+		return cached[pushedFile{name, d}] && gc.isSettled(d)
 	}, nil
 }
 
-// keepPushed protects a gateway's confirmed releases from eviction while the local registry still needs one of their
-// manifests. Evicting such an image would free nothing, because the registry keeps its files. It would also delete the
-// record by which cachedPushes recognises those files, so the registry could not drop them later.
-func (gc *Collector) keepPushed(s *liveSet) {
-	for _, u := range s.images {
-		if u.reason != gatewayImage {
-			continue
-		}
-		isPushed := s.registry[u.root]
-		for _, child := range gc.deps.Pinner.indexEntries(u.root) {
-			isPushed = isPushed || s.registry[child.Digest]
-		}
-		if isPushed {
+// isSettled reports whether the file d has been unused for StorageConfig.Settle. Otherwise the registry must keep it: a
+// client may just have found it there, and be about to push a manifest that lists it.
+func (gc *Collector) isSettled(d digest.Digest) bool {
+	return gc.deps.Blobs.IsIdle(d, time.Now().Add(-gc.deps.PinState.Cfg.Settle))
+}
+
+// keepPushed protects a gateway's confirmed releases from eviction while the local registry still needs their root.
+// Evicting such an image would free nothing, because the registry keeps its files. It would also delete the record by
+// which cachedPushes recognises those files.
+func (s *liveSet) keepPushed() {
+	for _, u := range s.confirmed {
+		u.reason = gatewayImage
+		if s.registry[u.root] {
 			u.reason = ownImage
 		}
 	}

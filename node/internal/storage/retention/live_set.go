@@ -40,6 +40,7 @@ type storedImage struct {
 	refused  bool                 // no signed release of the image passes validation any more
 	part     *seed.PlatformSubset // the platforms stored on this node; nil if all are
 	linked   int64                // the bytes of size that are only in containerd's store
+	push     *untaggedPush        // set only if a collection may evict it from a gateway's registry
 	holderInfo
 
 	// The parents of an upstream image are the cached indexes that list it, and the images to which it is attached.
@@ -66,6 +67,9 @@ type liveSet struct {
 	images   []*storedImage
 	stale    []store.Held // records of incomplete images
 	brief    bool         // build the set without looking up image names or validating releases
+
+	sweep     Sweep          // the options with which the local registry reported its files
+	confirmed []*storedImage // a gateway's releases that its keeper has confirmed
 
 	// damaged are the replaced releases that have lost files. Their records stay, so that a backup can report which
 	// releases were lost.
@@ -136,16 +140,26 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 	if gc.deps.LocalRegistry == nil {
 		return nil
 	}
+	for _, u := range s.images {
+		if u.reason == gatewayImage {
+			s.confirmed = append(s.confirmed, u)
+		}
+	}
 	isCached, err := gc.cachedPushes(s)
 	if err != nil {
 		return fmt.Errorf("reading the gateway's releases: %w", err)
 	}
 	sweep.Stays, sweep.IsCached = s.protected(), isCached
-	if err := gc.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
-		return err
-	}
-	gc.keepPushed(s)
-	return nil
+	s.sweep = sweep
+	return gc.markRegistry(ctx, s, sweep, gone)
+}
+
+// markRegistry sweeps the local registry, and replaces s.registry by the files that it still needs.
+func (gc *Collector) markRegistry(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+	clear(s.registry)
+	err := gc.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone)
+	s.keepPushed()
+	return err
 }
 
 // A KeepList returns the files that must stay although no database record needs them. It fails if the database is

@@ -17,6 +17,8 @@ import (
 // and drops its references to the rest. See registry.Keeper.
 type Shelf interface {
 	Needs(ctx context.Context, s Sweep, need func(digest.Digest), gone func(CollectedItem)) error
+	// WasTagged reports whether a gateway's repository name got the manifest d with a tag, and not by digest alone.
+	WasTagged(name string, d digest.Digest) (bool, error)
 }
 
 // A Sweep holds the options for collecting garbage in the local registry.
@@ -28,7 +30,7 @@ type Sweep struct {
 	Stays func(root digest.Digest) bool
 	// IsCached reports whether the registry's repository name can drop the file d. That is so on a gateway if d is
 	// idle, and belongs to a release in that repository which the keeper has confirmed. The gateway then serves d from
-	// the release. IsCached may be nil.
+	// the release. It is also so if d belongs to an untagged push that is being evicted. IsCached may be nil.
 	IsCached func(name string, d digest.Digest) bool
 }
 

@@ -6,18 +6,21 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
 )
 
-// Backup writes a backup to w, in the format of package backup. It includes the image blobs if images is true. The
-// node may be running.
-func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
+// Backup writes a backup to w, in the format of package backup. The node may be running.
+func (n *Node) Backup(ctx context.Context, w io.Writer, images api.BackupImages) error {
 	lost, err := loss.Read(n.cfg.dbDir())
 	if err := cmp.Or(err, n.healing().CheckDoubts()); err != nil { // the restored node would have none
 		return err
@@ -25,7 +28,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if lost.Fillable().IsEmpty() { // no restore proves that it has filled every gap
 		lost.At = time.Time{}
 	}
-	if images && lost.At.IsZero() {
+	if images != api.NoImages && lost.At.IsZero() {
 		lost.At = datadir.ImagesLostAt(n.cfg.Home)
 	}
 	if err := n.shareLog(ctx); err != nil {
@@ -50,7 +53,8 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 			Program:        n.cfg.Version,
 			Network:        n.cfg.Network,
 			Author:         string(n.me.ID),
-			Images:         images,
+			Images:         images != api.NoImages,
+			WithoutCache:   images == api.KeptImages,
 			Mainline:       off == nil,
 			Keeper:         n.keeperState().IsKeeper(),
 			KeeperPresumed: n.keeperState().IsPresumed(),
@@ -63,8 +67,24 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 		Store:  n.store,
 		Blobs:  n.blobs,
 		Layers: n.services.Layers,
+		Kept:   n.onlyCopies,
 		Losses: lossFinder{n},
 	})
+}
+
+// onlyCopies returns the blobs that may exist nowhere else, including those whose records a repair has lost.
+func (n *Node) onlyCopies(ctx context.Context) (map[digest.Digest]bool, error) {
+	kept, err := n.keptWithAttachments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	unclaimed, err := n.healing().Unclaimed()
+	all := map[digest.Digest]bool{}
+	maps.Copy(all, unclaimed)
+	for d := range kept {
+		all[d] = true
+	}
+	return all, err
 }
 
 // shareLog lets peers replicate the author's log from now on, so that they can report its size after a restore.

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 )
 
@@ -58,7 +59,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 	blob := digest.FromString("x")
 	withDataDir(t, t.TempDir(), func(n *Node) error {
 		err := n.blobs.Put(t.Context(), blob, 1, strings.NewReader("x"))
-		return errors.Join(err, n.Backup(t.Context(), &archive, true))
+		return errors.Join(err, n.Backup(t.Context(), &archive, api.AllImages))
 	})
 	home, disks := t.TempDir(), map[string]string{}
 	for _, name := range []string{"author", "blobs", "db", "index"} {

@@ -22,15 +22,30 @@ const (
 	lossCheckIdleFactor = 500              // limits the checks to 0.2 % of the time
 )
 
-// keptBlobs maps the matching blobs of own, kept and pushed images to the name of an image.
+// keptBlobs maps the matching blobs of the images that may exist nowhere else to the name of an image. These are the
+// own, pushed, imported, pinned, followed and shared images, except a gateway's confirmed releases. Every pin counts,
+// because a registry deletes an image without notice.
 func (n *Node) keptBlobs(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error) {
-	all, err := registry.NewKeeper(n.store.Registry(), n.blobs).PushedBlobs(match)
+	isConfirmed, err := n.services.Collector.ConfirmedPushes()
+	if err != nil {
+		return nil, err
+	}
+	all, err := registry.NewKeeper(n.store.Registry(), n.blobs).PushedBlobs(match, isConfirmed)
 	if err != nil {
 		return nil, err
 	}
 	kept, err := n.services.Collector.KeptBlobs(ctx, match)
 	maps.Copy(all, kept)
 	return all, err
+}
+
+// keptWithAttachments returns all of keptBlobs, and the signatures and documents that go with them.
+func (n *Node) keptWithAttachments(ctx context.Context) (map[digest.Digest]string, error) {
+	kept, err := n.keptBlobs(ctx, func(digest.Digest) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	return kept, n.services.Collector.AddAttachments(kept)
 }
 
 // lossFinder implements backup.LossFinder.
@@ -84,7 +99,7 @@ func (n *Node) refillDeps() healing.RefillDeps {
 		Blobs:     n.blobs,
 		Retention: n.services.Collector,
 		Images:    n.services.Seeder,
-		KeptBlobs: n.keptBlobs,
+		KeptBlobs: n.keptWithAttachments,
 		IsRemoved: n.services.LocalImages.IsRemoved,
 		ReadMap:   n.services.Content.ReadMap,
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -123,7 +124,7 @@ func TestContentStoreServesDroppedLayer(t *testing.T) {
 		s.wantLinked(1)
 
 		var backup bytes.Buffer
-		s.must(s.nodes[0].Node.Backup(t.Context(), &backup, true))
+		s.must(s.nodes[0].Node.Backup(t.Context(), &backup, api.AllImages))
 		if !bytes.Contains(backup.Bytes(), s.origin.Read(s.image, s.layer)) {
 			t.Error("the backup lacks the layer")
 		}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -41,7 +42,7 @@ func TestSilentAuthorIsRestored(t *testing.T) {
 		net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
 		author, others := net.Node(0), net.Nodes()[1:]
 		id := string(author.Exchange().Me.ID)
-		if err := author.Node.Backup(t.Context(), io.Discard, false); err != nil {
+		if err := author.Node.Backup(t.Context(), io.Discard, api.NoImages); err != nil {
 			t.Fatal(err)
 		}
 		fixture.AwaitSameLog(t, id, 1, others...)

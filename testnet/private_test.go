@@ -216,7 +216,7 @@ func TestPrivateBackupAndFormat(t *testing.T) {
 		c := newCompany(t)
 		bob := c.hire("bob")
 		var archive bytes.Buffer
-		if err := c.alice.Node.Backup(t.Context(), &archive, false); err != nil {
+		if err := c.alice.Node.Backup(t.Context(), &archive, api.NoImages); err != nil {
 			t.Fatal(err)
 		}
 		c.alice.Stop()

@@ -33,8 +33,11 @@ func newBackupCommand(g *global) command {
 		Short: "Back up keys, logs, pins and settings to an encrypted file",
 		Long: `Back up the node to an encrypted file, whether the node is running or not. The backup has your
 author's keys, all logs, names, pins, statistics, the people you trust and the configuration file.
-Images are included with --images. A keeper's backup also has its peer id. Without the passphrase,
-nobody can open the file, including you.
+A keeper's backup also has its peer id. Without the passphrase, nobody can open the file, including
+you.
+
+The backup includes the images that may exist nowhere else: your releases, and pushed, imported,
+pinned and kept images. --images adds the cache, and --images=false leaves out all layers.
 
 The command asks for the passphrase, or reads it from --passphrase-file or from
 DOCKCHAIN_PASSPHRASE. FILE appears when it is complete; - is standard output. If the node is a
@@ -49,10 +52,21 @@ tar -x.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runBackup(cmd, g, o, args[0]) },
 	}
 	f := cmd.Flags()
-	f.BoolVar(&o.images, "images", false, "include the files of images")
+	f.BoolVar(&o.images, "images", false, "also include cached images; --images=false leaves out all layers")
 	f.BoolVar(&o.force, "force", false, "overwrite FILE")
 	o.passphrase.addFlags(f)
 	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
+}
+
+// selectedImages returns the images that the flag --images asks for.
+func (o *backupOptions) selectedImages(cmd *cobra.Command) api.BackupImages {
+	switch {
+	case o.images:
+		return api.AllImages
+	case cmd.Flags().Changed("images"):
+		return api.NoImages
+	}
+	return api.KeptImages
 }
 
 func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) error {
@@ -75,12 +89,13 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	var size int64
 	g.mayActAsOwner = true
 	var lost *api.LostBlobs
+	images := o.selectedImages(cmd)
 	seal := func(w io.Writer) error { // the owner of the data may have no access to file
 		err := g.withData(ctx, func(c *api.Client) (err error) {
 			defer g.warnSecondaryNetworks(ctx, c)
-			s, size, err = encryptBackup(ctx, c, w, passphrase, o.images)
+			s, size, err = encryptBackup(ctx, c, w, passphrase, images)
 			lost = s.Lost
-			if err == nil && !o.images && !stdout && pathExists(file) { // the previous backup may have images
+			if err == nil && !s.Images && !stdout && pathExists(file) { // the previous backup may have images
 				lost = lostBlobsOf(ctx, c)
 			}
 			return err
@@ -103,8 +118,17 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	} else if err := g.ui.print(backupView(backupResult{file, size, s})); err != nil {
 		return err
 	}
+	return g.checkBackupComplete(s, images)
+}
+
+// checkBackupComplete returns an error that wraps errPartial if the backup s lacks some of the requested images.
+func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) error {
+	if images != api.NoImages && !s.Images {
+		return &nameError{fmt.Errorf("%w: the backup has no images, because %v", errPartial, errOlderNode),
+			"restart the node and repeat the command, or add --images"}
+	}
 	if s.KeptImages > 0 && !s.Images {
-		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy; add --images",
+		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy",
 			plural(s.KeptImages, "image"))
 	}
 	if s.Lost != nil {
@@ -131,9 +155,11 @@ func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
 // scryptWorkFactor is the scrypt cost for backup passphrases. Only tests lower it.
 var scryptWorkFactor = backup.Work
 
-// encryptBackup streams the node's backup archive to w, encrypted with passphrase. The archive includes the image
-// files if images is true. size is the number of bytes written.
-func encryptBackup(ctx context.Context, c *api.Client, w io.Writer, passphrase string, images bool) (s backup.Summary, size int64, err error) {
+// encryptBackup streams the node's backup archive to w, encrypted with passphrase. size is the number of bytes
+// written.
+func encryptBackup(
+	ctx context.Context, c *api.Client, w io.Writer, passphrase string, images api.BackupImages,
+) (s backup.Summary, size int64, err error) {
 	archive, err := c.Backup(ctx, images)
 	if err != nil {
 		return s, 0, err
@@ -213,9 +239,12 @@ func backupView(b backupResult) view {
 }
 
 func backupRows(s backup.Summary) [][]string {
-	images := "not in it; dockchain backup --images adds them"
+	images := "not in it"
 	if s.Images {
 		images = plural(s.Files, "file") + ", " + units.Bytes(s.Total.Bytes)
+	}
+	if s.WithoutCache {
+		images += "; without the cache"
 	}
 	return [][]string{
 		{"keys", "of " + s.Author},

@@ -88,7 +88,7 @@ func lostBlobsFix(home, network string) string {
 	if belongsToAnother(home) {
 		command = "sudo " + command
 	}
-	return "stop the node, and take them from an earlier backup made with --images: " + command +
+	return "stop the node, and take them from an earlier backup: " + command +
 		". Or push, publish or fetch these images again, or remove them; dockchain gc --untagged removes pushes without a tag"
 }
 

@@ -20,7 +20,7 @@ import (
 func (g *global) explainRefusal(ctx context.Context, refusal, cause error, about backup.About) error {
 	useless := errors.New("the backup has no file that this node has lost")
 	if !about.Images {
-		useless = fmt.Errorf("%w, and was made without --images", useless)
+		useless = fmt.Errorf("%w, and was made without images", useless)
 	}
 	err := fmt.Errorf("%w: %v", refusal, cmp.Or(cause, useless))
 	if text := hint(cause); text != "" {

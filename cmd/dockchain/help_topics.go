@@ -159,8 +159,8 @@ pin ls         pins follows [loader]; each pin is that of pin, each of follows h
 rm             a list of: ref [names] digest freed [left notes]
 gc             [dry_run] items freed used quota images files recent seconds;
                each item has kind [name] digest bytes why; -o jsonl lists the items
-backup         file size format program made network author data_format images logs
-               entries names pins records files bytes
+backup         file size format program made network author data_format images
+               [without_cache] logs entries names pins records files bytes
 restore        home [settings] asks, and of the backup what backup has after size
 repair         a list of: home repaired records [set_aside] lost fillable doubts;
                each loss has kind [from to note], as has each of returned in a restore after it

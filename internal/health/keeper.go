@@ -11,7 +11,7 @@ func KeptImages(images, missing int) *Problem {
 		Text:  fmt.Sprintf("kept images are missing: %d of %d", missing, images),
 		Cause: "a backup without images was restored, files were lost, or they are still being fetched",
 		Fix: "dockchain pin ls shows the rules. Start a node that has the images, " +
-			"stop this one and run dockchain restore FILE with a backup made with --images, " +
+			"stop this one and run dockchain restore FILE with a backup that has them, " +
 			"or have their author publish them again or revoke them",
 		Failed: true,
 	}

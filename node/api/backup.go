@@ -16,8 +16,18 @@ import (
 
 // Backups writes a backup of the node, in the format that package node/backup reads.
 type Backups interface {
-	Backup(ctx context.Context, w io.Writer, images bool) error
+	Backup(ctx context.Context, w io.Writer, images BackupImages) error
 }
+
+// BackupImages says of which images a backup includes the files. Its values are those of the query parameter "images".
+type BackupImages string
+
+// The values of BackupImages.
+const (
+	KeptImages BackupImages = ""      // those that may exist nowhere else
+	AllImages  BackupImages = "true"  // also the cache
+	NoImages   BackupImages = "false" // none
+)
 
 func (s *server) backupsRoutes(mux *router) {
 	if s.Backups != nil {
@@ -45,13 +55,14 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
-	images := false
+	images := KeptImages
 	if q := r.URL.Query().Get("images"); q != "" {
-		var err error
-		if images, err = strconv.ParseBool(q); err != nil {
+		all, err := strconv.ParseBool(q)
+		if err != nil {
 			writeError(w, fmt.Errorf("%w: images must be true or false: %q", ErrBadRequest, q))
 			return
 		}
+		images = BackupImages(strconv.FormatBool(all))
 	}
 	w.Header().Set("Content-Type", "application/x-tar")
 	to := &deadlineWriter{w: w, rc: http.NewResponseController(w)}
@@ -103,10 +114,10 @@ func authorizeKeyAccess(ctx context.Context) error {
 	return ErrKeysAsked
 }
 
-// Backup streams a backup of the node, which includes the image blobs if images is true. The caller must close the
-// stream. A complete archive ends with the file end.json.
-func (c *Client) Backup(ctx context.Context, images bool) (io.ReadCloser, error) {
-	res, err := c.do(ctx, http.MethodGet, "backup?images="+strconv.FormatBool(images), nil)
+// Backup streams a backup of the node. The caller must close the stream. A complete archive ends with the file
+// end.json. An older node takes KeptImages for NoImages, which the field "images" in backup.json shows.
+func (c *Client) Backup(ctx context.Context, images BackupImages) (io.ReadCloser, error) {
+	res, err := c.do(ctx, http.MethodGet, "backup?images="+string(images), nil)
 	if errors.Is(err, ErrBadRequest) {
 		return nil, errors.New("the running node is an older version that cannot make backups: restart it with this program")
 	}

@@ -12,8 +12,8 @@ import (
 
 type noBackups struct{}
 
-func (noBackups) Backup(_ context.Context, w io.Writer, images bool) error {
-	if images {
+func (noBackups) Backup(_ context.Context, w io.Writer, images BackupImages) error {
+	if images == AllImages {
 		return ErrNoSpace
 	}
 	_, err := io.WriteString(w, "everything")
@@ -52,7 +52,7 @@ func TestBackupRefusedOverTCP(t *testing.T) {
 		"TCP":        {NewTCPClient(tcp.Addr().String(), "token"), ErrKeysAsked},
 	} {
 		defer tt.client.Close()
-		body, err := tt.client.Backup(t.Context(), false)
+		body, err := tt.client.Backup(t.Context(), KeptImages)
 		if !errors.Is(err, tt.want) {
 			t.Errorf("%s: error %v, want %v", name, err, tt.want)
 		}
@@ -63,7 +63,7 @@ func TestBackupRefusedOverTCP(t *testing.T) {
 			t.Errorf("%s: got %q, %v", name, b, err)
 		}
 		_ = body.Close()
-		if _, err := tt.client.Backup(t.Context(), true); !errors.Is(err, ErrNoSpace) {
+		if _, err := tt.client.Backup(t.Context(), AllImages); !errors.Is(err, ErrNoSpace) {
 			t.Errorf("%s: an error before the first byte is %v", name, err)
 		}
 	}

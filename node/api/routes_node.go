@@ -170,7 +170,8 @@ func nodeRouteDocs() []Route {
 		},
 		{
 			Pattern: "GET /api/v1/backup",
-			Does: "Returns the node's data, with its author's keys and, on request, its images. Only the unix " +
+			Does: "Returns the node's data, with its author's keys and the images that may exist nowhere else. " +
+				"`images=true` adds the cache, and `images=false` leaves out all layers. Only the unix " +
 				"socket has this route, for root and the user that runs the node. `dockchain backup` " +
 				"encrypts the answer.",
 			Query: "images=true",

@@ -11,7 +11,7 @@
 //	config.toml          the configuration file, if there was one
 //	network trust.toml api.token author/… sealed/… talk/… talk-private/…
 //	records/00001.gz …   database records, as gzip files of a few MB
-//	blobs/sha256/…       image blobs, if requested
+//	blobs/sha256/…       the blobs that may exist nowhere else; on request all, or none
 //	end.json             totals; if it is missing, the archive is truncated
 //
 // Records use cdbmake's input format: "+4,5:name->value" and a newline. The numbers are the lengths of the name and

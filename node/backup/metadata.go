@@ -31,6 +31,8 @@ type About struct {
 	Author  string    `json:"author"`
 	Data    int       `json:"data_format"` // format version of the database records
 	Images  bool      `json:"images"`      // whether image blobs are included
+	// WithoutCache reports whether those are only the blobs that may exist nowhere else.
+	WithoutCache bool `json:"without_cache,omitempty"`
 	// Mainline reports whether the node announces images to the BitTorrent Mainline DHT by default.
 	Mainline bool `json:"mainline,omitempty"`
 	// Keeper reports whether authors sign through the node. The backup then has its peer key.

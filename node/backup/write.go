@@ -33,6 +33,8 @@ type Source struct {
 	Blobs  *blobs.Store
 	Layers BlobSource // replaces Blobs, if some layers are stored elsewhere
 	Losses LossFinder // may be nil
+	// Kept returns the blobs that may exist nowhere else. It is needed if About.WithoutCache is set.
+	Kept func(context.Context) (map[digest.Digest]bool, error)
 }
 
 // A LossFinder lists the blobs that a backup should have, and that are missing or among the damaged ones.
@@ -76,6 +78,7 @@ type archiveWriter struct {
 	begun bool
 	total Total
 
+	kept    map[digest.Digest]bool // the result of Kept
 	damaged map[digest.Digest]bool
 }
 
@@ -83,12 +86,13 @@ func (a *archiveWriter) write() error {
 	if err := a.writeRecords(); err != nil {
 		return err
 	}
-	if a.About.Images {
+	hasBlobs := a.hasAllBlobs() || len(a.kept) > 0
+	if hasBlobs {
 		if err := a.Layers.Walk(a.addBlob); err != nil {
 			return fmt.Errorf("reading images: %w", err)
 		}
 	}
-	if a.About.Images && a.Losses != nil {
+	if hasBlobs && a.Losses != nil {
 		lost, err := a.Losses.LostBlobs(a.ctx, a.damaged)
 		if err != nil {
 			return fmt.Errorf("looking for lost files of images: %w", err)
@@ -98,6 +102,22 @@ func (a *archiveWriter) write() error {
 		}
 	}
 	return a.addJSON(endName, a.total)
+}
+
+func (a *archiveWriter) hasAllBlobs() bool { return a.About.Images && !a.About.WithoutCache }
+
+// includes reports whether the blob d belongs in the backup.
+func (a *archiveWriter) includes(d digest.Digest) bool { return a.hasAllBlobs() || a.kept[d] }
+
+// selectBlobs must follow the snapshot of the records, or they could name an image that was added in between.
+func (a *archiveWriter) selectBlobs() (err error) {
+	if !a.About.WithoutCache {
+		return nil
+	}
+	if a.kept, err = a.Kept(a.ctx); err != nil {
+		return fmt.Errorf("listing the images that may exist nowhere else: %w", err)
+	}
+	return nil
 }
 
 // errKeysChanged means that the author's key files changed while the database snapshot was taken.
@@ -112,13 +132,16 @@ func (a *archiveWriter) writeRecords() error {
 			return err
 		}
 		p := recordWriter{emit: a.add}
-		a.total.Contents, err = a.Store.Copy(a.About.Images, func() error {
+		a.total.Contents, err = a.Store.Copy(a.includes, func() error {
 			now, err := a.files()
 			if err != nil {
 				return err
 			}
 			if !maps.EqualFunc(files, now, bytes.Equal) {
 				return errKeysChanged
+			}
+			if err := a.selectBlobs(); err != nil {
+				return err
 			}
 			return a.addFiles(files)
 		}, func(key string, value []byte) error {
@@ -238,9 +261,10 @@ func (a *archiveWriter) writeHeader(name string, size int64) error {
 	return a.tar.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: a.About.Made})
 }
 
-// addBlob adds the blob d to the backup, unless the blob is damaged or has been garbage-collected since it was listed.
+// addBlob adds the blob d if it belongs in the backup, unless it is damaged or has been garbage-collected since it was
+// listed.
 func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
-	if err := a.ctx.Err(); err != nil {
+	if err := a.ctx.Err(); err != nil || !a.includes(d) {
 		return err
 	}
 	if errors.Is(a.Layers.CheckPaced(a.ctx, d, nil), blobs.ErrDigestMismatch) {

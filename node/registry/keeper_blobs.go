@@ -9,8 +9,11 @@ import (
 )
 
 // PushedBlobs returns the pushed manifests and their blobs, stored or not. It maps each one for which match is true to
-// the name of a repository. It leaves out what a client has deleted, and uploads that no manifest lists.
-func (k *Keeper) PushedBlobs(match func(digest.Digest) bool) (map[digest.Digest]string, error) {
+// the name of a repository. It leaves out what a client has deleted, uploads that no manifest lists, and the manifests
+// for which isCached is true.
+func (k *Keeper) PushedBlobs(
+	match func(digest.Digest) bool, isCached func(name string, d digest.Digest) bool,
+) (map[digest.Digest]string, error) {
 	names, err := k.repositoryNames()
 	if err != nil {
 		return nil, err
@@ -18,7 +21,7 @@ func (k *Keeper) PushedBlobs(match func(digest.Digest) bool) (map[digest.Digest]
 	found := map[digest.Digest]string{}
 	err = k.repositories.bucket.View(func(tx kv.Txn) error {
 		for _, name := range names {
-			for _, d := range k.blobsOf(tx, name, match) {
+			for _, d := range k.blobsOf(tx, name, match, isCached) {
 				found[d] = name
 			}
 		}
@@ -27,7 +30,9 @@ func (k *Keeper) PushedBlobs(match func(digest.Digest) bool) (map[digest.Digest]
 	return found, err
 }
 
-func (k *Keeper) blobsOf(tx kv.Txn, name string, match func(digest.Digest) bool) (found []digest.Digest) {
+func (k *Keeper) blobsOf(
+	tx kv.Txn, name string, match func(digest.Digest) bool, isCached func(name string, d digest.Digest) bool,
+) (found []digest.Digest) {
 	var links []digest.Digest
 	for key := range kv.Keys(tx, linkKey(name, ""), "") {
 		if d := digest.Digest(key); match(d) {
@@ -46,6 +51,9 @@ func (k *Keeper) blobsOf(tx kv.Txn, name string, match func(digest.Digest) bool)
 	}
 	listed, areAllRead := map[digest.Digest]bool{}, true
 	for d := range manifests {
+		if isCached(name, d) {
+			continue
+		}
 		if match(d) {
 			found = append(found, d)
 		}
@@ -57,7 +65,7 @@ func (k *Keeper) blobsOf(tx kv.Txn, name string, match func(digest.Digest) bool)
 		}
 	}
 	for _, d := range links {
-		if listed[d] || !areAllRead {
+		if listed[d] || (!areAllRead && !isCached(name, d)) {
 			found = append(found, d)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 )
@@ -42,16 +43,19 @@ func (c *Contents) count(key string, value []byte) {
 }
 
 // Copy calls yield, in key order, for each record that belongs in a backup. It reads from a snapshot, and calls begin
-// once the snapshot is taken. Unless images is set, it skips the records about image files. yield may retain the
-// values.
-func (s *Store) Copy(images bool, begin func() error, yield func(key string, value []byte) error) (Contents, error) {
+// once the snapshot is taken. It skips the records of local images and torrents, unless hasBlob reports that the backup
+// has their blob. yield may retain the values.
+func (s *Store) Copy(
+	hasBlob func(digest.Digest) bool, begin func() error, yield func(key string, value []byte) error,
+) (Contents, error) {
 	var c Contents
 	err := s.viewWithUnsynced(func(txn *badger.Txn) error {
 		if err := begin(); err != nil {
 			return err
 		}
 		for key, item := range each(txn, "", "", true) {
-			if kind := recordkind.Of(key); kind.Has(recordkind.NoBackup) || (!images && kind.Has(recordkind.NeedsFiles)) {
+			kind := recordkind.Of(key)
+			if kind.Has(recordkind.NoBackup) || (kind.Has(recordkind.NeedsFiles) && !hasBlob(blobOf(txn, key))) {
 				continue
 			}
 			value, err := item.ValueCopy(nil)
@@ -66,6 +70,25 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 		return s.Verify()
 	})
 	return c, err
+}
+
+// blobOf returns the blob without which a record with the trait NeedsFiles is useless, or "" if that is unreadable. For
+// a local image, it is the torrent map.
+func blobOf(txn *badger.Txn, key string) digest.Digest {
+	kind, rest, _ := strings.Cut(key, "/")
+	switch kind + "/" {
+	case torrentOfPrefix:
+		_, d, _ := strings.Cut(rest, "/")
+		return digest.Digest(d)
+	case localImagePrefix:
+		var h Held
+		_ = getJSON(txn, key, &h) // leaves h empty
+		return h.Map
+	default:
+		var t torrentRecord
+		_ = getJSON(txn, torrentPrefix+rest, &t) // leaves t empty
+		return t.Digest
+	}
 }
 
 // Format returns the newest data format version that this program writes.

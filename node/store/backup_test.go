@@ -6,6 +6,8 @@ import (
 	"io"
 	"path/filepath"
 	"testing"
+
+	"github.com/opencontainers/go-digest"
 )
 
 // Copy and Fill transfer exactly the records that belong in a backup.
@@ -29,21 +31,21 @@ func TestCopyAndFill(t *testing.T) {
 		value []byte
 	}
 	var all []record
-	c, err := s.Copy(false, func() error { return s.SetAlias("later", "") }, func(key string, value []byte) error {
+	c, err := s.Copy(noBlobs, func() error { return s.SetAlias("later", "") }, func(key string, value []byte) error {
 		all = append(all, record{key, value})
 		return nil
 	})
 	if err == nil {
 		t.Fatal("an error of begin was passed over")
 	}
-	c, err = s.Copy(false, func() error { put(t, s, "alias/later", "{}"); return nil }, func(key string, value []byte) error {
+	c, err = s.Copy(noBlobs, func() error { put(t, s, "alias/later", "{}"); return nil }, func(key string, value []byte) error {
 		all = append(all, record{key, value})
 		return nil
 	})
 	if err != nil || c.Records != len(want) || c.Names != 1 || c.Pins != 1 {
 		t.Fatalf("%+v, %v, want %d records", c, err, len(want))
 	}
-	if with, err := s.Copy(true, func() error { return nil }, func(string, []byte) error { return nil }); err != nil || with.Records != len(want)+5 {
+	if with, err := s.Copy(allBlobs, func() error { return nil }, func(string, []byte) error { return nil }); err != nil || with.Records != len(want)+5 {
 		t.Errorf("with images %+v, %v, want five more", with, err)
 	}
 	dir := filepath.Join(t.TempDir(), "db")
@@ -62,7 +64,7 @@ func TestCopyAndFill(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := map[string]string{}
-	if _, err := openAt(t, dir).Copy(true, func() error { return nil }, func(key string, value []byte) error {
+	if _, err := openAt(t, dir).Copy(allBlobs, func() error { return nil }, func(key string, value []byte) error {
 		got[key] = string(value)
 		return nil
 	}); err != nil {
@@ -81,3 +83,6 @@ func TestCopyAndFill(t *testing.T) {
 		t.Errorf("what this node cosigned: %v, want ErrInvalid", err)
 	}
 }
+
+func allBlobs(digest.Digest) bool { return true }
+func noBlobs(digest.Digest) bool  { return false }

@@ -139,7 +139,7 @@ func TestEveryFlipInATableIsNoticedOrHarmless(t *testing.T) {
 	succeed(t, err)
 	dump := func() (all []byte) {
 		s := openAt(t, damagetest.Copy(t, dir))
-		_, err := s.Copy(true, func() error { return nil }, func(key string, value []byte) error {
+		_, err := s.Copy(allBlobs, func() error { return nil }, func(key string, value []byte) error {
 			all = append(append(all, key...), value...)
 			return nil
 		})
@@ -174,7 +174,7 @@ func TestDamageWhileOpen(t *testing.T) {
 			return s.Ledgers().Commit(t.Context(), s.self, 0, [][]byte{{1}}, nil, nil, head)
 		}},
 		"a backup": {"*.sst", func(s *Store) error {
-			_, err := s.Copy(true, func() error { return nil }, func(string, []byte) error { return nil })
+			_, err := s.Copy(allBlobs, func() error { return nil }, func(string, []byte) error { return nil })
 			return err
 		}},
 	} {

@@ -21,7 +21,7 @@ import (
 // backUp returns a function that replaces the data of a machine with the server's present data, and leaves it stopped.
 func (x *team) backUp() (restore func(*world.Member)) {
 	var archive bytes.Buffer
-	x.must(nil, x.server.Node.Backup(x.t.Context(), &archive, true))
+	x.must(nil, x.server.Node.Backup(x.t.Context(), &archive, api.AllImages))
 	return func(m *world.Member) {
 		m.LoseData()
 		x.must(node.Restore(x.t.Context(), &archive, m.Config.Home, false, slog.New(slog.DiscardHandler)))
@@ -101,7 +101,7 @@ func TestPresumedKeeperFailsNoCheck(t *testing.T) {
 				x.must(nil, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 			}
 			var archive bytes.Buffer
-			x.must(nil, x.server.Node.Backup(t.Context(), &archive, false))
+			x.must(nil, x.server.Node.Backup(t.Context(), &archive, api.NoImages))
 			x.server.LoseData()
 			x.must(node.Restore(t.Context(), &archive, x.server.Config.Home, false, slog.New(slog.DiscardHandler)))
 			x.server.Start()

@@ -114,7 +114,7 @@ func TestMoveKeeper(t *testing.T) {
 	wantOutput(t, job.run(publish+"2"), "Kept by")
 
 	// After a loss, the author confirms the log.
-	server.run(`dockchain backup --images night.age && dockchain stop && rm -r "$DOCKCHAIN_HOME"`)
+	server.run(`dockchain backup night.age && dockchain stop && rm -r "$DOCKCHAIN_HOME"`)
 	server.run("dockchain restore night.age && dockchain run --detach")
 	wantOutput(t, server.run("dockchain status"), "unconfirmed logs: alice")
 	wantOutput(t, job.run("! "+publish+"3"), "dockchain restore --nobody-else")

@@ -29,7 +29,7 @@ type RefillDeps struct {
 	Blobs     *blobs.Store
 	Retention retention
 	Images    Images
-	KeptBlobs func(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error)
+	KeptBlobs func(context.Context) (map[digest.Digest]string, error)
 	IsRemoved func(infohash string) bool
 	ReadMap   func(digest.Digest) (image.TorrentMap, error)
 }

@@ -55,7 +55,7 @@ func (b *blobRefill) wantedImages(ctx context.Context, deps RefillDeps) ([]store
 }
 
 func (b *blobRefill) wantedBlobs(ctx context.Context, deps RefillDeps) (map[digest.Digest]string, error) {
-	wanted, err := deps.KeptBlobs(ctx, func(digest.Digest) bool { return true })
+	wanted, err := deps.KeptBlobs(ctx)
 	if err != nil {
 		return nil, err
 	}

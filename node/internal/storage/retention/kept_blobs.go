@@ -56,6 +56,33 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 	return found, ctx.Err()
 }
 
+// ConfirmedPushes returns a function that reports whether a blob of the local repository name is part of a release that
+// this gateway's keeper has confirmed. On other nodes, that is never so.
+func (gc *Collector) ConfirmedPushes() (func(name string, d digest.Digest) bool, error) {
+	var records []store.Held
+	if len(gc.deps.Pinner.deps.Gateway) > 0 {
+		var err error
+		if records, err = gc.deps.Store.AllHeld(); err != nil {
+			return nil, err
+		}
+	}
+	repositories := map[digest.Digest][]string{}
+	for _, rec := range records {
+		ih, err := metainfo.ParseInfohash(rec.Infohash)
+		if err != nil {
+			return nil, err
+		}
+		names, err := gc.deps.Pinner.gatewayNames(ih)
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range gc.heldBlobs(rec) {
+			repositories[d] = append(repositories[d], names...)
+		}
+	}
+	return func(name string, d digest.Digest) bool { return slices.Contains(repositories[d], name) }, nil
+}
+
 // heldBlobs returns the torrent map and the blobs of image rec, for the platforms that this node stores. It answers
 // from memory if the image is in the inventory, and otherwise falls back to [Collector.BlobsOf].
 func (gc *Collector) heldBlobs(rec store.Held) []digest.Digest {

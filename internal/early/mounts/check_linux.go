@@ -35,7 +35,7 @@ func Check(dir string) error {
 		dir = filepath.Dir(dir)
 	}
 	err := tryMounts(dir)
-	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) { // stored layers need no space
+	if isDiskFull(err) { // stored layers need no space
 		err = tryMounts(os.TempDir())
 	}
 	if err != nil {
@@ -43,6 +43,8 @@ func Check(dir string) error {
 	}
 	return nil
 }
+
+func isDiskFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
 
 // tryMounts mounts an overlay of an arriving layer and a complete one, whose files are on the disk of dir.
 func tryMounts(dir string) error {

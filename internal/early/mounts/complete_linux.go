@@ -27,10 +27,10 @@ const (
 // completeLayers mounts the tars in containerd's snapshots. It implements [snapshotter.Tars], and never waits for the
 // node.
 type completeLayers struct {
-	dir       string
-	state     *stateFile
-	inodesErr error // if set, all layers are unpacked
-	log       *slog.Logger
+	dir      string
+	state    *stateFile
+	checkErr error // the result of Check; if set, new layers are unpacked
+	log      *slog.Logger
 
 	mu       sync.Mutex
 	layers   map[string]*layer // by ID
@@ -39,13 +39,13 @@ type completeLayers struct {
 
 // newCompleteLayers mounts the layers of the previous run.
 func newCompleteLayers(
-	dir string, layers map[string]*layer, state *stateFile, inodesErr error, log *slog.Logger,
+	dir string, layers map[string]*layer, state *stateFile, checkErr error, log *slog.Logger,
 ) *completeLayers {
-	c := &completeLayers{dir: dir, state: state, inodesErr: inodesErr, log: log, layers: layers}
+	c := &completeLayers{dir: dir, state: state, checkErr: checkErr, log: log, layers: layers}
 	c.Prune()
 	for _, l := range layers {
 		l.mounted = isMounted(l.mountPoint(dir))
-		l.needsFiles = inodesErr != nil
+		l.needsFiles = c.distrustsMounts()
 		l.isStale = l.needsFiles || !l.hasCurrentImage(dir)
 		l.isDamaged = !l.mounted && l.Unsynced && !hasDigest(l.File, digest.Digest(l.Digest))
 		if l.mounted && (l.Slot == 0 || l.Unsynced) { // the mount lacks its own inode numbers, or direct I/O
@@ -59,6 +59,10 @@ func newCompleteLayers(
 	_ = state.saveComplete(layers) // at worst, the next run mounts them again
 	return c
 }
+
+// distrustsMounts reports whether the layers of earlier runs must be unpacked too. A check that found no space says
+// nothing about their mounts, and unpacking them would fail.
+func (c *completeLayers) distrustsMounts() bool { return c.checkErr != nil && !isDiskFull(c.checkErr) }
 
 func hasDigest(path string, want digest.Digest) bool {
 	f, err := os.Open(path)
@@ -96,7 +100,7 @@ func (c *completeLayers) CheckCapacity() error {
 	case time.Since(c.failedAt) <= mountFailurePause:
 		return errors.New("the kernel has recently refused to mount a layer")
 	}
-	return c.inodesErr
+	return c.checkErr
 }
 
 func (*completeLayers) NewLoop(path string) *os.File {
@@ -210,7 +214,7 @@ func (c *completeLayers) admit(dirs []string, use snapshotter.Use) (ok bool, oth
 		case l == nil:
 			others = append(others, dir)
 		case l.mounted && !use.Mapped && !l.isStale:
-		case l.mounted && !use.Mapped && l.settleErr != nil && c.inodesErr == nil: // a stale mount is better than none
+		case l.mounted && !use.Mapped && l.settleErr != nil && !c.distrustsMounts(): // a stale mount beats none
 		case l.settleErr != nil:
 			return false, nil, fmt.Errorf("dockchain cannot restore layer %s: %w; remove the image and pull it again",
 				l.Digest, l.settleErr)

@@ -11,22 +11,23 @@ import (
 func TestAdmitStaleLayer(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		settleErr, inodesErr error
-		ok, fails            bool
+		settleErr, checkErr error
+		ok, fails           bool
 	}{
 		"waits for the rebuild":   {},
 		"runs on a full disk":     {settleErr: syscall.ENOSPC, ok: true},
-		"waits for the unpack":    {inodesErr: errSharedInodes},
-		"never shares its inodes": {settleErr: syscall.ENOSPC, inodesErr: errSharedInodes, fails: true},
+		"starts on a full disk":   {settleErr: syscall.ENOSPC, checkErr: syscall.ENOSPC, ok: true},
+		"waits for the unpack":    {checkErr: errSharedInodes},
+		"never shares its inodes": {settleErr: syscall.ENOSPC, checkErr: errSharedInodes, fails: true},
 	} {
 		l := newCompleteLayer()
 		l.mounted, l.isStale, l.settleErr = true, true, tt.settleErr
-		c := &completeLayers{layers: map[string]*layer{l.ID: l}, inodesErr: tt.inodesErr}
+		c := &completeLayers{layers: map[string]*layer{l.ID: l}, checkErr: tt.checkErr}
 		ok, _, err := c.admit([]string{l.filesDir("")}, snapshotter.Use{})
 		if ok != tt.ok || (err != nil) != tt.fails || l.isAwaited != (!ok && err == nil) {
 			t.Errorf("%s: got %t, %v; awaited: %t", name, ok, err, l.isAwaited)
 		}
-		if err := c.CheckCapacity(); err != tt.inodesErr {
+		if err := c.CheckCapacity(); err != tt.checkErr {
 			t.Errorf("%s: a new layer gets %v", name, err)
 		}
 	}

@@ -91,8 +91,8 @@ func (s *service) requestChain(ctx context.Context, req api.ChainRequest) (api.M
 	if hung := s.nodeHungAt.Load(); hung != nil && time.Since(*hung) < hungNodePause {
 		return api.Mount{}, errors.New("the node does not respond")
 	}
-	if s.inodesErr != nil {
-		return api.Mount{}, s.inodesErr
+	if s.checkErr != nil {
+		return api.Mount{}, s.checkErr
 	}
 	if s.draining.Load() {
 		return api.Mount{}, errors.New("the service is stopping")

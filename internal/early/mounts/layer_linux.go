@@ -77,8 +77,8 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 		return errors.New(m.Broken)
 	case l.mounted && !s.canRebuild(l), l.Chain != "" && !l.isAttached():
 		return nil
-	case s.inodesErr != nil:
-		return s.inodesErr
+	case s.checkErr != nil:
+		return s.checkErr
 	case !retries && l.failed != "":
 		return errors.New(l.failed)
 	}

@@ -33,7 +33,7 @@ const arrivalPollInterval = 200 * time.Millisecond
 type service struct {
 	Config
 	log           *slog.Logger
-	inodesErr     error // if set, no new layer is mounted
+	checkErr      error // the result of Check; if set, no new layer is mounted
 	reads         *readState
 	state         *stateFile
 	complete      *completeLayers
@@ -57,15 +57,13 @@ type service struct {
 // first lets those layers arrive.
 func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	cfg.Grace, cfg.ReadTimeout = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.ReadTimeout, time.Minute)
-	var inodesErr error
-	switch err := Check(cfg.Dir); {
-	case errors.Is(err, errSharedInodes):
-		inodesErr = errSharedInodes
-		log.Warn("layers are unpacked instead of mounted", "err", err)
-	case err != nil && cfg.Containerd == "":
-		return err
-	case err != nil:
-		log.Warn("serving only ordinary images", "err", err) // without its snapshotter, containerd starts nothing
+	checkErr := Check(cfg.Dir)
+	if checkErr != nil {
+		if cfg.Containerd == "" && !errors.Is(checkErr, errSharedInodes) {
+			return checkErr
+		}
+		// The service goes on, because containerd starts nothing without its snapshotter.
+		log.Warn("layers are unpacked instead of mounted", "err", checkErr)
 	}
 	if err := MakeStore(cfg.Dir); err != nil {
 		return fmt.Errorf("making the store for podman: %w", err)
@@ -89,14 +87,14 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		}
 	}()
 	s := &service{
-		inodesErr: inodesErr,
-		state:     state,
-		layers:    planned,
-		complete:  newCompleteLayers(cfg.Dir, complete, state, inodesErr, log),
-		Config:    cfg,
-		log:       log,
-		reads:     &readState{ctx: reading, node: node, dir: cfg.Dir, timeout: cfg.ReadTimeout},
-		released:  map[string]uint64{},
+		checkErr: checkErr,
+		state:    state,
+		layers:   planned,
+		complete: newCompleteLayers(cfg.Dir, complete, state, checkErr, log),
+		Config:   cfg,
+		log:      log,
+		reads:    &readState{ctx: reading, node: node, dir: cfg.Dir, timeout: cfg.ReadTimeout},
+		released: map[string]uint64{},
 	}
 	files := takeInherited()
 	s.restore(files.conns)

@@ -2,8 +2,10 @@ package mounts
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -54,4 +56,42 @@ func TestGraces(t *testing.T) {
 		l.Offered++
 		want("offered again", time.Minute)
 	})
+}
+
+// plannedNode requests one layer, and passes on the service's report about it.
+type plannedNode struct {
+	Node
+	layer  api.Mount
+	report func(api.MountState)
+}
+
+func (n plannedNode) SyncMounts(ctx context.Context, r api.MountsReport) (api.MountsPlan, error) {
+	if len(r.Mounts) == 0 {
+		return api.MountsPlan{Version: 1, Mounts: []api.Mount{n.layer}}, nil
+	}
+	n.report(r.Mounts[0])
+	<-ctx.Done()
+	return api.MountsPlan{}, ctx.Err()
+}
+
+func (plannedNode) MountSource(context.Context, string) (api.MountSource, error) {
+	return api.MountSource{}, errors.New("the service has tried to mount the layer")
+}
+
+func TestFailedCheckMountsNothing(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("TMPDIR", "missing") // fails the check for root too
+	ctx, stop := context.WithCancel(t.Context())
+	d, reports := digest.FromString("layer"), make(chan api.MountState, 1)
+	node := plannedNode{
+		layer:  api.Mount{ID: d.Encoded(), Digest: d.String(), Size: 1, Offered: 1},
+		report: func(m api.MountState) { reports <- m; stop() },
+	}
+	cfg := Config{Dir: "state", Podman: "podman", Containerd: "containerd.sock", Listen: "snapshotter.sock"}
+	if err := Run(ctx, node, cfg, slog.New(slog.DiscardHandler)); err != nil {
+		t.Fatal(err)
+	}
+	if got := <-reports; got.State != api.MountFailed || !strings.Contains(got.Why, ErrCannot.Error()) {
+		t.Errorf("got %+v, want the error of the check", got)
+	}
 }

@@ -154,12 +154,19 @@ func (n *Node) canSkipInvitation(text string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	isLeft, err := hasLeft(n.cfg.Home, i)
+	if err != nil {
+		return false, err
+	}
 	all := networksAPI{n.secondaries}
 	all.changeMu.Lock()
 	defer all.changeMu.Unlock()
 	known := all.findByInvitation(i)
-	if known == nil {
-		return false, nil
+	if known == nil && isLeft {
+		n.log.Warn("you have left the invitation's network; dockchain network join rejoins it", "network", i.Network)
+	}
+	if known == nil || isLeft {
+		return isLeft, nil
 	}
 	state := known.networkStatus().State
 	isMember := state == members.StateMember || state == members.StateWaiting

@@ -82,6 +82,9 @@ func (n *Node) applyCIKey() error {
 	if err != nil {
 		return err
 	}
+	if p, _ := readPrivate(c.Home); p != nil && p.left && p.IsSameKey(invitation) { // the key replaces a damaged file
+		return nil
+	}
 	return writePrivate(c.Home, invitation, k.Network)
 }
 

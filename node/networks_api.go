@@ -296,11 +296,18 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	}
 	all.changeMu.Lock()
 	defer all.changeMu.Unlock()
+	if !isBroken && !req.Force && n.networkStatus().May == "invite" {
+		return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; "+
+			"back it up, and add --force", errdefs.ErrBadRequest, name)
+	}
+	home := FurtherHome(all.primary.cfg.Home, name)
 	if !isBroken {
-		if s := n.networkStatus(); s.May == "invite" && !req.Force {
-			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; "+
-				"back it up, and add --force", errdefs.ErrBadRequest, name)
-		}
+		home = n.cfg.Home
+	}
+	if err := all.primary.rememberLeaving(name, home); err != nil {
+		return api.Left{}, err
+	}
+	if !isBroken {
 		if err := durable.Write(filepath.Join(n.cfg.Home, leftFile), nil, 0o600); err != nil {
 			return api.Left{}, err
 		}
@@ -310,7 +317,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 		}
 	}
 	out := api.Left{Name: name, Removed: req.Remove}
-	switch home := FurtherHome(all.primary.cfg.Home, name); {
+	switch {
 	case !req.Remove:
 		return out, nil
 	case n == all.primary:

@@ -103,6 +103,9 @@ func (i Invitation) IsSameNetwork(other Invitation) bool {
 // IsSameKey reports whether both invitations have the same member key.
 func (i Invitation) IsSameKey(other Invitation) bool { return i.key.Equal(other.key) }
 
+// KeyID identifies the member key, and reveals no secret.
+func (i Invitation) KeyID() string { return hex.EncodeToString(i.publicKey()) }
+
 // IsExpired reports whether the invitation has ended by now.
 func (i Invitation) IsExpired(now time.Time) bool { return isExpired(i.Until, now) }
 

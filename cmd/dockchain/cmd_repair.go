@@ -43,7 +43,7 @@ exits with 3. The node then starts only after dockchain repair --yes.`,
 		RunE: func(*cobra.Command, []string) error { return runRepair(g, yes) },
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "let the node start although a block or another refusal may be lost")
-	return declare(cmd, onWholeNode, signsNothing, traits{})
+	return declare(cmd, onWholeNode, signsNothing, traits{adoptsCIKey: true})
 }
 
 func runRepair(g *global, yes bool) error {

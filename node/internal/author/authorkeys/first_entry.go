@@ -2,11 +2,14 @@ package authorkeys
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
+	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
@@ -93,7 +96,32 @@ func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (i
 	if err == nil {
 		_, err = l.Resume(ctx, k.FirstEntry, key)
 	}
+	if err == nil {
+		d.saveFirstEntry(id, l)
+	}
 	return identity.Author{ID: id, Key: key, Files: jobKeys{key}, UsesCIKey: true, Again: true}, err
+}
+
+// resumeWithoutKey starts the lost log of a node whose key for CI is absent, as it is when a user repairs a service.
+// A temporary key signs the checkpoint. Like that of a key for CI after a rotation, it stays on this node until the
+// keeper's replaces it.
+func (d Dir) resumeWithoutKey(ctx context.Context, id ledger.AuthorID, l *ledger.Ledger) error {
+	leaf := d.firstEntry(id)
+	if leaf == nil {
+		return &damage.Error{
+			Path:  filepath.Dir(d.dir),
+			Cause: fmt.Errorf("the log of this author, %s, is missing", id),
+			Fix:   "set DOCKCHAIN_CI_KEY to this node's key for CI, and run dockchain repair",
+		}
+	}
+	key, err := ledger.GenerateKey(rand.Reader)
+	if err == nil {
+		err = durable.Write(d.path(restartedFile), nil, 0o600)
+	}
+	if err == nil {
+		_, err = l.Resume(ctx, leaf, key)
+	}
+	return err
 }
 
 // jobKeys implements [identity.AuthorFiles] for a key for CI.

@@ -66,6 +66,9 @@ func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, 
 	if begun, err := d.initMultisigLog(ctx, l); begun || err != nil {
 		return err
 	}
+	if d.UsesCIKey() {
+		return d.resumeWithoutKey(ctx, id, l)
+	}
 	key, found, err := loadKey(d.path(signingKeyFile))
 	if err != nil || !found {
 		return errors.Join(err, fmt.Errorf("neither the log of this author, %s, nor its signing key is here", id))

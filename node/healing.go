@@ -74,7 +74,11 @@ func networkOf(head ledger.Head) string {
 func (n *Node) markIfPureCache() error {
 	others, err := secondaryNames(n.cfg.Home)
 	isMember := err != nil || len(others) > 0 || n.private != nil
-	return n.store.MarkIfPureCache(n.me.ID, !isMember && !n.me.Restored.Unsure())
+	if err := n.store.MarkIfPureCache(n.me.ID, !isMember && !n.me.Restored.Unsure()); err != nil {
+		return err
+	}
+	n.recordDatabaseUse()
+	return nil
 }
 
 // mustKeep returns the content that stays although no record needs it. It fails if records may have been overlooked.

@@ -40,6 +40,9 @@ func (n *Node) openServices() error {
 		return err
 	}
 	n.onClose(n.services.Close)
+	if err := n.checkEmptyBlobs(); err != nil {
+		return err
+	}
 	if err := n.services.Restore(context.Background()); err != nil {
 		return err
 	}

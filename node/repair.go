@@ -28,6 +28,9 @@ type RepairReport struct {
 	Doubts   []string     `json:"doubts"`              // why the node stays offline, unless they were accepted
 	Returned []RepairLine `json:"returned,omitempty"`  // set by Refill
 	HasMore  bool         `json:"-"`                   // another Refill from the same backup brings more blobs
+
+	// EmptyBlobs is the folder of the blobs, if this call has accepted that it lacks all kept images.
+	EmptyBlobs string `json:"empty_blobs,omitempty"`
 }
 
 // A RepairLine names records of one kind, such as a range of pushed tags.
@@ -71,7 +74,14 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 		return r, err
 	}
 	err = whileOffline(cfg, log, func(n *Node) (err error) {
-		if r, err = n.repairReport(); err != nil || !acceptDoubts {
+		if r, err = n.repairReport(); err != nil {
+			return err
+		}
+		if n.mayLackBlobs {
+			r.EmptyBlobs = filepath.Join(cfg.Home, "blobs")
+			err = datadir.SetExpectsBlobs(cfg.Home, false)
+		}
+		if err != nil || !acceptDoubts {
 			return err
 		}
 		return n.healing().AcceptDoubts()
@@ -132,6 +142,7 @@ func Refill(cfg Config, archive io.Reader, log *slog.Logger) (r RepairReport, _ 
 }
 
 func whileOffline(cfg Config, log *slog.Logger, do func(*Node) error) error {
+	cfg.isRecovering = true
 	n, err := OpenOffline(cfg, log)
 	if err != nil {
 		return err

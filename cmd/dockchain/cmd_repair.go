@@ -111,6 +111,10 @@ func repairLines(r node.RepairReport, areDoubtsAccepted bool) (lines []string) {
 	if r.Fillable && len(r.Lost) > 0 {
 		lines = append(lines, "A backup can fill the gaps: dockchain restore FILE --home "+quoteArg(r.Home))
 	}
+	if r.EmptyBlobs != "" {
+		lines = append(lines, r.EmptyBlobs+" is empty, and the node now starts without its images. "+
+			"dockchain doctor names the lost ones.")
+	}
 	if r.SetAside != "" {
 		lines = append(lines, "The damaged files are in "+r.SetAside+". Delete them once all is well.")
 	}

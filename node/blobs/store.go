@@ -22,7 +22,7 @@ var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
 
 // Store is a directory of blobs. Its methods are safe for concurrent use.
 type Store struct {
-	onAdded func(d digest.Digest, size int64) // called when a blob is added to the store; may be nil
+	onAdded []func(d digest.Digest, size int64) // called when a blob is added to the store
 
 	monitor  Monitor
 	verified *cache.LRU[digest.Digest, verification]

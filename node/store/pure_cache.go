@@ -23,6 +23,7 @@ const pureCacheFile = "pure-cache"
 type pureCacheMarker struct {
 	mu    sync.Mutex
 	isSet bool
+	onEnd func() // may be nil
 }
 
 func (s *Store) markerPath() string { return filepath.Join(s.disk.dir, pureCacheFile) }
@@ -67,12 +68,22 @@ func (s *Store) MarkIfPureCache(self ledger.AuthorID, mayBe bool) error {
 	return nil
 }
 
+// OnPureCacheEnd sets a callback that runs before the database stops being a pure cache. It must not use the store.
+func (s *Store) OnPureCacheEnd(f func()) {
+	s.marker.mu.Lock()
+	defer s.marker.mu.Unlock()
+	s.marker.onEnd = f
+}
+
 // UnmarkPureCache durably removes the mark of a pure cache. Writes of records do that by themselves.
 func (s *Store) UnmarkPureCache() error {
 	s.marker.mu.Lock()
 	defer s.marker.mu.Unlock()
 	if !s.marker.isSet {
 		return nil
+	}
+	if s.marker.onEnd != nil {
+		s.marker.onEnd()
 	}
 	if err := errors.Join(os.RemoveAll(s.markerPath()), durable.SyncDir(s.disk.dir)); err != nil {
 		return fmt.Errorf("recording that the node is more than a cache: %w", err)

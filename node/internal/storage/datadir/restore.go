@@ -104,6 +104,9 @@ func Restore(
 			return s, err
 		}
 	}
+	if err := healing.In(part, log).RequireDatabase(true); err != nil {
+		return s, err
+	}
 	if s.Unclaimed {
 		if err := keepAllContent(part, log); err != nil {
 			return s, fmt.Errorf("listing the files whose records may be lost: %w", err)

@@ -1,0 +1,74 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+)
+
+// A folder whose disk is not mounted looks empty. A node that started with it would take pushes that vanish once the
+// disk is mounted. So files outside db/ and blobs/ say whether these may be empty. A missing folder is no mount point:
+// the user has deleted it.
+
+// recordDatabaseUse keeps the marker for [healing.Dir.CheckMounted] current. Failures only warn, because a node must
+// work on a full disk.
+func (n *Node) recordDatabaseUse() {
+	record := func(isRequired bool) {
+		if err := n.healing().RequireDatabase(isRequired); err != nil {
+			n.log.Warn("cannot record whether the database may be empty; the next start tries again", "err", err)
+		}
+	}
+	record(!n.store.IsPureCache())
+	n.store.OnPureCacheEnd(func() { record(true) })
+}
+
+// openBlobs opens the blob store, and leaves it to checkEmptyBlobs to judge an empty one.
+func (n *Node) openBlobs() (err error) {
+	home := n.cfg.Home
+	_, missing := os.Stat(filepath.Join(home, "blobs"))
+	switch {
+	case datadir.HasBlobs(home):
+		n.expectBlobs(true)
+	case n.store.IsPureCache(), !datadir.ExpectsBlobs(home):
+	case missing != nil:
+		n.expectBlobs(false)
+	default:
+		n.mayLackBlobs = true
+	}
+	if n.blobs, err = blobs.Open(home); err != nil {
+		return fmt.Errorf("opening the blob store: %w", err)
+	}
+	var first sync.Once
+	n.blobs.OnAdded(func(digest.Digest, int64) { first.Do(func() { n.expectBlobs(true) }) })
+	return nil
+}
+
+func (n *Node) expectBlobs(expects bool) {
+	if err := datadir.SetExpectsBlobs(n.cfg.Home, expects); err != nil {
+		n.log.Warn("cannot record whether blobs/ may be empty; the next start tries again", "err", err)
+	}
+}
+
+// checkEmptyBlobs returns an error if blobs/ is empty, although the records name images that may exist nowhere else.
+// It must run before the services act on the missing files.
+func (n *Node) checkEmptyBlobs() error {
+	if !n.mayLackBlobs {
+		return nil
+	}
+	kept, err := n.keptBlobs(context.Background(), func(digest.Digest) bool { return true })
+	if err != nil {
+		return fmt.Errorf("listing the images that the empty blob store should have: %w", err)
+	}
+	n.mayLackBlobs = len(kept) > 0
+	if n.mayLackBlobs && !n.cfg.isRecovering {
+		return n.healing().EmptyBlobsError()
+	}
+	return nil
+}

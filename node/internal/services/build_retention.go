@@ -25,7 +25,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Pinner, err = retention.NewPinner(retention.PinnerDeps{
+	pinnerDeps := retention.PinnerDeps{
 		Me:          deps.Me.ID,
 		Store:       deps.Store,
 		Records:     deps.Store.Storage(),
@@ -58,7 +58,11 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Keeper:      s.Signer.KeeperPeer,
 		Gateway:     s.Config.Gateway,
 		HasCIKey:    s.Config.Keeper.IsJob,
-	}, s.Log)
+	}
+	if s.NameResolver != nil {
+		pinnerDeps.Domains = s.NameResolver
+	}
+	s.Pinner, err = retention.NewPinner(pinnerDeps, s.Log)
 	if err != nil {
 		return err
 	}

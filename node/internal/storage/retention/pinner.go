@@ -59,6 +59,7 @@ type PinnerDeps struct {
 	Pulls       pullService
 	Metadata    metadataKeeper // may be nil
 	Keeper      func() peer.ID // returns the user's keeper, or ""; may be nil
+	Domains     domainHistory  // may be nil
 	Gateway     gateway.Patterns
 	HasCIKey    bool
 }
@@ -67,6 +68,11 @@ type PinnerDeps struct {
 type metadataKeeper interface {
 	Renew(ctx context.Context, name string, root digest.Digest)
 	NeedsSignatures(name string, root digest.Digest) bool
+}
+
+// A domainHistory remembers whom a domain has named. [claims.Resolver] implements it.
+type domainHistory interface {
+	LastAuthorOf(domain string) ledger.AuthorID
 }
 
 // A digestIndex finds the releases of an image. [store.Store] implements it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -331,7 +332,7 @@ func (pn *Pinner) pinNewest(
 
 // movePin saves rec as the pin of the followed repository or tag key, and then unpins key's previous image.
 func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
-	rec.Follows = key
+	rec.Follows, rec.names = key, pinNames{{text: key, isFollowed: true}}
 	rec, err := pn.putPin(rec)
 	if err != nil {
 		return rec, err
@@ -351,26 +352,14 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	return rec, err
 }
 
-// dropFollowPins removes the pins created by following the repository or tag key, but keeps that of image except. An
-// image that is also the newest of another followed repository or tag stays pinned for that one.
+// dropFollowPins removes the followed repository or tag key from the names of all pins but that of image except.
 func (pn *Pinner) dropFollowPins(key string, except digest.Digest) error {
-	follows := pn.deps.PinState.Pins.allFollowed()
+	name := pinName{text: key, isFollowed: true}
 	for _, old := range pn.deps.PinState.Pins.List() {
-		if old.Follows != key || old.Digest == except {
+		if old.Digest == except || !slices.Contains(old.names, name) {
 			continue
 		}
-		for other, f := range follows {
-			if other != key && f.Digest == old.Digest {
-				old.Follows = other
-			}
-		}
-		var err error
-		if old.Follows == key {
-			err = pn.dropPin(old.Digest)
-		} else {
-			_, err = pn.putPin(old)
-		}
-		if err != nil {
+		if err := pn.dropNames(old.Digest, name); err != nil {
 			return err
 		}
 	}

@@ -22,7 +22,7 @@ func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest
 	if rec.platforms, err = parsePlatforms(platform); err != nil {
 		return err
 	}
-	rec.addName(ref)
+	rec.nameAs(ref)
 	if rec, err = pn.completePin(ctx, ref, rec, true, nil); err != nil {
 		return err
 	}
@@ -34,12 +34,14 @@ func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest
 // UnpinName removes name, a tag of another registry, from the names under which the image root is pinned. It does
 // nothing if the pin lacks that name. The image stays pinned if the pin has other names.
 func (pn *Pinner) UnpinName(name string, root digest.Digest) error {
-	tags := pinNames{}.with(name).tags()
-	for _, rec := range pn.deps.PinState.Pins.List() {
-		if rec.Digest == root && len(tags) > 0 && slices.Contains(rec.names, tags[0]) {
-			defer pn.deps.PinState.Pins.wake()
-			return pn.unpinAs(rec, name)
-		}
+	ref, err := upstream.ParseRef(name)
+	if err != nil {
+		return err
 	}
-	return nil
+	tag := pinName{text: canonicalName(ref)}
+	if rec, _ := pn.deps.PinState.Pins.pin(root); !slices.Contains(rec.names, tag) {
+		return nil
+	}
+	defer pn.deps.PinState.Pins.wake()
+	return pn.dropNames(root, tag)
 }

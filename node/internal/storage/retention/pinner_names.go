@@ -7,18 +7,30 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// pinNamesKey is the database key prefix for the names under which the user pinned an image of another registry. They
-// are not part of pinRecord, because earlier versions of dockchain reject unknown fields there.
+// pinNamesKey is the database key prefix for the names under which the user pinned an image. They are not part of
+// pinRecord, because earlier versions of dockchain reject unknown fields there. Those versions skip all of these names
+// but other registries'.
 const pinNamesKey = "pinnames/"
 
-// pinNames are the canonical names of a pinned image of another registry, oldest first.
-type pinNames []string
+// A pinName is one reason why an image is pinned. A pin ends with its last name.
+type pinName struct {
+	// text is HOST/REPO or AUTHOR-ID/REPO, with :TAG or @DIGEST. An image that has no repository is named by its digest.
+	text string
+	// isFollowed is set if text is the key of a followRecord that points to the image. Such a name moves on to the next
+	// image. It is saved as part of that record.
+	isFollowed bool
+}
+
+// pinNames are the names of a pin, oldest first.
+type pinNames []pinName
 
 // canonicalName returns the same HOST/REPO:TAG or HOST/REPO@DIGEST for every spelling of ref.
 func canonicalName(ref upstream.Ref) string {
@@ -32,34 +44,159 @@ func canonicalName(ref upstream.Ref) string {
 	return repo + ":" + cmp.Or(ref.Tag, image.DefaultTag)
 }
 
-// with returns a copy of n that also has the given names. It skips those that name no registry.
-func (n pinNames) with(names ...string) pinNames {
+// releaseName returns AUTHOR-ID/REPO:TAG, or AUTHOR-ID/REPO@DIGEST if ref has no tag.
+func releaseName(author ledger.AuthorID, ref image.Ref) string {
+	ref.Author = string(author)
+	if ref.Tag != "" {
+		ref.Digest = ""
+	}
+	return ref.String()
+}
+
+// parseReleaseName parses the text of a pinName, if it names an author's repository.
+func parseReleaseName(text string) (ref image.Ref, ok bool) {
+	ref, err := image.ParseRef(text)
+	return ref, err == nil && !isThirdPartyKey(text)
+}
+
+func isReleaseName(text string) bool {
+	_, ok := parseReleaseName(text)
+	return ok
+}
+
+// isTagName reports whether the text of a pinName has a tag rather than a digest.
+func isTagName(text string) bool { return strings.Contains(text, "/") && !strings.Contains(text, "@") }
+
+// with returns a copy of n that also has the given names.
+func (n pinNames) with(names ...pinName) pinNames {
 	n = slices.Clone(n)
 	for _, name := range names {
-		if ref, err := upstream.ParseRef(name); err == nil && !slices.Contains(n, canonicalName(ref)) {
-			n = append(n, canonicalName(ref))
+		if !slices.Contains(n, name) {
+			n = append(n, name)
 		}
 	}
 	return n
 }
 
-func (n pinNames) write(tx kv.Txn, root digest.Digest) error {
-	if len(n) == 0 {
-		return tx.Delete(pinNamesKey + root.String())
-	}
-	return tx.Set(pinNamesKey+root.String(), []byte(strings.Join(n, " ")))
+// without returns a copy of n that lacks the given names.
+func (n pinNames) without(names ...pinName) pinNames {
+	return slices.DeleteFunc(slices.Clone(n), func(name pinName) bool { return slices.Contains(names, name) })
 }
 
-// readPinNames returns the names under which rec was pinned. Earlier versions of dockchain saved no pinNames, so their
-// pins have at most the one name in rec itself.
-func readPinNames(tx kv.Txn, rec pinRecord) (names pinNames) {
+// explicit returns the names that the user pinned or imported, as opposed to followed.
+func (n pinNames) explicit() pinNames {
+	return slices.DeleteFunc(slices.Clone(n), func(name pinName) bool { return name.isFollowed })
+}
+
+// foremost returns the explicit names, or the followed ones if there are no others.
+func (n pinNames) foremost() pinNames {
+	if explicit := n.explicit(); len(explicit) > 0 {
+		return explicit
+	}
+	return n
+}
+
+func (n pinNames) texts() (texts []string) {
+	for _, name := range n {
+		texts = append(texts, name.text)
+	}
+	return texts
+}
+
+func (n pinNames) write(tx kv.Txn, root digest.Digest) error {
+	texts := n.explicit().texts()
+	if len(texts) == 0 {
+		return tx.Delete(pinNamesKey + root.String())
+	}
+	return tx.Set(pinNamesKey+root.String(), []byte(strings.Join(texts, " ")))
+}
+
+// readPinNames returns the names of rec. followers are the followed names that point to its image.
+func readPinNames(tx kv.Txn, rec pinRecord, followers pinNames) (names pinNames) {
 	if b, err := tx.Get(pinNamesKey + rec.Digest.String()); err == nil {
-		return names.with(strings.Fields(string(b))...)
+		for text := range strings.FieldsSeq(string(b)) {
+			names = names.with(pinName{text: text})
+		}
 	}
-	if rec.Author == "" && rec.Follows == "" {
-		return names.with(rec.Name)
+	if rec.Follows != "" {
+		return names.with(pinName{text: rec.Follows, isFollowed: true}).with(followers...)
 	}
-	return nil
+	// Earlier versions of dockchain saved no names, or only those of other registries. The record itself has one more.
+	lacksRelease := rec.Author != "" && !slices.ContainsFunc(names.texts(), isReleaseName)
+	isFromFollow := slices.ContainsFunc(followers.texts(), isReleaseName)
+	if len(names) == 0 || (lacksRelease && !isFromFollow) {
+		names = names.with(rec.shownName())
+	}
+	return names.with(followers...)
+}
+
+// shownName returns the name under which p is listed and fetched.
+func (p pinRecord) shownName() pinName {
+	if ref, err := upstream.ParseRef(p.Name); err == nil && p.Author == "" {
+		return pinName{text: canonicalName(ref)}
+	}
+	if text := string(p.Author) + "/" + p.Name; isReleaseName(text) {
+		return pinName{text: text}
+	}
+	return pinName{text: p.Digest.String()}
+}
+
+// nameAs makes ref, a name in another registry, the only name of p.
+func (p *pinRecord) nameAs(ref upstream.Ref) {
+	p.Name = canonicalName(ref)
+	p.names = pinNames{{text: p.Name}}
+}
+
+// nameAsRelease makes t, which the user pinned, the only name of p. A magnet link stands for the name of its release.
+func (p *pinRecord) nameAsRelease(t authorlog.Target) {
+	if t.Magnet != nil || p.Author == "" {
+		p.names = pinNames{p.shownName()}
+		return
+	}
+	if t.Ref.Tag != "" {
+		p.Name = t.Ref.Repo + ":" + t.Ref.Tag
+	}
+	p.names = pinNames{{text: releaseName(p.Author, t.Ref)}}
+}
+
+// showRemainingName makes p show one of its foremost names. releases are those of its image.
+func (p *pinRecord) showRemainingName(releases []authorlog.Release) {
+	texts := p.names.foremost().texts()
+	if slices.Contains(texts, p.shownName().text) {
+		return
+	}
+	for _, text := range texts {
+		if text == p.Digest.String() {
+			p.Author, p.Infohash, p.Name = "", "", ""
+			return
+		}
+		if _, err := upstream.ParseRef(text); err == nil {
+			if p.Author != "" {
+				p.Author, p.Infohash = "", ""
+			}
+			p.Name = text
+			return
+		}
+		repo, _, _ := strings.Cut(text, "@")
+		for _, r := range releases {
+			if name := string(r.Author) + "/" + r.Repo; name == repo || name+":"+r.Tag == text {
+				p.Author, p.Infohash, p.Name = r.Author, r.Infohash, r.Repo+":"+r.Tag
+				return
+			}
+		}
+	}
+}
+
+// displayNames returns the explicit names of rec as the user would type them.
+func (pn *Pinner) displayNames(rec pinRecord) []string {
+	texts := rec.names.explicit().texts()
+	for i, text := range texts {
+		if ref, ok := parseReleaseName(text); ok {
+			ref.Author = pn.deps.Catalog.NameOf(ledger.AuthorID(ref.Author))
+			texts[i] = ref.String()
+		}
+	}
+	return texts
 }
 
 // IsTagPinned reports whether the user pinned or follows the tag ref, in any spelling, or pinned the image d.
@@ -70,74 +207,19 @@ func (s *PinState) IsTagPinned(ref upstream.Ref, d digest.Digest) bool {
 	defer p.mu.Unlock()
 	_, pinned := p.byRoot[d]
 	_, followed := p.follows[name]
-	return pinned || followed || p.named[name] > 0
+	return pinned || followed || p.named[pinName{text: name}] > 0
 }
 
-// set adds or replaces a pin. The caller holds mu.
-func (p *pinList) set(rec pinRecord) {
-	p.remove(rec.Digest)
-	p.byRoot[rec.Digest] = rec
-	for _, name := range rec.names {
-		p.named[name]++
-	}
-}
-
-// remove forgets the pin of root, if there is one. The caller holds mu.
-func (p *pinList) remove(root digest.Digest) {
-	for _, name := range p.byRoot[root].names {
-		if p.named[name]--; p.named[name] == 0 {
-			delete(p.named, name)
-		}
-	}
-	delete(p.byRoot, root)
-}
-
-// addName records that the user pinned p as ref.
-func (p *pinRecord) addName(ref upstream.Ref) {
-	p.Name, p.names = canonicalName(ref), p.names.with(ref.String())
-}
-
-// tags returns the names that are not digests.
-func (n pinNames) tags() pinNames {
-	return slices.DeleteFunc(slices.Clone(n), func(name string) bool { return strings.Contains(name, "@") })
-}
-
-// unpinAs removes the pin rec, which matches target. If target is a tag of another registry, the image stays pinned
-// for its other names and for a followed tag that points to it.
-func (pn *Pinner) unpinAs(rec pinRecord, target string) error {
-	tag := pinNames{}.with(pn.NormalizeName(target)).tags()
-	if len(tag) == 0 || !slices.Contains(rec.names, tag[0]) {
-		return pn.dropPin(rec.Digest)
-	}
-	rest := slices.DeleteFunc(slices.Clone(rec.names), func(name string) bool { return name == tag[0] })
-	if len(rest) > 0 {
-		return pn.updatePin(rec.Digest, func(p *pinRecord) {
-			if p.names = rest; p.Author == "" {
-				p.Name = rest[0]
-			}
-		})
-	}
-	for key, f := range pn.deps.PinState.Pins.allFollowed() {
-		if f.Digest == rec.Digest && isThirdPartyKey(key) {
-			return pn.updatePin(rec.Digest, func(p *pinRecord) { p.names, p.Name, p.Follows = nil, key, key })
-		}
-	}
-	return pn.dropPin(rec.Digest)
-}
-
-// Names returns one entry for each name under which an image is pinned, with the image's digest and the time of the
-// pin. The entries have the same form as the records of recently pulled names, so that callers can combine the two.
+// Names returns one entry for each tag, and each name in another registry, under which an image is pinned, with the
+// image's digest and the time of the pin. The entries have the same form as the records of recently pulled names, so
+// that callers can combine the two.
 func (s *PinState) Names() (all []transfers.RecentImage) {
 	for _, rec := range s.Pins.List() {
-		names := rec.names
-		if rec.Author == "" {
-			names = names.with(rec.Name)
-		} else if len(names) == 0 && rec.Name != "" {
-			names = pinNames{string(rec.Author) + "/" + rec.Name}
-		}
-		for _, name := range names {
-			use := transfers.Use{State: transfers.NamePinned}
-			all = append(all, transfers.RecentImage{Name: name, Digest: rec.Digest, At: rec.Added, Use: use})
+		for _, name := range rec.names.explicit().with(rec.shownName()).texts() {
+			if _, err := upstream.ParseRef(name); err == nil || isTagName(name) {
+				use := transfers.Use{State: transfers.NamePinned}
+				all = append(all, transfers.RecentImage{Name: name, Digest: rec.Digest, At: rec.Added, Use: use})
+			}
 		}
 	}
 	return all

@@ -20,7 +20,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -148,9 +147,12 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 		return rec, err
 	}
 	if req.NoFetch {
-		return pn.pinLocal(ctx, rec, t)
+		rec, err = pn.pinLocal(ctx, rec, t)
+	} else {
+		rec, err = pn.pinFetched(ctx, rec, req, report)
 	}
-	return pn.pinFetched(ctx, rec, req, report)
+	rec.nameAsRelease(t)
+	return rec, err
 }
 
 // pinFetched fetches the image req.Target, and returns the pin rec with that image's digest, name, size and platforms
@@ -211,6 +213,7 @@ func (pn *Pinner) pinDigest(
 		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
 		if got, err := pn.findPin(ctx, byLink, report); err == nil {
+			got.nameAsRelease(authorlog.Target{Ref: image.Ref{Repo: r.Repo, Digest: d}})
 			return got, nil
 		}
 	}
@@ -243,98 +246,6 @@ func (pn *Pinner) pinDigest(
 		err = fmt.Errorf("%w: %s, which %s needs, is not here", errdefs.ErrNotFound, missing, d)
 	}
 	return rec, err
-}
-
-// Unpin unpins the image target, or stops following the repository or tag target. The image stays until it is evicted.
-func (pn *Pinner) Unpin(ctx context.Context, target string) error {
-	defer pn.deps.PinState.Pins.wake()
-	match, err := pn.pinMatcher(target)
-	if err != nil {
-		return err
-	}
-	key, isFollow := pn.isFollowed(target)
-	if isFollow {
-		if err := pn.unfollow(key); err != nil {
-			return err
-		}
-		if err := pn.dropFollowPins(key, ""); err != nil {
-			return err
-		}
-	}
-	n := 0
-	for _, rec := range pn.deps.PinState.Pins.List() {
-		if match(rec) && (!isFollow || rec.Follows == "") {
-			if err := pn.unpinAs(rec, target); err != nil {
-				return err
-			}
-			n++
-		}
-	}
-	if n > 0 || isFollow {
-		return nil
-	}
-	wanted, err := pn.updateWanted(ctx)
-	if err != nil {
-		return err
-	}
-	for _, w := range wanted {
-		rec := pinRecord{Digest: w.digest, Infohash: w.infohash.String(), Author: w.author, Name: w.name()}
-		if w.rule.isPattern() && match(rec) {
-			return fmt.Errorf("%w: %s has no pin of its own; it is kept because you follow %s",
-				errdefs.ErrNotFound, target, followName(pn.deps.Catalog, w.rule.key))
-		}
-	}
-	return fmt.Errorf("%w: %s is not pinned", errdefs.ErrNotFound, target)
-}
-
-// pinMatcher returns a function that matches pins by digest, link or name.
-func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
-	if isPattern(target) {
-		_, err := pn.parsePattern(target)
-		return func(pinRecord) bool { return false }, err
-	}
-	if d, ok := image.MeantDigest(target); ok {
-		return func(p pinRecord) bool { return p.Digest == d }, nil
-	}
-	target = pn.NormalizeName(target)
-	if pn.deps.Puller.IsThirdParty(target) {
-		ref, err := upstream.ParseRef(target)
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
-		}
-		last, ok := pn.deps.Puller.CachedTag(ref)
-		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // target was parsed above
-		return func(p pinRecord) bool {
-			return slices.Contains(p.names, canonicalName(ref)) || p.Digest == ref.Digest ||
-				(ok && p.Digest == last.Root.Digest && len(p.names.tags()) == 0 && p.Follows == "") ||
-				(p.Author == "" && p.Name == shared.String())
-		}, nil
-	}
-	// A pin or followed tag may be from before an author claimed the domain, and that claim may have lapsed since.
-	earlier := pinNames{}.with(target)
-	isEarlier := func(p pinRecord) bool {
-		return len(earlier) > 0 && (slices.Contains(p.names, earlier[0]) || p.Follows == earlier[0])
-	}
-	t, err := pn.deps.Catalog.ParseTarget(target)
-	if err != nil && slices.ContainsFunc(pn.deps.PinState.Pins.List(), isEarlier) {
-		return isEarlier, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return func(p pinRecord) bool {
-		if isEarlier(p) {
-			return true
-		}
-		if t.Magnet != nil {
-			return p.Infohash == t.Infohash()
-		}
-		if t.Ref.Digest != "" && t.Ref.Digest != p.Digest {
-			return false
-		}
-		return p.Author == t.Author &&
-			(p.Name == t.Ref.Repo+":"+t.Ref.Tag || (t.Ref.Digest != "" && strings.HasPrefix(p.Name, t.Ref.Repo+":")))
-	}, nil
 }
 
 // Pins lists the pins, the oldest first.
@@ -402,8 +313,8 @@ func (pn *Pinner) describePin(rec pinRecord) Pin {
 		Added:     rec.Added,
 		Platforms: rec.platforms.String(),
 	}
-	if len(rec.names) > 1 {
-		p.Names = strings.Join(rec.names, ",")
+	if names := pn.displayNames(rec); len(names) > 1 {
+		p.Names = strings.Join(names, ",")
 	}
 	if rec.Follows != "" {
 		p.Follows = followName(pn.deps.Catalog, rec.Follows)

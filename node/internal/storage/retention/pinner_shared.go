@@ -52,7 +52,7 @@ func (pn *Pinner) pinThirdParty(
 	if err != nil {
 		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	rec.addName(ref)
+	rec.nameAs(ref)
 	got, err := pn.pinUpstream(ctx, ref, rec, req, report)
 	if err == nil || ctx.Err() != nil || rec.platforms != nil {
 		return got, err

@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -21,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// pinRecord is the database record of a pin.
+// pinRecord is the database record of a pin. Infohash, Author and Name belong to the one of its names that is shown.
 type pinRecord struct {
 	Digest   digest.Digest   `json:"digest"`
 	Infohash string          `json:"infohash,omitempty"`
@@ -29,7 +31,7 @@ type pinRecord struct {
 	Name     string          `json:"name,omitempty"` // the pinned image's name, as REPO:TAG
 	Size     int64           `json:"size"`
 	Added    time.Time       `json:"added"`
-	Follows  string          `json:"follows,omitempty"` // the followed repository or tag that created this pin
+	Follows  string          `json:"follows,omitempty"` // a followed name of the pin, if it has no explicit one
 
 	platforms platforms
 	names     pinNames
@@ -43,6 +45,21 @@ func decodePin(b []byte) (p pinRecord, err error) {
 		_, err = metainfo.ParseInfohash(p.Infohash)
 	}
 	return p, errors.Join(err, image.CheckDigest(p.Digest))
+}
+
+func (p pinRecord) write(tx kv.Txn) error {
+	key := pinKey + p.Digest.String()
+	return errors.Join(tx.Set(key, peers.Encode(p)), p.platforms.write(tx, key), p.names.write(tx, p.Digest))
+}
+
+// updateFollows brings p.Follows in line with p.names, which must not be empty.
+func (p *pinRecord) updateFollows() {
+	first := p.names.foremost()[0]
+	if !first.isFollowed {
+		p.Follows = ""
+	} else if !slices.Contains(p.names, pinName{text: p.Follows, isFollowed: true}) {
+		p.Follows = first.text
+	}
 }
 
 // target returns the magnet link of the pinned image, or "" if it has none.
@@ -64,7 +81,7 @@ type pinList struct {
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
-	named   map[string]int          // how many pins have each of the pinNames
+	named   map[pinName]int         // how many pins have each name
 	follows map[string]followRecord // followed names, keyed by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
 	Changed chan struct{}           // wakes keepWanted, which computes the wanted set again
 }
@@ -81,6 +98,36 @@ func (p *pinList) pin(root digest.Digest) (pinRecord, bool) {
 	defer p.mu.Unlock()
 	rec, ok := p.byRoot[root]
 	return rec, ok
+}
+
+// set adds or replaces a pin. The caller holds mu.
+func (p *pinList) set(rec pinRecord) {
+	p.remove(rec.Digest)
+	p.byRoot[rec.Digest] = rec
+	for _, name := range rec.names {
+		p.named[name]++
+	}
+}
+
+// remove forgets the pin of root, if there is one. The caller holds mu.
+func (p *pinList) remove(root digest.Digest) {
+	for _, name := range p.byRoot[root].names {
+		p.named[name]--
+		if p.named[name] == 0 {
+			delete(p.named, name)
+		}
+	}
+	delete(p.byRoot, root)
+}
+
+// followers returns the followed names by the image that they point to. The caller holds mu.
+func (p *pinList) followers() map[digest.Digest]pinNames {
+	all := map[digest.Digest]pinNames{}
+	for _, key := range slices.Sorted(maps.Keys(p.follows)) {
+		root := p.follows[key].Digest
+		all[root] = append(all[root], pinName{text: key, isFollowed: true})
+	}
+	return all
 }
 
 func (p *pinList) followed(key string) (followRecord, bool) {
@@ -148,17 +195,9 @@ func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 	state.wanted.Store(&wantedSet{})
 	state.lastEvicted.Store(&evictedRelease{})
 	p := &state.Pins
-	p.Changed, p.named = make(chan struct{}, 1), map[string]int{}
+	p.Changed, p.named = make(chan struct{}, 1), map[pinName]int{}
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
 	err := records.View(func(tx kv.Txn) error {
-		for key, b := range tx.Each(pinKey, "") {
-			rec, err := decodePin(b)
-			if err != nil {
-				return fmt.Errorf("%s%s: %w", pinKey, key, err)
-			}
-			rec.platforms, rec.names = readPlatforms(tx, pinKey+key), readPinNames(tx, rec)
-			p.set(rec)
-		}
 		for _, prefix := range []string{followKey, followTagKey, followPatternKey} {
 			for key, b := range tx.Each(prefix, "") {
 				rec, err := decodeFollow(b)
@@ -168,6 +207,16 @@ func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 				rec.platforms = readPlatforms(tx, prefix+key)
 				p.follows[key] = rec
 			}
+		}
+		followers := p.followers()
+		for key, b := range tx.Each(pinKey, "") {
+			rec, err := decodePin(b)
+			if err != nil {
+				return fmt.Errorf("%s%s: %w", pinKey, key, err)
+			}
+			rec.platforms = readPlatforms(tx, pinKey+key)
+			rec.names = readPinNames(tx, rec, followers[rec.Digest])
+			p.set(rec)
 		}
 		return tx.Err()
 	})
@@ -182,9 +231,15 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if len(rec.names) == 0 {
+		rec.names = pinNames{rec.shownName()}
+	}
 	if old, known := p.byRoot[rec.Digest]; known {
+		if len(rec.names.explicit()) == 0 && len(old.names.explicit()) > 0 {
+			rec.Author, rec.Infohash, rec.Name = old.Author, old.Infohash, old.Name
+		}
 		rec.Added, rec.names = old.Added, old.names.with(rec.names...)
-		if old.Infohash == "" && old.platforms == nil {
+		if old.Infohash == "" && old.platforms == nil && !slices.ContainsFunc(old.names.texts(), isReleaseName) {
 			// Earlier versions of dockchain saved no platform in the pin of an upstream image. Do not read that as a
 			// pin of all platforms.
 			old.platforms = rec.platforms
@@ -193,15 +248,12 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 			rec.Size = old.Size // all platforms stay pinned
 		}
 		rec.platforms = rec.platforms.with(old.platforms)
-		if rec.Follows != "" && old.Follows == "" {
-			rec.Follows = "" // the user also pinned it explicitly
-			if rec.Infohash == "" && len(old.names) > 0 {
-				rec.Name = old.names[0]
-			}
-		}
 	} else if len(p.byRoot) >= maxPins {
 		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)
+	} else {
+		rec.names = rec.names.with(p.followers()[rec.Digest]...) // the user may have removed their earlier pin
 	}
+	rec.updateFollows()
 	return rec, pn.savePin(rec)
 }
 
@@ -220,21 +272,44 @@ func (pn *Pinner) updatePin(root digest.Digest, change func(*pinRecord)) error {
 
 // savePin stores rec. The caller holds the pinList's mutex.
 func (pn *Pinner) savePin(rec pinRecord) error {
-	err := pn.deps.Records.Update(func(tx kv.Txn) error {
-		key := pinKey + rec.Digest.String()
-		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key), rec.names.write(tx, rec.Digest))
-	})
-	if err != nil {
+	if err := pn.deps.Records.Update(rec.write); err != nil {
 		return fmt.Errorf("saving the pin: %w", errdefs.SpaceError(err))
 	}
 	pn.deps.PinState.Pins.set(rec)
 	return nil
 }
 
-func (pn *Pinner) dropPin(root digest.Digest) error {
+// dropNames removes names from the pin of root. The pin ends with its last name.
+func (pn *Pinner) dropNames(root digest.Digest, names ...pinName) error {
+	// The releases only serve to show another name, so a failure to read them must not keep the user from unpinning.
+	releases, _ := pn.deps.Catalog.Releases(context.Background(), authorlog.Target{Ref: image.Ref{Digest: root}})
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	rec := p.byRoot[root]
+	rec.names = rec.names.without(names...)
+	if len(rec.names) == 0 {
+		return pn.deletePin(root)
+	}
+	rec.showRemainingName(releases)
+	rec.updateFollows()
+	if err := kv.MakeRoom(pn.deps.Records, rec.write); err != nil {
+		return fmt.Errorf("removing a name of the pin: %w", errdefs.SpaceError(err))
+	}
+	p.set(rec)
+	return nil
+}
+
+// dropPin removes the pin of root with all its names.
+func (pn *Pinner) dropPin(root digest.Digest) error {
+	pn.deps.PinState.Pins.mu.Lock()
+	defer pn.deps.PinState.Pins.mu.Unlock()
+	return pn.deletePin(root)
+}
+
+// deletePin is dropPin for a caller that holds the pinList's mutex.
+func (pn *Pinner) deletePin(root digest.Digest) error {
+	p := &pn.deps.PinState.Pins
 	rec := p.byRoot[root]
 	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error {
 		key := pinKey + root.String()

@@ -158,7 +158,12 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 		if ref, ok = pn.cachedAs(rec.Digest, pulled.TagKey, pulled.ImageKey); !ok {
 			return nil // no registry is known for it, because it was pushed to this node
 		}
-		if err := pn.updatePin(rec.Digest, func(p *pinRecord) { p.addName(ref) }); err != nil {
+		err := pn.updatePin(rec.Digest, func(p *pinRecord) {
+			others := p.names.without(p.shownName())
+			p.nameAs(ref)
+			p.names = p.names.with(others...)
+		})
+		if err != nil {
 			return err
 		}
 	}

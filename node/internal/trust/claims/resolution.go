@@ -42,6 +42,17 @@ func (r *Resolver) AuthorOf(domain string) (ledger.AuthorID, error) {
 	return author, nil
 }
 
+// LastAuthorOf returns the author that domain has stood for on this node, even if its proof has gone since, or "". The
+// result serves to find what the user has got under that name, and proves nothing.
+func (r *Resolver) LastAuthorOf(domain string) ledger.AuthorID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if name := r.names[domain]; name != nil && name.Used {
+		return name.Owner
+	}
+	return ""
+}
+
 // withRegistryHint adds to err how the user can make domain mean a registry. The hint is part of the error, so that
 // the registry's clients show it too.
 func withRegistryHint(err error, domain string) error {

@@ -3,8 +3,10 @@
 package main_test
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"net/http"
@@ -30,6 +32,7 @@ const (
 
 // A node with a full quota pins, follows, unpins, imports, publishes and is pushed the same images under several names,
 // while an author and a registry move their tags. After each step, it has what keptModel keeps, and can evict the rest.
+// In the end, a default backup brings back what may exist nowhere else.
 func TestKeptImagesAgreeWithModel(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(*keptSeeds) {
@@ -40,6 +43,7 @@ func TestKeptImagesAgreeWithModel(t *testing.T) {
 					h.step()
 					h.check()
 				}
+				h.checkRestore()
 			})
 		})
 	}
@@ -202,6 +206,7 @@ func (h *keptHistory) importTag(name string) {
 	} else {
 		h.model.pin(name)
 	}
+	h.model.imported[modelPin{name, h.model.tags[name]}] = true
 }
 
 func (h *keptHistory) unpin(name string) {
@@ -268,6 +273,25 @@ func (h *keptHistory) check() {
 		isListed := slices.ContainsFunc(all.Pins, func(p api.Pin) bool { return p.Digest == l.Root.Digest.String() })
 		if isListed != h.model.isPinned(image) {
 			h.fail("image %d has a pin: %t, want %t", image, isListed, !isListed)
+		}
+	}
+}
+
+// checkRestore replaces the node's data with a default backup, while nobody else can supply an image.
+func (h *keptHistory) checkRestore() {
+	h.note("back up and restore")
+	var archive bytes.Buffer
+	h.must(nil, h.node.Node.Backup(h.t.Context(), &archive, api.KeptImages))
+	h.node.Stop()
+	h.alice.Stop()
+	h.origin.GoOffline()
+	h.must(nil, os.RemoveAll(h.node.Home()))
+	h.must(node.Restore(h.t.Context(), &archive, h.node.Home(), true, slog.New(slog.DiscardHandler)))
+	h.node.Start()
+	fixture.Collect(h.t, h.node, 0)
+	for image, l := range h.images {
+		if h.model.isOnlyCopy(image) && layersOn(h.node, l) < len(l.Blobs) {
+			h.fail("image %d did not come back", image)
 		}
 	}
 }

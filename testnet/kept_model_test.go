@@ -22,12 +22,14 @@ type keptModel struct {
 	follows map[string]int
 	own     map[string]int // the node's releases that are not revoked
 	pushed  map[int]bool
+
+	imported map[modelPin]bool // the pins that an import has made or confirmed
 }
 
 func newKeptModel() *keptModel {
 	return &keptModel{
 		tags: map[string]int{}, seen: map[string]int{}, pins: map[modelPin]bool{},
-		follows: map[string]int{}, own: map[string]int{}, pushed: map[int]bool{},
+		follows: map[string]int{}, own: map[string]int{}, pushed: map[int]bool{}, imported: map[modelPin]bool{},
 	}
 }
 
@@ -51,18 +53,27 @@ func (m *keptModel) pin(name string) {
 // importMoved pins a registry's tag, and unpins the image that the tag had before.
 func (m *keptModel) importMoved(name string) {
 	if before, ok := m.seen[name]; ok {
-		delete(m.pins, modelPin{name, before})
+		m.dropPins(func(p modelPin) bool { return p == modelPin{name, before} })
 	}
 	m.pin(name)
 }
 
 func (m *keptModel) unpin(name string) {
 	delete(m.follows, name)
-	maps.DeleteFunc(m.pins, func(p modelPin, _ bool) bool { return p.name == name })
+	m.dropPins(func(p modelPin) bool { return p.name == name })
 }
 
 func (m *keptModel) unpinImage(image int) {
-	maps.DeleteFunc(m.pins, func(p modelPin, _ bool) bool { return p.image == image })
+	m.dropPins(func(p modelPin) bool { return p.image == image })
+}
+
+func (m *keptModel) dropPins(match func(modelPin) bool) {
+	for p := range m.pins {
+		if match(p) {
+			delete(m.pins, p)
+			delete(m.imported, p)
+		}
+	}
 }
 
 // names returns everything that can be unpinned, sorted.
@@ -91,4 +102,14 @@ func (m *keptModel) isPinned(image int) bool {
 // keeps reports whether image must be on the node. Every other image must be evictable.
 func (m *keptModel) keeps(image int) bool {
 	return m.isPinned(image) || m.pushed[image] || hasImage(m.own, image)
+}
+
+// isOnlyCopy reports whether image may exist nowhere else, so that a default backup must include it.
+func (m *keptModel) isOnlyCopy(image int) bool {
+	for p := range m.imported {
+		if p.image == image {
+			return true
+		}
+	}
+	return m.pushed[image] || hasImage(m.own, image)
 }

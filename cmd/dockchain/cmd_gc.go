@@ -38,7 +38,7 @@ used ones, and last those that fewer than --keep-seeders nodes hold.
 When you push a tag again, its old image stays until you delete it, because somebody may use it by
 digest. --untagged removes such images, except pinned and published ones, parts of an index that
 stays, and signatures and SBOMs of images that stay. To do this every time, start the node with
---gc-untagged.
+--gc-untagged. A gateway also evicts such images when space is short.
 
 New files are kept for a day even if nothing needs them, because their manifest may still arrive.
 You can change that time with --grace. A short time only affects clients that are pushing right

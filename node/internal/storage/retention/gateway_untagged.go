@@ -97,7 +97,7 @@ func (gc *Collector) newPush(root pushedFile, files []digest.Digest) *storedImag
 		root:     root.digest,
 		files:    files,
 		lastUsed: gc.deps.Blobs.LastUse(root.digest),
-		push:     &untaggedPush{repository: root.repository},
+		push:     &untaggedPush{repository: root.repository, state: spentPush},
 	}
 }
 

@@ -156,11 +156,11 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 	return fetchedImage, nil
 }
 
-// isRevoked reports whether the newest release of an image was revoked. Other validation failures, such as missing
+// isRevoked reports whether an image has a revoked release and no valid one. Other validation failures, such as missing
 // cosignatures on the author's log, do not count, because they may be temporary.
 func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *errdefs.RejectedError
-	return errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) &&
+	return !gc.deps.Validator.MayServe(ctx, ih) && errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) &&
 		slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
 			return r.Rule == ledger.RuleUnrevoked && !r.OK
 		})

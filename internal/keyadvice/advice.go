@@ -2,7 +2,7 @@
 //
 // The advice depends on where the node's key came from. A node with the author's own files can change the keys, or take
 // them over from its clone. A node with a key for CI can do neither. It must never get the directory author/, because
-// whoever breaks into a job or gateway would find next.key there, and own the author.
+// a compromised job or gateway would then expose next.key, which gives full control of the identity.
 package keyadvice
 
 // Advice has the next step for each problem. The texts continue a sentence.
@@ -91,7 +91,7 @@ func forCIKey() Advice {
 
 // Texts that do not depend on the origin of the key.
 const (
-	// CIKeysEnd is the notice for an author who has changed her keys. The command that makes a key for CI follows it.
+	// CIKeysEnd is printed after a key rotation, followed by the command that creates a key for CI.
 	CIKeysEnd = "earlier keys for CI can no longer sign: give each job and gateway a new one from "
 	// MissingCIKey is the advice for a node that has used a key for CI, and runs without one.
 	MissingCIKey = "stop the node, and start it with its key for CI in DOCKCHAIN_CI_KEY"

@@ -12,7 +12,7 @@ import (
 // AUTHOR-ID/PATH and DOMAIN/PATH, with the same requirement. They are called twins.
 
 // domainPattern returns r's pattern as it reads if its first component is a registry and not a person. It returns nil
-// if that makes no difference, and for an exemption, which is meant for the author alone.
+// if both readings are the same, or if r is an exemption, which never applies to a registry.
 func (r Rule) domainPattern() *pattern {
 	first, _, _ := strings.Cut(r.Images, "/")
 	p, err := Names{}.pattern(r.Images)

@@ -22,7 +22,7 @@ const (
 
 // AwaitRecheck rechecks the old marks on which an outsider's access to the stored blob d depends. repository is the one
 // that the request names. It waits for at most what is left of the pull's maxRecheckWait, and not at all in a known
-// outage. It reports whether who has lost access. In any case, the caller must still check access.
+// outage. It reports whether the requester has lost access. The caller must still check access.
 func (p *Puller) AwaitRecheck(
 	ctx context.Context, who access.Requester, repository string, d digest.Digest, kind access.Kind,
 ) (isClosed bool) {

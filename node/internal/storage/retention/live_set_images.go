@@ -86,8 +86,11 @@ func (gc *Collector) markLocalImage(
 	u.holders, u.counted = gc.deps.PinState.otherHolders(ih)
 	if !s.brief {
 		u.name = gc.imageName(ctx, ih, rec.Root.Digest)
-		u.refused = (!u.isProtected() || (u.reason == ownImage && gc.isRevoked(ctx, ih))) &&
-			!gc.deps.Validator.MayServe(ctx, ih)
+		if u.isProtected() {
+			u.refused = u.reason == ownImage && gc.isRevoked(ctx, ih)
+		} else {
+			u.refused = !gc.deps.Validator.MayServe(ctx, ih)
+		}
 	}
 	s.images = append(s.images, u)
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // Backup writes a backup to w, in the format of package backup. The node may be running.
@@ -47,6 +48,10 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images api.BackupImages)
 	} else if keeper != nil {
 		kept = keeper.Images
 	}
+	var replaceable retention.PinSet
+	if images == api.KeptImages {
+		replaceable = n.replaceablePins(ctx)
+	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
 		About: backup.About{
@@ -67,14 +72,14 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images api.BackupImages)
 		Store:  n.store,
 		Blobs:  n.blobs,
 		Layers: n.services.Layers,
-		Kept:   n.onlyCopies,
-		Losses: lossFinder{n},
+		Kept:   func(ctx context.Context) (map[digest.Digest]bool, error) { return n.onlyCopies(ctx, replaceable) },
+		Losses: lossFinder{n, replaceable},
 	})
 }
 
 // onlyCopies returns the blobs that may exist nowhere else, including those whose records a repair has lost.
-func (n *Node) onlyCopies(ctx context.Context) (map[digest.Digest]bool, error) {
-	kept, err := n.keptWithAttachments(ctx)
+func (n *Node) onlyCopies(ctx context.Context, replaceable retention.PinSet) (map[digest.Digest]bool, error) {
+	kept, err := n.keptWithAttachments(ctx, replaceable)
 	if err != nil {
 		return nil, err
 	}

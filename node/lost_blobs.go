@@ -11,7 +11,9 @@ import (
 	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/storage/healing"
+	"github.com/dockchains/dockchain/node/internal/storage/retention"
 	"github.com/dockchains/dockchain/node/registry"
 )
 
@@ -22,10 +24,11 @@ const (
 	lossCheckIdleFactor = 500              // limits the checks to 0.2 % of the time
 )
 
-// keptBlobs maps the matching blobs of the images that may exist nowhere else to the name of an image. These are the
-// own, pushed, imported, pinned, followed and shared images, except a gateway's confirmed releases. Every pin counts,
-// because a registry deletes an image without notice.
-func (n *Node) keptBlobs(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error) {
+// keptBlobs maps the matching blobs of the images that the node must keep to the name of an image. These are the own,
+// pushed, imported, pinned, followed and shared images, without a gateway's confirmed releases and the pins in except.
+func (n *Node) keptBlobs(
+	ctx context.Context, match func(digest.Digest) bool, except retention.PinSet,
+) (map[digest.Digest]string, error) {
 	isConfirmed, err := n.services.Collector.ConfirmedPushes()
 	if err != nil {
 		return nil, err
@@ -34,22 +37,30 @@ func (n *Node) keptBlobs(ctx context.Context, match func(digest.Digest) bool) (m
 	if err != nil {
 		return nil, err
 	}
-	kept, err := n.services.Collector.KeptBlobs(ctx, match)
+	kept, err := n.services.Collector.KeptBlobs(ctx, match, except)
 	maps.Copy(all, kept)
 	return all, err
 }
 
 // keptWithAttachments returns all of keptBlobs, and the signatures and documents that go with them.
-func (n *Node) keptWithAttachments(ctx context.Context) (map[digest.Digest]string, error) {
-	kept, err := n.keptBlobs(ctx, func(digest.Digest) bool { return true })
+func (n *Node) keptWithAttachments(ctx context.Context, except retention.PinSet) (map[digest.Digest]string, error) {
+	kept, err := n.keptBlobs(ctx, func(digest.Digest) bool { return true }, except)
 	if err != nil {
 		return nil, err
 	}
-	return kept, n.services.Collector.AddAttachments(kept)
+	return kept, n.services.Collector.AddAttachments(kept, except)
+}
+
+// replaceablePins asks the registries of the pins which of them they still have. It also works on an offline node.
+func (n *Node) replaceablePins(ctx context.Context) retention.PinSet {
+	return n.services.Collector.ReplaceablePins(ctx, n.upstream.As(access.As(access.Local).Identity(), nil))
 }
 
 // lossFinder implements backup.LossFinder.
-type lossFinder struct{ node *Node }
+type lossFinder struct {
+	node   *Node
+	except retention.PinSet
+}
 
 // LostBlobs returns the kept blobs that are missing, or among the damaged ones.
 func (f lossFinder) LostBlobs(ctx context.Context, damaged map[digest.Digest]bool) (health.LostBlobs, error) {
@@ -57,16 +68,16 @@ func (f lossFinder) LostBlobs(ctx context.Context, damaged map[digest.Digest]boo
 	lost, err := n.keptBlobs(ctx, func(d digest.Digest) bool {
 		_, err := n.services.Layers.Stat(d)
 		return damaged[d] || errors.Is(err, blobs.ErrNotFound)
-	})
+	}, f.except)
 	if err == nil && len(lost) > 0 { // the user may have removed an image meanwhile
-		lost, err = n.keptBlobs(ctx, func(d digest.Digest) bool { return lost[d] != "" })
+		lost, err = n.keptBlobs(ctx, func(d digest.Digest) bool { return lost[d] != "" }, f.except)
 	}
 	return health.NewLostBlobs(lost), err
 }
 
 // missingBlobs looks for the kept blobs, and caches the result for the node's list of problems.
 func (n *Node) missingBlobs(ctx context.Context) (health.LostBlobs, error) {
-	lost, err := lossFinder{n}.LostBlobs(ctx, nil)
+	lost, err := lossFinder{node: n}.LostBlobs(ctx, nil)
 	if err == nil {
 		n.lostBlobs.Store(&lost)
 	}
@@ -99,8 +110,10 @@ func (n *Node) refillDeps() healing.RefillDeps {
 		Blobs:     n.blobs,
 		Retention: n.services.Collector,
 		Images:    n.services.Seeder,
-		KeptBlobs: n.keptWithAttachments,
 		IsRemoved: n.services.LocalImages.IsRemoved,
 		ReadMap:   n.services.Content.ReadMap,
+		KeptBlobs: func(ctx context.Context) (map[digest.Digest]string, error) {
+			return n.keptWithAttachments(ctx, nil)
+		},
 	}
 }

@@ -62,7 +62,8 @@ func (n *Node) checkEmptyBlobs() error {
 	if !n.mayLackBlobs {
 		return nil
 	}
-	kept, err := n.keptBlobs(context.Background(), func(digest.Digest) bool { return true })
+	ctx := context.Background()
+	kept, err := n.keptBlobs(ctx, func(digest.Digest) bool { return true }, n.replaceablePins(ctx))
 	if err != nil {
 		return fmt.Errorf("listing the images that the empty blob store should have: %w", err)
 	}

@@ -36,8 +36,9 @@ author's keys, all logs, names, pins, statistics, the people you trust and the c
 A keeper's backup also has its peer id. Without the passphrase, nobody can open the file, including
 you.
 
-The backup includes the images that may exist nowhere else: your releases, and pushed, imported,
-pinned and kept images. --images adds the cache, and --images=false leaves out all layers.
+The backup includes the images that may exist nowhere else: your releases, pushed, imported and
+kept images, and pins that their registry no longer has. --images adds the cache, and
+--images=false leaves out all layers.
 
 The command asks for the passphrase, or reads it from --passphrase-file or from
 DOCKCHAIN_PASSPHRASE. FILE appears when it is complete; - is standard output. If the node is a

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"log/slog"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,6 +29,7 @@ func (x *team) replaceByBackup(m *world.Member) backup.Summary {
 	m.LoseData()
 	x.must(node.Restore(x.t.Context(), &file, m.Config.Home, true, slog.New(slog.DiscardHandler)))
 	m.Start()
+	time.Sleep(time.Minute) // it downloads the pins that their registries have
 	if lost, err := m.API().LostBlobs(x.t.Context()); err != nil || lost.Count > 0 {
 		x.t.Errorf("the restored node has lost %+v, %v", lost, err)
 	}
@@ -86,6 +88,45 @@ func TestBackupOfCacheHasNoImages(t *testing.T) {
 			t.Errorf("the backup has %+v, want %+v as without images", got.Total, want.Total)
 		}
 	})
+}
+
+func TestBackupHasPinsThatTheRegistryLacks(t *testing.T) {
+	tests := []struct {
+		name     string
+		change   func(r *world.Registry, pinned *world.Image) (undo func())
+		isInside bool
+	}{
+		{"unchanged", func(*world.Registry, *world.Image) func() { return func() {} }, false},
+		{"moved", func(r *world.Registry, pinned *world.Image) func() {
+			r.Push(pinned.Name, 1001)
+			return func() {}
+		}, false},
+		{"moved and collected", func(r *world.Registry, pinned *world.Image) func() {
+			r.Push(pinned.Name, 1001)
+			return r.Refuse("the old image", http.StatusNotFound, func(req *http.Request) bool {
+				return strings.HasSuffix(req.URL.Path, pinned.Root.Digest.String())
+			})
+		}, true},
+		{"failing", func(r *world.Registry, _ *world.Image) func() { return r.Fail(http.StatusBadGateway) }, true},
+		{"silent", func(r *world.Registry, _ *world.Image) func() { return r.Silence() }, true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				x := newTeam(t)
+				m, registry := x.server, x.w.Registry
+				pinned := registry.Push("org/app:1", 1000)
+				x.must(m.API().Pin(t.Context(), api.PinRequest{Target: pinned.Name}, nil))
+				defer tt.change(registry, pinned)()
+				if s := x.replaceByBackup(m); (s.Files > 0) != tt.isInside {
+					t.Errorf("the backup has %d files, want the image in it: %t", s.Files, tt.isInside)
+				}
+				if !m.Has(pinned) {
+					t.Error("the restored node lacks its pin")
+				}
+			})
+		})
+	}
 }
 
 func TestBackupOfGatewayOmitsConfirmedReleases(t *testing.T) {

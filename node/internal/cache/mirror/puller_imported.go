@@ -18,6 +18,29 @@ import (
 // there, because members exchange tags, but not answers of the referrers API.
 const ImportedList = "com.github.dockchains.imported"
 
+// IsImported reports whether this node has imported the image root of ref's repository from a file.
+func (p *Puller) IsImported(ctx context.Context, ref upstream.Ref, root digest.Digest) bool {
+	rec, ok := p.CachedTag(upstream.Ref{Host: ref.Host, Repo: ref.Repo, Tag: image.ReferrersTag(root)})
+	if !ok {
+		return false
+	}
+	_, ok = p.readImportedList(ctx, rec.Root)
+	return ok
+}
+
+// readImportedList returns the referrers in the stored index d, if it has the annotation [ImportedList].
+func (p *Puller) readImportedList(ctx context.Context, d image.Descriptor) (_ []image.Descriptor, ok bool) {
+	b, err := p.deps.Content.ReadDocument(ctx, d)
+	if err != nil {
+		return nil, false
+	}
+	list, err := image.Parse(d.MediaType, b)
+	if err != nil || list.Annotations[ImportedList] == "" {
+		return nil, false
+	}
+	return list.Manifests, true
+}
+
 // importedReferrers returns the referrers that this node or a member has imported from a file with the image subject.
 // cause is the registry's error, which must be an outage. An imported image has the origin of a private address or of a
 // login, so members are not asked about images with other origins.
@@ -44,15 +67,11 @@ func (p *Puller) importedReferrers(
 	if _, isAdmitted := p.admitToSubject(ctx, who, access.WithDigest(subject, got.Root.Digest)); !isAdmitted {
 		return ReferrersResult{}, false
 	}
-	b, err := p.deps.Content.ReadDocument(ctx, got.Root)
-	if err != nil {
+	referrers, ok := p.readImportedList(ctx, got.Root)
+	if !ok {
 		return ReferrersResult{}, false
 	}
-	list, err := image.Parse(got.Root.MediaType, b)
-	if err != nil || list.Annotations[ImportedList] == "" {
-		return ReferrersResult{}, false
-	}
-	return ReferrersResult{Manifests: filterByArtifactType(list.Manifests, artifactType), Old: got.Old()}, true
+	return ReferrersResult{Manifests: filterByArtifactType(referrers, artifactType), Old: got.Old()}, true
 }
 
 // exemptImports confirms the old marks of the images that an earlier version has imported from a file. They came

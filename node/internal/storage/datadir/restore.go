@@ -107,6 +107,9 @@ func Restore(
 	if err := healing.In(part, log).RequireDatabase(true); err != nil {
 		return s, err
 	}
+	if err := SetExpectsBlobs(part, s.Files > 0); err != nil {
+		return s, err
+	}
 	if s.Unclaimed {
 		if err := keepAllContent(part, log); err != nil {
 			return s, fmt.Errorf("listing the files whose records may be lost: %w", err)

@@ -38,7 +38,7 @@ func (d Dir) RequireDatabase(isRequired bool) error {
 
 // EmptyBlobsError returns the error for an empty blobs/ that had images which may exist nowhere else.
 func (d Dir) EmptyBlobsError() error {
-	return d.emptyFolderError("blobs", "To get its pushed, pinned and own images from a backup, run "+
+	return d.emptyFolderError("blobs", "To get its images from a backup, run "+
 		d.command("restore FILE")+". To go on without them, run "+d.command("repair"))
 }
 

@@ -81,6 +81,7 @@ type upstreamCache interface {
 	IsThirdParty(name string) bool
 	CachedTag(upstream.Ref) (pulled.TagRecord, bool)
 	HasBlob(image.Descriptor) bool
+	IsImported(ctx context.Context, ref upstream.Ref, root digest.Digest) bool
 }
 
 // activePulls reports what clients are pulling now. [transfers.PullList] implements it.

@@ -15,8 +15,8 @@ import (
 
 // AddAttachments adds to kept, which maps blobs to the names of their images, the blobs that stay on the disk along with
 // them. These are the images of proposed releases, the other platforms and the signatures of pins, parent indexes and
-// documents. The node may never have had some of them, so their absence is no loss.
-func (gc *Collector) AddAttachments(kept map[digest.Digest]string) error {
+// documents. The node may never have had some of them, so their absence is no loss. The pins in except do not count.
+func (gc *Collector) AddAttachments(kept map[digest.Digest]string, except PinSet) error {
 	add := func(name string, blobs ...digest.Digest) {
 		for _, d := range blobs {
 			if kept[d] == "" {
@@ -31,7 +31,7 @@ func (gc *Collector) AddAttachments(kept map[digest.Digest]string) error {
 	for _, p := range proposed {
 		add(p.Root.String(), append(gc.knownBlobs(p.Root), p.Map)...)
 	}
-	if err := gc.walkUpstreamPins(add); err != nil {
+	if err := gc.walkUpstreamPins(gc.pinsExcept(except), add); err != nil {
 		return fmt.Errorf("listing the signatures of pins: %w", err)
 	}
 	if len(kept) == 0 {
@@ -59,10 +59,10 @@ func (gc *Collector) AddAttachments(kept map[digest.Digest]string) error {
 	return nil
 }
 
-// walkUpstreamPins calls visit for each pin that is not of a release, with the blobs of all its known platforms and of
-// the artifacts that are attached to them.
-func (gc *Collector) walkUpstreamPins(visit func(name string, blobs ...digest.Digest)) error {
-	pins := slices.DeleteFunc(gc.deps.PinState.Pins.List(), func(p pinRecord) bool { return p.Infohash != "" })
+// walkUpstreamPins calls visit for each of the pins that is not of a release, with the blobs of all its known platforms
+// and of the artifacts that are attached to them.
+func (gc *Collector) walkUpstreamPins(pins []pinRecord, visit func(name string, blobs ...digest.Digest)) error {
+	pins = slices.DeleteFunc(pins, func(p pinRecord) bool { return p.Infohash != "" })
 	if len(pins) == 0 {
 		return nil
 	}

@@ -13,8 +13,10 @@ import (
 
 // KeptBlobs returns the blobs that the node ought to have, whether or not they are still on the disk. These are the
 // blobs of the protected images and replaced releases that were once stored. The result has only the blobs for which
-// match is true, each with the name of an image that contains it.
-func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bool) (map[digest.Digest]string, error) {
+// match is true, each with the name of an image that contains it. The pins in except do not count.
+func (gc *Collector) KeptBlobs(
+	ctx context.Context, match func(digest.Digest) bool, except PinSet,
+) (map[digest.Digest]string, error) {
 	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
 		return nil, err
@@ -46,7 +48,7 @@ func (gc *Collector) KeptBlobs(ctx context.Context, match func(digest.Digest) bo
 			}
 		}
 	}
-	for _, pin := range gc.deps.PinState.Pins.List() {
+	for _, pin := range gc.pinsExcept(except) {
 		for _, d := range gc.upstreamBlobs(ctx, pin) {
 			if match(d) {
 				found[d] = pin.Name

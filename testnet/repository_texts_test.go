@@ -77,3 +77,28 @@ func TestTextsOutlastLastTag(t *testing.T) {
 		wantTexts(t, alice, alice.Publish("app:2", fixture.TinyImage(2)))
 	})
 }
+
+func TestRepositoriesOfOneImageKeepTheirReadmes(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		nodes := testnet.New(t, 2).Start()
+		alice, bob := nodes.Node(0), nodes.Node(1)
+		first := publishWithTexts(t, alice)
+		second := alice.Publish("app:2", fixture.TinyImage(2))
+		legacy, err := alice.Exchange().Publish(t.Context(), api.PublishRequest{
+			Source: "oci:" + fixture.TinyImage(1).Lay(t).Dir, As: "me/legacy:1", Readme: "# Legacy",
+		}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fixture.Collect(t, alice, -1)
+		bob.Connect(alice)
+		bob.AwaitSearch("legacy", legacy.Digest)
+		for _, n := range []*testnet.Node{alice, bob} {
+			wantTexts(t, n, first)
+			wantTexts(t, n, second)
+			if r, err := n.Exchange().Readme(t.Context(), legacy.Magnet); err != nil || r.Text != "# Legacy" {
+				t.Errorf("Readme = %q, %v; want # Legacy", r.Text, err)
+			}
+		}
+	})
+}

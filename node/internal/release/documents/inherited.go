@@ -15,7 +15,7 @@ import (
 
 // readmeOf returns the README that the release rec has or inherits, or nil.
 func (r *Service) readmeOf(rec index.Record) (*Signed, error) {
-	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
+	s, err := r.ofRepository(ReadmeKind, rec.Author, rec.Digest, rec.Repo)
 	if s != nil || err != nil || rec.Revoked != "" {
 		return s, err
 	}
@@ -35,7 +35,7 @@ func (r *Service) repositoryReadme(rec index.Record) (*Signed, error) {
 			return nil, err
 		}
 		if holds && !r.deps.Validator.IsReleaseBlocked(rec.Author, source) {
-			return r.Of(ReadmeKind, rec.Author, source) // it may have been replaced since
+			return r.ofRepository(ReadmeKind, rec.Author, source, rec.Repo) // it may have been replaced since
 		}
 		rec.Index = e.Index - 1
 	}

@@ -1,6 +1,8 @@
 package documents
 
 import (
+	"strings"
+
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -39,6 +41,12 @@ func (k *Kind) statement(image digest.Digest, name string, document []byte) *led
 	}
 }
 
+// signed returns the document that author attaches with a, in the given entry of her log.
+func (k *Kind) signed(author ledger.AuthorID, entry uint64, a *ledger.Attest) *Signed {
+	repo, _, _ := strings.Cut(a.Name, ":")
+	return &Signed{Kind: k, Author: author, Repo: repo, Image: a.Subject, Entry: entry, Document: *a.Content}
+}
+
 // signedDocumentOf returns the document, such as a README, that log entry e attaches to an image, or nil.
 func signedDocumentOf(e *ledger.Entry) *Signed {
 	a, ok := e.Statement.(*ledger.Attest)
@@ -48,7 +56,7 @@ func signedDocumentOf(e *ledger.Entry) *Signed {
 	for _, k := range kinds {
 		if a.PredicateType == k.predicate && a.Content.MediaType == k.mediaType && a.Content.Size >= 1 &&
 			a.Content.Size <= k.limit {
-			return &Signed{Kind: k, Author: e.Author, Image: a.Subject, Entry: e.Index, Document: *a.Content}
+			return k.signed(e.Author, e.Index, a)
 		}
 	}
 	return nil

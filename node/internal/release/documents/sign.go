@@ -19,6 +19,7 @@ import (
 type Signed struct {
 	Kind     *Kind
 	Author   ledger.AuthorID
+	Repo     string // the repository for which the author gave it
 	Image    digest.Digest
 	Entry    uint64 // index of the author's log entry that attaches the document
 	Document ledger.Descriptor
@@ -30,6 +31,23 @@ const maxStatementLookback = 256
 
 // Of returns the latest unrevoked document of the given kind that author attached to image, or nil.
 func (r *Service) Of(kind *Kind, author ledger.AuthorID, image digest.Digest) (*Signed, error) {
+	return r.latest(kind, author, image, func(*Signed) bool { return true })
+}
+
+// ofRepository is like [Service.Of], but prefers a document that was given for repo. An image can be released in several
+// repositories, each with its own README.
+func (r *Service) ofRepository(kind *Kind, author ledger.AuthorID, image digest.Digest, repo string) (*Signed, error) {
+	s, err := r.latest(kind, author, image, func(s *Signed) bool { return s.Repo == repo })
+	if s != nil || err != nil {
+		return s, err
+	}
+	return r.Of(kind, author, image)
+}
+
+// latest returns the latest of the unrevoked documents of image for which match is true, or nil.
+func (r *Service) latest(
+	kind *Kind, author ledger.AuthorID, image digest.Digest, match func(*Signed) bool,
+) (*Signed, error) {
 	var places []store.EntryAt // the newest last
 	err := r.deps.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
 		if places = append(places, at); len(places) >= 2*maxStatementLookback {
@@ -45,7 +63,7 @@ func (r *Service) Of(kind *Kind, author ledger.AuthorID, image digest.Digest) (*
 		if err != nil {
 			return nil, err
 		}
-		if s := signedDocumentOf(e); s != nil && s.Kind == kind && why == "" {
+		if s := signedDocumentOf(e); s != nil && s.Kind == kind && why == "" && match(s) {
 			return s, nil
 		}
 	}
@@ -70,11 +88,12 @@ func (r *Service) Plan(
 	ctx context.Context, kind *Kind, image digest.Digest, name string, document []byte,
 ) (*signing.Pending, error) {
 	st := kind.statement(image, name, document)
-	if err := r.save(ctx, Signed{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
+	s := kind.signed(r.deps.Me.ID, 0, st)
+	if err := r.save(ctx, *s, document); err != nil {
 		return nil, fmt.Errorf("storing the %s: %w", kind.name, err)
 	}
 	return &signing.Pending{Statement: st, FindExisting: func() (uint64, bool, error) {
-		last, err := r.Of(kind, r.deps.Me.ID, image)
+		last, err := r.ofRepository(kind, s.Author, image, s.Repo)
 		if err != nil || last == nil {
 			return 0, false, err
 		}

@@ -18,8 +18,9 @@ import (
 
 // recordKey returns the key in store.Storage that marks a blob as an attached document. KIND is readme or indexes:
 //
-//	KIND/IMAGE/AUTHOR -> the digest of the document
-//	KIND-copy/IMAGE   -> a backup of a document that this node's author signed
+//	KIND/IMAGE/AUTHOR      -> the digest of the document that was saved last
+//	KIND/IMAGE/AUTHOR/REPO -> the digest of another one, which the image has in that repository
+//	KIND-copy/IMAGE        -> a backup of a document that this node's author signed
 //
 // The backup exists because there may be no other copy, and older versions garbage-collect the blob.
 func (k *Kind) recordKey(author ledger.AuthorID, image digest.Digest) string {
@@ -40,14 +41,40 @@ func (r *Service) save(ctx context.Context, s Signed, document []byte) error {
 	if _, err := put(ctx, document); err != nil {
 		return err
 	}
+	others, err := r.ofOtherRepositories(s)
+	if err != nil {
+		return err
+	}
+	key := s.Kind.recordKey(s.Author, s.Image)
 	return errdefs.SpaceError(r.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		displaced, _ := tx.Get(key) // there may be none
+		for repo, d := range others {
+			if string(d) != string(displaced) {
+				continue
+			}
+			if err := tx.Set(key+"/"+repo, []byte(d)); err != nil {
+				return err
+			}
+		}
 		if s.Author == r.deps.Me.ID {
 			if err := tx.Set(s.Kind.backupKey(s.Image), document); err != nil {
 				return err
 			}
 		}
-		return tx.Set(s.Kind.recordKey(s.Author, s.Image), []byte(s.Document.Digest))
+		return errors.Join(tx.Delete(key+"/"+s.Repo), tx.Set(key, []byte(s.Document.Digest)))
 	}))
+}
+
+// ofOtherRepositories returns the digests of the documents that the image of s has in other repositories, by repository.
+func (r *Service) ofOtherRepositories(s Signed) (map[string]digest.Digest, error) {
+	all := map[string]digest.Digest{}
+	_, err := r.latest(s.Kind, s.Author, s.Image, func(other *Signed) bool {
+		if other.Repo != s.Repo && all[other.Repo] == "" {
+			all[other.Repo] = other.Document.Digest
+		}
+		return false
+	})
+	return all, err
 }
 
 // Adopt records the documents that author attached to image, if they are among the blobs that author has uploaded.
@@ -125,15 +152,14 @@ func (r *Service) backUpOwn(kind *Kind, needs map[digest.Digest][]digest.Digest)
 
 // load returns the content of a stored document, or nil if it is not stored.
 func (r *Service) load(kind *Kind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
-	var noted []byte
-	err := r.deps.Store.Storage().View(func(tx kv.Txn) (err error) {
-		noted, err = tx.Get(kind.recordKey(author, image))
-		return err
+	var isRecorded bool
+	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
+		for _, d := range tx.Each(kind.recordKey(author, image), "") {
+			isRecorded = isRecorded || string(d) == string(document)
+		}
+		return tx.Err()
 	})
-	if errors.Is(err, kv.ErrNotFound) || (err == nil && string(noted) != string(document)) {
-		return nil, nil
-	}
-	if err != nil {
+	if err != nil || !isRecorded {
 		return nil, err
 	}
 	if _, err := r.deps.Blobs.Use(document); err != nil {
@@ -143,7 +169,7 @@ func (r *Service) load(kind *Kind, author ledger.AuthorID, image, document diges
 		return r.restore(kind, author, image, document)
 	}
 	// Only save writes the record, and only with the document's bytes in hand.
-	saved := r.deps.Gates.GateTo(func(_ context.Context, d digest.Digest) bool { return string(d) == string(noted) })
+	saved := r.deps.Gates.GateTo(func(_ context.Context, d digest.Digest) bool { return d == document })
 	b, err := r.deps.Content.ReadBehind(context.Background(), saved, access.As(access.Stranger), document, kind.limit)
 	return b, ignoreMissing(err)
 }
@@ -162,6 +188,7 @@ func (r *Service) readmeAuthors() (map[ledger.AuthorID]bool, error) {
 	return authors, r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key := range tx.Each(ReadmeKind.name+"/", "") {
 			_, author, _ := strings.Cut(key, "/")
+			author, _, _ = strings.Cut(author, "/")
 			authors[ledger.AuthorID(author)] = true
 		}
 		return tx.Err()

@@ -55,26 +55,32 @@ func (n *Node) prepareGateway() error {
 	return given.checkGatewayAudience()
 }
 
-// missingReleases returns the author's releases that belong on this disk but are not there. A gateway leaves releases
-// to its keeper. It misses one only if it has the author's own keys, does not treat the repository as cache, and the
-// keeper has said that it lacks the release too.
+// missingReleases returns the author's releases that belong on this disk but are not there. Those that her keeper has
+// confirmed are not missing. A gateway leaves all releases to its keeper. It misses one only if it has the author's own
+// keys, does not treat the repository as cache, and the keeper has said that it lacks the release too.
 func (n *Node) missingReleases(ctx context.Context, r *views.StatusReader) (*views.MissingReleases, error) {
 	patterns := n.cfg.gateway()
-	if len(patterns) == 0 || n.services.Signer.Keeper().Address == "" {
-		return r.MissingReleases(ctx, func(_, _ string) bool { return true })
-	}
-	if n.ciKey != nil {
+	isGateway := len(patterns) > 0
+	if isGateway && n.ciKey != nil {
 		return nil, nil
+	}
+	missing, err := r.MissingReleases(ctx, func(_, _ string) bool { return true })
+	if missing == nil || err != nil || n.services.Signer.Keeper().Address == "" {
+		return missing, err
 	}
 	tags, err := n.services.Pinner.OwnCopies(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing your releases: %w", err)
 	}
-	keeperLacks := map[string]bool{}
+	isAtKeeper, wasAsked := map[string]bool{}, map[string]bool{}
 	for _, t := range tags {
-		keeperLacks[t.Repo+":"+t.Tag] = !t.IsAtKeeper && !t.KeeperAsked.IsZero()
+		isAtKeeper[t.Repo+":"+t.Tag] = t.IsAtKeeper
+		wasAsked[t.Repo+":"+t.Tag] = !t.KeeperAsked.IsZero()
 	}
-	return r.MissingReleases(ctx, func(repo, tag string) bool { return keeperLacks[repo+":"+tag] && !patterns.Match(repo) })
+	return r.MissingReleases(ctx, func(repo, tag string) bool {
+		isLeftToKeeper := isGateway && (patterns.Match(repo) || !wasAsked[repo+":"+tag])
+		return !isAtKeeper[repo+":"+tag] && !isLeftToKeeper
+	})
 }
 
 // checkGatewayNames returns an error if patterns would change what an existing name means.

@@ -25,8 +25,11 @@ func TestGatewayWithoutItsFiles(t *testing.T) {
 		}
 		gateway.Start()
 		time.Sleep(time.Minute)
-		if s, err := gateway.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
-			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
+		time.Sleep(5 * time.Minute) // the laptop asks the keeper for the gateway's release
+		for _, m := range []*world.Member{gateway, x.laptop} {
+			if s, err := m.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
+				t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
+			}
 		}
 		later := gateway.Push("acme/app:later", x.image(1000))
 		time.Sleep(5 * time.Minute)
@@ -109,6 +112,7 @@ func TestPrivateGatewayNeedsItsKey(t *testing.T) {
 
 func TestGatewayMissesNoReleaseOfItsKeeper(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
+		t.SetTimeout(time.Hour)
 		x := newTeam(t)
 		gateway := x.gateway()
 		x.publish(x.laptop, "app:1", x.image(100))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"log/slog"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -107,6 +109,11 @@ func TestBackupHasPinsThatTheRegistryLacks(t *testing.T) {
 				return strings.HasSuffix(req.URL.Path, pinned.Root.Digest.String())
 			})
 		}, true},
+		{"platform collected", func(r *world.Registry, _ *world.Image) func() {
+			return r.Refuse("untagged manifests", http.StatusNotFound, func(req *http.Request) bool {
+				return strings.Contains(req.URL.Path, "/manifests/sha256:")
+			})
+		}, true},
 		{"failing", func(r *world.Registry, _ *world.Image) func() { return r.Fail(http.StatusBadGateway) }, true},
 		{"silent", func(r *world.Registry, _ *world.Image) func() { return r.Silence() }, true},
 	}
@@ -115,7 +122,8 @@ func TestBackupHasPinsThatTheRegistryLacks(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				x := newTeam(t)
 				m, registry := x.server, x.w.Registry
-				pinned := registry.Push("org/app:1", 1000)
+				spec := testnet.Image{Layers: []int64{1000}, Platforms: []string{"linux/" + runtime.GOARCH}}
+				pinned := registry.PushImage("org/app:1", spec)
 				x.must(m.API().Pin(t.Context(), api.PinRequest{Target: pinned.Name}, nil))
 				defer tt.change(registry, pinned)()
 				if s := x.replaceByBackup(m); (s.Files > 0) != tt.isInside {

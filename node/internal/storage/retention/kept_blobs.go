@@ -154,9 +154,17 @@ func (gc *Collector) upstreamBlobs(ctx context.Context, pin pinRecord) []digest.
 		return gc.knownBlobs(pin.Digest)
 	}
 	all := []digest.Digest{pin.Digest}
+	for _, manifest := range gc.pinnedManifests(ctx, pin) {
+		all = append(all, gc.knownBlobs(manifest)...)
+	}
+	return all
+}
+
+// pinnedManifests returns the manifests of the platforms that pin names, as far as its index is readable.
+func (gc *Collector) pinnedManifests(ctx context.Context, pin pinRecord) (all []digest.Digest) {
 	for _, platform := range pin.platforms {
 		if manifest, err := manifestFor(ctx, gc.deps.Pinner.deps.Content, pin.Digest, platform); err == nil {
-			all = slices.Concat(all, gc.knownBlobs(manifest))
+			all = append(all, manifest)
 		}
 	}
 	return all

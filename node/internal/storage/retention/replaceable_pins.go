@@ -33,15 +33,11 @@ func (gc *Collector) pinsExcept(except PinSet) []pinRecord {
 // ReplaceablePins returns the pinned images that their registries confirm to have now, except imported ones. A
 // registry that fails to answer is asked no further, so an outage delays the result only once.
 func (gc *Collector) ReplaceablePins(ctx context.Context, registries manifestResolver) PinSet {
-	type pin struct {
-		name upstream.Ref
-		root digest.Digest
-	}
-	byHost := map[string][]pin{}
+	byHost := map[string][]upstreamPin{}
 	for _, rec := range gc.deps.PinState.Pins.List() {
 		name, err := upstream.ParseRef(rec.Name)
 		if err == nil && rec.Infohash == "" && !gc.deps.Puller.IsImported(ctx, name, rec.Digest) {
-			byHost[name.Host] = append(byHost[name.Host], pin{name, rec.Digest})
+			byHost[name.Host] = append(byHost[name.Host], upstreamPin{name, rec.Digest, gc.pinnedManifests(ctx, rec)})
 		}
 	}
 	var mu sync.Mutex // guards replaceable
@@ -53,7 +49,7 @@ func (gc *Collector) ReplaceablePins(ctx context.Context, registries manifestRes
 			g.SetLimit(maxParallelHeads)
 			for _, p := range pins {
 				g.Go(func() error {
-					ok, err := registryHas(ctx, registries, p.name, p.root)
+					ok, err := p.isIn(ctx, registries)
 					mu.Lock()
 					defer mu.Unlock()
 					replaceable[p.root] = ok
@@ -67,14 +63,31 @@ func (gc *Collector) ReplaceablePins(ctx context.Context, registries manifestRes
 	return replaceable
 }
 
-// registryHas reports whether the registry has the image root, which was pinned as name. A moved tag leaves its image
-// in place. A deleted one does not count, because the registry may remove its image with the next garbage collection.
-func registryHas(ctx context.Context, r manifestResolver, name upstream.Ref, root digest.Digest) (bool, error) {
+// An upstreamPin is a pinned image of another registry.
+type upstreamPin struct {
+	name      upstream.Ref
+	root      digest.Digest
+	platforms []digest.Digest // the pinned manifests, if root is an index
+}
+
+// isIn reports whether the registry has p. A moved tag leaves its image in place. A deleted one does not count, because
+// the registry may remove its image with the next garbage collection. Cleanups of untagged manifests can also delete
+// the platforms of a tagged index.
+func (p upstreamPin) isIn(ctx context.Context, r manifestResolver) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, headTimeout)
 	defer cancel()
-	d, err := r.Head(ctx, name)
-	if d != "" && d != root {
-		d, err = r.Head(ctx, upstream.Ref{Host: name.Host, Repo: name.Repo, Digest: root})
+	current, err := r.Head(ctx, p.name)
+	if current == "" {
+		return false, err
 	}
-	return d == root, err
+	for _, want := range append([]digest.Digest{p.root}, p.platforms...) {
+		if want == current {
+			continue
+		}
+		got, err := r.Head(ctx, upstream.Ref{Host: p.name.Host, Repo: p.name.Repo, Digest: want})
+		if got != want {
+			return false, err
+		}
+	}
+	return true, nil
 }

@@ -85,3 +85,37 @@ func TestUnpinOutlastsProof(t *testing.T) {
 		}
 	})
 }
+
+// A digest is a name of its own, also behind a tag. The removal of a name from the disk removes it from the pin.
+func TestPinKeepsOtherNames(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		n, o := testnet.New(t, 1).Start().Node(0), fixture.NewOrigin(t)
+		released, upstream := fixture.TinyImage(4603).Lay(t), fixture.TinyImage(4604).Lay(t)
+		for _, tag := range []string{"1", "2"} {
+			n.PublishLayout("app:"+tag, released)
+			o.Push(upstream, tag)
+		}
+		c := fixture.APIOf(n)
+		wantPins := func(after string, err error, want int) {
+			t.Helper()
+			all, listErr := c.Pins(t.Context())
+			if err := errors.Join(err, listErr); err != nil || len(all.Pins) != want {
+				t.Fatalf("after %s, the pins are %+v, %v; want %d", after, all, err, want)
+			}
+		}
+		for repo, root := range map[string]string{
+			"me/app": released.Root.Digest.String(), o.Host + "/org/app": upstream.Root.Digest.String(),
+		} {
+			pin(t, n, api.PinRequest{Target: repo + ":1@" + root})
+			pin(t, n, api.PinRequest{Target: repo + ":1"})
+			wantPins("unpin of the tag", c.Unpin(t.Context(), repo+":1"), 1)
+			wantPins("unpin of TAG@DIGEST", c.Unpin(t.Context(), repo+":1@"+root), 0)
+
+			pin(t, n, api.PinRequest{Target: repo + ":1"})
+			pin(t, n, api.PinRequest{Target: repo + ":2"})
+			_, err := c.Remove(t.Context(), api.RemoveRequest{Image: repo + ":2", Yes: true})
+			wantPins("rm of one tag", err, 1)
+			wantPins("unpin of the other", c.Unpin(t.Context(), repo+":1"), 0)
+		}
+	})
+}

@@ -10,7 +10,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/keeper"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
 )
 
 // findRelease returns the valid release of img in the stored logs. It asks no peer.
@@ -44,8 +43,7 @@ func (im *importing) importRelease(ctx context.Context, img Image) error {
 	if err != nil || img.isBeside() {
 		return err
 	}
-	_, err = im.deps.Pinner.Pin(ctx, retention.PinRequest{Target: img.exactName(), NoFetch: true}, nil)
-	return err
+	return im.deps.Pinner.PinStoredRelease(ctx, img.exactName())
 }
 
 // seed checks the copied files against the torrents that the author signed, and offers them to peers.

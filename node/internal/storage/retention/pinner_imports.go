@@ -31,6 +31,18 @@ func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest
 	return err
 }
 
+// PinStoredRelease pins the stored release AUTHOR/REPO:TAG@DIGEST under its tag. It downloads nothing.
+func (pn *Pinner) PinStoredRelease(ctx context.Context, name string) error {
+	rec, err := pn.findPin(ctx, PinRequest{Target: name, NoFetch: true}, nil)
+	if err != nil {
+		return err
+	}
+	rec.names = pinNames{rec.shownName()}
+	defer pn.deps.PinState.Pins.wake()
+	_, err = pn.putPin(rec)
+	return err
+}
+
 // UnpinName removes name, a tag of another registry, from the names under which the image root is pinned. It does
 // nothing if the pin lacks that name. The image stays pinned if the pin has other names.
 func (pn *Pinner) UnpinName(name string, root digest.Digest) error {

@@ -44,11 +44,11 @@ func canonicalName(ref upstream.Ref) string {
 	return repo + ":" + cmp.Or(ref.Tag, image.DefaultTag)
 }
 
-// releaseName returns AUTHOR-ID/REPO:TAG, or AUTHOR-ID/REPO@DIGEST if ref has no tag.
+// releaseName returns AUTHOR-ID/REPO@DIGEST, or AUTHOR-ID/REPO:TAG if ref has no digest.
 func releaseName(author ledger.AuthorID, ref image.Ref) string {
 	ref.Author = string(author)
-	if ref.Tag != "" {
-		ref.Digest = ""
+	if ref.Digest != "" {
+		ref.Tag = ""
 	}
 	return ref.String()
 }

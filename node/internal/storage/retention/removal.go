@@ -147,6 +147,24 @@ func (r *removal) unpin(context.Context) error {
 			return err
 		}
 	}
+	return r.unpinNames()
+}
+
+// unpinNames removes the names that an image loses from its pin, if the image stays. A pin keeps its last name,
+// because the removal of one name asks for no confirmation.
+func (r *removal) unpinNames() error {
+	pins := &r.gc.deps.PinState.Pins
+	for _, name := range r.names {
+		s, _ := r.gc.deps.Pinner.parseSelector(name) // a name that does not parse selects nothing
+		rec, _ := pins.pin(r.digest)
+		names := s.named(rec)
+		if len(names) == 0 || len(names) == len(rec.names) {
+			continue
+		}
+		if err := r.gc.deps.Pinner.dropNames(r.digest, names...); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

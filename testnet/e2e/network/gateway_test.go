@@ -75,6 +75,13 @@ func (l *gatewayLab) login() string {
 	return "echo hunter2 | docker login -u ci --password-stdin " + l.host
 }
 
+// workflow returns a job that runs the script of the manual's workflow in the build context app. It needs cosign.key.
+func (l *gatewayLab) workflow(repository, tag string) string {
+	script := `sed -n '/- run: |/,/^.\{3\}$/s/^ \{10\}//p' ` + testenv.ModulePath("docs", "publish-from-ci.md")
+	return fmt.Sprintf(`export REGISTRY=%s USERNAME=ci PASSWORD=hunter2 GITHUB_REF_NAME=%s COSIGN_KEY="$(cat cosign.key)"
+		%s | sed s,acme/app,%s, | (cd app && bash -ex)`, l.host, tag, script, repository)
+}
+
 func (l *gatewayLab) wantLike(reference string, from runner, repository string) {
 	l.t.Helper()
 	want := l.describe(l.runners[0].place, "127.0.0.1:5001/"+reference)
@@ -128,9 +135,7 @@ func TestGatewayReplacesRegistry(t *testing.T) {
 		`+moveIn("localhost:5000/me")+`
 		dockchain stop 2>stop.log; cat stop.log; if grep 'not published' stop.log; then exit 1; fi`)
 
-	job.run(`sed -n '/- run: |/,/^.\{3\}$/s/^ \{10\}//p' ` + testenv.ModulePath("docs", "publish-from-ci.md") + " >workflow")
-	l.stage(fmt.Sprintf(`export REGISTRY=%s USERNAME=ci PASSWORD=hunter2 GITHUB_REF_NAME=v2 COSIGN_KEY="$(cat cosign.key)"
-		cd app; sed s,acme/app,acme/manual, ../workflow | bash -ex`, l.host))
+	l.stage(l.workflow("acme/manual", "v2"))
 
 	l.gateway.run(`dockchain stop && rm -r "$DOCKCHAIN_HOME"`)
 	server := runner{l.machines["The server"], l.server}

@@ -31,8 +31,14 @@ func New(t *testing.T, name string, args ...string) Client {
 // identifies the tool if the build fails.
 func Build(t *testing.T, name, pkg string) Client {
 	t.Helper()
+	return BuildIn(t, "testnet/clients", name, pkg)
+}
+
+// BuildIn is [Build] for a tool dependency of the module in dir, which is relative to the repository's root.
+func BuildIn(t *testing.T, dir, name, pkg string) Client {
+	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // prints the binary's path in the build cache
-	cmd.Dir, cmd.Env = testenv.ModulePath("testnet/clients"), append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Dir, cmd.Env = testenv.ModulePath(dir), append(os.Environ(), "CGO_ENABLED=0")
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	path, err := cmd.Output()

@@ -25,6 +25,7 @@ func TestGatewayWithoutItsFiles(t *testing.T) {
 		}
 		gateway.Start()
 		time.Sleep(time.Minute)
+		x.laptop.AwaitLog(gateway)
 		time.Sleep(5 * time.Minute) // the laptop asks the keeper for the gateway's release
 		for _, m := range []*world.Member{gateway, x.laptop} {
 			if s, err := m.API().Status(t.Context()); err != nil || s.MissingReleases != nil {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -39,10 +38,6 @@ type ownReleases struct {
 	signer   *signing.Signer
 	me       ledger.AuthorID
 	isOnline bool
-}
-
-func (o ownReleases) IsRevoked(ctx context.Context, name string, root digest.Digest) bool {
-	return errors.Is(o.CheckRelease(ctx, name, root), ledger.ErrRevoked)
 }
 
 func (o ownReleases) IsPart(ctx context.Context, d digest.Digest, match func(repo string) bool) bool {

@@ -87,7 +87,7 @@ func (r *Registry) storedReferences(document digest.Digest) []image.Descriptor {
 	if err != nil || size > image.MaxManifest {
 		return nil
 	}
-	b, err := readDocument(manifestInfo{manifestRecord{Size: size}, document}, r.opener(document))
+	b, err := readDocument(manifestInfo{manifestRecord: manifestRecord{Size: size}, digest: document}, r.opener(document))
 	if err != nil {
 		return nil
 	}

@@ -43,8 +43,9 @@
 // Repositories are records in a bucket (package kv). Structured values are JSON:
 //
 //	repo/<name>                          -> {"created":T,"publish_on_push":true}
-//	tag/<name>:<tag>                     -> {"digest":D,"time":T,"ancestor":D,"held":true}
-//	manifest/<name>:<digest>             -> {"media_type":M,"size":N,"artifact_type":A,"subject":D,"time":T,"tagged":true}
+//	tag/<name>:<tag>                     -> {"digest":D,"time":T,"ancestor":D,"held":true,"overrides":D}
+//	manifest/<name>:<digest>             -> {"media_type":M,"size":N,"artifact_type":A,"subject":D,"time":T,"tagged":true,
+//	                                         "overrides":D}
 //	link/<name>:<digest>                 -> size of a blob that may be read under the name, and when it was linked
 //	used/<digest>:<name>                 -> empty; reverse index of the links
 //	referrer/<name>:<subject>:<digest>   -> empty

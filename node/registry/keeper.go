@@ -185,7 +185,8 @@ func (k *Keeper) addReferences(d digest.Digest, referred map[digest.Digest]bool)
 	if err != nil {
 		return err
 	}
-	b, err := readDocument(manifestInfo{manifestRecord{Size: size}, d}, func() (io.ReadCloser, error) { return k.blobs.Open(d) })
+	m := manifestInfo{manifestRecord: manifestRecord{Size: size}, digest: d}
+	b, err := readDocument(m, func() (io.ReadCloser, error) { return k.blobs.Open(d) })
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 		if m.Subject != "" {
 			referrers[m.Subject] = append(referrers[m.Subject], d)
 		}
-		if l.isRoot(manifestInfo{m, d}) {
+		if l.isRoot(manifestInfo{manifestRecord: m, digest: d}) {
 			next = append(next, d)
 		}
 	}
@@ -119,14 +119,14 @@ func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 			continue // missing, or already visited
 		}
 		delete(all, d)
-		in, err := l.childrenOf(manifestInfo{m, d})
+		in, err := l.childrenOf(manifestInfo{manifestRecord: m, digest: d})
 		if err != nil {
 			return nil, nil //nolint:nilerr // other repositories can still be collected
 		}
 		next = append(append(next, in...), referrers[d]...)
 	}
 	for d, m := range all {
-		out = append(out, manifestInfo{m, d})
+		out = append(out, manifestInfo{manifestRecord: m, digest: d})
 	}
 	return out, nil
 }

@@ -124,10 +124,11 @@ func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	} else if !known {
 		return nil, noRepo(x.repo.requested)
 	}
-	return union(p.last, p.n+1,
-		r.repositories.listAfter(tagKey(x.repo.name, "")),
-		released,
-		r.repositories.listAfter(tombstoneKey(x.repo.name, tombstoneTag, "")))
+	pushed := r.repositories.listAfter(tagKey(x.repo.name, ""))
+	if x.repo.owner == ownMine {
+		pushed = r.withoutRevoked(x.req.Context(), x.repo.name, pushed)
+	}
+	return union(p.last, p.n+1, pushed, released, r.repositories.listAfter(tombstoneKey(x.repo.name, tombstoneTag, "")))
 }
 
 // listUpstream proxies a tags/list request to the upstream registry.

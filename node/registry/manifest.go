@@ -88,8 +88,15 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		if err != nil {
 			return manifestInfo{}, nil, err
 		}
-		if ok && repo.isGateway && r.Releases.IsRevoked(x.req.Context(), repo.name, m.digest) {
-			ok = false // as if it were evicted, so that its release is refused
+		if ok && repo.owner == ownMine {
+			why, err := r.revocationOf(x.req.Context(), repo.name, ref.tag, m)
+			if err != nil {
+				return manifestInfo{}, nil, err
+			}
+			if why != "" {
+				m, err := r.findInPlaceOfRevoked(x, ref, why)
+				return m, func() (io.ReadCloser, error) { return r.openPulled(x, m.digest) }, err
+			}
 		}
 		if ok {
 			err := r.refuseBlocked(repo, m.digest)
@@ -156,7 +163,10 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 		return manifestInfo{}, err
 	}
 	x.warnOfOldAnswer(got.Old())
-	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
+	return manifestInfo{
+		manifestRecord: manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size},
+		digest:         got.Root.Digest,
+	}, nil
 }
 
 // warnOfOldAnswer adds a Warning header to the response, unless text is empty.

@@ -18,7 +18,7 @@ func (r *Registry) checkLimits(p push) error {
 		if !r.isInRepository(p, d.Digest) {
 			return nil
 		}
-		b, err := readDocument(manifestInfo{manifestRecord{Size: d.Size}, d.Digest}, r.opener(d.Digest))
+		b, err := readDocument(manifestInfo{manifestRecord: manifestRecord{Size: d.Size}, digest: d.Digest}, r.opener(d.Digest))
 		if err != nil {
 			return nil
 		}

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +51,12 @@ func (r *Registry) putManifest(x *requestState) error {
 	p.byCosign = isCosign(x.req)
 	var warning string
 	if p.mine {
+		var repeated error
+		if p.overrides, repeated, err = r.overridesOf(ctx, p); err != nil {
+			return err
+		}
 		warning, p.refusal = r.checkPublish(ctx, p)
+		p.refusal = cmp.Or(p.refusal, repeated)
 	}
 	// Another client that pushes what it has read is restoring a copy, and not editing.
 	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok && (p.byCosign || read.digest != d) {

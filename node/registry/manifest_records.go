@@ -18,6 +18,7 @@ type push struct {
 	awaited   bool  // see Registry.awaits
 	isGateway bool  // it publishes without the repository's setting
 	refusal   error // why it must not be published; see Registry.checkPublish
+	overrides overrides
 	byCosign  bool
 	digest    digest.Digest
 	size      int64
@@ -76,7 +77,7 @@ func (s *repoStore) put(p push) (queued bool, replaced map[string]tagRecord, err
 func (s *repoStore) write(tx kv.Txn, p push) error {
 	m := manifestRecord{
 		MediaType: p.document.MediaType, Size: p.size, ArtifactType: artifactType(p.document), Time: s.now().UTC(),
-		WasTagged: p.isGateway && len(p.tags) > 0,
+		WasTagged: p.isGateway && len(p.tags) > 0, Overrides: p.overrides.manifest,
 	}
 	errs := []error{tx.Delete(tombstoneKey(p.name, tombstoneManifest, p.digest.String()))}
 	if p.document.Subject != nil {
@@ -89,7 +90,7 @@ func (s *repoStore) write(tx kv.Txn, p push) error {
 func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool, replaced map[string]tagRecord) error {
 	var errs []error
 	for _, tag := range p.tags {
-		t := tagRecord{Digest: p.digest, Time: s.now().UTC()}
+		t := tagRecord{Digest: p.digest, Time: s.now().UTC(), Overrides: p.overrides.tags[tag]}
 		_, isSignature := signedBy(tag)
 		if isSignature {
 			var old tagRecord

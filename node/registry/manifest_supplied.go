@@ -43,7 +43,7 @@ func (r *Registry) suppliedDocuments(x *requestState, p push) image.Getter {
 		if err != nil || size != d.Size || !r.isSupplied(x, p, d.Digest) {
 			return nil, notPushed(d.Digest)
 		}
-		return readDocument(manifestInfo{manifestRecord{Size: d.Size}, d.Digest}, r.opener(d.Digest))
+		return readDocument(manifestInfo{manifestRecord: manifestRecord{Size: d.Size}, digest: d.Digest}, r.opener(d.Digest))
 	}
 }
 

@@ -14,8 +14,10 @@ type ownReleases interface {
 	ReleasedAs(ctx context.Context, name, tag string) (_ digest.Digest, isValid bool, _ error)
 	// CheckRelease returns an error if the local log shows that the image root can never be released there.
 	CheckRelease(ctx context.Context, name string, root digest.Digest) error
-	// IsRevoked reports whether the local log revokes the digest root.
-	IsRevoked(ctx context.Context, name string, root digest.Digest) bool
+	// TagRevocation returns why the tag's newest release is revoked, or "" if it is valid or not of the image root.
+	TagRevocation(ctx context.Context, name, tag string, root digest.Digest) (string, error)
+	// Revocation returns why the releases that have the manifest d are revoked, or "" if one is valid or there is none.
+	Revocation(ctx context.Context, name string, d digest.Digest) (string, error)
 	// IsPart reports whether the blob d is in a valid release whose manifests are here, in a repository for which match
 	// is true. match gets names without their author.
 	IsPart(ctx context.Context, d digest.Digest, match func(repo string) bool) bool
@@ -36,7 +38,13 @@ func (e exchangeReleases) ReleasedAs(ctx context.Context, name, tag string) (dig
 
 func (exchangeReleases) CheckRelease(context.Context, string, digest.Digest) error { return nil }
 
-func (exchangeReleases) IsRevoked(context.Context, string, digest.Digest) bool { return false }
+func (exchangeReleases) TagRevocation(context.Context, string, string, digest.Digest) (string, error) {
+	return "", nil
+}
+
+func (exchangeReleases) Revocation(context.Context, string, digest.Digest) (string, error) {
+	return "", nil
+}
 
 func (exchangeReleases) IsPart(context.Context, digest.Digest, func(string) bool) bool { return false }
 

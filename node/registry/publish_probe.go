@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -17,7 +19,7 @@ import (
 // a pull with HEAD too, and scripts use it to avoid overwriting a tag.
 //
 // Where pushes wait for their release, an unpublished push has failed, so a probe does not find it. Where pushes are
-// queued, it is an ordinary tag. A probe finds that tag, but is not told its digest.
+// queued, it is an ordinary tag. A probe finds that tag, but containerd's is not told its digest.
 
 // probingClients are the user agents that accept every media type in their probes. Their pulls use GET.
 var probingClients = []string{"go-containerregistry", "regclient"}
@@ -28,6 +30,11 @@ func acceptsOneType(req *http.Request) bool {
 	return strings.Count(strings.Join(req.Header.Values("Accept"), ","), "application/") == 1
 }
 
+// isContainerdProbe reports whether req accepts one manifest type and */*, as containerd's HEAD before a push does.
+func isContainerdProbe(req *http.Request) bool {
+	return acceptsOneType(req) && strings.Contains(strings.Join(req.Header.Values("Accept"), ","), "*/*")
+}
+
 // isPushProbe reports whether the HEAD request req may precede a push.
 func isPushProbe(req *http.Request) bool {
 	isProbingClient := slices.ContainsFunc(probingClients, func(name string) bool {
@@ -36,21 +43,26 @@ func isPushProbe(req *http.Request) bool {
 	return acceptsOneType(req) || isProbingClient
 }
 
-// findForClient is findManifest, except for HEAD requests to a repository that publishes on push. hidesDigest says that
-// the response must not name the manifest's digest.
+// findForClient is findManifest, except for HEAD requests to this author's repositories. hidesDigest says that the
+// response must not name the manifest's digest.
 func (r *Registry) findForClient(x *requestState, ref reference) (m manifestInfo, open opener, hidesDigest bool, err error) {
-	publishes := false
-	if x.req.Method == http.MethodHead && x.repo.owner == ownMine {
-		if publishes, err = r.publishesOnPush(x.repo); err != nil {
-			return manifestInfo{}, nil, false, err
-		}
+	if x.req.Method != http.MethodHead || x.repo.owner != ownMine {
+		m, open, err = r.findManifest(x, ref)
+		return m, open, false, err
+	}
+	publishes, err := r.publishesOnPush(x.repo)
+	if err != nil {
+		return manifestInfo{}, nil, false, err
 	}
 	if publishes && r.awaits(x.repo) {
 		m, open, err = r.findIfReleased(x, ref)
 		return m, open, false, err
 	}
 	m, open, err = r.findManifest(x, ref)
-	if err == nil && publishes && ref.tag != "" && acceptsOneType(x.req) {
+	if errors.Is(err, errdefs.ErrRejected) && isPushProbe(x.req) { // clients give up their push after any other status
+		err = noManifest(ref.String())
+	}
+	if err == nil && publishes && ref.tag != "" && isContainerdProbe(x.req) {
 		hidesDigest, err = r.isOnlyPushed(x, ref.tag, m, open)
 	}
 	return m, open, hidesDigest, err
@@ -80,9 +92,8 @@ func (r *Registry) findIfReleased(x *requestState, ref reference) (manifestInfo,
 	return m, open, nil
 }
 
-// isOnlyPushed reports whether the manifest m was pushed as tag, and is neither in the log nor queued for it. A revoked
-// tag is in the log, so that repeating its push does not undo the revocation. A revoked digest counts as only pushed,
-// so that its push fails. It reads only local records.
+// isOnlyPushed reports whether the manifest m was pushed as tag, and is neither a valid release nor queued to become
+// one. It reads only local records.
 func (r *Registry) isOnlyPushed(x *requestState, tag string, m manifestInfo, open opener) (bool, error) {
 	if m.Time.IsZero() || image.IsBesideTag(tag) { // signatures are published with their image
 		return false, nil
@@ -96,7 +107,7 @@ func (r *Registry) isOnlyPushed(x *requestState, tag string, m manifestInfo, ope
 	switch {
 	case err != nil, released == m.digest && isValid:
 		return false, err
-	case released == m.digest, queued == m.digest:
+	case queued == m.digest:
 		return r.Releases.CheckRelease(ctx, name, m.digest) != nil, nil
 	}
 	return !isBuildCache(m, open), nil

@@ -32,10 +32,11 @@ type (
 		PublishOnPush bool      `json:"publish_on_push,omitempty"`
 	}
 	tagRecord struct {
-		Digest   digest.Digest `json:"digest"`
-		Time     time.Time     `json:"time"`
-		Ancestor digest.Digest `json:"ancestor,omitempty"` // only for cosign's tags; see publish.Tagged
-		IsHeld   bool          `json:"held,omitempty"`     // a list of referrers that waits for its image
+		Digest    digest.Digest `json:"digest"`
+		Time      time.Time     `json:"time"`
+		Ancestor  digest.Digest `json:"ancestor,omitempty"` // only for cosign's tags; see publish.Tagged
+		IsHeld    bool          `json:"held,omitempty"`     // a list of referrers that waits for its image
+		Overrides overridden    `json:"overrides,omitempty"`
 	}
 	manifestRecord struct {
 		MediaType    string        `json:"media_type"`
@@ -44,6 +45,7 @@ type (
 		Subject      digest.Digest `json:"subject,omitempty"`
 		Time         time.Time     `json:"time"`
 		WasTagged    bool          `json:"tagged,omitempty"` // only on a gateway; see Keeper.WasTagged
+		Overrides    overridden    `json:"overrides,omitempty"`
 	}
 )
 
@@ -101,7 +103,8 @@ func has(tx kv.Txn, key string) (bool, error) {
 // manifestInfo is a manifestRecord with its digest.
 type manifestInfo struct {
 	manifestRecord
-	digest digest.Digest
+	digest       digest.Digest
+	tagOverrides overridden // from the record of the tag by which it was found
 }
 
 // manifest looks up the tag or digest ref in the named repository. ok reports whether it was found. If not, gone
@@ -119,6 +122,7 @@ func (s *repoStore) manifest(name string, ref reference) (m manifestInfo, ok, go
 				return err
 			}
 			m.digest = t.Digest
+			m.tagOverrides = t.Overrides
 		}
 		if ok, err = load(tx, manifestKey(name, m.digest), &m.manifestRecord); ok || err != nil {
 			return err

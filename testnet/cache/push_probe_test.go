@@ -17,17 +17,26 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
-// wantSkip checks whether containerd would skip its push of img to the laptop's me/app:TAG, which must exist.
-func (x *team) wantSkip(want bool, tag string, img *world.Image) {
+// headDigest returns the digest that a HEAD request names for the laptop's me/app:TAG, which must exist.
+func (x *team) headDigest(tag, accept string) string {
 	x.t.Helper()
 	req, err := http.NewRequest(http.MethodHead, "http://127.0.0.1:5000/v2/me/app/manifests/"+tag, nil)
 	x.must(nil, err)
-	req.Header.Set("Accept", acceptToPush)
+	req.Header.Set("Accept", accept)
 	res, err := (&http.Transport{DialContext: sockets.DialFunc(x.laptop.Host, net.Dialer{}), DisableKeepAlives: true}).RoundTrip(req)
 	x.must(nil, err)
 	x.must(nil, res.Body.Close())
-	if skips := res.Header.Get("Docker-Content-Digest") == img.Root.Digest.String(); skips != want || res.StatusCode != http.StatusOK {
-		x.t.Errorf("the probe for %s got %s, and skips the push: %t, want 200 and %t", tag, res.Status, skips, want)
+	if res.StatusCode != http.StatusOK {
+		x.t.Errorf("HEAD of %s got %s, want 200", tag, res.Status)
+	}
+	return res.Header.Get("Docker-Content-Digest")
+}
+
+// wantSkip checks whether containerd would skip its push of img to that tag.
+func (x *team) wantSkip(want bool, tag string, img *world.Image) {
+	x.t.Helper()
+	if skips := x.headDigest(tag, acceptToPush) == img.Root.Digest.String(); skips != want {
+		x.t.Errorf("the probe for %s skips the push: %t, want %t", tag, skips, want)
 	}
 }
 
@@ -40,6 +49,9 @@ func TestRepeatedPushIsPublished(t *testing.T) {
 		x.laptop.Pull(private.Name).WantImage(private)
 		app := x.craneAt(x.laptop, "me/app")
 		x.must(remote.Head(app.repo.Tag("private"), app.options...)) // as crane copy --no-clobber asks
+		if got := x.headDigest("private", ocispec.MediaTypeImageManifest); got != private.Root.Digest.String() {
+			t.Errorf("HEAD with one media type names the digest %q, want %s", got, private.Root.Digest)
+		}
 
 		x.server.Stop()
 		began := time.Now()
@@ -54,9 +66,6 @@ func TestRepeatedPushIsPublished(t *testing.T) {
 			t.Errorf("the keeper has the tags %q, want 1", got)
 		}
 		x.wantSkip(true, "1", img)
-
-		x.must(x.laptop.API().Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}))
-		x.wantSkip(true, "1", img)
 	})
 }
 
@@ -66,10 +75,10 @@ func TestPushOfRevokedDigestFails(t *testing.T) {
 		x.publishing(x.laptop, "app")
 		img := x.laptop.Push("me/app:1", x.image(100))
 		time.Sleep(time.Minute)
-		x.must(x.laptop.API().Revoke(t.Context(), api.RevokeRequest{Target: img.Root.Digest.String()}))
-		x.wantSkip(false, "1", img)
-
 		manifest := x.wantStatus(200, x.laptop, "GET", "me/app/manifests/1", acceptToPull)
+		x.must(x.laptop.API().Revoke(t.Context(), api.RevokeRequest{Target: img.Root.Digest.String()}))
+		x.wantStatus(404, x.laptop, "HEAD", "me/app/manifests/1", acceptToPush)
+
 		put := func(path string) (int, string) {
 			return x.ask(x.laptop, "PUT", path, ocispec.MediaTypeImageManifest, []byte(manifest))
 		}

@@ -63,6 +63,7 @@ type Publisher struct {
 	// referrersMu is held from reading an image's referrers until the image is released. This orders updates of
 	// referrer lists, and ensures that a concurrent referrer push sees the release.
 	referrersMu iolock.Lock
+	indexes     releasedIndexes
 }
 
 // NewPublisher returns a Publisher.

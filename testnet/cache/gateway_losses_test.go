@@ -25,12 +25,8 @@ func TestGatewayWithoutItsFiles(t *testing.T) {
 		}
 		gateway.Start()
 		time.Sleep(time.Minute)
-		x.laptop.AwaitLog(gateway)
-		time.Sleep(5 * time.Minute) // the laptop asks the keeper for the gateway's release
-		for _, m := range []*world.Member{gateway, x.laptop} {
-			if s, err := m.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
-				t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
-			}
+		if s, err := gateway.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
+			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
 		}
 		later := gateway.Push("acme/app:later", x.image(1000))
 		time.Sleep(5 * time.Minute)
@@ -111,15 +107,19 @@ func TestPrivateGatewayNeedsItsKey(t *testing.T) {
 	})
 }
 
-func TestGatewayMissesNoReleaseOfItsKeeper(t *testing.T) {
+func TestReleasesAtKeeperAreNotMissing(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		t.SetTimeout(time.Hour)
 		x := newTeam(t)
 		gateway := x.gateway()
 		x.publish(x.laptop, "app:1", x.image(100))
 		gateway.Push("acme/app:1", x.image(100))
-		if s, err := gateway.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
-			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
+		x.publish(x.laptop, "app:2", x.image(100)) // the laptop reads the gateway's entry first
+		time.Sleep(5 * time.Minute)
+		for _, m := range []*world.Member{gateway, x.laptop} {
+			if s, err := m.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
+				t.Errorf("the status of %s misses %+v, %v; want nothing", m, s.MissingReleases, err)
+			}
 		}
 	})
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/node/internal/author/notices"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/kv"
 )
 
 const (
@@ -23,9 +23,6 @@ const (
 	maxFileEntries = 512 << 20
 	// maxFileSkew is how far the clock of a file's writer may be ahead.
 	maxFileSkew = 24 * time.Hour
-
-	// fileDateKey is the key prefix, in the bucket store.Storage, of the fileDate of each imported log.
-	fileDateKey = "log-file/"
 )
 
 // extras is what a node knows about an author beyond the entries of her log.
@@ -43,7 +40,7 @@ func (syncer *Syncer) Extras(author ledger.AuthorID) []byte {
 
 // Import takes author's log from a file, with the checks of a peer's. An older log changes nothing, and another history
 // freezes it. rest is the result of [Syncer.Extras], and written is the date that the file claims, which later
-// verdicts name. A date in the future is not recorded.
+// verdicts name, also on the other nodes of a site. A date in the future is not recorded.
 func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *tiles.Reader, rest []byte, written time.Time) error {
 	var more extras
 	if err := json.Unmarshal(rest, &more); err != nil {
@@ -64,14 +61,16 @@ func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *t
 		return err
 	}
 	syncer.deps.Quotas.Touch(author, true) // a log without images may carry only revocations, and must stay
-	if syncer.LocalSize(ctx, author) > before {
-		syncer.Spread(ctx, author)
+	var isNewer bool
+	if validator := syncer.deps.Validator; !written.After(validator.deps.Clock.Now().Add(maxFileSkew)) {
+		checkpoint, _ := log.Checkpoint()
+		isNewer, err = validator.notices.SetFileDate(author, notices.FileDate{Size: checkpoint.Size, Written: written})
 	}
-	if written.After(syncer.deps.Validator.deps.Clock.Now().Add(maxFileSkew)) {
-		return nil
+	hasGrown := syncer.LocalSize(ctx, author) > before
+	if hasGrown || (isNewer && syncer.Notices.MayBeOfflineSite()) {
+		syncer.Spread(ctx, author) // its offer carries the date
 	}
-	checkpoint, _ := log.Checkpoint()
-	return syncer.deps.Validator.setFileDate(author, fileDate{checkpoint.Size, written})
+	return err
 }
 
 // readFile returns all entries of the file from index from on.
@@ -140,29 +139,4 @@ func (p *LogFetch) runFromFile(ctx context.Context) error {
 		return err
 	}
 	return p.extend(ctx, part)
-}
-
-// A fileDate says how many entries a log had in the newest file from which it was imported, and that file's date.
-type fileDate struct {
-	Size    uint64    `json:"size"`
-	Written time.Time `json:"written"`
-}
-
-func (j *Validator) fileDateOf(author ledger.AuthorID) (date fileDate) {
-	_ = j.deps.Store.Storage().View(func(tx kv.Txn) error { // most logs have none
-		b, err := tx.Get(fileDateKey + string(author))
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(b, &date)
-	})
-	return date
-}
-
-func (j *Validator) setFileDate(author ledger.AuthorID, date fileDate) error {
-	last := j.fileDateOf(author)
-	if date.Size < last.Size || (date.Size == last.Size && !date.Written.After(last.Written)) {
-		return nil
-	}
-	return j.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fileDateKey+string(author), peers.Encode(date)) })
 }

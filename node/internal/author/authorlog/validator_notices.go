@@ -42,10 +42,9 @@ func (j *Validator) addAsOf(v ledger.Verdict, author ledger.AuthorID) ledger.Ver
 		return v
 	}
 	st := j.notices.Status(author)
-	file := j.fileDateOf(author)
-	switch {
-	case file.Size > 0 && file.Size == st.Log.Rank && !st.HasOutside:
-		v.Reasons[i].Text += fmt.Sprintf(" That is as of entry %d, from a file dated %s.", file.Size-1, file.Written.UTC().Format(time.RFC3339))
+	switch file := j.describeFile(author, st); {
+	case file != "":
+		v.Reasons[i].Text += fmt.Sprintf(" That is as of entry %d, from %s.", st.Log.Rank-1, file)
 	case st.OnlyNeighbours:
 		v.Reasons[i].Text += " Only neighbours answered. They knew of no revocation as of " +
 			st.LookedUp.UTC().Format(time.RFC3339) + "."
@@ -55,4 +54,22 @@ func (j *Validator) addAsOf(v ledger.Verdict, author ledger.AuthorID) ledger.Ver
 		v.Reasons[i].Text += fmt.Sprintf(" That is as of entry %d; the DHT has not confirmed it.", st.Log.Rank-1)
 	}
 	return v
+}
+
+// describeFile names the file that dates the knowledge of author's log. It returns "" if the last lookup dates it.
+func (j *Validator) describeFile(author ledger.AuthorID, st notices.Status) string {
+	if st.HasOutside || st.Log.Rank == 0 {
+		return ""
+	}
+	date, isImported := j.notices.FileDate(author)
+	file := "a file dated " + date.Written.UTC().Format(time.RFC3339)
+	switch {
+	case isImported: // no neighbour's claim overrules it
+		return file
+	case date.Size == 0, st.HasAuthor:
+		return ""
+	case !st.LookedUp.IsZero() && date.Written.After(st.LookedUp): // a peer's date must not make a verdict look fresher
+		return ""
+	}
+	return file + " that another node imported"
 }

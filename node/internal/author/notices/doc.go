@@ -32,6 +32,11 @@
 //
 // A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
 //
+// In a site without a network, an answer is only as recent as the file that brought the log. So requests and responses
+// carry that [FileDate], as "file":{"size":7,"written":"…"}, and the receiver saves it and passes it on. The author's
+// own node depends on no file, and answers "own":true instead. A node that expects outside peers sends them neither
+// field, and ignores their dates. Earlier releases ignore both fields.
+//
 // A node looks an author up at the first fetch of a release, for verify, when it comes online, and every 12 hours. A
 // fetch waits at most 5 seconds for that. The node looks up its own author before the first signature after a start, a
 // suspend or a time without peers.
@@ -45,4 +50,9 @@
 //
 //	notice/bafk…/5  -> the proof
 //	custody/bafk…   -> empty; this node republishes the notices
+//
+// It also has the dates of files:
+//
+//	log-file/bafk…      -> the FileDate of the newest file that this node has imported
+//	log-file/peer/bafk… -> the latest FileDate that a peer has reported
 package notices

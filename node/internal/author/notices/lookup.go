@@ -48,6 +48,7 @@ type Lookup struct {
 	transfers  int  // running downloads
 	isNear     bool // a node near the key has answered
 	hasOutside bool // a node that is not a neighbour has answered
+	hasAuthor  bool // a node of the author has answered
 	lastEvent  time.Time
 	quiet      time.Duration
 }
@@ -57,6 +58,7 @@ type lookupResult struct {
 	at             time.Time
 	onlyNeighbours bool
 	hasOutside     bool
+	hasAuthor      bool
 }
 
 // LookUp starts to search for author's notices, unless it has just done so.
@@ -178,12 +180,19 @@ func (s *Service) ask(ctx context.Context, l *Lookup, p peer.ID) {
 		s.log.Debug("cannot get notices", "peer", p, "author", l.author, "err", err)
 		return
 	}
+	s.acceptFileDate(p, l.author, a.File)
 	isOutside := s.deps.Router.IsOutside(p)
 	l.update(func() {
 		l.isNear, l.hasOutside = l.isNear || !a.Far, l.hasOutside || isOutside
+		l.hasAuthor = l.hasAuthor || a.Own
 		if l.isNear {
-			onlyNeighbours := !l.hasOutside && s.deps.Router.ExpectsOutside()
-			s.deps.Store.lookedUp.Set(l.author, lookupResult{s.deps.Now(), onlyNeighbours, l.hasOutside && s.deps.Router.ExpectsOutside()})
+			expectsOutside := s.deps.Router.ExpectsOutside()
+			s.deps.Store.lookedUp.Set(l.author, lookupResult{
+				at:             s.deps.Now(),
+				onlyNeighbours: expectsOutside && !l.hasOutside,
+				hasOutside:     expectsOutside && l.hasOutside,
+				hasAuthor:      l.hasAuthor,
+			})
 		}
 	})
 }

@@ -171,6 +171,7 @@ func (s *Store) remove(author ledger.AuthorID) {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	s.replace(author, nil)
+	s.forgetPeerFileDate(author)
 }
 
 // replace sets the notices of author. If the disk fails, they last until the node stops. The caller holds writeMu.
@@ -252,13 +253,21 @@ type Status struct {
 	OnlyNeighbours bool
 	// HasOutside means that the Router expects outside nodes, and one of them answered that lookup.
 	HasOutside bool
+	// HasAuthor means that a node in the site answered that lookup, and claimed to be the author's.
+	HasAuthor bool
 }
 
 // Status returns what is known about author.
 func (s *Store) Status(author ledger.AuthorID) Status {
 	set, log := s.get(author), s.localLog(author)
 	last, _ := s.lookedUp.Peek(author)
-	st := Status{Log: log.Version, LookedUp: last.at, OnlyNeighbours: last.onlyNeighbours, HasOutside: last.hasOutside}
+	st := Status{
+		Log:            log.Version,
+		LookedUp:       last.at,
+		OnlyNeighbours: last.onlyNeighbours,
+		HasOutside:     last.hasOutside,
+		HasAuthor:      last.hasAuthor,
+	}
 	if n := set[headSlot]; n != nil {
 		st.Head, st.Proof = n.version, n.data
 	}

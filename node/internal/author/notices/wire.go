@@ -29,6 +29,7 @@ type request struct {
 	Sum    []byte          `json:"sum,omitempty"`
 	Offer  bool            `json:"offer,omitempty"`
 	Want   []Slot          `json:"want,omitempty"`
+	File   FileDate        `json:"file,omitzero"`
 }
 
 type response struct {
@@ -36,6 +37,8 @@ type response struct {
 	Log  Version  `json:"log,omitzero"`
 	Data [][]byte `json:"data,omitempty"`
 	Far  bool     `json:"far,omitempty"`
+	File FileDate `json:"file,omitzero"`
+	Own  bool     `json:"own,omitempty"`
 }
 
 func decodeRequest(b []byte) (q request, err error) {
@@ -73,6 +76,11 @@ func (s *Service) Handle(ctx context.Context, from peer.ID, req []byte) ([]byte,
 		s.acceptOffer(ctx, from, q)
 	}
 	set, size := s.deps.Store.get(q.Author), 0
+	if log.Rank > 0 || set != nil { // otherwise peers could fill the disk with dates
+		s.acceptFileDate(from, q.Author, q.File)
+	}
+	a.File = s.fileDateFor(from, q.Author)
+	a.Own = q.Author == s.deps.Store.deps.Self && s.mayBeInSite(from)
 	if log.Rank > 1 {
 		a.Log = log.Version
 	}
@@ -106,6 +114,7 @@ func (s *Service) acceptOffer(ctx context.Context, from peer.ID, q request) {
 }
 
 func (s *Service) request(ctx context.Context, p peer.ID, q request) (response, error) {
+	q.File = s.fileDateFor(p, q.Author)
 	b, err := s.deps.Net.Request(ctx, p, peers.OpNotices, peers.Encode(q))
 	if err != nil {
 		return response{}, err

@@ -22,7 +22,7 @@ func NewKeys(deps KeysDeps) *Keys { return &Keys{deps} }
 // Copies of the data directory keep the old ID, and peers talk to only one of the nodes that share an ID.
 func (k *Keys) RecoverKeys(ctx context.Context, req signing.RecoverRequest) (signing.Recovered, error) {
 	got, err := k.deps.Signer.RecoverKeys(ctx, req)
-	if err != nil || !req.Alone {
+	if err != nil || !req.Alone || req.DryRun {
 		return got, err
 	}
 	return got, k.deps.Node.ResetPeerID()

@@ -174,6 +174,9 @@ func (signer *Signer) appendProposalHere(
 	}
 	key := me.Key
 	if changesKeys {
+		if err := signer.checkNoForeignProtective(ctx); err != nil { // the proposal may be older than the fork
+			return nil, err
+		}
 		if next, err := me.Files.Next(); err == nil {
 			key = next
 		}

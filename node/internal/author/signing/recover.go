@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 // forked.
 type RecoverRequest struct {
 	// VoidFrom is the first entry to revoke. If nil, a frozen log is revoked from the point where it forked;
-	// otherwise, with WithoutMissing or Alone, nothing is revoked.
+	// otherwise, with WithoutMissing or Alone, nothing is revoked. A dry run accepts any number beyond the log's end.
 	VoidFrom *uint64 `json:"void_from,omitempty"`
 	// WithoutMissing abandons entries that other nodes have seen but that no peer serves.
 	WithoutMissing bool `json:"without_missing,omitempty"`
@@ -91,6 +92,9 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 		return Recovered{}, rekeyPlan{}, err
 	}
 	out, plan := Recovered{VoidFrom: from, Dropped: []authorlog.LogEntry{}}, rekeyPlan{voidFrom: &from}
+	if isEmpty, err := signer.voidsNothing(from); err != nil || (isEmpty && req.SignAgain == nil) {
+		return out, plan, err // the log may be long, so do not read it
+	}
 	granted := map[grant]time.Time{}
 	invited := map[string]bool{} // member keys listed before the first voided entry
 	// offer lists e under the number in shown, and plans to sign it again if req selects it.
@@ -139,6 +143,31 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 		}
 	}
 	return out, plan, nil
+}
+
+// voidsNothing reports whether the log ends before the index from, and no other history has a restriction.
+func (signer *Signer) voidsNothing(from uint64) (bool, error) {
+	l, me := signer.deps.Ledger, signer.deps.Me.ID
+	head, headErr := l.Head(me)
+	all, err := l.Restrictions(me)
+	isForeign := func(e *ledger.Entry) bool { return !notices.IsLogged(l, e) }
+	return from >= head.Size && !slices.ContainsFunc(all, isForeign), errors.Join(headErr, err)
+}
+
+// foreignProtective returns the protective statements that only another history of this author's log has. Any change
+// of keys undoes them, unless it signs them again.
+func (signer *Signer) foreignProtective(ctx context.Context) ([]ledger.Statement, error) {
+	_, plan, err := signer.planRecovery(ctx, RecoverRequest{VoidFrom: new(uint64(math.MaxUint64))})
+	return plan.signAgain, err
+}
+
+// checkNoForeignProtective guards a change of keys that cannot sign anything again.
+func (signer *Signer) checkNoForeignProtective(ctx context.Context) error {
+	undone, err := signer.foreignProtective(ctx)
+	if err != nil || len(undone) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w: this would undo revocations or removals in the other history", errdefs.ErrOwnFrozen)
 }
 
 // eachForeignRestriction calls f for each restriction that only another history of this author's log has. Users select

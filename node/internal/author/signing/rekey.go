@@ -31,17 +31,24 @@ type rekeyPlan struct {
 }
 
 // RotateKeys replaces the author's keys with new ones that no backup or clone of the data directory has. If the author
-// founded this private network, it also replaces their membership key.
+// founded this private network, it also replaces their membership key. If the log has forked, the other history stops
+// counting, so RotateKeys signs all its protective entries again. RecoverKeys can select among them.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
-	signer.findCopies(ctx) // a copy may have changed the keys already
 	return signer.rekey(ctx, checkOptions{besideCopy: true}, func() (rekeyPlan, error) {
-		return rekeyPlan{}, signer.checkRotation(1)
+		if err := signer.checkRotation(1); err != nil {
+			return rekeyPlan{}, err
+		}
+		signAgain, err := signer.foreignProtective(ctx)
+		return rekeyPlan{signAgain: signAgain}, err
 	})
 }
 
-// RetireAuthor ends this author's log, for good.
+// RetireAuthor ends this author's log, for good. It fails if that would undo protective entries of another history.
 func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 	return signer.changeKeys(ctx, checkOptions{}, func(next ledger.Key) ([]ledger.Draft, error) {
+		if err := signer.checkNoForeignProtective(ctx); err != nil {
+			return nil, err
+		}
 		last := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Threshold: 1}
 		return signedBy(next, &ledger.Retire{KeySet: last}), nil
 	})
@@ -53,6 +60,7 @@ func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 func (signer *Signer) rekey(
 	ctx context.Context, opts checkOptions, makePlan func() (rekeyPlan, error),
 ) (AuthorStatus, error) {
+	signer.findCopies(ctx) // a copy may have changed the keys already
 	stager, ok := signer.deps.Me.Files.(identity.KeyStager)
 	if !ok {
 		return signer.rekeyInSteps(ctx, opts, makePlan)

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -78,6 +81,7 @@ sigstore tools, which read the bundles of --format sigstore.`,
 
 func newAuthorRotateCommand(g *global) command {
 	var s multisigFlags
+	var signAgain signAgainFlag
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace your keys with new ones",
@@ -90,6 +94,10 @@ All keys for CI end. Give each job and gateway a new one from dockchain author c
 If another node signs with a copy of your keys, run this on the node that should continue. Never
 do this on both nodes: neither change would count, and the log would be frozen for good.
 
+If both have signed, the log is frozen. rotate unfreezes it and keeps your entries, and the other
+history becomes void. Its revocations and removals are signed again, as in dockchain author recover:
+on a terminal the command asks about each, and in scripts it signs all, unless you use --sign-again.
+
 With --key-of and --threshold, several people are the author from then on. The new keys are your
 next key and theirs, and they sign the proposal.`,
 		Example: `  dockchain author rotate
@@ -97,12 +105,16 @@ next key and theirs, and they sign the proposal.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if asked, err := s.enabled(cmd); asked || err != nil {
-				return g.proposeKeys(cmd.Context(), s, api.KeyChange{}, err)
+				return g.proposeKeys(cmd.Context(), s, api.KeyChange{}, cmp.Or(err, signAgain.checkUnset(cmd)))
 			}
-			return runRotate(cmd.Context(), g)
+			if err := signAgain.parse(cmd); err != nil {
+				return err
+			}
+			return runRotate(cmd.Context(), g, signAgain)
 		},
 	}
 	s.addFlags(cmd)
+	signAgain.addFlag(cmd)
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
 		revision:    func([]string) int { return revisionIf(!hasAnyFlag(cmd, "propose"), revision.Lockout) },
 		spinner:     true,
@@ -110,33 +122,48 @@ next key and theirs, and they sign the proposal.`,
 	})
 }
 
-func runRotate(ctx context.Context, g *global) error {
-	var copies []api.Copy
-	var advice []string
-	return runAuthorAs(ctx, g, "changing keys", func(a api.AuthorStatus) view {
-		v := authorView(a)
-		for _, c := range copies {
-			if c.Signs || c.Peer != "" {
-				v.lines = append(v.lines, "the node at "+c.Addr+" can no longer sign")
+func runRotate(ctx context.Context, g *global, signAgain signAgainFlag) error {
+	return g.withData(ctx, func(c *api.Client) error {
+		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
+			return err
+		}
+		status, err := c.Status(ctx)
+		if err != nil {
+			return fmt.Errorf("changing keys: %w", err)
+		}
+		v, err := g.rotateKeys(ctx, c, signAgain, status.Copies)
+		if err != nil {
+			return fmt.Errorf("changing keys: %w", err)
+		}
+		for _, other := range status.Copies {
+			if other.Signs || other.Peer != "" {
+				v.lines = append(v.lines, "the node at "+other.Addr+" can no longer sign")
 			}
-			if c.Peer == "" {
+			if sharesPeerID(other) {
 				v.lines = append(v.lines, newPeerIDHint)
 			}
 		}
-		v.lines = append(v.lines, advice...)
-		return v
-	}, func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
-		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
-			return api.AuthorStatus{}, err
-		}
-		s, err := c.Status(ctx)
-		if err != nil {
-			return api.AuthorStatus{}, err
-		}
-		copies, advice = s.Copies, g.keyChangeAdvice(ctx, c)
-		return c.RotateKeys(ctx)
+		v.lines = append(v.lines, g.keyChangeAdvice(ctx, c)...)
+		return g.ui.print(v)
 	})
 }
+
+// rotateKeys replaces the keys. If that voids entries of another history, the user must choose among them and see the
+// outcome. The rotation is then a recovery that keeps all entries of this node's log.
+func (g *global) rotateKeys(ctx context.Context, c *api.Client, signAgain signAgainFlag, copies []api.Copy) (view, error) {
+	preview, err := c.RecoverKeys(ctx, api.RecoverRequest{VoidFrom: new(uint64(math.MaxUint64)), DryRun: true})
+	if err != nil {
+		return view{}, err
+	}
+	if len(preview.Protective)+len(preview.MovedBack)+len(signAgain.entries) == 0 {
+		a, err := c.RotateKeys(ctx)
+		return authorView(a), err
+	}
+	req := api.RecoverRequest{VoidFrom: &preview.Size, Alone: slices.ContainsFunc(copies, sharesPeerID)}
+	return g.recoverKeys(ctx, c, req, signAgain)
+}
+
+func sharesPeerID(c api.Copy) bool { return c.Peer == "" }
 
 // newPeerIDHint is printed after a key rotation if a cloned node is still using this node's peer id.
 const newPeerIDHint = "restart this node: it then gets a peer id of its own"
@@ -167,7 +194,8 @@ func newAuthorRetireCommand(g *global) command {
 		Use:   "retire --yes",
 		Short: "Close your log for good",
 		Long: `Close your log for good. You can publish nothing more under your author id. Published images
-remain valid, and this node keeps serving them.`,
+remain valid, and this node keeps serving them. If the log is frozen and its other history has
+revocations or removals, run dockchain author recover first.`,
 		Example: `  dockchain author retire --yes`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

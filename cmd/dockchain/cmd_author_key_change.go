@@ -7,12 +7,53 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
+
+// signAgainFlag is the flag --sign-again, which selects among the protective entries that a change of keys voids.
+type signAgainFlag struct {
+	value   string
+	entries []uint64 // set by parse; nil for all
+}
+
+func (f *signAgainFlag) addFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.value, "sign-again", "",
+		"protective `entries` to sign again: all, none, or numbers such as 4,7 (default: ask, or all)")
+}
+
+func (f *signAgainFlag) parse(cmd *cobra.Command) error {
+	switch f.value {
+	case "", "all":
+		return nil
+	case "none":
+		f.entries = []uint64{}
+		return nil
+	}
+	for word := range strings.SplitSeq(f.value, ",") {
+		index, err := strconv.ParseUint(strings.TrimSpace(word), 10, 64)
+		if err != nil {
+			err = fmt.Errorf("--sign-again %q: use all, none, or numbers such as 4,7", f.value)
+			return &usageError{err: err, command: cmd.CommandPath()}
+		}
+		f.entries = append(f.entries, index)
+	}
+	return nil
+}
+
+// checkUnset refuses the flag for a proposal, which has only one entry.
+func (f *signAgainFlag) checkUnset(cmd *cobra.Command) error {
+	if f.value == "" {
+		return nil
+	}
+	return &usageError{err: errors.New("a proposal cannot --sign-again"), command: cmd.CommandPath()}
+}
 
 // askSignAgain previews the key recovery req, which invalidates recent log entries. For each such entry that protects
 // users, such as a revocation, it asks whether to sign it again with the new keys. It returns the chosen log indexes.

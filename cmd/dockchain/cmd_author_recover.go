@@ -1,13 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +16,7 @@ import (
 
 func newAuthorRecoverCommand(g *global) command {
 	var voidFrom uint64
-	var signAgain string
+	var signAgain signAgainFlag
 	var req api.RecoverRequest
 	var s multisigFlags
 	cmd := &cobra.Command{
@@ -57,29 +56,23 @@ revoked, unless the log is frozen or you add --void-from.`,
 				if err == nil && voidFrom == 0 {
 					err = &usageError{err: errors.New("--void-from ENTRY is missing: the first entry to revoke"), command: cmd.CommandPath()}
 				}
-				if err == nil && signAgain != "" {
-					err = &usageError{err: errors.New("a proposal cannot --sign-again"), command: cmd.CommandPath()}
-				}
 				change := api.KeyChange{VoidFrom: voidFrom, WithoutMissing: req.WithoutMissing}
-				return g.proposeKeys(cmd.Context(), s, change, err)
+				return g.proposeKeys(cmd.Context(), s, change, cmp.Or(err, signAgain.checkUnset(cmd)))
 			}
 			if cmd.Flags().Changed("void-from") {
 				req.VoidFrom = &voidFrom
 			}
-			var err error
-			if req.SignAgain, err = selectedEntries(signAgain); err != nil {
-				return &usageError{err: err, command: cmd.CommandPath()}
+			if err := signAgain.parse(cmd); err != nil {
+				return err
 			}
-			ask := signAgain == "" && !g.yes && isTerminal(os.Stdin) && !g.isScripted()
-			return runAuthorRecover(cmd.Context(), g, req, ask)
+			return runAuthorRecover(cmd.Context(), g, req, signAgain)
 		},
 	}
 	s.addFlags(cmd)
 	cmd.Flags().Uint64Var(&voidFrom, "void-from", 0, "the first `entry` to revoke")
 	cmd.Flags().BoolVar(&req.WithoutMissing, "without-missing", false, "continue without entries that others have seen and nobody returns")
 	cmd.Flags().BoolVar(&req.Alone, "alone", false, "lock out a running copy of this data directory")
-	cmd.Flags().StringVar(&signAgain, "sign-again", "",
-		"protective `entries` to sign again: all, none, or numbers such as 4,7 (default: ask, or all)")
+	signAgain.addFlag(cmd)
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
 		revision:    func([]string) int { return revision.Lockout },
 		spinner:     true,
@@ -87,46 +80,14 @@ revoked, unless the log is frozen or you add --void-from.`,
 	})
 }
 
-// selectedEntries parses the value of --sign-again, a list of log entry indexes such as "4,7". It returns nil for ""
-// or "all", and an empty list for "none".
-func selectedEntries(value string) (*[]uint64, error) {
-	indexes := []uint64{}
-	switch value {
-	case "", "all":
-		return nil, nil
-	case "none":
-		return &indexes, nil
-	}
-	for word := range strings.SplitSeq(value, ",") {
-		index, err := strconv.ParseUint(strings.TrimSpace(word), 10, 64)
-		if err != nil {
-			return nil, fmt.Errorf("--sign-again %q: use all, none, or numbers such as 4,7", value)
-		}
-		indexes = append(indexes, index)
-	}
-	return &indexes, nil
-}
-
-func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest, ask bool) error {
+func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest, signAgain signAgainFlag) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
 			return err
 		}
-		if ask {
-			var err error
-			if req.SignAgain, err = askSignAgain(ctx, c, req); err != nil {
-				return fmt.Errorf("recovering keys: %w", err)
-			}
-		}
-		res, err := c.RecoverKeys(ctx, req)
+		v, err := g.recoverKeys(ctx, c, req, signAgain)
 		if err != nil {
 			return fmt.Errorf("recovering keys: %w", err)
-		}
-		v := recoveredView(res)
-		if g.ui.isTable() {
-			v.lines = append(v.lines, g.movedTagLines(res.MovedBack)...)
-		} else {
-			g.noteMovedTags(res.MovedBack)
 		}
 		if req.Alone {
 			v.lines = append(v.lines, "copies of this data directory can no longer sign; restart the node: it then gets a peer id of its own")
@@ -134,6 +95,31 @@ func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest, as
 		v.lines = append(v.lines, g.keyChangeAdvice(ctx, c)...)
 		return g.ui.print(v)
 	})
+}
+
+// recoverKeys runs req with the protective entries that the user chooses. The view lists what that has changed.
+func (g *global) recoverKeys(
+	ctx context.Context, c *api.Client, req api.RecoverRequest, signAgain signAgainFlag,
+) (_ view, err error) {
+	switch {
+	case signAgain.entries != nil:
+		req.SignAgain = &signAgain.entries
+	case signAgain.value == "" && !g.yes && isTerminal(os.Stdin) && !g.isScripted():
+		if req.SignAgain, err = askSignAgain(ctx, c, req); err != nil {
+			return view{}, err
+		}
+	}
+	res, err := c.RecoverKeys(ctx, req)
+	if err != nil {
+		return view{}, err
+	}
+	v := recoveredView(res)
+	if g.ui.isTable() {
+		v.lines = append(v.lines, g.movedTagLines(res.MovedBack)...)
+	} else {
+		g.noteMovedTags(res.MovedBack)
+	}
+	return v, nil
 }
 
 func recoveredView(r api.Recovered) view {

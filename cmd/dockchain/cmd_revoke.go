@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
 )
 
 func newRevokeCommand(g *global) command {
@@ -24,8 +25,9 @@ func newRevokeCommand(g *global) command {
 endorsements and statements about an image. To revoke what a key signed, use dockchain revoke key.
 
 A revoked tag is valid again with its next release. A revoked digest is revoked for good, under
-all names. Every node that learns of it rejects the image from then on. Existing copies are not
-deleted. On a terminal, the command asks first, unless CI is set or -o is json, jsonl or name.
+all names, and the command first lists the tags that end with it. Every node that learns of a
+revocation rejects the image from then on. Existing copies are not deleted. On a terminal, the
+command asks first, unless CI is set or -o is json, jsonl or name.
 
 Other tags that point to the same image stay valid, and the command names them. Tags of the
 repository that have moved on, as latest does, no longer keep the image valid. Without a valid tag,
@@ -117,12 +119,16 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 	return err
 }
 
-// confirmRevoke prints who will see the revocation, and asks a user at a terminal to confirm it. It does not ask with
-// --yes, in a script, or for a proposal, which revokes nothing yet.
+// confirmRevoke prints who will see the revocation and which tags it ends, and asks a user at a terminal to confirm it.
+// It does not ask with --yes, in a script, or for a proposal, which revokes nothing yet.
 func (g *global) confirmRevoke(ctx context.Context, c *api.Client, req api.RevokeRequest) error {
 	a, err := g.announceAudience(ctx, c)
-	if err != nil || g.yes || req.Way.Propose || !isInteractive() || g.isScripted() {
+	if err != nil {
 		return err
+	}
+	g.noteEndingTags(ctx, c, req)
+	if g.yes || req.Way.Propose || !isInteractive() || g.isScripted() {
+		return nil
 	}
 	what := req.Target
 	if req.Key != "" {
@@ -130,6 +136,21 @@ func (g *global) confirmRevoke(ctx context.Context, c *api.Client, req api.Revok
 	}
 	g.ui.note("Nodes reject what you revoke, and you cannot delete a revocation.")
 	return a.ask("Revoke "+sanitize(what)+"?", errAudienceDeclined)
+}
+
+// noteEndingTags names the tags that end if req revokes a digest. A failure to list them must not stop a revocation.
+func (g *global) noteEndingTags(ctx context.Context, c *api.Client, req api.RevokeRequest) {
+	afterName := req.Target[strings.LastIndex(req.Target, "@")+1:]
+	if _, isDigest := image.MeantDigest(afterName); !isDigest {
+		return
+	}
+	req.DryRun = true
+	switch preview, err := c.Revoke(ctx, req); {
+	case err != nil:
+		g.ui.note("Cannot list the tags that end with this digest: %s.", oneLine(explainUnsupported(ctx, c, err).Error()))
+	case preview.EndingTags != "":
+		g.ui.note("These tags end with the digest: %s.", sanitize(strings.ReplaceAll(preview.EndingTags, ",", ", ")))
+	}
 }
 
 // noteEnded warns if revoking a tag also ends pulls by digest.

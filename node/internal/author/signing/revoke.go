@@ -24,6 +24,8 @@ type RevokeRequest struct {
 	Key       string `json:"key,omitempty"`
 	Reason    string `json:"reason,omitempty"`
 	LastValid uint64 `json:"last_valid,omitempty"` // the last entry of the log that is still valid
+	// DryRun signs nothing, and only lists the tags that end with a digest.
+	DryRun bool `json:"dry_run,omitempty"`
 	Way
 }
 
@@ -41,12 +43,17 @@ type Revoked struct {
 	ValidTags string `json:"valid_tags,omitempty"`
 	// Ended is the newest image of a revoked tag that can no longer be pulled by digest, as NAME@DIGEST.
 	Ended string `json:"ended,omitempty"`
+	// EndingTags lists, in a dry run, the valid tags that point to the digest, separated by commas.
+	EndingTags string `json:"ending_tags,omitempty"`
 }
 
 // Revoke revokes a tag, a digest or a key. A revoked tag can be released again. Revoking a digest is permanent, and
 // also works for images that were only endorsed or attested. The founder of a private network can also revoke a former
 // member's release.
 func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+	if req.DryRun {
+		return signer.previewRevocation(ctx, req)
+	}
 	res, err := signer.revoke(ctx, req)
 	if err != nil || req.Key != "" {
 		return res, err

@@ -43,17 +43,49 @@ func (signer *Signer) addEffects(ctx context.Context, res *Revoked, req RevokeRe
 	if err != nil {
 		return err
 	}
+	if len(valid) > 0 {
+		res.ValidDigest, res.ValidTags = latest.Digest.String(), signer.currentTags(valid)
+	}
+	res.Ended, err = signer.newestEnded(ctx, v)
+	return err
+}
+
+// previewRevocation returns the tags that end if req revokes a digest.
+func (signer *Signer) previewRevocation(ctx context.Context, req RevokeRequest) (Revoked, error) {
+	res := Revoked{Author: string(signer.deps.Me.ID)}
+	w, err := signer.withdrawalFor(ctx, req)
+	if err != nil {
+		return res, err
+	}
+	t := authorlog.Target{Author: signer.deps.Me.ID}
+	if w != nil {
+		res.What, t.Author, t.Ref.Digest = w.String(), w.Author, w.Digest
+	} else {
+		st, err := signer.revocation(req)
+		if err != nil {
+			return res, err
+		}
+		res.What, t.Ref.Digest = st.String(), st.Digest
+	}
+	if t.Ref.Digest == "" {
+		return res, nil
+	}
+	all, err := signer.deps.Catalog.Releases(ctx, t)
+	isUnaffected := func(r authorlog.Release) bool { return r.Revoked != "" || r.Index <= req.LastValid }
+	res.EndingTags = signer.currentTags(slices.DeleteFunc(all, isUnaffected))
+	return res, err
+}
+
+// currentTags returns the names of those releases whose tags have not moved on, separated by commas.
+func (signer *Signer) currentTags(releases []authorlog.Release) string {
 	var names []string
-	for _, r := range valid {
-		res.ValidDigest = r.Digest.String()
+	for _, r := range releases {
 		if r.IsCurrent {
-			names = append(names, catalog.RefOf(r.Author, r.Repo, r.Tag))
+			names = append(names, signer.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag))
 		}
 	}
 	slices.SortFunc(names, tags.CompareNames)
-	res.ValidTags = strings.Join(names, ",")
-	res.Ended, err = signer.newestEnded(ctx, v)
-	return err
+	return strings.Join(names, ",")
 }
 
 // validAfter returns the author's releases of ref that v leaves valid.

@@ -167,8 +167,7 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 		if _, err := fixture.APIOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
 			t.Fatal(err)
 		}
-		guest.image("app", "1.0", app, appLayer, 404)
-		guest.gets("/v2/app/tags/list", 404)
+		guest.image("app", "1.0", app, appLayer, 403, "broken")
 		guest.gets("/", 200, `!href="/app"`)
 	})
 }

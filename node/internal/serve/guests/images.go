@@ -30,8 +30,8 @@ type Images interface {
 	About(img Image) (About, error)
 }
 
-// Repository gives access to the images under one name. Images that guests may not see result in errHidden or a
-// *blockedError.
+// Repository gives access to the images under one name. Images that guests may not see result in errHidden, a
+// *blockedError or a *revokedError.
 type Repository interface {
 	ByTag(ctx context.Context, tag string) (Image, error)
 	// ByBlob returns a visible image that contains blob d.
@@ -78,6 +78,16 @@ var errHidden = errors.New("not found")
 type blockedError struct{ reason string }
 
 func (e *blockedError) Error() string { return "the owner of this node has blocked it: " + e.reason }
+
+// revokedError means that a release in a visible repository is no longer valid. reason quotes its author's text.
+type revokedError struct{ name, reason string }
+
+func (e *revokedError) Error() string { return e.name + " is no longer valid: " + e.reason }
+
+func isRevoked(err error) bool {
+	_, ok := errors.AsType[*revokedError](err)
+	return ok
+}
 
 // mostSpecificError returns a, unless a is nil or only says that the image was not found (errHidden). It then returns
 // b.

@@ -67,6 +67,8 @@ func (d *Server) writeError(q *request, err error) {
 	case errors.As(err, &r):
 	case errors.As(err, &blocked):
 		r = &httpError{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
+	case isRevoked(err):
+		r = &httpError{status: http.StatusForbidden, code: "DENIED", text: "the release " + oneLine(err.Error(), statusline.MaxReason)}
 	case errors.Is(err, errHidden), errdefs.IsNotFound(err):
 		r = &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "this node has no such image; see the list at " + d.url("")}
 	default:
@@ -80,8 +82,8 @@ func (d *Server) writeError(q *request, err error) {
 		q.w.Header().Set("Connection", "close")
 	}
 	if q.isAPI() {
-		if (r.status == http.StatusTooManyRequests || r.status == http.StatusUnavailableForLegalReasons) &&
-			statusline.Send(q.w.ResponseWriter, q.Request, r.status, r.text, d.Patience) {
+		hasReason := r.status == http.StatusTooManyRequests || r.code == "DENIED"
+		if hasReason && statusline.Send(q.w.ResponseWriter, q.Request, r.status, r.text, d.Patience) {
 			q.w.status = r.status
 			d.traffic.add(headerBytes)
 			return

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -129,6 +130,8 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 	with = append(with, r.releases.byDigest[d]...) // tried first, so that blocks apply to images that are not stored
 	r.catalogue.mu.RUnlock()
 	why := errHidden
+	var revoked error
+	isAllRevoked := true
 	for _, one := range slices.Backward(with) {
 		img, err := r.visibleImage(ctx, one, false)
 		if b := r.deps.Blocks.Of(d.String()); err == nil && b != nil { // d itself is blocked, such as a single platform
@@ -136,7 +139,15 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 		} else if err == nil {
 			return img, nil
 		}
-		why = mostSpecificError(why, err)
+		if isRevoked(err) {
+			revoked = cmp.Or(revoked, err)
+		} else {
+			isAllRevoked = false
+			why = mostSpecificError(why, err)
+		}
+	}
+	if isAllRevoked { // otherwise d is still valid under another tag
+		why = cmp.Or(revoked, why)
 	}
 	return Image{}, why
 }
@@ -179,12 +190,18 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 		}
 		if img, err := r.visibleImage(ctx, one, true); err == nil {
 			found = append(found, img)
-		} else {
+		} else if !isRevoked(err) {
 			why = mostSpecificError(why, err)
 		}
 	}
 	if len(found) > 0 {
 		return found, nil
+	}
+	r.catalogue.mu.RLock()
+	last := r.releases.newest
+	r.catalogue.mu.RUnlock()
+	if last != nil {
+		why = mostSpecificError(why, r.refusal(last))
 	}
 	return nil, why
 }
@@ -197,7 +214,7 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 	}
 	hold, here := r.deps.Inventory.Get(one.infohash)
 	if !here || hold.Map.Image.Digest != one.root.Digest || !r.isAccepted(ctx, one, byTag) {
-		return Image{}, errHidden
+		return Image{}, r.refusal(one)
 	}
 	local := authorlog.SelfAuthor
 	if r.author != r.deps.Me.ID {
@@ -217,6 +234,23 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 		Local:    local + "/" + r.repo,
 		Magnet:   metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
 	}, nil
+}
+
+// refusal returns the error for a release that guests cannot pull: a *revokedError if it is revoked, and otherwise
+// errHidden. A revoked signature only looks absent, because clients fail on any other answer for it.
+func (r *releasedRepo) refusal(one *release) error {
+	if image.IsBesideTag(one.tag) {
+		return errHidden
+	}
+	e, _, err := r.deps.Catalog.EntryAt(store.EntryAt{Author: r.author, Index: one.index})
+	if err != nil {
+		return errHidden
+	}
+	standing, err := r.deps.Ledger.Standing(e)
+	if err != nil || standing.Revoked == "" {
+		return errHidden
+	}
+	return &revokedError{name: r.name + ":" + one.tag, reason: standing.Revoked}
 }
 
 // cachedVerdict is a release's cached validation result. It expires when the validator invalidates its own cache, or

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/iolock"
@@ -90,12 +91,18 @@ func (n *News) runningInventory(ctx context.Context) (inventory, error) {
 }
 
 // InNetwork adapts notification i from the named network for display outside that network. It prefixes the image names
-// with "network/" and adds --network to the suggested command.
+// with "network/" and adds --network to the suggested dockchain commands.
 func InNetwork(i Item, network string) Item {
 	i.Ref = network + "/" + i.Ref
 	if i.Newer != "" {
 		i.Newer = network + "/" + i.Newer
 	}
-	i.Command += " --network " + network
+	commands := strings.Split(i.Command, commandSeparator)
+	for at, c := range commands {
+		if strings.HasPrefix(c, "dockchain ") {
+			commands[at] += " --network " + network
+		}
+	}
+	i.Command = strings.Join(commands, commandSeparator)
 	return i
 }

@@ -177,7 +177,7 @@ func (n *News) revokedItem(repo seed.Repo, revoked []imageStatus, newer string) 
 	i.Text, i.Command = sentence(why, others, i.runningText()), "dockchain search "+repo.Name
 	if newer != "" {
 		i.Newer = n.refOf(repo, newer)
-		i.Command = fetchCommand(i.Newer)
+		i.Command = n.updateCommand(repo, first.image, newer)
 	}
 	return i
 }
@@ -191,8 +191,6 @@ func revocationReason(why string) string {
 	}
 	return sanitizeLine(text)
 }
-
-func fetchCommand(ref string) string { return "dockchain fetch " + ref + " --load" }
 
 // newerItem returns a notification that tags contains a newer version of a local image in list, or nil if it does not.
 // It compares with the running images or, if none is running, with the newest local ones.
@@ -247,7 +245,7 @@ func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *Item 
 			standing = fmt.Sprintf("standing %d/100 (1 person)", s.Score)
 		}
 	}
-	i.Text, i.Command = sentence(text, standing), fetchCommand(i.Newer)
+	i.Text, i.Command = sentence(text, standing), n.updateCommand(repo, h, rec.Tag)
 	return i
 }
 
@@ -256,7 +254,8 @@ func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *Item 
 func (n *News) retaggedItem(repo seed.Repo, s imageStatus) *Item {
 	ref := n.refOf(repo, s.image.tag)
 	i := &Item{
-		Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref, Command: fetchCommand(ref),
+		Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref,
+		Command: n.updateCommand(repo, s.image, s.image.tag),
 		subject: repo.String(), dedupKey: s.current.Digest.String(),
 	}
 	i.setContainers(s.image)

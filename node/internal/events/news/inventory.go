@@ -24,6 +24,7 @@ type localImage struct {
 	tag        string
 	roots      []digest.Digest // manifest and index digests; empty if only the name is known
 	containers []string        // names of the containers that run the image
+	names      []clientName    // the image's names in Docker, where they say how to update it
 }
 
 // inventory holds the local images by repository, either an author's or an upstream one.
@@ -43,6 +44,7 @@ func (s inventory) add(repo seed.Repo, h localImage) {
 	k := s[repo][i]
 	k.roots = slices.Compact(slices.Sorted(slices.Values(append(k.roots, h.roots...))))
 	k.containers = append(k.containers, h.containers...)
+	k.names = append(k.names, h.names...)
 }
 
 // An inventoryBuilder collects the images on this machine that are to be checked for revocations and updates.
@@ -197,12 +199,14 @@ func (b *inventoryBuilder) addImage(
 	isUpstream = isName && (isUpstream || len(b.inventory[there]) > 0)
 	if repo, h, ok := b.findRelease(ctx, name, isUpstream, digests); ok {
 		h.containers = runs
+		h.names = b.clientNames(name, repo, runs)
 		b.inventory.add(repo, h)
 		return
 	}
 	t, err := b.deps.Names.ParseTarget(name)
 	if err == nil && t.Magnet == nil && b.isInNetwork(name) && (len(digests) == 0 || b.isOwnRegistry(name)) {
-		b.inventory.add(seed.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
+		repo := seed.Repo{Author: t.Author, Name: t.Ref.Repo}
+		b.inventory.add(repo, localImage{tag: t.Ref.Tag, containers: runs, names: b.clientNames(name, repo, runs)})
 		return
 	}
 	if isUpstream && len(digests) > 0 {

@@ -60,7 +60,7 @@ func (n *News) findItems(ctx context.Context, have inventory, stale map[seed.Rep
 func fingerprint(list []*localImage) string {
 	var b strings.Builder
 	for _, h := range list {
-		fmt.Fprintln(&b, h.tag, h.roots, h.containers)
+		fmt.Fprintln(&b, h.tag, h.roots, h.containers, h.names)
 	}
 	return b.String()
 }

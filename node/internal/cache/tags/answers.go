@@ -169,12 +169,17 @@ func (ts *Resolver) rememberRefusal(who access.Requester, ref upstream.Ref, sent
 	last, names := ts.memory.get(canonicalTag(ref)).Image, []string{canonicalTag(ref)}
 	wasPublic := last != nil && last.Anonymous
 	wasPrivate := last != nil && !last.Anonymous
+	refusesRepository := res.Refusal() == response.Unauthorized || res.FromTokenServer
 	switch {
 	case r.Missing && res.FromMirror:
 		return // a mirror may also say 404 when the registry behind it is down
 	case r.Missing && wasPublic && isBetween(sentAt, last.Checked, ts.deps.Clock.Now()):
 		return // the tag was pushed again
-	case res.Refusal() == response.Unauthorized, res.FromTokenServer:
+	case refusesRepository && last == nil && !res.FromMirror && ts.isLastFromMirror(ref.Repository()):
+		// A request for a tag that the mirror lacks, such as a signature's, goes on to the registry. Its refusal does
+		// not end the node's access through the mirror.
+		ts.memory.change(ref.Repository(), func(a *answer) { a.Withdrawn = r })
+	case refusesRepository:
 		names = append(names, ref.Repository())
 	case wasPrivate && !hasLogin && (last.Waived || ts.deps.Restricted.Has(ref)):
 		last = nil // a private image is hidden from requests without a login

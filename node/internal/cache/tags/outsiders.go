@@ -75,6 +75,12 @@ func (ts *Resolver) imageForOutsiders(ref upstream.Ref, a answer) *pulled.TagRec
 	return before
 }
 
+// isLastFromMirror reports whether the newest image of any tag in repository came from a passed-on mirror.
+func (ts *Resolver) isLastFromMirror(repository string) bool {
+	last := ts.memory.get(repository).Image
+	return last != nil && last.FromMirror
+}
+
 // isPublic reports whether outsiders may read the stored manifest of rec.
 func (ts *Resolver) isPublic(ref upstream.Ref, rec pulled.TagRecord) bool {
 	return ts.deps.Documents().MayRead(context.Background(), access.As(access.Served), ref, rec.Root.Digest) &&

@@ -30,6 +30,8 @@ type RegistryOptions struct {
 	Platform *ocispec.Platform
 	// Attach receives the image's referrers and cosign artifacts. If nil, they are not fetched.
 	Attach *Attach
+	// Resolve returns the digest to copy for a tag, or "" for the one that the registry client got. It may be nil.
+	Resolve func(context.Context, upstream.Ref) (digest.Digest, error)
 	// Upstream is the registry client, with its own logins, mirrors and limits. If nil, one is built from Keychain,
 	// UserAgent and Transport.
 	Upstream *upstream.Client
@@ -85,6 +87,16 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 		return image.Descriptor{}, err
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
+	if o.Resolve != nil && of.Digest == "" {
+		d, err := o.Resolve(ctx, of)
+		if err == nil && d != "" && d != root.Digest {
+			r.ref = upstream.Ref{Host: of.Host, Repo: of.Repo, Digest: d}
+			root, err = r.root(ctx)
+		}
+		if err != nil {
+			return image.Descriptor{}, err
+		}
+	}
 	if o.Platform != nil {
 		if root, err = image.Select(ctx, root, *o.Platform, r.document); err != nil {
 			return image.Descriptor{}, err

@@ -100,6 +100,7 @@ func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
 		Pushed:      deps.Pushed,
 		Gateway:     s.Config.Gateway,
 		Importers:   deps.Importers,
+		Registries:  func() publish.TagResolver { return s.Puller },
 		Unclaimed:   deps.MustKeep,
 		Blocks:      s.Validator.Blocks,
 		Catalog:     s.Catalog,

@@ -56,6 +56,11 @@ func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Dig
 	return p.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: current})
 }
 
+// HasMirrors reports whether ref is an image of another registry, for which a passed-on mirror may answer.
+func (p *Puller) HasMirrors(ctx context.Context, ref upstream.Ref) bool {
+	return p.deps.Registries != nil && p.IsThirdParty(ref.Name()) && p.deps.Registries.Route(ctx, ref).HasMirrors
+}
+
 // ResolveTag resolves tag ref as a pull does. In an outage the result may be outdated, so it must not be signed. It
 // waits for the registry as long as patience says. If this node or a member has an old answer, it waits up to
 // digestLookupTimeout, so that there is time to fall back to that.

@@ -90,6 +90,7 @@ func (im importer) fromRegistry(
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
 	if req.As != "" && im.registries != nil {
 		opts.Upstream = im.registries.As(login.Identity{Node: true, Signs: true}, nil)
+		opts.Resolve = req.ResolveTag
 	}
 	return transport.ReadRegistry(ctx, ref, opts, im.newStore(lease), report)
 }

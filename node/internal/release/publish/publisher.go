@@ -54,6 +54,7 @@ type PublisherDeps struct {
 	Fetcher     *fetch.Fetcher
 	Net         peers.Network           // nil if the node is offline
 	OnKept      func(metainfo.Infohash) // called for each image that a keeper has confirmed
+	Registries  func() TagResolver      // a function, because the cache is built after the Publisher
 }
 
 // A Publisher imports an image, derives its torrents, and signs and announces its release.

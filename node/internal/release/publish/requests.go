@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // Importer reads an image into the blob store and returns its root.
@@ -50,6 +51,9 @@ type PublishRequest struct {
 	Pushed string `json:"pushed,omitempty"`
 	// Attach is called by an Importer for each manifest that has referrers in the source, after storing their blobs.
 	Attach func(subject digest.Digest, a Attached) `json:"-"`
+	// ResolveTag is called by an Importer that reads a tag from a registry. It returns the digest to sign, or "" for
+	// the one that the Importer got.
+	ResolveTag func(context.Context, upstream.Ref) (digest.Digest, error) `json:"-"`
 	signing.Way
 }
 

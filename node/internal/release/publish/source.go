@@ -8,6 +8,8 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
@@ -15,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -137,6 +140,9 @@ func (p *Publisher) importImage(
 		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
 	req.Platform = typed.Word(req.Platform)
+	req.ResolveTag = func(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+		return p.digestToSign(ctx, ref, req.Insecure)
+	}
 	root, err := imp(ctx, lease, name, req, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
 	})

@@ -9,26 +9,40 @@ import (
 	"path/filepath"
 	"time"
 
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
 	"github.com/dockchains/dockchain/internal/sockets"
 )
 
 const localRegistry = "http://127.0.0.1:5000/v2/"
 
-// Push pushes an image with one manifest to the node's registry as REPO:TAG, and returns it with that name.
+// Push pushes an image to the node's registry as REPO:TAG, and returns it with that name.
 func (m *Member) Push(name string, img *Image) *Image {
 	m.w.t.Helper()
 	m.w.Logf("%s pushes %s", m, name)
+	m.pushManifest(name, img.Root)
+	return &Image{Layout: img.Layout, Name: name}
+}
+
+// pushManifest pushes a manifest or an index, after everything that it lists.
+func (m *Member) pushManifest(name string, root ocispec.Descriptor) {
+	m.w.t.Helper()
 	repo, _ := splitName(name)
-	for d := range img.Blobs {
-		if d != img.Root.Digest {
-			m.send(http.MethodPost, localRegistry+repo+"/blobs/uploads/?digest="+d.String(), "", m.w.blob(d))
+	body := m.w.blob(root.Digest)
+	parsed, err := parseManifest(body)
+	m.w.must(err)
+	for _, child := range parsed.Manifests {
+		m.pushManifest(repo+"@"+child.Digest.String(), child)
+	}
+	if parsed.Manifests == nil {
+		for _, b := range append(parsed.Layers, parsed.Config) {
+			m.send(http.MethodPost, localRegistry+repo+"/blobs/uploads/?digest="+b.Digest.String(), "", m.w.blob(b.Digest))
 		}
 	}
-	status, answer := m.putManifest(name, img.Root.MediaType, m.w.blob(img.Root.Digest))
+	status, answer := m.putManifest(name, root.MediaType, body)
 	if status != http.StatusCreated {
 		m.w.t.Fatalf("pushing %s: status %d: %s", name, status, answer)
 	}
-	return &Image{Layout: img.Layout, Name: name}
 }
 
 // Mount tries to push img as REPO:TAG without uploading a blob. Pull that name to see what it has achieved.

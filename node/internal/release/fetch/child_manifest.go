@@ -1,10 +1,13 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -25,18 +28,37 @@ import (
 // torrentMapTimeout limits the download of the document that lists a release's blobs and their torrents.
 const torrentMapTimeout = 5 * time.Second
 
-// platformOf finds the released multi-platform image that contains the manifest which t names by digest. It returns
-// that image and the manifest's platform. Such a manifest has no release of its own, so the caller's lookup of t has
-// already failed with cause. If there is no such image, the error is cause, or says that the holders are silent.
+// FindParent returns a target for the released index that lists the manifest which t names by digest. Such a manifest
+// has no release of its own, so the caller's lookup of t has already failed with cause. The index is invalid only if no
+// valid one was found.
+func (f *Fetcher) FindParent(ctx context.Context, t authorlog.Target, cause error) (authorlog.Target, error) {
+	if !mayBeChildManifest(t, cause) {
+		return t, cause
+	}
+	in, c, err := f.releaseWithBlob(ctx, t, cause)
+	if errors.Is(err, errdefs.ErrRejected) {
+		return in, nil
+	}
+	if err != nil {
+		return t, err
+	}
+	s, err := f.preview(ctx, in, c)
+	if err != nil {
+		return t, err
+	}
+	if !slices.ContainsFunc(s.platforms, func(m seed.PlatformManifest) bool { return m.Manifest == t.Ref.Digest }) {
+		return t, cause // it is a layer or a config
+	}
+	return in, nil
+}
+
+// platformOf is like [Fetcher.FindParent], but fails for an invalid index. It also returns the manifest's platform.
 func (f *Fetcher) platformOf(
 	ctx context.Context, t authorlog.Target, cause error,
 ) (in authorlog.Target, platform string, _ error) {
-	in, c, err := f.releaseWithBlob(ctx, t)
-	if errors.Is(err, errdefs.ErrNoHolderAnswers) {
-		return t, "", err
-	}
+	in, c, err := f.releaseWithBlob(ctx, t, cause)
 	if err != nil {
-		return t, "", cause
+		return t, "", err
 	}
 	s, err := f.preview(ctx, in, c)
 	if err != nil {
@@ -75,12 +97,9 @@ func (f *Fetcher) pullChildManifest(
 	if !mayBeChildManifest(t, cause) {
 		return image.Descriptor{}, cause
 	}
-	in, c, err := f.releaseWithBlob(ctx, t)
-	if errors.Is(err, errdefs.ErrRejected) || errors.Is(err, errdefs.ErrNoHolderAnswers) {
-		return image.Descriptor{}, err
-	}
+	in, c, err := f.releaseWithBlob(ctx, t, cause)
 	if err != nil {
-		return image.Descriptor{}, cause
+		return image.Descriptor{}, err
 	}
 	s, err := f.preview(ctx, in, c)
 	if err != nil {
@@ -101,32 +120,60 @@ func (f *Fetcher) pullChildManifest(
 }
 
 // releaseWithBlob finds a multi-platform release in t's repository whose image contains the blob t.Ref.Digest. It
-// returns a target that names that image by digest, and the release.
-func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
+// returns a target that names that image by digest, and the release. If the release is rejected, the target comes with
+// the error. Any other error says that the holders are silent, or wraps cause.
+func (f *Fetcher) releaseWithBlob(
+	ctx context.Context, t authorlog.Target, cause error,
+) (authorlog.Target, *Candidate, error) {
+	in, err := f.indexWithBlob(ctx, t)
+	if unread, ok := errors.AsType[*unreadIndexError](err); ok {
+		return t, nil, fmt.Errorf("%w; %v", cause, unread)
+	}
+	var c *Candidate
+	if err == nil {
+		c, err = f.Find(ctx, in)
+	}
+	if err != nil && !errors.Is(err, errdefs.ErrRejected) && !errors.Is(err, errdefs.ErrNoHolderAnswers) {
+		return t, nil, cause
+	}
+	return in, c, err
+}
+
+// indexWithBlob returns a target for the image that [Fetcher.releaseWithBlob] describes.
+func (f *Fetcher) indexWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, error) {
 	moved, err := f.deps.Catalog.FollowMoves(t)
 	if err != nil {
-		return t, nil, err
+		return t, err
 	}
+	notFound := errdefs.ErrNotFound
 	for _, author := range slices.Compact([]ledger.AuthorID{moved.Author, t.Author}) {
 		all, err := f.indexReleases(ctx, author, t.Ref.Repo)
 		if err != nil {
-			return t, nil, err
+			return t, err
 		}
 		r, err := f.firstWithBlob(ctx, author, all, t.Ref.Digest)
-		if err != nil {
-			return t, nil, err
+		if _, isUnread := errors.AsType[*unreadIndexError](err); isUnread {
+			notFound = err
+		} else if err != nil {
+			return t, err
 		}
-		if r == nil {
-			continue
+		if r != nil {
+			return f.deps.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
 		}
-		in, err := f.deps.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
-		if err != nil {
-			return t, nil, err
-		}
-		c, err := f.Find(ctx, in)
-		return in, c, err
 	}
-	return t, nil, errdefs.ErrNotFound
+	return t, notFound
+}
+
+// An unreadIndexError says that a revoked index may contain a blob. No node serves a revoked image, so a node that has
+// never read the index cannot tell.
+type unreadIndexError struct {
+	release *ledger.Release
+	revoked string // why
+}
+
+func (e *unreadIndexError) Error() string {
+	return fmt.Sprintf("it may be a platform of %s:%s, which is no longer valid: %s",
+		e.release.Repo, e.release.Tag, e.revoked)
 }
 
 // indexReleases returns the releases of a repository whose root is an image index, newest first.
@@ -149,19 +196,52 @@ func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, rep
 	return distinct, err
 }
 
-// firstWithBlob returns a release from all whose image contains blob d, or nil if it finds none.
+// firstWithBlob returns a release from all whose image contains blob d, or nil if it finds none. Images often share a
+// platform, so it returns a revoked image only if it finds no other.
 func (f *Fetcher) firstWithBlob(
 	ctx context.Context, author ledger.AuthorID, all []*ledger.Release, d digest.Digest,
 ) (*ledger.Release, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.deps.Transfers.PullConfig.Patience)
 	defer cancel()
-	return parentSearch{
+	var revoked atomic.Pointer[ledger.Release]
+	var unread atomic.Pointer[unreadIndexError]
+	valid, err := parentSearch{
 		isParent: func(ctx context.Context, r *ledger.Release) bool {
 			m, err := f.torrentMap(ctx, r) // its holders may be offline, and another image may have the blob
-			return err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
+			isParent := err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
+			if (err == nil && !isParent) || ctx.Err() != nil {
+				return false
+			}
+			why := f.whyRevoked(ctx, author, r)
+			switch {
+			case why == "":
+				return isParent
+			case isParent:
+				revoked.Store(r)
+			default:
+				unread.CompareAndSwap(nil, &unreadIndexError{r, why})
+			}
+			return false
 		},
 		exists: func(ctx context.Context) (bool, error) { return f.manifestExists(ctx, author, d) },
 	}.run(ctx, all)
+	if r := cmp.Or(valid, revoked.Load()); r != nil {
+		return r, nil
+	}
+	if err == nil && unread.Load() != nil {
+		return nil, unread.Load()
+	}
+	return nil, err
+}
+
+// whyRevoked returns why the image of r can no longer be pulled by digest from its repository, or "".
+func (f *Fetcher) whyRevoked(ctx context.Context, author ledger.AuthorID, r *ledger.Release) string {
+	t := authorlog.Target{Author: author, Ref: image.Ref{Repo: r.Repo, Digest: r.Image.Digest}}
+	all, _ := f.deps.Catalog.Releases(ctx, t) // the verdict reports errors
+	if len(all) == 0 {
+		return ""
+	}
+	return all[0].Revoked // valid releases come first
 }
 
 // manifestExists reports whether this node, a connected peer or a holder of author's log has manifest d.

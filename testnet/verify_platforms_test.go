@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
@@ -72,6 +73,23 @@ func TestVerifySavedPlatforms(t *testing.T) {
 			t.Fatal(err)
 		}
 		testnet.Await(t, "the layout to be rejected", func() bool { return !accepted() })
+	})
+}
+
+// A platform's digest gets the verdict of its index. The digest of a layer names no image.
+func TestVerifyPlatformDigest(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		n := testnet.New(t, 1).Start().Node(0)
+		l := testnet.Image{Seed: 3, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
+		pub := n.PublishLayout("app:1", l)
+		manifest, layer := fixture.PlatformDigests(t, l, "arm64")
+		v, err := n.Exchange().Verify(t.Context(), "me/app@"+manifest.String(), nil)
+		if err != nil || !v.Verdict.Accepted || v.Digest != pub.Digest {
+			t.Errorf("Verify(platform) = %+v, %v; want %s accepted", v, err, pub.Digest)
+		}
+		if _, err := n.Exchange().Verify(t.Context(), "me/app@"+layer.String(), nil); !errors.Is(err, api.ErrNotFound) {
+			t.Errorf("Verify(layer) = %v, want %v", err, api.ErrNotFound)
+		}
 	})
 }
 

@@ -242,6 +242,7 @@ func (s *Services) buildVerification(_ Config, deps Deps) error {
 		Gates:       s.Gates,
 		LocalImages: s.LocalImages,
 		Seeder:      s.Seeder,
+		Fetcher:     s.Fetcher,
 		Puller:      s.Puller,
 		Approver:    s.Approver,
 		IsRegistry:  deps.IsRegistry,

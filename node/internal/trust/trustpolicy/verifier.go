@@ -52,6 +52,11 @@ type Reader interface {
 	ReadEngine(ctx context.Context, report func(done, total int64), found func(Image)) error
 }
 
+// A parentFinder finds the released index that lists a platform's manifest.
+type parentFinder interface {
+	FindParent(ctx context.Context, t authorlog.Target, cause error) (authorlog.Target, error)
+}
+
 // VerifierDeps are the dependencies of [Verifier].
 type VerifierDeps struct {
 	Me          *identity.Author
@@ -69,6 +74,7 @@ type VerifierDeps struct {
 	Gates       verifierGates
 	LocalImages verifierImages
 	Seeder      verifierSeeder
+	Fetcher     parentFinder
 	Puller      *mirror.Puller
 	Approver    *Approver
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.

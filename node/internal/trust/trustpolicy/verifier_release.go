@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/release/fetch"
 	"github.com/dockchains/dockchain/node/internal/release/seed"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -48,22 +49,21 @@ const (
 )
 
 // VerifyRelease verifies a known release. Locally stored content is hashed again unless req.Quick is set. A rejection
-// is reported in the result, not as an error.
+// is reported in the result, not as an error. A platform's digest gets the result of its index.
 func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
 	vf.deps.Syncer.RequireImage(ctx, req.Target)
 	t, err := vf.deps.Catalog.MovedTarget(req.Target)
 	if err != nil {
 		return Verified{}, err
 	}
-	records, err := vf.deps.Catalog.LocalRecords(ctx, t)
+	records, err := vf.recordsOf(ctx, t)
+	if errdefs.IsNotFound(err) {
+		if t, err = vf.deps.Fetcher.FindParent(ctx, t, err); err == nil {
+			records, err = vf.recordsOf(ctx, t)
+		}
+	}
 	if err != nil {
 		return Verified{}, err
-	}
-	if len(records) == 0 {
-		if err := vf.deps.Quotas.RefusalReason(t.Author); err != nil {
-			return Verified{}, err
-		}
-		return Verified{}, vf.deps.Catalog.NotFoundError(t)
 	}
 	var best Verified
 	for i, rec := range records {
@@ -76,6 +76,18 @@ func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report
 		}
 	}
 	return best, nil
+}
+
+// recordsOf returns the known releases of t, best first. It fails if there is none.
+func (vf *Verifier) recordsOf(ctx context.Context, t authorlog.Target) ([]index.Record, error) {
+	records, err := vf.deps.Catalog.LocalRecords(ctx, t)
+	if err != nil || len(records) > 0 {
+		return records, err
+	}
+	if err := vf.deps.Quotas.RefusalReason(t.Author); err != nil {
+		return nil, err
+	}
+	return nil, vf.deps.Catalog.NotFoundError(t)
 }
 
 func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {

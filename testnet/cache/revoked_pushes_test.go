@@ -85,6 +85,11 @@ func TestRevokedIndexEndsPushedPlatformAfterEviction(t *testing.T) {
 		x.must(nil, remote.Write(app.repo.Digest(x.digestOf(platform)), platform, app.options...))
 		x.wantServed(true, x.digestOf(platform))
 		x.wantServed(false, "1", x.digestOf(index))
+
+		x.must(x.laptop.API().Publish(t.Context(), api.PublishRequest{Source: "blobs:" + x.digestOf(index), As: "me/app:2"}, nil))
+		x.revoke(x.digestOf(platform))
+		x.wantServed(true, x.digestOf(index))
+		x.wantServed(false, x.digestOf(platform))
 	})
 }
 

@@ -36,14 +36,10 @@ func (p *Publisher) CheckRelease(_ context.Context, name string, root digest.Dig
 	if err != nil {
 		return err
 	}
-	me := p.deps.Me.ID
-	head, err := p.deps.Ledger.Head(me)
-	if err != nil {
+	if _, err := p.deps.Ledger.Head(p.deps.Me.ID); err != nil {
 		return nil //nolint:nilerr // an author of several people may have no log yet
 	}
-	// Ask whether the digest is revoked. Ledger.Stands takes no releases, so pass it an endorsement of the digest as
-	// the log's next entry. Only a revocation of the digest would make that invalid.
-	why, err := p.deps.Ledger.Stands(&ledger.Entry{Author: me, Index: head.Size, Statement: &ledger.Endorse{Digest: root}})
+	why, err := p.digestRevocation(root)
 	if err != nil {
 		return err
 	}
@@ -51,6 +47,17 @@ func (p *Publisher) CheckRelease(_ context.Context, name string, root digest.Dig
 		return fmt.Errorf("%w: %s: %s", ledger.ErrRevoked, root, why)
 	}
 	return p.checkOwned(ref)
+}
+
+// digestRevocation returns why the digest d itself is revoked, or "".
+func (p *Publisher) digestRevocation(d digest.Digest) (string, error) {
+	head, err := p.deps.Ledger.Head(p.deps.Me.ID)
+	if err != nil {
+		return "", err
+	}
+	// Ledger.Stands takes no releases, so pass it an endorsement of the digest as the log's next entry. Only a
+	// revocation of the digest would make that invalid.
+	return p.deps.Ledger.Stands(&ledger.Entry{Author: p.deps.Me.ID, Index: head.Size, Statement: &ledger.Endorse{Digest: d}})
 }
 
 // checkOwned returns an error if the author has retired, or has given ref's repository away.

@@ -29,7 +29,8 @@ func (p *Publisher) TagRevocation(ctx context.Context, name, tag string, root di
 }
 
 // Revocation returns why the releases of the repository name that have the manifest d are revoked. These are the
-// releases of d, and of the indexes that list it. It returns "" if there is no such release, or if one is valid.
+// releases of d, and of the indexes that list it. It returns "" if there is no such release, or if one is valid and d
+// itself is not revoked.
 func (p *Publisher) Revocation(ctx context.Context, name string, d digest.Digest) (string, error) {
 	ref, err := p.ownRef(name)
 	if err != nil {
@@ -46,8 +47,11 @@ func (p *Publisher) Revocation(ctx context.Context, name string, d digest.Digest
 	reasons := own
 	for _, parent := range slices.Backward(parents) {
 		more, isValid, err := p.revocationsOf(ctx, ref.Repo, parent)
-		if isValid || err != nil {
+		if err != nil {
 			return "", err
+		}
+		if isValid {
+			return p.digestRevocation(d)
 		}
 		reasons = append(reasons, more...)
 	}

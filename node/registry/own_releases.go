@@ -18,6 +18,8 @@ type ownReleases interface {
 	TagRevocation(ctx context.Context, name, tag string, root digest.Digest) (string, error)
 	// Revocation returns why the releases that have the manifest d are revoked, or "" if one is valid or there is none.
 	Revocation(ctx context.Context, name string, d digest.Digest) (string, error)
+	// IsDigestRevoked reports whether the digest d itself is revoked.
+	IsDigestRevoked(d digest.Digest) bool
 	// IsPart reports whether the blob d is in a valid release whose manifests are here, in a repository for which match
 	// is true. match gets names without their author.
 	IsPart(ctx context.Context, d digest.Digest, match func(repo string) bool) bool
@@ -45,6 +47,8 @@ func (exchangeReleases) TagRevocation(context.Context, string, string, digest.Di
 func (exchangeReleases) Revocation(context.Context, string, digest.Digest) (string, error) {
 	return "", nil
 }
+
+func (exchangeReleases) IsDigestRevoked(digest.Digest) bool { return false }
 
 func (exchangeReleases) IsPart(context.Context, digest.Digest, func(string) bool) bool { return false }
 

@@ -2,13 +2,11 @@ package registry
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -64,7 +62,7 @@ func (r *Registry) findInPlaceOfRevoked(x *requestState, ref reference, why stri
 // overridesOf returns the revocations that p overrides. refusal is set if p must not be queued for publishing, because
 // it repeats a revoked release. Only an awaited push can tell its client whether that has worked.
 func (r *Registry) overridesOf(ctx context.Context, p push) (o overrides, refusal, _ error) {
-	if errors.Is(r.Releases.CheckRelease(ctx, p.name, p.digest), ledger.ErrRevoked) {
+	if r.Releases.IsDigestRevoked(p.digest) {
 		return o, nil, nil
 	}
 	why, err := r.Releases.Revocation(ctx, p.name, p.digest)

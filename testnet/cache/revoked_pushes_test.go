@@ -86,7 +86,9 @@ func TestRevokedIndexEndsPushedPlatformAfterEviction(t *testing.T) {
 		x.wantServed(true, x.digestOf(platform))
 		x.wantServed(false, "1", x.digestOf(index))
 
-		x.must(x.laptop.API().Publish(t.Context(), api.PublishRequest{Source: "blobs:" + x.digestOf(index), As: "me/app:2"}, nil))
+		for name, d := range map[string]string{"me/app:2": x.digestOf(index), "me/app:2-amd64": x.digestOf(platform)} {
+			x.must(x.laptop.API().Publish(t.Context(), api.PublishRequest{Source: "blobs:" + d, As: name}, nil))
+		}
 		x.revoke(x.digestOf(platform))
 		x.wantServed(true, x.digestOf(index))
 		x.wantServed(false, x.digestOf(platform))

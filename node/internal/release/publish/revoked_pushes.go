@@ -59,6 +59,12 @@ func (p *Publisher) Revocation(ctx context.Context, name string, d digest.Digest
 	return strings.Join(slices.Compact(reasons), "; "), nil
 }
 
+// IsDigestRevoked reports whether the digest d itself is revoked, which no push or release can undo.
+func (p *Publisher) IsDigestRevoked(d digest.Digest) bool {
+	why, _ := p.digestRevocation(d) // a node without the log knows no revocation
+	return why != ""
+}
+
 // revocationsOf returns why each release of root in repo is revoked, unless one of them is valid.
 func (p *Publisher) revocationsOf(
 	ctx context.Context, repo string, root digest.Digest,

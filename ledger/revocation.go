@@ -232,6 +232,18 @@ func (c revocationCheck) keySetsAt(index uint64) (sets []*KeySet, err error) {
 	return sets, nil
 }
 
+// DigestRevocation returns why author has revoked the digest d itself, or "". That ends all her later releases of d,
+// but may spare earlier ones.
+func (l *Ledger) DigestRevocation(author AuthorID, d digest.Digest) (string, error) {
+	head, err := l.Head(author)
+	if err != nil {
+		return "", err
+	}
+	next := &Entry{Author: author, Index: head.Size, Statement: &Endorse{Digest: d}}
+	why, _, err := l.checkRevocation(next, func(c revocationCheck) (string, error) { return c.digestReason(d, "it") })
+	return why, err
+}
+
 // Revocations returns the indexes of revocations in author's log that together have the effect of all of them, in
 // ascending order. They come from the author's state, so that the log need not be read. The state names only the last
 // revocation of each thing. So ok is false if an earlier one covered more, or if any tag is revoked: that tag may have

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -19,7 +20,8 @@ func (r *Registry) deleteManifest(x *requestState) error {
 		return err
 	}
 	_, _, err = r.findManifest(x, ref)
-	if err != nil {
+	isOwnRevoked := x.repo.owner == ownMine && errors.Is(err, errdefs.ErrRejected) // it may still take space
+	if err != nil && !isOwnRevoked {
 		return err
 	}
 	if err := r.refuseDeletion(x, ref); err != nil {

@@ -2,7 +2,6 @@ package registry
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,12 +50,10 @@ func (r *Registry) putManifest(x *requestState) error {
 	p.byCosign = isCosign(x.req)
 	var warning string
 	if p.mine {
-		var repeated error
-		if p.overrides, repeated, err = r.overridesOf(ctx, p); err != nil {
+		if p.overrides, err = r.overridesOf(ctx, p); err != nil {
 			return err
 		}
 		warning, p.refusal = r.checkPublish(ctx, p)
-		p.refusal = cmp.Or(p.refusal, repeated)
 	}
 	// Another client that pushes what it has read is restoring a copy, and not editing.
 	if read, ok := r.tagReads.Get(tagClientOf(x, ref.tag)); ok && (p.byCosign || read.digest != d) {
@@ -84,6 +81,11 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	if err := r.refuseDisguisedDeletion(x, p); err != nil {
 		return err
+	}
+	if p.mine { // after the manifest is stored, because the error may advise publishing it
+		if err := r.refuseRevoked(x, p); err != nil {
+			return err
+		}
 	}
 	if p.awaited && doc.Subject != nil && len(tags) == 0 {
 		_, isKnown, _, err := r.repositories.manifest(p.name, reference{digest: d})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -18,6 +19,8 @@ type ownReleases interface {
 	TagRevocation(ctx context.Context, name, tag string, root digest.Digest) (string, error)
 	// Revocation returns why the releases that have the manifest d are revoked, or "" if one is valid or there is none.
 	Revocation(ctx context.Context, name string, d digest.Digest) (string, error)
+	// ConvertedFrom returns the released indexes that list the same manifests as index, under another media type.
+	ConvertedFrom(ctx context.Context, name string, index *image.Document) ([]digest.Digest, error)
 	// IsDigestRevoked reports whether the digest d itself is revoked.
 	IsDigestRevoked(d digest.Digest) bool
 	// IsPart reports whether the blob d is in a valid release whose manifests are here, in a repository for which match
@@ -46,6 +49,10 @@ func (exchangeReleases) TagRevocation(context.Context, string, string, digest.Di
 
 func (exchangeReleases) Revocation(context.Context, string, digest.Digest) (string, error) {
 	return "", nil
+}
+
+func (exchangeReleases) ConvertedFrom(context.Context, string, *image.Document) ([]digest.Digest, error) {
+	return nil, nil
 }
 
 func (exchangeReleases) IsDigestRevoked(digest.Digest) bool { return false }

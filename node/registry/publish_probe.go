@@ -59,7 +59,9 @@ func (r *Registry) findForClient(x *requestState, ref reference) (m manifestInfo
 		return m, open, false, err
 	}
 	m, open, err = r.findManifest(x, ref)
-	if errors.Is(err, errdefs.ErrRejected) && isPushProbe(x.req) { // clients give up their push after any other status
+	// Clients give up a push after any status but 404, and only containerd's pulls can be told from probes.
+	isPull := usesContainerd(x.req) && !acceptsOneType(x.req)
+	if errors.Is(err, errdefs.ErrRejected) && !isPull {
 		err = noManifest(ref.String())
 	}
 	if err == nil && publishes && ref.tag != "" && isContainerdProbe(x.req) {

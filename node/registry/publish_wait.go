@@ -52,11 +52,10 @@ func (r *Registry) awaitPublish(x *requestState, p push, replaced map[string]tag
 	}
 	defer leave()
 	x.w.clearDeadlines()
-	query, agent := x.req.URL.Query(), x.req.UserAgent()
+	query := x.req.URL.Query()
 	redirects, _ := strconv.Atoi(query.Get("waited")) // 0 at first
 	var timeout <-chan time.Time
-	if (strings.Contains(agent, "containerd") || strings.Contains(agent, "buildkit")) &&
-		(redirects < maxRedirects || time.Since(task.Value) < maxRetryTime) {
+	if usesContainerd(x.req) && (redirects < maxRedirects || time.Since(task.Value) < maxRetryTime) {
 		timeout = time.After(maxSilence)
 	}
 	select {

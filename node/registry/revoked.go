@@ -1,8 +1,10 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -55,33 +57,62 @@ func (r *Registry) findInPlaceOfRevoked(x *requestState, ref reference, why stri
 			return m, err
 		}
 	}
-	return manifestInfo{}, fmt.Errorf("%w: the release of %s in %s is no longer valid: %s",
-		errdefs.ErrRejected, ref, x.repo.requested, clip(why))
+	return manifestInfo{}, fmt.Errorf("%w: this image's release in %s is no longer valid: %s",
+		errdefs.ErrRejected, x.repo.requested, clip(why))
 }
 
-// overridesOf returns the revocations that p overrides. refusal is set if p must not be queued for publishing, because
-// it repeats a revoked release. Only an awaited push can tell its client whether that has worked.
-func (r *Registry) overridesOf(ctx context.Context, p push) (o overrides, refusal, _ error) {
-	if r.Releases.IsDigestRevoked(p.digest) {
-		return o, nil, nil
-	}
+// overridesOf returns the revocations that p overrides.
+func (r *Registry) overridesOf(ctx context.Context, p push) (overrides, error) {
 	why, err := r.Releases.Revocation(ctx, p.name, p.digest)
 	if err != nil {
-		return o, nil, err
+		return overrides{}, err
 	}
-	o = overrides{manifest: overriding(why), tags: map[string]overridden{}}
+	o := overrides{manifest: overriding(why), tags: map[string]overridden{}}
 	for _, tag := range p.tags {
 		why, err := r.Releases.TagRevocation(ctx, p.name, tag, p.digest)
 		if err != nil {
-			return o, nil, err
+			return overrides{}, err
 		}
 		o.tags[tag] = overriding(why)
-		if why != "" && !p.awaited {
-			refusal = fmt.Errorf("%s; to release this image again, run: dockchain publish blobs:%s --as %s:%s",
-				clip(why), p.digest, p.name, tag)
+	}
+	return o, nil
+}
+
+// refuseRevoked returns an error if p repeats a revoked release that it cannot override, in its own format or converted.
+// That is a revoked digest, or a revoked tag where p would be queued.
+func (r *Registry) refuseRevoked(x *requestState, p push) error {
+	ctx := x.req.Context()
+	publishes, err := r.publishesOnPush(x.repo)
+	if err != nil {
+		return err
+	}
+	originals, err := r.Releases.ConvertedFrom(ctx, p.name, p.document)
+	if err != nil {
+		return err
+	}
+	for _, d := range append(originals, p.digest) {
+		if r.Releases.IsDigestRevoked(d) {
+			why, err := r.Releases.Revocation(ctx, p.name, d)
+			if why != "" || err != nil {
+				return cmp.Or(err, denied("the digest %s is revoked: %s", d, clip(why)))
+			}
+		}
+		if !publishes || p.awaited {
+			continue
+		}
+		for _, tag := range p.tags {
+			why, err := r.Releases.TagRevocation(ctx, p.name, tag, d)
+			if why != "" || err != nil {
+				return cmp.Or(err, denied("%s; to release this image again, run: dockchain publish blobs:%s --as %s:%s",
+					clip(why), d, p.name, tag))
+			}
 		}
 	}
-	return o, refusal, nil
+	return nil
+}
+
+func denied(format string, args ...any) error {
+	return newError(http.StatusForbidden, "DENIED", fmt.Sprintf(format, args...))
 }
 
 // withoutRevoked returns the list of the pushed tags of the repository name that no revocation has ended.

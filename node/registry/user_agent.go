@@ -23,3 +23,8 @@ func isImagetools(req *http.Request) bool {
 	return strings.HasPrefix(agent, "containerd/") && strings.HasSuffix(agent, "+unknown") &&
 		req.Header.Get("Traceparent") != "" && !req.URL.Query().Has("ns")
 }
+
+// usesContainerd reports whether req is from a client that is built on containerd's library.
+func usesContainerd(req *http.Request) bool {
+	return strings.Contains(req.UserAgent(), "containerd") || strings.Contains(req.UserAgent(), "buildkit")
+}

@@ -6,11 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
 // revoke revokes target on the laptop, with the reason "malware".
@@ -31,6 +34,15 @@ func (x *team) wantServed(want bool, refs ...string) {
 	}
 }
 
+// wantRefusedPush checks that the laptop refuses manifest as me/app:TAG, with an answer that contains text.
+func (x *team) wantRefusedPush(tag, mediaType string, manifest []byte, text string) {
+	x.t.Helper()
+	status, answer := x.ask(x.laptop, "PUT", "me/app/manifests/"+tag, mediaType, manifest)
+	if status != 403 || !strings.Contains(answer, text) {
+		x.t.Errorf("pushing %s: %d %s, want 403 and %q", tag, status, answer, text)
+	}
+}
+
 func TestPushOverridesEarlierRevocations(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
@@ -46,7 +58,7 @@ func TestPushOverridesEarlierRevocations(t *testing.T) {
 		x.wantServed(false, "candidate", "1", root)
 		x.wantServed(true, "unreleased")
 		x.wantStatus(200, x.laptop, "GET", "me/other/manifests/1", acceptToPull)
-		x.wantStatus(404, x.laptop, "HEAD", "me/app/manifests/"+root, acceptToPush)
+		x.wantStatus(404, x.laptop, "HEAD", "me/app/manifests/"+root, acceptToPull) // as oras asks before a push
 		if tags := x.wantStatus(200, x.laptop, "GET", "me/app/tags/list?n=1", ""); !strings.Contains(tags, `["unreleased"]`) {
 			t.Errorf("the tags are %s, want only unreleased", tags)
 		}
@@ -59,13 +71,16 @@ func TestPushOverridesEarlierRevocations(t *testing.T) {
 		x.revoke("me/app:2")
 		x.wantServed(false, "1", root)
 
-		x.revoke(root)
 		x.laptop.Push("me/app:1", img)
+		manifest := x.wantStatus(200, x.laptop, "GET", "me/app/manifests/1", acceptToPull)
+		x.revoke(root)
+		x.wantRefusedPush("1", ocispec.MediaTypeImageManifest, []byte(manifest), "is revoked")
 		x.wantServed(false, "1", root)
 
 		fixed := x.image(102)
 		x.must(nil, x.laptop.StartPublish("app:1", fixed).Wait().Err)
 		x.laptop.Pull("me/app:1").WantImage(fixed)
+		x.wantStatus(202, x.laptop, "DELETE", "me/app/manifests/"+root, "")
 	})
 }
 
@@ -117,6 +132,45 @@ func TestRepeatedPushOfRevokedTagNamesPublish(t *testing.T) {
 			x.wantServed(false, tag)
 			x.must(x.laptop.API().Publish(t.Context(), api.PublishRequest{Source: command[1], As: command[2]}, nil))
 			x.wantServed(true, tag)
+		}
+	})
+}
+
+// skopeo converts an index that the registry refuses, and tries again.
+func TestConversionOfRevokedIndexIsRefused(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		x.publishing(x.laptop, "app")
+		index := indexOf(x.randomImage(100))
+		x.must(nil, x.craneAt(x.laptop, "me/app").push("1", index))
+		time.Sleep(time.Minute)
+		converted, err := mutate.IndexMediaType(index, types.DockerManifestList).RawManifest()
+		x.must(nil, err)
+		x.revoke("me/app:1")
+		x.wantRefusedPush("1", string(types.DockerManifestList), converted, "publish blobs:"+x.digestOf(index))
+		x.revoke(x.digestOf(index))
+		x.wantRefusedPush("2", string(types.DockerManifestList), converted, "is revoked")
+	})
+}
+
+func TestValidIndexDoesNotServeRevokedPlatform(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		world.Guests()(&x.laptop.Config)
+		x.laptop.Restart()
+		x.publishing(x.laptop, "app")
+		app, platform := x.craneAt(x.laptop, "me/app"), x.randomImage(100)
+		x.must(nil, app.push("1", indexOf(platform)))
+		x.must(nil, app.push("amd64", platform))
+		time.Sleep(time.Minute)
+		name := "app@" + x.digestOf(platform)
+		clients := map[string]world.Client{x.laptop.Author() + "/" + name: x.server.Containerd(), name: x.laptop.Guest()}
+		for name, c := range clients {
+			x.must(nil, c.Resolve(name).Err)
+		}
+		x.revoke(x.digestOf(platform))
+		for name, c := range clients {
+			x.wantError(c.Resolve(name).Err, "403")
 		}
 	})
 }

@@ -67,7 +67,7 @@ var rawBlobExceptions = []exception{
 	{"node/internal/cache/site/upload.go", `^openPartial:`, "checks the partial file's origin"},
 	{"node/internal/cache/mirror", `^storedDocument:`, "returns only a descriptor, once confirmDocument allows it"},
 	{"node/internal/cache/mirror", `^readImportedList:`, "a client gets the list only once admitToSubject allows it"},
-	{"node/internal/release/publish", `^manifestsBelow:`, "reads an own release's index, only to refuse its platforms"},
+	{"node/internal/release/publish", `^storedIndex:`, "reads an own release's index, only to refuse its platforms"},
 	{"node/internal/cache/mirror", `^openIngest:`, "a relay sends only chunks that equal those of its own download"},
 	{"node/internal/cache/site", `^OpenForSample:`, "a member gets the file only if its sample matches"},
 	{"node/internal/release/keeper/server_resume.go", `^resumePath:`, "names only the signer's own uploads"},

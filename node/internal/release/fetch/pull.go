@@ -191,7 +191,7 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 }
 
 // isInValidRelease reports whether the manifest that t names by digest is part of an unrevoked release in t's
-// repository. It may be on this node for another repository's sake.
+// repository, and is not revoked itself. It may be on this node for another repository's sake.
 func (f *Fetcher) isInValidRelease(ctx context.Context, t authorlog.Target) bool {
 	images := slices.Clone(f.deps.Inventory.WithBlob(t.Ref.Digest))
 	if s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest); ok {
@@ -200,7 +200,8 @@ func (f *Fetcher) isInValidRelease(ctx context.Context, t authorlog.Target) bool
 		}
 	}
 	t, err := f.deps.Catalog.FollowMoves(t)
-	return err == nil && slices.ContainsFunc(images, func(ih metainfo.Infohash) bool {
+	why, _ := f.deps.Ledger.DigestRevocation(t.Author, t.Ref.Digest) // without the log, no release is found below
+	return err == nil && why == "" && slices.ContainsFunc(images, func(ih metainfo.Infohash) bool {
 		t.Magnet = &metainfo.Magnet{Infohash: ih}
 		all, err := f.deps.Catalog.Releases(ctx, t)
 		return err == nil && len(all) > 0 && all[0].Revoked == ""

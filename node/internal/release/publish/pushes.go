@@ -39,7 +39,7 @@ func (p *Publisher) CheckRelease(_ context.Context, name string, root digest.Dig
 	if _, err := p.deps.Ledger.Head(p.deps.Me.ID); err != nil {
 		return nil //nolint:nilerr // an author of several people may have no log yet
 	}
-	why, err := p.digestRevocation(root)
+	why, err := p.deps.Ledger.DigestRevocation(p.deps.Me.ID, root)
 	if err != nil {
 		return err
 	}
@@ -47,17 +47,6 @@ func (p *Publisher) CheckRelease(_ context.Context, name string, root digest.Dig
 		return fmt.Errorf("%w: %s: %s", ledger.ErrRevoked, root, why)
 	}
 	return p.checkOwned(ref)
-}
-
-// digestRevocation returns why the digest d itself is revoked, or "".
-func (p *Publisher) digestRevocation(d digest.Digest) (string, error) {
-	head, err := p.deps.Ledger.Head(p.deps.Me.ID)
-	if err != nil {
-		return "", err
-	}
-	// Ledger.Stands takes no releases, so pass it an endorsement of the digest as the log's next entry. Only a
-	// revocation of the digest would make that invalid.
-	return p.deps.Ledger.Stands(&ledger.Entry{Author: p.deps.Me.ID, Index: head.Size, Statement: &ledger.Endorse{Digest: d}})
 }
 
 // checkOwned returns an error if the author has retired, or has given ref's repository away.

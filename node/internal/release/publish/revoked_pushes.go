@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -51,7 +52,7 @@ func (p *Publisher) Revocation(ctx context.Context, name string, d digest.Digest
 			return "", err
 		}
 		if isValid {
-			return p.digestRevocation(d)
+			return p.deps.Ledger.DigestRevocation(p.deps.Me.ID, d)
 		}
 		reasons = append(reasons, more...)
 	}
@@ -61,8 +62,23 @@ func (p *Publisher) Revocation(ctx context.Context, name string, d digest.Digest
 
 // IsDigestRevoked reports whether the digest d itself is revoked, which no push or release can undo.
 func (p *Publisher) IsDigestRevoked(d digest.Digest) bool {
-	why, _ := p.digestRevocation(d) // a node without the log knows no revocation
+	why, _ := p.deps.Ledger.DigestRevocation(p.deps.Me.ID, d) // a node without the log knows no revocation
 	return why != ""
+}
+
+// ConvertedFrom returns the released indexes of the repository name that list the same manifests as index, under another
+// media type. skopeo and podman push such a conversion if the registry refuses the original.
+func (p *Publisher) ConvertedFrom(ctx context.Context, name string, index *image.Document) ([]digest.Digest, error) {
+	ref, err := p.ownRef(name)
+	if err != nil || len(index.Manifests) == 0 {
+		return nil, nil //nolint:nilerr // the registry accepts names that no release can have
+	}
+	parents, err := p.indexesWith(ctx, ref.Repo, index.Manifests[0].Digest)
+	hasSameDigest := func(a, b image.Descriptor) bool { return a.Digest == b.Digest }
+	return slices.DeleteFunc(parents, func(d digest.Digest) bool {
+		other := p.storedIndex(d)
+		return other.MediaType == index.MediaType || !slices.EqualFunc(other.Manifests, index.Manifests, hasSameDigest)
+	}), err
 }
 
 // revocationsOf returns why each release of root in repo is revoked, unless one of them is valid.
@@ -138,12 +154,7 @@ func (c *releasedIndexes) readLog(ctx context.Context, l *ledger.Ledger, author 
 // manifestsBelow returns the manifests that the stored index lists, also through nested indexes.
 func (p *Publisher) manifestsBelow(index image.Descriptor) (all []digest.Digest) {
 	for next := []digest.Digest{index.Digest}; len(next) > 0; next = next[1:] {
-		b, _ := p.deps.Content.ReadBlob(next[0], image.MaxManifest) // parsing fails too
-		doc, err := image.Parse("", b)
-		if err != nil {
-			continue
-		}
-		for _, m := range doc.Manifests {
+		for _, m := range p.storedIndex(next[0]).Manifests {
 			if slices.Contains(all, m.Digest) {
 				continue
 			}
@@ -154,4 +165,11 @@ func (p *Publisher) manifestsBelow(index image.Descriptor) (all []digest.Digest)
 		}
 	}
 	return all
+}
+
+// storedIndex returns the index d, or an empty document if it is not on this disk.
+func (p *Publisher) storedIndex(d digest.Digest) *image.Document {
+	b, _ := p.deps.Content.ReadBlob(d, image.MaxManifest) // parsing fails too
+	doc, _ := image.Parse("", b)
+	return cmp.Or(doc, &image.Document{})
 }

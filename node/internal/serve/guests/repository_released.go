@@ -122,6 +122,9 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 		return Image{}, &blockedError{b.Reason}
 	}
 	held := r.deps.Inventory.WithBlob(d)
+	if why, _ := r.deps.Ledger.DigestRevocation(r.author, d); why != "" { // an error fails the verdicts too
+		held = nil // a valid index that lists d does not bring it back
+	}
 	r.catalogue.mu.RLock()
 	var with []*release
 	for _, infohash := range held {

@@ -40,6 +40,7 @@ type fileLine struct {
 	Container string `json:"container,omitempty"`
 	Of        string `json:"of,omitempty"`
 	Since     day    `json:"since,omitempty"`
+	Ref       string `json:"ref,omitempty"`
 }
 
 // save writes the statistics to t.file atomically.
@@ -79,7 +80,7 @@ func (t *Tally) write(to io.Writer) error {
 		}
 	}
 	for id, r := range t.running {
-		if err := enc.Encode(fileLine{Container: id, Of: r.imageKey, Since: r.seen, Name: r.name}); err != nil {
+		if err := enc.Encode(fileLine{Container: id, Of: r.imageKey, Since: r.seen, Name: r.name, Ref: r.ref}); err != nil {
 			return err
 		}
 	}
@@ -139,7 +140,7 @@ func (t *Tally) loadLine(l *fileLine) error {
 			t.indexByDigest(i.digest, i)
 		}
 	case l.Container != "" && l.Image == "" && len(t.running) < maxRunning:
-		t.running[l.Container] = &running{l.Of, l.Since, l.Name}
+		t.running[l.Container] = &running{l.Of, l.Since, l.Name, l.Ref}
 	default:
 		return errors.New("a line is neither an image nor a container, or there are too many, or one appears twice")
 	}

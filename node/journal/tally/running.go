@@ -22,7 +22,8 @@ func (t *Tally) Running() []Container {
 	all := make([]Container, 0, len(t.running))
 	for id, r := range t.running {
 		if i := t.images[r.imageKey]; i != nil {
-			all = append(all, Container{ID: id, Name: r.name, Image: i.name, Digest: i.digest, Config: i.config})
+			ref := cmp.Or(r.ref, i.name)
+			all = append(all, Container{ID: id, Name: r.name, Image: ref, Digest: i.digest, Config: i.config})
 		}
 	}
 	slices.SortFunc(all, func(a, b Container) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })

@@ -68,6 +68,7 @@ type running struct {
 	imageKey string // key of the container's image in Tally.images
 	seen     day    // last day on which the container was counted as running
 	name     string // the container's name; "" if an older version saved this record
+	ref      string // the image name that it was created from; "" if that is unknown, or was an ID
 }
 
 // Open loads the statistics saved in file. If they are unreadable or belong to another journal, Run recomputes them.
@@ -233,7 +234,11 @@ func (t *Tally) onRunning(e runs.Event, today day) {
 	i := t.image(e)
 	i.ran.set(today)
 	if t.running[e.ID] == nil && len(t.running) < maxRunning {
-		t.running[e.ID] = &running{imageKey: i.id, seen: today}
+		r := &running{imageKey: i.id, seen: today}
+		if !i.hasID(e.Image) {
+			r.ref = e.Image
+		}
+		t.running[e.ID] = r
 	}
 	t.setContainerName(e)
 }

@@ -218,3 +218,17 @@ func BenchmarkTop(b *testing.B) {
 		}
 	}
 }
+
+func TestContainersKeepTheirImageNames(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	m.say(t, happened(0, runs.Start, "1", "app:1", ""), happened(0, runs.Start, "2", "app:latest", ""))
+	m.say(t, happened(0, runs.Start, "3", "aaaa", "")) // by the image's ID, and after a restart
+	var got []string
+	for _, c := range m.Running() {
+		got = append(got, c.Image)
+	}
+	if want := []string{"app:1", "app:latest", "app:latest"}; !reflect.DeepEqual(got, want) {
+		t.Errorf("the containers run %q, want %q", got, want)
+	}
+}

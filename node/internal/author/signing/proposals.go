@@ -172,11 +172,13 @@ func (signer *Signer) appendProposalHere(
 	if err := signer.ensureReady(ctx, checkOptions{withoutMissing: recovers}); err != nil {
 		return nil, err
 	}
-	key := me.Key
-	if changesKeys {
+	if changesKeys && !recovers {
 		if err := signer.checkNoForeignProtective(ctx); err != nil { // the proposal may be older than the fork
 			return nil, err
 		}
+	}
+	key := me.Key
+	if changesKeys {
 		if next, err := me.Files.Next(); err == nil {
 			key = next
 		}

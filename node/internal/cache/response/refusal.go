@@ -36,9 +36,8 @@ func (e Error) Refusal() Refusal {
 		}
 	}
 	isHidden := e.Status == http.StatusNotFound && !e.FromTokenServer // to a client, the image does not exist
-	isReadOnly := e.Status == http.StatusMethodNotAllowed && e.isPost // as Quay is during maintenance
 	switch {
-	case e.Status/100 != 4, e.Status == http.StatusTooManyRequests, isHidden, isReadOnly:
+	case e.Status/100 != 4, e.Status == http.StatusTooManyRequests, isHidden, e.ReadOnly:
 		return NotRefused
 	case e.code == codeUnauthorized:
 		return Unauthorized

@@ -2,7 +2,6 @@ package response
 
 import (
 	"io"
-	"net/http"
 	"testing"
 )
 
@@ -11,36 +10,35 @@ func TestRefusal(t *testing.T) {
 	const (
 		denied       = `{"errors":[{"code":"DENIED","message":"no"}]}`
 		unauthorized = `{"errors":[{"code":"UNAUTHORIZED"}]}`
+		readOnly     = `{"errors":[{"code":"DENIED","message":"read-only","is_readonly":true}]}`
 		unsupported  = `{"errors":[{"code":"UNSUPPORTED"}]}`
 	)
 	for name, c := range map[string]struct {
-		status                  int
-		body                    string
-		fromTokenServer, isPost bool
-		want                    Refusal
+		status          int
+		body            string
+		fromTokenServer bool
+		want            Refusal
 	}{
-		"challenge":             {status: 401, want: Unauthorized},
-		"401 with another code": {status: 401, body: denied, want: Unauthorized},
-		"403 with another code": {status: 403, body: unauthorized, want: Denied},
-		"policy":                {status: 412, want: Withheld},
-		"expired tag":           {status: 410, body: unsupported, want: Withheld},
-		"proxy's 410":           {status: 410, body: "gone"},
-		"expired token":         {status: 400, body: denied, want: Denied},
-		"invalid token":         {status: 400, body: unauthorized, want: Unauthorized},
-		"disabled namespace":    {status: 405, body: denied, fromTokenServer: true, want: Denied},
-		"read-only mode":        {status: 405, body: denied, fromTokenServer: true, isPost: true},
-		"unsupported request":   {status: 405, body: unsupported},
-		"proxy's page":          {status: 400, body: "<html>DENIED</html>"},
-		"hidden image":          {status: 404, body: denied},
-		"token server's 404":    {status: 404, body: denied, fromTokenServer: true, want: Denied},
-		"rate limit":            {status: 429, body: denied},
-		"server error":          {status: 503, body: denied},
+		"challenge":              {status: 401, want: Unauthorized},
+		"401 with another code":  {status: 401, body: denied, want: Unauthorized},
+		"403 with another code":  {status: 403, body: unauthorized, want: Denied},
+		"policy":                 {status: 412, want: Withheld},
+		"expired tag":            {status: 410, body: unsupported, want: Withheld},
+		"proxy's 410":            {status: 410, body: "gone"},
+		"expired token":          {status: 400, body: denied, want: Denied},
+		"invalid token":          {status: 400, body: unauthorized, want: Unauthorized},
+		"disabled namespace":     {status: 405, body: denied, fromTokenServer: true, want: Denied},
+		"read-only mode":         {status: 405, body: readOnly},
+		"read-only token server": {status: 405, body: readOnly, fromTokenServer: true},
+		"unsupported request":    {status: 405, body: unsupported},
+		"proxy's page":           {status: 400, body: "<html>DENIED</html>"},
+		"hidden image":           {status: 404, body: denied},
+		"token server's 404":     {status: 404, body: denied, fromTokenServer: true, want: Denied},
+		"rate limit":             {status: 429, body: denied},
+		"server error":           {status: 503, body: denied},
 	} {
 		res := respond("", "", c.body)
 		res.StatusCode = c.status
-		if c.isPost {
-			res.Request.Method = http.MethodPost
-		}
 		e := Read(res)
 		e.FromTokenServer = c.fromTokenServer
 		if got := e.Refusal(); got != c.want {

@@ -50,9 +50,11 @@ type Error struct {
 	SkippedMirrors bool
 	// LoginRejected marks a 404 after the node's logins were rejected. It may hide a private image.
 	LoginRejected bool
+	// ReadOnly means that the registry is in read-only mode, which Quay marks with "is_readonly". Its proxy caches then
+	// fail even to serve manifests.
+	ReadOnly bool
 
-	code   string // that of the first error in the body; may be empty
-	isPost bool
+	code string // that of the first error in the body; may be empty
 }
 
 func (e *Error) Error() string { return e.Err.Error() }
@@ -73,14 +75,15 @@ func Read(res *http.Response) Error {
 	if res.Request != nil {
 		scheme, credentials, _ = strings.Cut(res.Request.Header.Get("Authorization"), " ")
 		e.HadToken = strings.EqualFold(scheme, "Bearer")
-		e.isPost = res.Request.Method == http.MethodPost
 	}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, maxBody)) // status and headers are enough
 	res.Body = struct {
 		io.Reader
 		io.Closer
 	}{io.MultiReader(bytes.NewReader(body), res.Body), res.Body}
-	e.Form, e.code, e.Reason = parseBody(res.Header.Get("Content-Type"), body)
+	form, first := parseBody(res.Header.Get("Content-Type"), body)
+	e.Form, e.code, e.Reason = form, first.Code, cmp.Or(first.Message, first.Code)
+	e.ReadOnly = first.ReadOnly && e.Status == http.StatusMethodNotAllowed
 	if e.Form == Page && res.Header.Get("WWW-Authenticate") != "" {
 		e.Form = Text // a proxy that checks logins is part of the registry
 	}
@@ -91,21 +94,26 @@ func Read(res *http.Response) Error {
 	return e
 }
 
-func parseBody(contentType string, body []byte) (_ Form, code, reason string) {
+// A bodyError is one of the errors in a registry's JSON response.
+type bodyError struct {
+	Code, Message string
+	ReadOnly      bool `json:"is_readonly"`
+}
+
+// parseBody returns the form of body, and its first error if it has one.
+func parseBody(contentType string, body []byte) (Form, bodyError) {
 	contentType, body = strings.ToLower(contentType), bytes.TrimSpace(body)
-	var doc struct {
-		Errors []struct{ Code, Message string }
-	}
+	var doc struct{ Errors []bodyError }
 	_ = json.Unmarshal(body, &doc) // keeps the fields that have the right type
 	switch {
 	case len(doc.Errors) > 0:
-		return JSON, doc.Errors[0].Code, cmp.Or(doc.Errors[0].Message, doc.Errors[0].Code)
+		return JSON, doc.Errors[0]
 	case len(body) == 0:
-		return Empty, "", ""
+		return Empty, bodyError{}
 	case strings.HasPrefix(contentType, "text/html"), strings.HasPrefix(http.DetectContentType(body), "text/html"):
-		return Page, "", ""
+		return Page, bodyError{}
 	}
-	return Text, "", ""
+	return Text, bodyError{}
 }
 
 // OneLine shortens a stranger's text, and replaces its control characters with spaces.

@@ -45,8 +45,8 @@ func FuzzParseBody(f *testing.F) {
 	f.Add("application/json", `{"errors":[{"message":"\u001b[2J`+strings.Repeat("é", 500)+`"}]}`)
 	f.Add("text/html", "<html>")
 	f.Fuzz(func(t *testing.T, contentType, body string) {
-		form, _, reason := parseBody(contentType, []byte(body))
-		reason = OneLine(reason)
+		form, first := parseBody(contentType, []byte(body))
+		reason := OneLine(first.Code + first.Message)
 		if form != JSON && reason != "" || utf8.RuneCountInString(reason) > maxReason ||
 			strings.ContainsFunc(reason, unicode.IsControl) {
 			t.Errorf("form %d, reason %q", form, reason)

@@ -141,7 +141,7 @@ func faultOf(err error) fault {
 		return serverError
 	case err == nil, outcomeOf(errdefs.UpstreamError(err)) != down:
 	case res.Status == http.StatusUnauthorized, res.Status == http.StatusTooManyRequests:
-	case res.Status >= http.StatusInternalServerError:
+	case res.Status >= http.StatusInternalServerError, res.ReadOnly && !res.FromTokenServer:
 		return serverError
 	case res.Status != 0:
 		return errorPage

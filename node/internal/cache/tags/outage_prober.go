@@ -49,6 +49,8 @@ type probeTarget interface {
 	askAnonymously(context.Context, upstream.Ref) error
 	// askWithLogin asks for a cached manifest with the last accepted login, or returns errNoLogin.
 	askWithLogin(context.Context, upstream.Ref) error
+	// tokenServerFailsAll reports whether a token server that has answered 500 to an anonymous request is down.
+	tokenServerFailsAll(context.Context, upstream.Ref) bool
 }
 
 // An outageScope says which requests to a registry fail: none, a repository's requests with a login, all of a
@@ -185,7 +187,7 @@ func (o *outageProber) probe(ctx context.Context, ref upstream.Ref) outageScope 
 			return ofHost
 		}
 		return ofRepository
-	case f == serverError && !mayNeedLogin:
+	case f == serverError && (!mayNeedLogin || o.registry.tokenServerFailsAll(ctx, ref)):
 		return ofRepository
 	case anonymous == nil:
 		return noOutage

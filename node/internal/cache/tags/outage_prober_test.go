@@ -64,9 +64,10 @@ type fakeTarget struct {
 	withLogin, root error
 }
 
-func (f fakeTarget) ping(context.Context, upstream.Ref) error           { return f.root }
-func (f fakeTarget) askAnonymously(context.Context, upstream.Ref) error { return f.anonymous() }
-func (f fakeTarget) askWithLogin(context.Context, upstream.Ref) error   { return f.withLogin }
+func (f fakeTarget) ping(context.Context, upstream.Ref) error               { return f.root }
+func (f fakeTarget) askAnonymously(context.Context, upstream.Ref) error     { return f.anonymous() }
+func (f fakeTarget) askWithLogin(context.Context, upstream.Ref) error       { return f.withLogin }
+func (f fakeTarget) tokenServerFailsAll(context.Context, upstream.Ref) bool { return false }
 
 func TestScopeOfOutages(t *testing.T) {
 	t.Parallel()

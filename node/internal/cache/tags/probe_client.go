@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/internal/cache/response"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -19,6 +20,7 @@ var errNoLogin = fmt.Errorf("%w: no login is known", upstream.ErrDenied)
 // probeClient sends the requests that test for an outage to real registries. It implements probeTarget.
 type probeClient struct {
 	registries access.Registries // nil if the node is offline
+	restricted *access.Repositories
 	answers    *Answers
 	accepted   *cache.LRU[string, acceptedLogin] // by repository; never written to the disk
 }
@@ -54,6 +56,25 @@ func (c probeClient) askWithLogin(ctx context.Context, ref upstream.Ref) error {
 		return errNoLogin
 	}
 	return c.ask(ctx, login.Identity{Node: true}, access.WithDigest(ref, a.Image.Root.Digest))
+}
+
+// tokenServerFailsAll tells a token server that is down from one that answers 500 only to anonymous requests. It asks
+// for a new token if it has a password, because a client's token or a cached one works without that server. Otherwise
+// the server counts as down if it used to answer anonymous requests. It also does if this node has read nothing with a
+// client's login, because the probes of the member that has the image then decide.
+func (c probeClient) tokenServerFailsAll(ctx context.Context, ref upstream.Ref) bool {
+	a := c.answers.get(ref.Repository())
+	id := login.Identity{Node: true, Fresh: true}
+	switch last, isKnown := c.accepted.Get(ref.Repository()); {
+	case isKnown && !last.id.Client.HasToken():
+		id.Client = last.id.Client
+	case !c.registries.HasLogin(ref):
+		return a.Anonymous != nil || !c.restricted.Has(ref)
+	case a.Node != nil:
+		return false // repeating a wrong password could lock the account
+	}
+	err := c.ask(ctx, id, ref)
+	return response.Of(err).FromTokenServer && faultOf(err) == serverError
 }
 
 func (c probeClient) ask(ctx context.Context, id login.Identity, ref upstream.Ref) error {

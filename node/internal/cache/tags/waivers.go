@@ -41,7 +41,12 @@ type Waivers struct {
 
 // NewWaivers returns the Waivers of a node that, in an outage, gives waivers for the repositories that match patterns.
 func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
-	client := probeClient{deps.Registries, deps.Answers, cache.New[string, acceptedLogin](maxRepositories)}
+	client := probeClient{
+		registries: deps.Registries,
+		restricted: deps.Restricted,
+		answers:    deps.Answers,
+		accepted:   cache.New[string, acceptedLogin](maxRepositories),
+	}
 	return &Waivers{
 		deps:     deps,
 		patterns: patterns,

@@ -1,0 +1,73 @@
+package access
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// A proxy cache of Quay writes to its database at every request for a manifest, which fails in read-only mode.
+func TestReadOnlyModeIsOutage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.ClientLogins, openInOutage)[0]
+		pod := m.Containerd().As("alice")
+		public, private := w.Registry.Push("org/app:1", 1000), w.Registry.PushPrivate("team/app:1", "alice")
+		m.Pull(public.Name).WantImage(public)
+		pod.Pull(private.Name).WantImage(private)
+		w.Registry.Intercept("read-only mode", func(rw http.ResponseWriter, req *http.Request) bool {
+			mayRead := strings.Contains(req.URL.Path, "/org/") || w.Registry.UserOf(req) == "alice"
+			if !mayRead || !strings.Contains(req.URL.Path, "/manifests/") {
+				return false
+			}
+			rw.WriteHeader(http.StatusMethodNotAllowed)
+			io.WriteString(rw, `{"errors":[{"code":"DENIED","message":"read-only","is_readonly":true}]}`)
+			return true
+		})
+		time.Sleep(10 * time.Second)
+		m.Pull(public.Name).WantImage(public).WantWarning()
+		pod.Pull(private.Name).WantImage(private)
+	})
+}
+
+func TestTokenServerAnswers500(t *testing.T) {
+	for name, c := range map[string]struct {
+		hasNodeLogin, hasWorked, failsLogins, isOutage bool
+	}{
+		"to everybody":                     {hasWorked: true, failsLogins: true, isOutage: true},
+		"to everybody, with a node login":  {hasNodeLogin: true, hasWorked: true, failsLogins: true, isOutage: true},
+		"always to anonymous clients":      {hasNodeLogin: true},
+		"from now on to anonymous clients": {hasNodeLogin: true, hasWorked: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				site := w.Site(1, world.ClientLogins, openInOutage)
+				img := w.Registry.PushPrivate("team/app:1", "alice")
+				m, holder := site[0], site[0]
+				if c.hasNodeLogin { // on another member, because m's clients could use a login of m
+					holder = site.Add(world.Login("alice"), world.ClientLogins, openInOutage)
+					site.AwaitMembers()
+				}
+				if c.hasWorked {
+					holder.Containerd().As("alice").Pull(img.Name).WantImage(img)
+				}
+				w.Registry.Refuse("tokens", http.StatusInternalServerError, func(req *http.Request) bool {
+					isAnonymous := req.Method == http.MethodGet && req.Header.Get("Authorization") == ""
+					return strings.Contains(req.URL.Path, "/token") && (c.failsLogins || isAnonymous)
+				})
+				if c.isOutage {
+					m.Containerd().As("alice").Pull(img.Name).WantImage(img)
+					return
+				}
+				holder.Containerd().As("alice").Pull(img.Name).WantImage(img)
+				m.Containerd().As("mallory").Pull(img.Name).WantNothing()
+			})
+		})
+	}
+}

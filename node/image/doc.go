@@ -76,7 +76,8 @@ var (
 	ErrAmbiguous    = errors.New("ambiguous manifest") // parsers could disagree; always wrapped with ErrBadManifest
 	ErrTooLarge     = errors.New("image exceeds limits")
 	ErrNoPlatform   = errors.New("no such platform")
-	ErrNotFound     = errors.New("document not found") // returned by a Getter that does not have the requested document
+	ErrPlatformless = errors.New("it names no platform") // as an artifact; always wrapped with ErrNoPlatform
+	ErrNotFound     = errors.New("document not found")   // returned by a Getter that does not have the requested document
 	ErrSchema1      = errors.New("the manifest has Docker's old schema 1, which Docker no longer pulls")
 	ErrLayers       = errors.New("image cannot be unpacked")
 )

@@ -14,7 +14,7 @@ const maxPlatformsShown = 16
 // Select returns the manifest for platform p under root, which is a manifest or a possibly nested index. It prefers
 // the closest variant, then the first match. A zero p selects the first image. Manifests whose descriptors name
 // another platform are not read. If nothing matches, the error wraps [ErrNoPlatform] and lists the available
-// platforms.
+// platforms. If no manifest has a platform, as in a Helm chart, it also wraps [ErrPlatformless].
 func Select(ctx context.Context, root Descriptor, p ocispec.Platform, get Getter) (Descriptor, error) {
 	s := selection{
 		reader: reader{get: get},
@@ -24,6 +24,9 @@ func Select(ctx context.Context, root Descriptor, p ocispec.Platform, get Getter
 	}
 	if err := s.consider(ctx, root, 1); err != nil {
 		return Descriptor{}, fmt.Errorf("selecting %s of %s: %w", s.wanted(), root.Digest, err)
+	}
+	if s.score == 0 && s.hasArtifact && !s.hasImage {
+		return Descriptor{}, fmt.Errorf("%w: %s has no %s: %w", ErrNoPlatform, root.Digest, s.wanted(), ErrPlatformless)
 	}
 	if s.score == 0 {
 		return Descriptor{}, fmt.Errorf("%w: %s has no %s, only %q", ErrNoPlatform, root.Digest, s.wanted(), s.available)
@@ -39,6 +42,8 @@ type selection struct {
 	score     int
 	available []string
 	seen      map[candidate]bool
+
+	hasImage, hasArtifact bool // whether manifests with and without a platform were found
 }
 
 // candidate identifies an index entry by digest, media type and platform, so that duplicates can be skipped.
@@ -95,6 +100,11 @@ func (s *selection) rank(ctx context.Context, d Descriptor) error {
 	is, err := s.platform(ctx, d)
 	if err != nil {
 		return err
+	}
+	if is.Architecture == "" || is.Architecture == "unknown" {
+		s.hasArtifact = true
+	} else {
+		s.hasImage = true
 	}
 	if score := matchScore(is, s.want); score > s.score {
 		s.best, s.score = d, score

@@ -181,7 +181,10 @@ func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, 
 	if !req.AllPlatforms && (image.IsIndex(root.MediaType) || req.Platform != "") {
 		var err error
 		t.platform = image.FormatPlatform(want)
-		if one, err = image.Select(ctx, root, want, b.read); err != nil {
+		one, err = image.Select(ctx, root, want, b.read)
+		if errors.Is(err, image.ErrPlatformless) {
+			one, t.platform = root, allPlatforms
+		} else if err != nil {
 			return t, err
 		}
 		if one.Digest != root.Digest && b.sharer.deps.Content.CheckIndexContains(root.Digest, one.Digest) != nil { // the manifest is in a nested index

@@ -2,6 +2,7 @@ package seed
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -17,7 +18,8 @@ import (
 // A Picker selects the platform manifest to download from an image. A nil Picker selects all platforms.
 type Picker func(ctx context.Context, root image.Descriptor, get image.Getter) (digest.Digest, error)
 
-// PickPlatform returns a Picker for platform, or nil (all platforms) if platform is empty.
+// PickPlatform returns a Picker for platform, or nil (all platforms) if platform is empty. For an artifact that has no
+// platform, the Picker returns the root, which stands for all of it.
 func PickPlatform(platform string) (Picker, error) {
 	platform = typed.Word(platform)
 	if platform == "" {
@@ -29,6 +31,9 @@ func PickPlatform(platform string) (Picker, error) {
 	}
 	return func(ctx context.Context, root image.Descriptor, get image.Getter) (digest.Digest, error) {
 		d, err := image.Select(ctx, root, p, get)
+		if errors.Is(err, image.ErrPlatformless) {
+			return root.Digest, nil
+		}
 		return d.Digest, err
 	}, nil
 }

@@ -87,6 +87,9 @@ func (pn *Pinner) pinFollowedTag(
 	if err != nil {
 		return rec, cmp.Or(context.Cause(ctx), err)
 	}
+	if err := pn.checkPlatform(ctx, rec.Digest, req.Platform); err != nil {
+		return rec, err
+	}
 	if err := pn.follow(key, wanted, 0); err != nil {
 		return rec, err
 	}

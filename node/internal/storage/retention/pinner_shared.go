@@ -89,7 +89,7 @@ func (pn *Pinner) pinUpstream(
 	if rec, err = pn.completePin(ctx, ref, rec, req.NoFetch, report); err != nil {
 		return rec, cmp.Or(context.Cause(ctx), err)
 	}
-	return rec, nil
+	return rec, pn.checkPlatform(ctx, root, req.Platform)
 }
 
 // pinShared fills in rec for the copy of another registry's image that authors share with peers. It downloads that

@@ -241,23 +241,54 @@ func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole
 	return size, whole
 }
 
-// manifestFor returns the digest of image root's manifest for platform, using only stored blobs.
-func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, platform string) (digest.Digest, error) {
-	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
-		return seeder.ReadBlob(d.Digest, image.MaxManifest)
+// checkPlatform returns an error if the stored image root lacks platform, unless platform is empty or root is an
+// artifact. [Pinner.completePin] does not notice that for a single manifest, which it pins for any machine.
+func (pn *Pinner) checkPlatform(ctx context.Context, root digest.Digest, platform string) error {
+	wanted, err := parsePlatforms(platform)
+	if err != nil || wanted == nil {
+		return err
 	}
-	b, err := read(ctx, image.Descriptor{Digest: root})
+	desc, err := storedRoot(pn.deps.Content, root)
+	if err == nil {
+		_, err = selectStored(ctx, pn.deps.Content, desc, wanted[0])
+	}
+	return err
+}
+
+// manifestFor returns the digest of image root's manifest for platform, using only stored blobs. That is root itself if
+// it is a single manifest or an artifact.
+func manifestFor(ctx context.Context, blobs blobReader, root digest.Digest, platform string) (digest.Digest, error) {
+	desc, err := storedRoot(blobs, root)
+	if err != nil || !image.IsIndex(desc.MediaType) {
+		return desc.Digest, err
+	}
+	return selectStored(ctx, blobs, desc, platform)
+}
+
+// storedRoot returns the descriptor of the stored manifest or index root.
+func storedRoot(blobs blobReader, root digest.Digest) (image.Descriptor, error) {
+	b, err := blobs.ReadBlob(root, image.MaxManifest)
 	if err != nil {
-		return "", err
+		return image.Descriptor{}, err
 	}
 	doc, err := image.Parse("", b)
-	if err != nil || !image.IsIndex(doc.MediaType) {
-		return root, err
+	if err != nil {
+		return image.Descriptor{}, err
 	}
+	return image.Descriptor{MediaType: doc.MediaType, Digest: root, Size: int64(len(b))}, nil
+}
+
+// selectStored is [image.Select] for stored blobs. It returns root for an artifact, which suits every platform.
+func selectStored(ctx context.Context, blobs blobReader, root image.Descriptor, platform string) (digest.Digest, error) {
 	p, err := image.ParsePlatform(platform)
 	if err != nil {
 		return "", err
 	}
-	m, err := image.Select(ctx, image.Descriptor{MediaType: doc.MediaType, Digest: root, Size: int64(len(b))}, p, read)
+	m, err := image.Select(ctx, root, p, func(_ context.Context, d image.Descriptor) ([]byte, error) {
+		return blobs.ReadBlob(d.Digest, max(d.Size, image.MaxManifest))
+	})
+	if errors.Is(err, image.ErrPlatformless) {
+		return root.Digest, nil
+	}
 	return m.Digest, err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // pathTransports returns the transport prefixes that are followed by a file or directory path.
@@ -26,6 +27,9 @@ func splitPath(source string) (kind, path, ref string, ok bool) {
 	if source == "-" {
 		return "docker-archive", source, "", true
 	}
+	if withDockerScheme(source) != source {
+		return "", "", "", false
+	}
 	for _, t := range pathTransports() {
 		if len(source) <= len(t) || source[len(t)] != ':' || !strings.EqualFold(source[:len(t)], t) {
 			continue
@@ -40,6 +44,20 @@ func splitPath(source string) (kind, path, ref string, ok bool) {
 		return t, path, ref, true
 	}
 	return detectBarePath(source)
+}
+
+// withDockerScheme returns docker://HOST/… for oci://HOST/…, as Helm and Flux write it, unless that path exists. It
+// returns any other source unchanged.
+func withDockerScheme(source string) string {
+	scheme, name, _ := strings.Cut(strings.TrimSpace(source), "://")
+	host, _, hasSlash := strings.Cut(name, "/")
+	if _, err := upstream.ParseRef(host + "/repo"); err != nil || !hasSlash || !strings.EqualFold(scheme, "oci") {
+		return source
+	}
+	if path, _ := transport.SplitPath(name); pathExists(path) || pathExists("/"+path) {
+		return source
+	}
+	return "docker://" + name
 }
 
 // detectBarePath recognizes an OCI layout or an archive given without a transport prefix. A source that could also be
@@ -108,7 +126,7 @@ func withoutExtension(path string) string {
 func absoluteSource(source string) (string, error) {
 	kind, path, ref, ok := splitPath(source)
 	if !ok {
-		return normalizeImageName(strings.TrimSpace(source))
+		return normalizeImageName(strings.TrimSpace(withDockerScheme(source)))
 	}
 	if path == "" {
 		return "", &usageError{err: fmt.Errorf("%s has no path", source)}
@@ -161,7 +179,7 @@ func refFromSource(source string) string {
 // nameInSource returns the parts of the image's name in source. A file that is given without one stands for its base
 // name. The parts that source lacks are "".
 func nameInSource(source string) (host, repo, tag string) {
-	source = strings.TrimSpace(source)
+	source = strings.TrimSpace(withDockerScheme(source))
 	kind, path, ref, isPath := splitPath(source)
 	if strings.HasPrefix(ref, "@") || strings.HasPrefix(ref, "sha256:") { // an index or digest, not a name
 		ref = ""

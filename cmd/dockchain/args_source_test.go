@@ -61,6 +61,10 @@ func TestAbsoluteSource(t *testing.T) {
 		"docker-archive:/x/a":    "docker-archive:/x/a",
 		"oci-archive:a.tar":      "oci-archive:" + filepath.Join(wd, "a.tar"),
 		"oci://testdata":         "oci:" + filepath.Join(wd, "testdata"),
+		"oci://ghcr.io/org/a:1":  "docker://ghcr.io/org/a:1",
+		"oci://localhost:5000/a": "docker://localhost:5000/a",
+		"oci://./a.b/c":          "oci:" + filepath.Join(wd, "a.b/c"),
+		"oci://nowhere/a":        "oci:" + filepath.Join(wd, "nowhere/a"),
 		"oci:///srv/a":           "oci:/srv/a",
 		"OCI: a ":                "oci:" + filepath.Join(wd, "a"),
 		"./testdata":             "oci:" + filepath.Join(wd, "testdata"),
@@ -113,5 +117,22 @@ func TestFolderOfSkopeoHidesNoImage(t *testing.T) {
 	}
 	if _, _, _, isPath := splitPath("app"); isPath || !strings.Contains(withFileHint("app"), "./app") {
 		t.Error("the folder hides Docker's image of that name, or gets no hint")
+	}
+}
+
+func TestHelmAddress(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const address = "oci://ghcr.io/org/app:1"
+	if isLayout(address) || isImage(address) {
+		t.Errorf("%s counts as a layout, although that path does not exist", address)
+	}
+	if got, want := refFromSource(address), "me/org/app:1"; got != want {
+		t.Errorf("refFromSource(%q) = %q, want %q", address, got, want)
+	}
+	if err := os.MkdirAll("ghcr.io/org/app", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if !isLayout(address) || !isImage(address) {
+		t.Errorf("%s does not count as a layout, although that path exists", address)
 	}
 }

@@ -231,6 +231,7 @@ func signaturesView(c api.CheckedSignatures) view {
 
 // isImage reports whether name is an OCI layout or an image archive, rather than a proof file.
 func isImage(name string) bool {
+	name = withDockerScheme(name)
 	for _, kind := range pathTransports() {
 		if len(name) > len(kind) && name[len(kind)] == ':' && strings.EqualFold(name[:len(kind)], kind) {
 			return true

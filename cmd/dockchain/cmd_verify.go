@@ -169,6 +169,7 @@ func hasDetachedSignature(target string) bool {
 // verifyTarget verifies the published image named target. If there is none, it treats target as an image source of the
 // kind that "dockchain publish" accepts, such as a Docker image or an archive.
 func verifyTarget(ctx context.Context, g *global, c *api.Client, o verifyOptions, target string) (res api.Verified, err error) {
+	target = withDockerScheme(target)
 	if _, _, _, isPath := splitPath(target); isPath {
 		if s, err := c.Show(ctx, target); err != nil || isOnlyCached(s.Found) { // a release takes precedence over a local file
 			if err := checkStream(target); err != nil {

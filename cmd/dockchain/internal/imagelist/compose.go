@@ -19,8 +19,20 @@ func isUnknownToCompose(e field) bool {
 		!slices.Contains([]string{"version", "name", "networks", "volumes", "configs", "secrets"}, e.key.Value)
 }
 
-// compose adds the images of all services, whatever their profiles. parents are the files that include the project.
-func (p *parser) compose(project project, parents ...string) {
+// compose adds the images of project. As in compose, DOCKER_DEFAULT_PLATFORM is the platform of services that name
+// none. The outermost project's value also applies to the projects that it includes.
+func (p *parser) compose(project project) {
+	first := len(p.result.Images)
+	p.addServices(project)
+	platform := project[0].vars("DOCKER_DEFAULT_PLATFORM").value
+	for i := first; i < len(p.result.Images); i++ {
+		img := &p.result.Images[i]
+		img.Platform = cmp.Or(img.Platform, platform)
+	}
+}
+
+// addServices adds the images of all services, whatever their profiles. parents are the files that include the project.
+func (p *parser) addServices(project project, parents ...string) {
 	for _, doc := range project {
 		for _, entry := range items(get(doc.node, "include")) {
 			doc.include(entry, append(slices.Clip(parents), filepath.Clean(doc.path)))
@@ -141,7 +153,7 @@ func (f *file) include(entry *yaml.Node, parents []string) {
 		}
 		included = included.with(other, doc, envFiles...)
 	}
-	f.compose(included, parents...)
+	f.addServices(included, parents...)
 }
 
 // open reads the compose file whose path is n, or records a problem.

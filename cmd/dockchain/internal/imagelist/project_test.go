@@ -2,6 +2,7 @@ package imagelist
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -67,6 +68,30 @@ func TestOnlyClearProjectsAreMerged(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: got the images of files %s, want %s", files, got, want)
+		}
+	}
+}
+
+func TestDefaultPlatform(t *testing.T) {
+	t.Parallel()
+	const compose = "include: [sub/c.yaml]\nservices:\n  a: {image: 'a:1'}\n  b: {image: 'b:1', platform: linux/386}"
+	for name, c := range map[string]struct{ text, process, dotEnv, want string }{
+		"unset":       {text: compose, want: "1 ~c:1, 3 ~a:1, 4 ~b:1 linux/386"},
+		"environment": {compose, "arm64", "s390x", "1 ~c:1 arm64, 3 ~a:1 arm64, 4 ~b:1 linux/386"},
+		".env":        {compose, "", "s390x", "1 ~c:1 s390x, 3 ~a:1 s390x, 4 ~b:1 linux/386"},
+		"list":        {"a:1", "arm64", "", "1 a:1"},
+	} {
+		files := map[string]string{
+			".env":       "DOCKER_DEFAULT_PLATFORM=" + c.dotEnv,
+			"sub/.env":   "DOCKER_DEFAULT_PLATFORM=riscv64",
+			"sub/c.yaml": "services: {c: {image: 'c:1'}}",
+		}
+		deps := Deps{
+			LookupEnv: func(string) (string, bool) { return c.process, c.process != "" },
+			ReadFile:  func(path string) ([]byte, error) { return []byte(files[filepath.ToSlash(path)]), nil },
+		}
+		if got := summary(Parse(deps, Input{"f", []byte(c.text)})); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

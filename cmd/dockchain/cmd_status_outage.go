@@ -16,15 +16,25 @@ import (
 
 var errAtRisk = errors.New("not ready for an outage")
 
+// maxForecastImages is the most images that the node accepts in one request.
+const maxForecastImages = 500
+
 // runForecast implements "status --outage".
 func runForecast(cmd *cobra.Command, g *global, files imageFiles) error {
 	run := func(images []namedImage) error {
 		return g.withNode(cmd.Context(), func(c *api.Client) error {
+			images, unresolved := withFullNames(cmd.Context(), c, images)
+			if unresolved != nil && len(images) == 0 {
+				return unresolved
+			}
 			f, err := forecastOf(cmd.Context(), c, g.withoutOwnRegistry(cmd.Context(), c, images))
 			if err != nil {
 				return fmt.Errorf("checking the images: %w", err)
 			}
-			return cmp.Or(g.ui.print(forecastView(f)), forecastError(f))
+			if unresolved != nil { // its cause must not decide the exit code
+				unresolved = fmt.Errorf("%w: %v", errPartial, unresolved)
+			}
+			return cmp.Or(g.ui.print(forecastView(f)), errors.Join(forecastError(f), unresolved))
 		})
 	}
 	if len(files) == 0 {
@@ -68,10 +78,14 @@ func forecastOf(ctx context.Context, c *api.Client, images []namedImage) (all ap
 	if images == nil {
 		return c.Forecast(ctx, api.ForecastRequest{})
 	}
-	var groups []namedImage
-	names := map[namedImage][]string{}
-	for _, img := range images {
-		group := namedImage{network: img.network, platform: img.platform}
+	type batch struct {
+		network, platform string
+		number            int
+	}
+	var groups []batch
+	names := map[batch][]string{}
+	for i, img := range images {
+		group := batch{img.network, img.platform, i / maxForecastImages}
 		if names[group] == nil {
 			groups = append(groups, group)
 		}

@@ -63,6 +63,14 @@ func (a *allowances) record(by allowanceKey, res *http.Response, err error, now 
 	a.byKey.Set(by, Allowance{by.registry, limit, left, window, now})
 }
 
+// isUsedUp reports whether the registry has last said that no pulls are left.
+func (a *allowances) isUsedUp(by allowanceKey) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	last, ok := a.byKey.Get(by)
+	return ok && last.Remaining == 0
+}
+
 // parseRateHeader parses a count and a window in seconds, such as "76;w=21600".
 func parseRateHeader(s string) (n int, window time.Duration, ok bool) {
 	const most = 1 << 30

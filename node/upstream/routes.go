@@ -161,7 +161,9 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 	}
 	healthy := slices.DeleteFunc(slices.Clone(r.mirrors), isSilent)
 	hasFallback := len(r.mirrors) > 0 && c.cfg.MachineDir == "" && !c.isOnlyAlias(ctx, ref)
-	res, mirrorErr := c.askMirrors(ctx, healthy, ref, call, hasFallback)
+	limited, stop := c.limitMirrorWait(ctx, r, ref)
+	res, mirrorErr := c.askMirrors(limited, healthy, ref, call, hasFallback)
+	isLate := stop()
 	if res != nil {
 		return res, nil
 	}
@@ -172,7 +174,7 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 	hasAnswered := response.Of(err).Status != 0
 	silent := slices.DeleteFunc(slices.Clone(r.mirrors), func(p endpoint) bool {
 		wasAsked := slices.ContainsFunc(healthy, func(other endpoint) bool { return other.entry == p.entry })
-		return wasAsked && (!hasFallback || hasAnswered || !isSilent(p)) // a slow one gets more time now
+		return wasAsked && !isLate && (!hasFallback || hasAnswered || !isSilent(p)) // a slow one gets more time now
 	})
 	res, silentErr := c.askMirrors(ctx, silent, ref, call, hasFallback && hasAnswered)
 	if res != nil {

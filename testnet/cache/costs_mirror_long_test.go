@@ -21,7 +21,7 @@ var teamCosts = []struct {
 	run              func(*office, *world.Image)
 	direct, mirrored cost
 }{
-	{"runner's cold pull", "ci", (*office).pullOnRunner, cost{9, 1, 172}, cost{9, 0, 1}},
+	{"runner's cold pull", "ci", (*office).pullOnRunner, cost{9, 1, 172}, cost{9, 0, 166}},
 	{"runner's warm pull", "ci", (*office).pullOnRunner, cost{3, 0, 0}, cost{3, 0, 0}},
 	{"member's cold pull", "app", (*office).pullOnColleague, cost{9, 1, 172}, cost{8, 0, 1}},
 	{"member's warm pull", "app", (*office).pullOnColleague, cost{3, 0, 0}, cost{0, 0, 0}},

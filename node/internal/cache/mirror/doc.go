@@ -54,8 +54,8 @@
 //
 // A passed-on mirror may hold a login of its own, so its bytes may be private. Outsiders get them only after the
 // registry has shown that they are public (proof_mirrored.go). For Docker Hub, that check is cheap enough to let
-// outsiders download through the mirror (hub_mirror.go). Earlier versions may have marked such bytes as public, so the
-// node asks the registry once about each of their marks (recheck.go).
+// outsiders get manifests from the mirror (hub_mirror.go). Earlier versions may have marked a mirror's bytes as public,
+// so the node asks the registry once about each of their marks (recheck.go).
 //
 // Layers that containerd had before the node was installed may be private, so the node serves them only after a sample
 // has proved them. No sample can be taken in an outage, or of an uncompressed layer. The manifests and configs of such

@@ -71,7 +71,11 @@ func (p *Puller) requestPublicDocument(
 		return fetchedDocument{}, errNotShownPublic
 	}
 	ref.Tag, ref.Digest = "", d
-	payer := login.Identity{Node: p.deps.Client.HasLogin(ref), SkipMirrors: id.SkipMirrors && !isHub(ref)}
+	payer := login.Identity{Node: p.deps.Client.HasLogin(ref), SkipMirrors: id.SkipMirrors}
+	if id.SkipMirrors && isHub(ref) {
+		payer.SkipMirrors = false
+		ctx = upstream.WithMirrorWait(ctx, hubMirrorWait)
+	}
 	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{payer}, ref)
 	// Docker Hub's answer to the HEAD decides the origin, although the mirror sent the bytes.
 	if err == nil && id.SkipMirrors && doc.sent&login.ViaPassedOnMirror != 0 {

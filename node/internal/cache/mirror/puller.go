@@ -117,8 +117,6 @@ type Puller struct {
 	failedRechecks transfers.Cooldown                   // by registry
 	controls       *cache.LRU[controlKey, upstream.Ref] // the last blob that has passed a recheck
 	doubts         *cache.LRU[upstream.Ref, doubt]      // by blob
-
-	mirrorFailures transfers.Cooldown // registries whose blobs outsiders get from there, and not from its mirror
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.

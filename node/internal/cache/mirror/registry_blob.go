@@ -25,9 +25,8 @@ type registryBlob struct {
 	who      access.Requester
 	download upstream.Download
 
-	lastWorked atomic.Bool                   // the last request succeeded
-	usedMirror atomic.Bool                   // a passed-on mirror has sent bytes that are not known to be public
-	hubOrigin  atomic.Pointer[access.Origin] // nil until Docker Hub has shown that the blob is public; see askHubMirror
+	lastWorked atomic.Bool // the last request succeeded
+	usedMirror atomic.Bool // a passed-on mirror has sent bytes that are not known to be public
 
 	mu  sync.Mutex
 	ids []login.Identity // the identity that worked, and those that come after it; nil if none is known
@@ -53,20 +52,10 @@ type blobResponse struct {
 func (b *registryBlob) open(ctx context.Context, want blobfetch.Range) (res blobResponse, err error) {
 	began := time.Now()
 	p, ref := b.puller, b.download.Ref
-	send := func(ctx context.Context, r access.Registry) (err error) {
+	sent, err := b.ask(ctx, func(ctx context.Context, r access.Registry) (err error) {
 		res.body, res.isWhole, err = r.BlobRange(ctx, &b.download, want.From, want.To)
 		return err
-	}
-	res.origin, err = b.askHubMirror(ctx, send)
-	switch {
-	case err == nil:
-		res.body = mirrorBody{res.body, func(began time.Time) { b.noteMirrorError(ctx, began) }}
-		res.took = time.Since(began)
-		return res, nil
-	case !errors.Is(err, errNotFromMirror):
-		return res, err
-	}
-	sent, err := b.ask(ctx, send)
+	})
 	// Recording an answer may write to disk, so skip a success that follows a success.
 	if worked := b.lastWorked.Swap(err == nil); !worked || err != nil {
 		p.noteBlobAnswer(b.who, ref, ref.Digest, err)

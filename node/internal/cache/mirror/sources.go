@@ -66,7 +66,6 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	err := blobfetch.Run(ctx, job, policy)
 	switch _, isRegistry := errors.AsType[*blobfetch.SourceError](err); {
 	case errors.Is(err, blobfetch.ErrMismatch):
-		s.registry.blob.Load().avoidHubMirror()
 		return fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarmdefs.ErrWrongContent, blobs.ErrDigestMismatch)
 	case errors.Is(err, blobfetch.ErrStalled):
 		return errdefs.UpstreamError(fmt.Errorf("%w: %w", upstream.ErrUnreachable, err))

@@ -231,6 +231,9 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		if err != nil {
 			return nil, errInvalidURL
 		}
+		if redirects == 0 && v.endsPublicCheck(next) {
+			return &http.Response{StatusCode: http.StatusNoContent, Body: http.NoBody, Request: req}, nil
+		}
 		if login.Upgrade(next, u) {
 			next.Scheme, next.Host = u.Scheme, u.Host
 		}

@@ -159,7 +159,7 @@ func (p *Puller) proveBySample(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, site.SampleTimeout)
 	defer cancel()
-	if who.IsOutsider() && isHub(ref) && p.isFromMirror(blob.Digest) && p.HasLayer(blob) { // one byte is enough
+	if who.IsOutsider() && isHub(ref) && p.isFromMirror(blob.Digest) && p.HasLayer(blob) { // Hub's word is enough
 		origin, err := p.checkAtHub(ctx, ref)
 		p.addOrigin(blob.Digest, origin)
 		return err

@@ -20,8 +20,8 @@ import (
 
 // An old mark is an origin by which an earlier version has opened a blob to outsiders, perhaps wrongly (see package
 // access). To recheck it, the node asks the mark's repository for the blob, without a login and without passed-on
-// mirrors. That takes a HEAD request for a document, and one byte of any other blob, so Docker Hub counts no pull. A
-// sample would show no more, because the blob was open before.
+// mirrors. That takes a HEAD request for a document, and at most one byte of any other blob, so Docker Hub counts no
+// pull. A sample would show no more, because the blob was open before.
 //
 // A broken registry may refuse everything, which looks like a private image. So after a refusal, the node asks for a
 // control: a blob of the same kind that has passed its recheck. If that fails too, the mark stays. A cache may have only

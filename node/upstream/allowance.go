@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"maps"
 	"net/http"
@@ -39,6 +40,9 @@ type allowanceKey struct {
 
 // maxAllowances limits the number of registry pull quotas that are tracked.
 const maxAllowances = 64
+
+// maxAllowanceAge is how long an announced pull limit is remembered at most.
+const maxAllowanceAge = 24 * time.Hour
 
 // record updates the registry pull quota stored under the key by from the headers of res. If err is ErrRateLimited, it
 // sets the remaining pulls to 0.
@@ -95,7 +99,7 @@ func (c *Client) Allowances() []Allowance {
 	defer c.allowances.mu.Unlock()
 	least := map[string]Allowance{}
 	for by, a := range c.allowances.byKey.All() {
-		if age := now.Sub(a.Checked); (a.Window > 0 && age > a.Window) || age > 24*time.Hour {
+		if age := now.Sub(a.Checked); (a.Window > 0 && age > a.Window) || age > maxAllowanceAge {
 			continue
 		}
 		if other, ok := least[by.registry]; !ok || a.Remaining < other.Remaining {
@@ -103,4 +107,20 @@ func (c *Client) Allowances() []Allowance {
 		}
 	}
 	return slices.SortedFunc(maps.Values(least), func(a, b Allowance) int { return cmp.Compare(a.Registry, b.Registry) })
+}
+
+type uncountedKey struct{}
+
+var errCounted = errors.New("it would count the request towards its pull limit")
+
+// Uncounted returns a context whose requests download no manifest from a host that has announced a pull limit. A limit
+// belongs to that host, so a registry's mirrors are still asked.
+func Uncounted(ctx context.Context) context.Context {
+	return context.WithValue(ctx, uncountedKey{}, true)
+}
+
+// countsPulls reports whether p has announced a pull limit.
+func (c *Client) countsPulls(p endpoint) bool {
+	at, ok := c.announcedAt.Get(p.host)
+	return ok && c.cfg.Now().Sub(at) <= maxAllowanceAge
 }

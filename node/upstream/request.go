@@ -52,6 +52,10 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 	if h := p.settings(); !h.Pull || (!h.Resolve && !call.byDigest()) {
 		return nil, fmt.Errorf("%w: the capabilities of %s in hosts.toml exclude this request", ErrUnreachable, p.host)
 	}
+	isPull := call.method == http.MethodGet && call.kind == "manifests"
+	if isPull && ctx.Value(uncountedKey{}) != nil && c.countsPulls(p) {
+		return nil, fmt.Errorf("not asking %s: %w", p.host, errCounted)
+	}
 	v := &request{
 		hostClient: c.hostClient(p),
 		ctx:        ctx,
@@ -67,6 +71,9 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		ranged:     call.ranged,
 	}
 	res, err := v.doWithRetry()
+	if err == nil && v.isForManifest() && res.Header.Get("RateLimit-Limit") != "" {
+		c.announcedAt.Set(p.host, c.cfg.Now())
+	}
 	if err == nil {
 		err = errorFromResponse(res)
 	}

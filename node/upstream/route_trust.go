@@ -45,8 +45,10 @@ func (c *Client) via(p endpoint) (facts login.Sent) {
 func (c *Client) Route(ctx context.Context, ref Ref) machine.Route {
 	r, err := c.markedRouteOf(ctx, ref)
 	others := r.withoutPassedOnMirrors()
+	isFree := func(p endpoint) bool { return !r.isServer(p) && !c.countsPulls(p) }
 	route := machine.Route{
 		HasMirrors:     c.hasPassedOnHosts(r),
+		HasFreeMirror:  slices.ContainsFunc(r.mirrors, isFree),
 		VerifiesServer: err == nil && !slices.ContainsFunc(others.reachable(ref), c.resolvesUnverified),
 	}
 	r, err = c.clientRouteOf(ref)

@@ -147,7 +147,7 @@ func TestListedMirrorSaysNothingAboutItsRegistry(t *testing.T) {
 	for _, host := range []string{"real.example", "ghcr.io"} { // the latter does not resolve
 		c, ref := afterSetup(t, Config{}, host, hosts), Ref{Host: host, Repo: "app"}
 		got := c.Route(t.Context(), ref)
-		if c.IsInner(t.Context(), ref) || got != (machine.Route{HasMirrors: true, VerifiesServer: true}) {
+		if c.IsInner(t.Context(), ref) || got != (machine.Route{HasMirrors: true, HasFreeMirror: true, VerifiesServer: true}) {
 			t.Errorf("%s counts as private, or has the route %+v", host, got)
 		}
 		drill := afterSetup(t, Config{Instead: map[string]string{host: "127.0.0.1:1"}}, host, hosts)

@@ -128,7 +128,7 @@ func (s *Service) fetch(ctx context.Context, req fetch.FetchRequest, opts Option
 		}
 		got, err := s.deps.Shares.FetchShared(ctx, shared, req, note, opts.Progress)
 		if err == nil && s.deps.OnKept != nil {
-			s.deps.OnKept(ctx, subject.Repo, cmp.Or(subject.Index, subject.Digest))
+			got.Lacks = s.deps.OnKept(ctx, subject.Repo, cmp.Or(subject.Index, subject.Digest), opts.Progress)
 		}
 		return got, err
 	}
@@ -143,7 +143,7 @@ func (s *Service) Download(
 	check := s.rules(opts).CheckRelease(ref.String())
 	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, fetch.FetchRequest{Platform: platform}, check, opts.Progress)
 	if err == nil && s.deps.OnKept != nil {
-		s.deps.OnKept(ctx, ref.Name(), d)
+		s.deps.OnKept(ctx, ref.Name(), d, opts.Progress)
 	}
 	return err
 }

@@ -34,7 +34,8 @@ type Deps struct {
 	Shares   Shares
 	Logs     Logs // may be nil
 	// OnKept, if not nil, is called after a fetch or download of the image root of another registry's HOST/REPO.
-	OnKept func(ctx context.Context, name string, root digest.Digest)
+	// It reports and returns a warning if the image still lacks something.
+	OnKept func(ctx context.Context, name string, root digest.Digest, report func(transfers.Progress)) string
 	// OnPull, if not nil, is called before each request for a manifest or index of another registry, and end after it.
 	OnPull func(access.Requester, transfers.PullRequest) (end func(root image.Descriptor, err error))
 }

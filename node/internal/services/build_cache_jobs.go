@@ -1,8 +1,6 @@
 package services
 
 import (
-	"slices"
-
 	"github.com/dockchains/dockchain/node/internal/cache/completion"
 	"github.com/dockchains/dockchain/node/internal/cache/copies"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
@@ -32,17 +30,6 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		Signatures:  s.SignatureFinder,
 		Names:       s.namesInUse,
 	}, s.Log)
-	s.Metadata = completion.NewMetadataKeeper(completion.MetadataKeeperDeps{
-		Registries:      deps.Registries,
-		Pulled:          s.Pulled,
-		Tags:            s.Tags,
-		Puller:          s.Puller,
-		Parts:           parts,
-		Signatures:      s.SignatureFinder,
-		Cache:           s.Puller,
-		Limits:          mirror.NewPullLimits(s.RegistryClient),
-		NeedsSignatures: s.Approver.NeedsCosign,
-	}, s.Log)
 	s.Completer = completion.NewCompleter(completion.CompleterDeps{
 		Clock:      deps.Clock,
 		Clients:    s.Transfers.PullList,
@@ -58,11 +45,23 @@ func (s *Services) buildCacheJobs(cfg Config, deps Deps) error {
 		CopyBlob:   s.SiteCopier.CopyBlob,
 		CheckOpen:  s.Approver.CheckOpen,
 	})
+	s.Metadata = completion.NewMetadataKeeper(completion.MetadataKeeperDeps{
+		Registries:      deps.Registries,
+		IsPulling:       s.Completer.IsPulling,
+		Pulled:          s.Pulled,
+		Tags:            s.Tags,
+		Puller:          s.Puller,
+		Parts:           parts,
+		Signatures:      s.SignatureFinder,
+		Cache:           s.Puller,
+		Limits:          mirror.NewPullLimits(s.RegistryClient),
+		NeedsSignatures: s.Approver.NeedsCosign,
+	}, s.Log)
 	return nil
 }
 
 func (s *Services) cacheJobs(makeSpace completion.MakeSpace) []completion.Job {
-	return slices.Concat(s.Completer.Jobs(makeSpace), s.SiteCopier.Jobs(makeSpace), s.Metadata.Jobs())
+	return append(s.Completer.Jobs(makeSpace), s.SiteCopier.Jobs(makeSpace)...)
 }
 
 // namesInUse returns the record of names in use, with the pins.

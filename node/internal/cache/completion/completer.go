@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -59,6 +60,7 @@ type Completer struct {
 	requests map[requestKey]int // counts the running requests for manifests
 }
 
+// A requestKey has an agent only if the client's pulls are completed.
 type requestKey struct{ agent, repository string }
 
 // NewCompleter returns a Completer.
@@ -69,14 +71,18 @@ func NewCompleter(deps CompleterDeps) *Completer {
 // OnPull notes who's request for a manifest or index. Call end with the result.
 func (c *Completer) OnPull(who access.Requester, req transfers.PullRequest) (end func(image.Descriptor, error)) {
 	ref, err := upstream.ParseRef(req.Target)
-	if err != nil || transfers.EngineOf(req.Client) == transfers.NoEngine || who.Role == access.Guest {
+	if err != nil {
 		return func(image.Descriptor, error) {}
 	}
-	key := requestKey{req.Client, ref.Name()}
+	isEngine := transfers.EngineOf(req.Client) != transfers.NoEngine && who.Role != access.Guest
+	key := requestKey{repository: ref.Name()}
+	if isEngine {
+		key.agent = req.Client
+	}
 	c.countRequest(key, 1)
 	return func(root image.Descriptor, err error) {
 		defer c.countRequest(key, -1)
-		if err == nil {
+		if err == nil && isEngine {
 			c.add(who, req, access.WithDigest(ref, ""), root)
 		}
 	}
@@ -88,6 +94,18 @@ func (c *Completer) countRequest(key requestKey, n int) {
 	if c.requests[key] += n; c.requests[key] == 0 {
 		delete(c.requests, key)
 	}
+}
+
+// IsPulling reports whether any client is waiting for a manifest from the registry host.
+func (c *Completer) IsPulling(host string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for key := range c.requests {
+		if strings.HasPrefix(key.repository, host+"/") {
+			return true
+		}
+	}
+	return false
 }
 
 // add notes that a request to the repository ref has been answered with root.

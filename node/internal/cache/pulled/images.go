@@ -32,8 +32,21 @@ func (g *Index) Images() (all []Image, err error) {
 	return all, err
 }
 
-// SetPostponed sets [TagRecord.Postponed] for the image root of repository name, if that has a record.
-func (g *Index) SetPostponed(name string, root digest.Digest, isPostponed bool) error {
+// LacksPlatforms returns [TagRecord.LacksPlatforms] for the image root of repository name.
+func (g *Index) LacksPlatforms(name string, root digest.Digest) bool {
+	var rec TagRecord
+	err := g.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		b, err := tx.Get(ImageKey + name + "@" + root.String())
+		if err == nil {
+			rec, err = DecodeTagRecord(b)
+		}
+		return err
+	})
+	return err == nil && rec.LacksPlatforms
+}
+
+// SetLacksPlatforms sets [TagRecord.LacksPlatforms] for the image root of repository name, if that has a record.
+func (g *Index) SetLacksPlatforms(name string, root digest.Digest, lacks bool) error {
 	key := ImageKey + name + "@" + root.String()
 	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		b, err := tx.Get(key)
@@ -44,10 +57,10 @@ func (g *Index) SetPostponed(name string, root digest.Digest, isPostponed bool) 
 			return err
 		}
 		rec, err := DecodeTagRecord(b)
-		if err != nil || rec.Postponed == isPostponed {
+		if err != nil || rec.LacksPlatforms == lacks {
 			return err
 		}
-		rec.Postponed = isPostponed
+		rec.LacksPlatforms = lacks
 		return tx.Set(key, peers.Encode(rec))
 	})
 }

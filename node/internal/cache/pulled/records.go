@@ -38,8 +38,8 @@ type TagRecord struct {
 	FromMirror bool `json:"from_mirror,omitempty"`
 	// Unverified means that the answer may have come over plain HTTP, or with an unchecked certificate.
 	Unverified bool `json:"unverified,omitempty"`
-	// Postponed is only for the record of an image. It means that the manifests of other platforms are still wanted.
-	Postponed bool `json:"postponed,omitempty"`
+	// LacksPlatforms is only for the record of an image. It means that the manifests of other platforms are still wanted.
+	LacksPlatforms bool `json:"postponed,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
 	// stored, because the authors may revoke their statements.
 	By []string `json:"-"`

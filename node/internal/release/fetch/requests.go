@@ -105,6 +105,8 @@ type Fetched struct {
 	Behind string `json:"behind,omitempty"`
 	// Old is a warning if the image's registry is down or has deleted the tag, and this is its last answer.
 	Old string `json:"old,omitempty"`
+	// Lacks is a warning if the registry has not sent the manifests of some other platforms.
+	Lacks string `json:"lacks,omitempty"`
 	// Foreign is the number of non-distributable layers, which were left out.
 	Foreign int `json:"foreign,omitempty"`
 	// Loaded is the name in the Docker Engine, or the id of an image without a name.

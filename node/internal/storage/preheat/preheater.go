@@ -223,5 +223,6 @@ func (pt *download) response(t *transfers.Task[*download]) response {
 		Digest: pt.result.Digest,
 		Took:   pt.took.Seconds(),
 		Old:    pt.result.Old,
+		Why:    pt.result.Lacks,
 	}
 }

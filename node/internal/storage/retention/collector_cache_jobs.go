@@ -17,7 +17,7 @@ import (
 const cacheJobsInterval = time.Second
 
 // A CacheJobs returns the background downloads that the pull-through cache wants now. These are missing layers of
-// cached images, manifests whose download was postponed, and copies that this node should hold for its site.
+// cached images, and copies that this node should hold for its site.
 type CacheJobs func(completion.MakeSpace) []completion.Job
 
 // runCacheJobs passes the pull-through cache's background downloads to [Fetches], until ctx is done.

@@ -191,7 +191,7 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 }
 
 // withStallTimeout returns a context that ends once the returned function has reported no progress for limit. A limit
-// of 0 means none.
+// of 0 means none. A warning counts as progress, because it explains a wait that has its own limit.
 func withStallTimeout(
 	ctx context.Context, limit time.Duration, report func(transfers.Progress),
 ) (_ context.Context, _ func(transfers.Progress), stop func()) {
@@ -205,7 +205,7 @@ func withStallTimeout(
 	})
 	var done sync.Map // bytes, by item
 	watch := func(p transfers.Progress) {
-		if before, _ := done.Swap(p.Item, p.Done); before != p.Done {
+		if before, _ := done.Swap(p.Item, p.Done); before != p.Done || p.Warning != "" {
 			timer.Reset(limit)
 		}
 		report(p)

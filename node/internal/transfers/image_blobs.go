@@ -24,6 +24,8 @@ type listing struct {
 	parts     []uint32 // sorted
 	config    digest.Digest
 	manifests []digest.Digest // at most maxScannedDocuments
+
+	hasSubject bool // it is attached to an image, as a signature or an SBOM is
 }
 
 func checksum(d digest.Digest) uint32 { return crc32.ChecksumIEEE([]byte(d)) }
@@ -49,6 +51,7 @@ func (t *Transfers) listingOf(d digest.Digest) (listing, bool) {
 			l.parts = append(l.parts, checksum(doc.Config.Digest))
 		}
 		slices.Sort(l.parts)
+		l.hasSubject = doc.Subject != nil
 	}
 	t.listings.Set(d, l)
 	return l, true
@@ -102,4 +105,13 @@ func (p *PullList) isConfig(root, d digest.Digest) bool {
 		child, _ := p.listingOf(m)
 		return child.config == d
 	})
+}
+
+// isAttachment reports whether the manifest d is known to be attached to an image.
+func (p *PullList) isAttachment(d digest.Digest) bool {
+	if p.listingOf == nil {
+		return false
+	}
+	l, _ := p.listingOf(d)
+	return l.hasSubject
 }

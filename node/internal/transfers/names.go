@@ -135,7 +135,9 @@ func (p *PullList) recordPull(o *TrackedPull, isUse bool) {
 	if isUse {
 		o.usedName = name
 	}
-	p.recordServed(name, d, isUse)
+	// Clients find the digest of a signature or an SBOM through its image, so only that image's name is in use.
+	isPartOfImage := targetDigest(name) != "" && p.isAttachment(d)
+	p.recordServed(name, d, isUse && !isPartOfImage)
 }
 
 // resolvedName returns the name and root digest of the client's latest tag lookup that contains manifest d. If

@@ -97,6 +97,7 @@ func forecastOf(ctx context.Context, c *api.Client, images []namedImage) (all ap
 			return all, err
 		}
 		all.Safe, all.AtRisk = append(f.Safe, all.Safe...), append(f.AtRisk, all.AtRisk...)
+		all.SkipMetadata = append(f.SkipMetadata, all.SkipMetadata...)
 		all.Missed = max(all.Missed, f.Missed)
 	}
 	return all, nil
@@ -112,6 +113,12 @@ func forecastView(f api.Forecast) view {
 		v.names = append(v.names, img.Name)
 		v.lines = append(v.lines, strings.TrimSpace(img.Name+" "+img.Platform),
 			"  "+verdict+": "+img.Reason, "  fix: "+img.Fix)
+	}
+	if len(f.SkipMetadata) > 0 {
+		v.lines = append(v.lines, "These lack other platforms' manifests, so they need ctr images pull --skip-metadata:")
+	}
+	for _, name := range f.SkipMetadata {
+		v.lines = append(v.lines, "  "+name)
 	}
 	summary := "No image was pulled in the last week."
 	if total := len(f.Safe) + len(f.AtRisk); total > 0 {

@@ -36,7 +36,7 @@ var rawBlobExceptions = []exception{
 
 	// They send no content to anybody.
 	{"node/internal/release/publish", `^isStored:`, "checks whether an image is complete"},
-	{"node/internal/cache/listing/content.go", `^WholePlatforms:`, "reads the type of a manifest, and then asks the gate"},
+	{"node/internal/cache/listing/content.go", `^root:`, "reads the type of a manifest, and then asks the gate"},
 	{"node/internal/storage/retention", `.`, "finds the blobs to keep, and their sizes"},
 	{"node/registry", `^(addReferences|addManifest|childrenOf|describeManifest):`, "list what was pushed"},
 	{"node/registry", `^(storedReferences|hasLostContent|checkLimits):`, "check pushed images"},

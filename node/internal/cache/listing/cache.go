@@ -57,6 +57,7 @@ type Cache struct {
 	deps     Deps
 	gate     *access.Gate
 	outlines *cache.LRU[digest.Digest, []Blob]
+	roots    *cache.LRU[digest.Digest, Blob]
 	configs  *cache.LRU[digest.Digest, configSummary]
 }
 
@@ -66,6 +67,7 @@ func New(deps Deps) *Cache {
 		deps:     deps,
 		gate:     access.NewGate(deps.Layers, deps.Origins.Lookup, deps.Gates.Origins),
 		outlines: cache.New[digest.Digest, []Blob](maxOutlines),
+		roots:    cache.New[digest.Digest, Blob](maxOutlines),
 		configs:  cache.New[digest.Digest, configSummary](maxOutlines),
 	}
 }

@@ -85,22 +85,22 @@ func (c *Cache) Documents(img CachedImage) image.Getter {
 
 // inspectFor is Inspect for a requester that has the repository's login, if it needs one.
 func (c *Cache) inspectFor(role access.Role, img CachedImage) CachedContent {
-	return c.inspectAs(access.As(role).WithApproval(), img.Repository, img.Root)
+	return c.inspectAs(access.As(role).WithApproval(), img.Repository, BlobOf(img.Root)).CachedContent
 }
 
-func (c *Cache) inspectAs(who access.Requester, repository string, root image.Descriptor) CachedContent {
-	in := inspection{
+func (c *Cache) inspectAs(who access.Requester, repository string, root Blob) *inspection {
+	in := &inspection{
 		cache:      c,
 		who:        who,
 		repository: repository,
 		isHere:     map[digest.Digest]bool{},
 		visited:    map[Blob]bool{},
 	}
-	in.visit(BlobOf(root), 0)
+	in.visit(root, 0)
 	if in.Complete { // a manifest alone proves little: the node gets that of its own platform for every client
 		in.Pulled = in.Here
 	}
-	return in.CachedContent
+	return in
 }
 
 // An inspection is a walk through the stored documents of one image.
@@ -272,18 +272,61 @@ func decodeConfigSummary(b []byte) configSummary {
 
 // WholePlatforms returns the platforms of image d that this node has completely for who. An artifact has
 // the platform "".
-func (c *Cache) WholePlatforms(who access.Requester, repository string, d digest.Digest) []string {
+//
+// lacks has the positions of the entries in the image's index whose manifest or config who cannot get here. It is nil
+// only if platforms is.
+func (c *Cache) WholePlatforms(who access.Requester, repository string, d digest.Digest) (platforms []string, lacks []int) {
+	root, ok := c.root(d)
+	if !ok {
+		return nil, nil
+	}
+	in := c.inspectAs(who, repository, root)
+	if !in.Complete {
+		return nil, nil
+	}
+	platforms = in.Here[:min(len(in.Here), maxHeldPlatforms)]
+	if platforms == nil {
+		platforms = []string{""}
+	}
+	return platforms, in.lackingMetadata(root)
+}
+
+// MaxLacking limits the positions that [Cache.WholePlatforms] returns.
+const MaxLacking = 64
+
+// lackingMetadata returns the positions of the entries in root whose manifest or config the inspection did not find.
+func (in *inspection) lackingMetadata(root Blob) []int {
+	lacks := []int{}
+	entries, _ := in.cache.Outline(root.Digest)
+	for i, m := range entries {
+		if !m.IsManifest || !root.isIndex {
+			continue
+		}
+		var listed []Blob
+		if in.isHere[m.Digest] {
+			listed, _ = in.cache.Outline(m.Digest)
+		}
+		if len(listed) == 0 || !in.isHere[listed[0].Digest] {
+			lacks = append(lacks, i)
+		}
+	}
+	return lacks[:min(len(lacks), MaxLacking)]
+}
+
+// root describes the manifest or index d, if it is or was stored.
+func (c *Cache) root(d digest.Digest) (Blob, bool) {
+	if root, ok := c.roots.Get(d); ok {
+		return root, true
+	}
 	b, err := c.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
-		return nil
+		return Blob{}, false
 	}
 	doc, err := image.Parse("", b)
 	if err != nil {
-		return nil
+		return Blob{}, false
 	}
-	content := c.inspectAs(who, repository, image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))})
-	if content.Complete && content.Here == nil {
-		return []string{""}
-	}
-	return content.Here[:min(len(content.Here), maxHeldPlatforms)]
+	root := BlobOf(image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))})
+	c.roots.Set(d, root)
+	return root, true
 }

@@ -76,11 +76,14 @@ type Outlook struct {
 	// Withheld lists the platforms in ToMembers that the member does not know to be public. Served machines, which have
 	// no node of their own, cannot get them.
 	Withheld Whole `json:"withheld,omitempty"`
+	// Lacks has the positions in the image's index whose manifest or config the member lacks. It is nil if the member
+	// has no whole platform, or runs an earlier release.
+	Lacks []int `json:"lacks,omitzero"`
 }
 
 // storedImages knows which platforms of an image the cache has completely.
 type storedImages interface {
-	WholePlatforms(who access.Requester, repository string, d digest.Digest) []string
+	WholePlatforms(who access.Requester, repository string, d digest.Digest) (platforms []string, lacks []int)
 }
 
 // A Forecaster predicts how this node would answer pulls in an outage, with the same rules that real pulls use. It
@@ -140,13 +143,14 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	}
 	o := Outlook{NoWaivers: f.clients != access.Local || waivers.isForbidden(byDigest)}
 	isCovered := waivers.Cover(access.Member, byDigest)
-	o.ToMembers = f.cache.WholePlatforms(access.As(access.Member), "", d)
+	o.ToMembers, o.Lacks = f.cache.WholePlatforms(access.As(access.Member), "", d)
 	if o.ToMembers == nil && isCovered {
-		o.ToMembers = f.cache.WholePlatforms(access.Requester{Role: access.Member, Waived: true}, ref.Repository(), d)
+		waived := access.Requester{Role: access.Member, Waived: true}
+		o.ToMembers, o.Lacks = f.cache.WholePlatforms(waived, ref.Repository(), d)
 		o.Waived = o.ToMembers != nil
 	}
 	if o.ToMembers != nil && !o.Waived {
-		public := f.cache.WholePlatforms(access.As(access.Served), ref.Repository(), d)
+		public, _ := f.cache.WholePlatforms(access.As(access.Served), ref.Repository(), d)
 		o.Withheld = slices.DeleteFunc(slices.Clone(o.ToMembers), func(p string) bool { return slices.Contains(public, p) })
 	}
 
@@ -180,7 +184,10 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 	case !knowsName && offer.Digest == d && !f.wouldAccept(ref, offer):
 		o.Obstacle = OtherImage
 	case knowsName:
-		o.ToClients = f.cache.WholePlatforms(who, ref.Repository(), d)
+		var lacks []int
+		if o.ToClients, lacks = f.cache.WholePlatforms(who, ref.Repository(), d); o.Lacks == nil {
+			o.Lacks = lacks
+		}
 	}
 	if o.Obstacle != "" {
 		return o

@@ -28,6 +28,9 @@ type Forecast struct {
 	AtRisk     []ImageAtRisk `json:"at_risk"`
 	Missed     int           `json:"missed"`                // members that did not answer, or are too old
 	MoreImages bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
+	// SkipMetadata names the images that would not fail, but lack other platforms' manifests or configs. ctr reads
+	// those, unless it gets `--skip-metadata`.
+	SkipMetadata []string `json:"skip_metadata,omitempty"`
 }
 
 // Forecast returns the forecast for this node and its site.
@@ -122,6 +125,9 @@ func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, wi
 		}
 		if member := e.onlyOneWithTag(offers[i]); img.Reason == "" && missed == 0 && member != "" {
 			img.Reason, img.Fix = "only "+member+" knows the tag", copyFix+u.Name
+		}
+		if !img.Fails && e.lacksMetadata() {
+			f.SkipMetadata = append(f.SkipMetadata, img.Name)
 		}
 		if img.Pinned = r.deps.IsPinned(img.Digest); img.Reason == "" {
 			f.Safe = append(f.Safe, img.Name)

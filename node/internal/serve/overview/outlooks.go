@@ -65,7 +65,8 @@ func decodeOutlookRequest(b []byte) (q outlookRequest, err error) {
 func decodeOutlookResponse(b []byte, n int) (a outlookResponse, err error) {
 	isValid := func(o *outlook) bool {
 		public := o.Offer.ForOutsiders
-		return isOffer(o.Offer) && (public == nil || isOffer(*public)) && isObstacle(o.Obstacle)
+		hasValidOffers := isOffer(o.Offer) && (public == nil || isOffer(*public))
+		return hasValidOffers && isObstacle(o.Obstacle) && len(o.Lacks) <= listing.MaxLacking
 	}
 	if json.Unmarshal(b, &a) != nil || len(a.Images) != n || !checkAll(a.Images, n, isValid) {
 		return outlookResponse{}, fmt.Errorf("%w: a member sent invalid outlooks", errdefs.ErrMalformed)

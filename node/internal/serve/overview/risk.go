@@ -84,6 +84,19 @@ func (e evidence) onlyOneWithTag(offers []outlook) string {
 	return nameOf(offers[0].member)
 }
 
+// lacksMetadata reports whether the image's index lists a manifest or config that none of its holders has.
+func (e evidence) lacksMetadata() bool {
+	var lacks []int
+	for _, o := range e.outlooks {
+		if lacks == nil {
+			lacks = slices.Clone(o.Lacks)
+		} else if o.Lacks != nil {
+			lacks = slices.DeleteFunc(lacks, func(i int) bool { return !slices.Contains(o.Lacks, i) })
+		}
+	}
+	return len(lacks) > 0
+}
+
 func explainBypass(u usedImage) (reason, fix string) {
 	const bypassed = "it bypassed the node"
 	orRemove := "; if you do not need it, dockchain rm " + u.Name

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -43,5 +44,27 @@ func TestForecastNamesImagesWithoutOtherManifests(t *testing.T) {
 		want(app.Name)
 		pinImage(t, site[1], app) // one member with the manifests is enough
 		want()
+	})
+}
+
+// The first member's dry run hears of the second one's refusal, and must not remember it.
+func TestForecastIsDryRun(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site, app := w.Site(2), w.Registry.Push("org/app:1", 1000)
+		site.Pull(app.Name).WantImage(app)
+		time.Sleep(time.Minute)
+		undo := w.Registry.Fail(http.StatusPreconditionFailed)
+		site[1].Pull(app.Name).WantNothing()
+		undo()
+		time.Sleep(time.Minute)
+		before := w.Registry.Requests("")
+		wantForecast(t, site[0], map[string]string{app.Name: "refused"})
+		if n := w.Registry.Requests("") - before; n != 0 {
+			t.Errorf("the forecast sent %d requests to the registry", n)
+		}
+		site[1].Stop()
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		site[0].Pull(app.Name).WantImage(app)
 	})
 }

@@ -26,7 +26,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		Transfers:      s.Transfers,
 		Site:           s.Site,
 		Tags:           s.Tags,
-		Forecaster:     tags.NewForecaster(s.Tags, s.Cache, cfg.ClientRole),
+		Forecaster:     tags.NewForecaster(s.Tags, s.Puller, s.Cache, cfg.ClientRole),
 		Net:            deps.Net,
 		Records:        deps.Store.Upstream(),
 		Released:       s.releasedDigest,

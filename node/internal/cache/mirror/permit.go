@@ -82,10 +82,15 @@ func (p *Puller) termsFor(who access.Requester, ref upstream.Ref, blob image.Des
 			offer = p.offerPermit(ctx, ref, q)
 		}
 		hasFailed := scope == site.AllNeighbours || p.deps.Waivers.IsDown(ref)
-		return offer, offer != nil || !t.Expected.NeedsLogin() || !q.isDocument ||
-			(hasFailed && p.deps.Waivers.Concern(who, ref))
+		return offer, offer != nil || !q.isDocument || p.mayAskWithoutPermit(who, ref, t, hasFailed)
 	}
 	return t
+}
+
+// mayAskWithoutPermit reports whether members may be asked for the manifest or index with the terms t, although who
+// has no permit. hasFailed means that the registry or the usual sources have failed.
+func (p *Puller) mayAskWithoutPermit(who access.Requester, ref upstream.Ref, t site.Terms, hasFailed bool) bool {
+	return !t.Expected.NeedsLogin() || (hasFailed && p.deps.Waivers.Concern(who, ref))
 }
 
 // approvalPermit returns a permit for the layer or config in q, for requests that need the registry's approval, such as

@@ -83,6 +83,23 @@ func (p *Puller) checkAccess(
 	return who, err
 }
 
+// DryRun checks who's access to the image ref.Digest as a pull would, with the resolver and waivers of a dry run in
+// place of p's own. It returns the requester that would read the blobs, and whether members would be asked for those
+// that are missing.
+func (p *Puller) DryRun(
+	ctx context.Context, who access.Requester, ref upstream.Ref, resolver *tags.Resolver, waivers *tags.Waivers,
+) (_ access.Requester, asksMembers bool, err error) {
+	dry := &Puller{deps: p.deps}
+	dry.deps.Tags, dry.deps.Waivers = resolver, waivers
+	if who, err = dry.checkAccess(ctx, who, ref, access.Resolve); err != nil {
+		return who, false, err
+	}
+	terms := dry.termsFor(who, ref, image.Descriptor{MediaType: image.MediaTypeDockerManifest, Digest: ref.Digest})
+	asksMembers = dry.mayAskWithoutPermit(who, ref, terms, true)
+	who.Waived = who.Waived || waivers.Cover(who.Role, ref) // a pull takes it for each blob that needs it
+	return who, asksMembers, nil
+}
+
 // explainDenial rewords a registry's demand for a login, if who may not use the node's logins. The new error says why
 // those were not tried. Other errors are returned unchanged.
 func explainDenial(who access.Requester, name string, err error) error {

@@ -179,7 +179,7 @@ func (ts *Resolver) Admit(
 	mayWaive := waivers.Concern(who, ref) && !waivers.isForbidden(ref)
 	err := ts.Approve(ctx, who, ref, kind, canLogIn || mayWaive)
 	if mayWaive && (outcomeOf(err).isOutage() || mayBeErrorPage(err)) {
-		isDown := waivers.outages.confirm(ctx, ref)
+		isDown := waivers.confirm(ctx, ref)
 		if isDown {
 			who.Waived = who.Waived || waivers.Cover(who.Role, ref)
 			return who, nil // the blob's origins decide

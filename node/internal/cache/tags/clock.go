@@ -48,7 +48,10 @@ func (m *Answers) followClock() {
 // the node's start, by the corrected clock, the answer is moved back to the start.
 func (m *Answers) current(name string) answer {
 	m.followClock()
-	a := m.byName[name]
+	a, ok := m.byName[name]
+	if !ok && m.base != nil {
+		return m.base.get(name)
+	}
 	if a.isAhead && !a.time().After(m.now()) {
 		started := m.loaded.Add(m.offset)
 		a = a.afterStep(min(started.Sub(a.time()), 0))

@@ -50,7 +50,7 @@ func (ts *Resolver) newestResponse(ctx context.Context, ref upstream.Ref, q answ
 	a := ts.answerForMember(ctx, ref, q.Refresh)
 	if q.Waive && a.Root == nil {
 		if private := ts.waivedAnswer(ref); private.isKnown() {
-			isDown := ts.deps.Waivers.outages.confirm(ctx, ref)
+			isDown := ts.deps.Waivers.confirm(ctx, ref)
 			if isDown {
 				a = ts.waivedAnswer(ref) // it has aged meanwhile
 			}

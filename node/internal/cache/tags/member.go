@@ -125,15 +125,7 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 				}
 				took := time.Since(sentAt)
 				ts.lateMembers.Set(string(p), time.Time{})
-				if a.Waived && a.Root != nil {
-					ts.deps.Waivers.Receive(ref.Repository(), a.Root.Digest)
-				}
-				if a.Waived || ts.mayQueryMembers(ref) {
-					ts.hear(p, ref, a, sentAt)
-				}
-				if a.Outsiders != nil && ts.mayQueryMembers(ref) {
-					ts.hearForOutsiders(p, ref, *a.Outsiders, sentAt)
-				}
+				ts.receive(p, ref, a, sentAt)
 				if took < memberTimeout || !a.isKnown() {
 					break
 				}
@@ -145,6 +137,19 @@ func (ts *Resolver) askMember(p peer.ID, ref upstream.Ref, refresh bool) (done <
 	}
 	leave()
 	return task.Done
+}
+
+// receive takes from a, the response of member p about tag ref, what applies to this node.
+func (ts *Resolver) receive(p peer.ID, ref upstream.Ref, a answerResponse, sentAt time.Time) {
+	if a.Waived && a.Root != nil {
+		ts.deps.Waivers.Receive(ref.Repository(), a.Root.Digest)
+	}
+	if a.Waived || ts.mayQueryMembers(ref) {
+		ts.hear(p, ref, a, sentAt)
+	}
+	if a.Outsiders != nil && ts.mayQueryMembers(ref) {
+		ts.hearForOutsiders(p, ref, *a.Outsiders, sentAt)
+	}
 }
 
 // hear remembers said, the answer of member p about tag ref. sentAt is the result of time.Now when this node sent its

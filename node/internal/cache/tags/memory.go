@@ -203,6 +203,7 @@ type Answers struct {
 	suspended func() time.Duration
 	loaded    time.Time
 	log       *slog.Logger
+	base      *Answers // in a dry run, it has the answers that byName lacks, and nothing is saved
 
 	mu            sync.Mutex
 	byName        map[string]answer
@@ -212,13 +213,18 @@ type Answers struct {
 	pruneAt       int             // the number of answers at which the limits are next applied
 }
 
-// LoadAnswers reads the saved answers.
-func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Answers {
+func newAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Answers {
 	m := &Answers{
 		records: records, now: now, suspended: clock.Suspended, loaded: time.Now(), log: log,
 		byName: map[string]answer{}, unsaved: map[string]bool{}, urgent: map[string]bool{},
 	}
 	m.offset, m.slept = m.clockOffset(), m.suspended()
+	return m
+}
+
+// LoadAnswers reads the saved answers.
+func LoadAnswers(records kv.Bucket, now func() time.Time, log *slog.Logger) *Answers {
+	m := newAnswers(records, now, log)
 	err := records.View(func(tx kv.Txn) error {
 		for name, b := range tx.Each(answerKey, "") {
 			if a, err := decodeAnswer(b); err == nil {
@@ -331,6 +337,9 @@ func (m *Answers) write(update updater, also ...func(kv.Txn) error) {
 }
 
 func (m *Answers) writeBatches(update updater, withUrgent bool, also []func(kv.Txn) error) {
+	if m.base != nil {
+		return
+	}
 	for {
 		var batch map[string]answer
 		err := update(m.records, func(tx kv.Txn) (err error) {

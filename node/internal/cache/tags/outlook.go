@@ -2,6 +2,7 @@ package tags
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -71,6 +72,8 @@ type Outlook struct {
 	ToClients Whole    `json:"clients,omitempty"`  // the platforms that its clients get from its own cache
 	Waived    bool     `json:"waived,omitempty"`   // it sends ToMembers only under a waiver
 	Obstacle  Obstacle `json:"obstacle,omitempty"` // why its clients would fail even with other members' help
+	// NeedsOffer means that it gets the tag only from another member.
+	NeedsOffer bool `json:"needs_offer,omitempty"`
 	// NoWaivers means that its clients get nothing under a waiver.
 	NoWaivers bool `json:"no_waivers,omitempty"`
 	// Withheld lists the platforms in ToMembers that the member does not know to be public. Served machines, which have
@@ -86,18 +89,25 @@ type storedImages interface {
 	WholePlatforms(who access.Requester, repository string, d digest.Digest) (platforms []string, lacks []int)
 }
 
-// A Forecaster predicts how this node would answer pulls in an outage, with the same rules that real pulls use. It
+// A dryPuller makes the access checks of a pull by digest with the Resolver and Waivers of a dry run. mirror.Puller
+// implements it.
+type dryPuller interface {
+	DryRun(context.Context, access.Requester, upstream.Ref, *Resolver, *Waivers) (_ access.Requester, asksMembers bool, _ error)
+}
+
+// A Forecaster predicts how this node would answer pulls in an outage, by a dry run of the code that serves them. It
 // sends no request and changes nothing. It assumes that there is no approval or permit, because those expire, and a new
 // token or machine has none.
 type Forecaster struct {
 	tags    *Resolver
+	puller  dryPuller
 	cache   storedImages
 	clients access.Role
 }
 
 // NewForecaster returns a Forecaster for a node whose registry's clients have the given role.
-func NewForecaster(tags *Resolver, cache storedImages, clients access.Role) *Forecaster {
-	return &Forecaster{tags, cache, clients}
+func NewForecaster(tags *Resolver, puller dryPuller, cache storedImages, clients access.Role) *Forecaster {
+	return &Forecaster{tags, puller, cache, clients}
 }
 
 // Offer returns what this node would tell other members about tag ref in an outage: an image, a refusal or a deletion.
@@ -136,15 +146,14 @@ func (f *Forecaster) Newest(ref upstream.Ref) digest.Digest {
 
 // Outlook predicts what this node would do in an outage about a pull of ref, which should yield image d. If ref is a
 // tag, offer is the newest offer for it among the site's members.
-func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Outlook {
-	ts, waivers, byDigest := f.tags, f.tags.deps.Waivers, access.WithDigest(ref, d)
+func (f *Forecaster) Outlook(ctx context.Context, ref upstream.Ref, d digest.Digest, offer Offer) Outlook {
+	waivers, byDigest := f.tags.deps.Waivers, access.WithDigest(ref, d)
 	if waivers.deps.Pulled.BlockOf(ref.Name(), d) != nil {
 		return Outlook{Obstacle: Blocked}
 	}
 	o := Outlook{NoWaivers: f.clients != access.Local || waivers.isForbidden(byDigest)}
-	isCovered := waivers.Cover(access.Member, byDigest)
 	o.ToMembers, o.Lacks = f.cache.WholePlatforms(access.As(access.Member), "", d)
-	if o.ToMembers == nil && isCovered {
+	if o.ToMembers == nil && waivers.Cover(access.Member, byDigest) {
 		waived := access.Requester{Role: access.Member, Waived: true}
 		o.ToMembers, o.Lacks = f.cache.WholePlatforms(waived, ref.Repository(), d)
 		o.Waived = o.ToMembers != nil
@@ -154,62 +163,52 @@ func (f *Forecaster) Outlook(ref upstream.Ref, d digest.Digest, offer Offer) Out
 		o.Withheld = slices.DeleteFunc(slices.Clone(o.ToMembers), func(p string) bool { return slices.Contains(public, p) })
 	}
 
-	who := access.Requester{Role: f.clients, Waived: !o.NoWaivers && (isCovered || offer.Waived)}
-	last, r := ts.recall(who, ref)
-	switch {
-	case ref.Digest != "":
-		r = nil
-		if !who.Waived {
-			r = ts.refusalIn(who, ref, ts.memory.get(imageName(ref, d)))
+	dry, who := f.tags.dryRun(ref, offer), access.As(f.clients)
+	defer dry.queries.StopAll()
+	if ref.Digest == "" {
+		got, err := dry.resolve(ctx, who, ref)
+		if err != nil {
+			o.Obstacle = dry.explain(who, byDigest, err, offer.Digest == d && !offer.Waived)
+			return o
 		}
-	case offer.Refusal != "" && (offer.Waived || ts.mayQueryMembers(ref)):
-		r = &refusal{Missing: offer.Refusal == Deleted}
-	case offer.Digest != "" && r != nil:
-		memberMayLift := r.Missing || who.Waived
-		isOfferNewer := ts.deps.Clock.Now().Sub(r.At)-r.Slack > offer.Age
-		if memberMayLift && isOfferNewer {
-			r = nil // see hearImage
+		if got.Root.Digest != d {
+			o.Obstacle = OtherImage
+			return o
 		}
+		o.NeedsOffer = f.Newest(ref) != d
 	}
-	action := decideTag(tagFacts{registry: down, hasImage: true, refusal: r, isPinned: ts.deps.IsPinned(ref, d)})
-	remembersImage := last != nil && last.Root.Digest == d
-	knowsName := ref.Digest != "" || remembersImage
-	switch {
-	case waivers.isForbidden(byDigest) && (r != nil || ts.deps.Restricted.Has(ref)):
-		o.Obstacle = Refused
-	case ts.deps.Restricted.Has(ref) && !who.Waived:
-		o.Obstacle = NeedsLogin
-	case action == repeatRefusal:
-		o.Obstacle = obstacleOf(r)
-	case !knowsName && offer.Digest == d && !f.wouldAccept(ref, offer):
-		o.Obstacle = OtherImage
-	case knowsName:
-		var lacks []int
-		if o.ToClients, lacks = f.cache.WholePlatforms(who, ref.Repository(), d); o.Lacks == nil {
-			o.Lacks = lacks
-		}
-	}
-	if o.Obstacle != "" {
+	who, asksMembers, err := f.puller.DryRun(ctx, who, byDigest, dry, dry.deps.Waivers)
+	if err != nil {
+		o.Obstacle = dry.explain(who, byDigest, err, false)
 		return o
 	}
-	isPrivateWithoutWaiver := !who.Waived && ts.deps.Source.IsKnownPrivate(ref)
-	cannotResolve := !knowsName && offer.Digest != d
-	if isPrivateWithoutWaiver || cannotResolve {
-		o.Obstacle = NeedsLogin // members tell it neither tag nor manifest
+	if !asksMembers {
+		o.Obstacle = NeedsLogin
+	}
+	var lacks []int
+	if o.ToClients, lacks = f.cache.WholePlatforms(who, ref.Repository(), d); o.Lacks == nil {
+		o.Lacks = lacks
 	}
 	return o
 }
 
-// wouldAccept reports whether a member's offer would be the newest image of tag ref here.
-func (f *Forecaster) wouldAccept(ref upstream.Ref, offer Offer) bool {
-	_, isSameTag := f.tags.aliasOfHeard(ref, f.tags.deps.Machine.Renamed(ref.Repository())+offer.Alias, offer.Direct)
-	if !isSameTag || (offer.Unverified && f.tags.verifies(ref)) {
-		return false
+// explain returns the obstacle that describes err, with which a dry run for the image ref.Digest has failed. isOffered
+// means that a member would tell the tag without a waiver.
+func (ts *Resolver) explain(who access.Requester, ref upstream.Ref, err error, isOffered bool) Obstacle {
+	isRestricted := ts.deps.Restricted.Has(ref)
+	switch {
+	case isRestricted && ts.deps.Waivers.isForbidden(ref):
+		return Refused
+	case isRestricted && !ts.deps.Waivers.Concern(who, ref):
+		return NeedsLogin
+	case errors.Is(err, upstream.ErrNotFound):
+		return Deleted
+	case errors.Is(err, upstream.ErrDenied):
+		return Refused
+	case isOffered && ts.mayQueryMembers(ref):
+		return OtherImage
 	}
-	a, now := f.tags.memory.get(canonicalTag(ref)), f.tags.deps.Clock.Now()
-	heard := pulled.TagRecord{Root: image.Descriptor{Digest: offer.Digest}, Checked: now.Add(-offer.Age), FromMember: "any"}
-	a.hearImage(heard, now)
-	return a.Image.Root.Digest == offer.Digest
+	return NeedsLogin
 }
 
 func obstacleOf(r *refusal) Obstacle {

@@ -144,7 +144,7 @@ func (ts *Resolver) awaitWaiver(ctx context.Context, who access.Requester, ref u
 	if hasPublicImage && !ts.deps.Source.IsKnownPrivate(ref) {
 		return false
 	}
-	isDown := waivers.outages.confirm(ctx, ref)
+	isDown := waivers.confirm(ctx, ref)
 	if !isDown {
 		return false
 	}

@@ -35,6 +35,7 @@ type Waivers struct {
 	deps     WaiversDeps
 	patterns access.Patterns
 	outages  *outageProber
+	confirm  func(context.Context, upstream.Ref) bool // that of outages, except in a dry run
 	accepted *cache.LRU[string, acceptedLogin]
 	received *cache.LRU[string, time.Time] // members' waivers, by HOST/REPO@DIGEST and by HOST/REPO
 }
@@ -47,10 +48,12 @@ func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
 		answers:    deps.Answers,
 		accepted:   cache.New[string, acceptedLogin](maxRepositories),
 	}
+	outages := newOutageProber(client)
 	return &Waivers{
 		deps:     deps,
 		patterns: patterns,
-		outages:  newOutageProber(client),
+		outages:  outages,
+		confirm:  outages.confirm,
 		accepted: client.accepted,
 		received: cache.New[string, time.Time](maxRepositories),
 	}
@@ -67,7 +70,7 @@ func (w *Waivers) IsDown(ref upstream.Ref) bool { return w.outages.isDown(ref) }
 
 // ConfirmOutage probes ref's repository, and reports whether it is down.
 func (w *Waivers) ConfirmOutage(ctx context.Context, ref upstream.Ref) bool {
-	return w.outages.confirm(ctx, ref)
+	return w.confirm(ctx, ref)
 }
 
 // IsDeciding reports whether probes of the repository HOST/REPO have just begun, and may soon lead to a waiver. Its
@@ -82,7 +85,7 @@ func (w *Waivers) IsDeciding(repository string) bool {
 func (w *Waivers) ProbeIfSilent(ctx context.Context, who access.Requester, ref upstream.Ref) (stop func() bool) {
 	return time.AfterFunc(outageProbeDelay, func() {
 		if w.Concern(who, ref) {
-			w.outages.confirm(ctx, ref)
+			w.confirm(ctx, ref)
 		}
 	}).Stop
 }
@@ -130,7 +133,7 @@ func (w *Waivers) Apply(
 	allows := func(r access.Requester) bool { return access.Decide(r, ref.Repository(), origins...) == access.Allow }
 	needsWaiver := !allows(who) && allows(waived)
 	if needsWaiver && w.Cover(who.Role, ref) {
-		who.Waived = w.outages.confirm(ctx, ref)
+		who.Waived = w.confirm(ctx, ref)
 	}
 	return who
 }

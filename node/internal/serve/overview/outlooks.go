@@ -100,7 +100,7 @@ func (r *Reader) outlook(ctx context.Context, q question) (o outlook) {
 	case q.Digest == "":
 		o.Offer = r.deps.Forecaster.Offer(ctx, ref)
 	default:
-		o.Outlook = r.deps.Forecaster.Outlook(ref, q.Digest, q.Offer)
+		o.Outlook = r.deps.Forecaster.Outlook(ctx, ref, q.Digest, q.Offer)
 		o.HasRule, o.Unsigned = r.deps.CheckRules(ctx, q.Name, q.Digest)
 		o.Serves, o.Private = r.deps.ServesMachines, r.deps.IsPrivate(ref, q.Digest)
 	}

@@ -77,7 +77,7 @@ const copyFix = "set site_copies to 2, or run dockchain preheat --site "
 // onlyOneWithTag returns the name of a member if the site would lose the image's tag with it.
 func (e evidence) onlyOneWithTag(offers []outlook) string {
 	offers = slices.DeleteFunc(slices.Clone(offers), func(o outlook) bool { return o.Offer.Digest != e.image.Digest })
-	needsOffer := slices.ContainsFunc(e.outlooks, func(o outlook) bool { return o.ToClients == nil })
+	needsOffer := slices.ContainsFunc(e.outlooks, func(o outlook) bool { return o.ToClients == nil || o.NeedsOffer })
 	if len(offers) != 1 || !needsOffer {
 		return ""
 	}

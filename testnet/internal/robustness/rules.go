@@ -13,7 +13,7 @@ const (
 	boundedWork    rule = "bounded-work"    // it costs the registry at most twice the work
 	layersSplit    rule = "layers-split"    // a large layer comes over several connections if each is limited
 	outageWorks    rule = "outage-works"    // a pull that a reachable member can serve works in an outage
-	forecastHolds  rule = "forecast-holds"  // every member gets an image in an outage, unless the forecast said otherwise
+	forecastHolds  rule = "forecast-holds"  // all members get an image in an outage if and only if the forecast said so
 	currentTag     rule = "current-tag"     // a tag is current while the registry answers
 	noRollback     rule = "no-rollback"     // a node never gives an older answer than it gave before
 	noHang         rule = "no-hang"         // every pull ends

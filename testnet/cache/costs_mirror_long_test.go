@@ -27,9 +27,9 @@ var teamCosts = []struct {
 	{"member's warm pull", "app", (*office).pullOnColleague, cost{3, 0, 0}, cost{0, 0, 0}},
 	{"another member's pull of it", "app", (*office).pullOnServer, cost{3, 0, 0}, cost{0, 0, 0}},
 	{"runner's pull of it", "app", (*office).pullOnRunner, cost{3, 0, 0}, cost{3, 0, 0}},
-	{"pin on two members", "pinned", (*office).pinOnTwo, cost{11, 1, 172}, cost{11, 0, 1}},
+	{"pin on two members", "pinned", (*office).pinOnTwo, cost{11, 1, 172}, cost{41, 0, 1}},
 	{"late neighbour's pull of it", "pinned", (*office).pullOnNeighbour, cost{3, 0, 0}, cost{3, 0, 0}},
-	{"member's pull of a private image", "", (*office).pullPrivate, cost{6, 0, 0}, cost{6, 0, 0}},
+	{"member's pull of a private image", "", (*office).pullPrivate, cost{6, 0, 0}, cost{9, 0, 0}},
 	{"idle hours", "", func(*office, *world.Image) { time.Sleep(2 * time.Hour) }, cost{0, 0, 0}, cost{0, 0, 0}},
 }
 

@@ -127,9 +127,6 @@ func (p *Puller) proveHearsay(ctx context.Context, audience access.Requester) (s
 		if !isWithheld(a.Root) && !slices.ContainsFunc(p.deps.Pulled.ListedBy(a.Root), isWithheld) {
 			continue
 		}
-		if p.canWaitForLayers(ref, a.Root) {
-			continue
-		}
 		err = p.proveAll(ctx, who, ref, a.Root)
 		host, isSilent := access.HostOf(ref), err != nil && !access.IsRefusal(err)
 		if isSilent {
@@ -181,7 +178,7 @@ func (p *Puller) proveLater(who access.Requester, ref upstream.Ref, blob image.D
 // client's GET of the document starts the proof. But there may never be one: pins, fetches and pulls of an image that
 // is up to date send none.
 func (p *Puller) proveIfMirrored(who access.Requester, ref upstream.Ref, document image.Descriptor) {
-	if p.deps.Client.IsOnlyFromMirror(ref, document.Digest) && !p.canWaitForLayers(ref, document) {
+	if p.deps.Client.IsOnlyFromMirror(ref, document.Digest) {
 		p.proveLater(who, ref, document)
 	}
 }
@@ -196,7 +193,7 @@ func (p *Puller) isPrivateToMirror(who access.Requester, ref upstream.Ref, d dig
 
 func (p *Puller) isInOpenImage(ctx context.Context, ref upstream.Ref) bool {
 	return slices.ContainsFunc(p.deps.Pulled.ManifestsWith(ref.Name(), ref.Digest), func(m image.Descriptor) bool {
-		return p.MayRead(ctx, access.As(access.User), ref, m.Digest) && !p.canWaitForLayers(ref, m)
+		return p.MayRead(ctx, access.As(access.User), ref, m.Digest)
 	})
 }
 

@@ -107,20 +107,6 @@ func (p *Puller) isFromMirror(d digest.Digest) bool {
 	return slices.ContainsFunc(p.origins.Of(d), access.Origin.IsFromMirror)
 }
 
-// canWaitForLayers reports whether blob is a manifest that only a passed-on mirror has sent, and that lacks a layer. A
-// pin keeps such manifests for all other platforms. Nobody could run them in an outage, so they get no check in the
-// background until their layers arrive.
-func (p *Puller) canWaitForLayers(ref upstream.Ref, blob image.Descriptor) bool {
-	if !image.IsManifest(blob.MediaType) || !p.deps.Client.IsOnlyFromMirror(ref, blob.Digest) {
-		return false
-	}
-	listed := p.deps.Pulled.ListedBy(blob) // the config is last
-	return len(listed) > 1 && slices.ContainsFunc(listed[:len(listed)-1], func(layer image.Descriptor) bool {
-		_, err := p.deps.Layers.Stat(layer.Digest)
-		return err != nil
-	})
-}
-
 // proveMirrored adds an origin for a stored blob that a passed-on mirror has sent. It asks the members first, and never
 // downloads a whole layer.
 func (p *Puller) proveMirrored(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) error {

@@ -29,7 +29,7 @@ type Forecast struct {
 	Missed     int           `json:"missed"`                // members that did not answer, or are too old
 	MoreImages bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
 	// SkipMetadata names the images that would not fail, but lack other platforms' manifests or configs. ctr reads
-	// those, unless it gets `--skip-metadata`.
+	// those, except in `ctr images pull --skip-metadata`.
 	SkipMetadata []string `json:"skip_metadata,omitempty"`
 }
 

@@ -80,7 +80,7 @@ func revokeKey(r *testRelease) api.RevokeRequest {
 	return api.RevokeRequest{Key: r.key}
 }
 
-// Whoever asks, and however they ask, gets an image exactly if "verify" on that node finds it unrevoked.
+// Each node serves an image, by any kind of reference, if and only if "verify" on that node reports no revocation.
 func TestRevocationReachesEveryWay(t *testing.T) {
 	for _, c := range testenv.Sample(t, revocationCases(), 2) {
 		t.Run(c.name, func(t *testing.T) {

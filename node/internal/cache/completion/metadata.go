@@ -185,8 +185,11 @@ func (k *MetadataKeeper) keepPlatforms(ctx context.Context, ref upstream.Ref, ha
 		if k.deps.Parts.MissingOf(ref, []image.Descriptor{blob}) == nil {
 			continue
 		}
+		if !isPaced && !hasMirror {
+			isPaced = k.deps.Registries.WasLimited(ref, paceFor)
+		}
 		var err error
-		if isPaced = isPaced || (!hasMirror && k.deps.Registries.WasLimited(ref, paceFor)); !isPaced {
+		if !isPaced {
 			err = k.obtain(unpaced, ref, blob)
 			isPaced = errors.Is(err, upstream.ErrRateLimited)
 		}

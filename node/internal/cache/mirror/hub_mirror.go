@@ -23,7 +23,8 @@ const hubMirrorWait = 2 * time.Second
 
 func isHub(ref upstream.Ref) bool { return access.HostOf(ref) == "docker.io" }
 
-// mayUseHubMirror reports whether who is an outsider that can get ref's public manifests from a passed-on mirror.
+// mayUseHubMirror reports whether a configured mirror of Docker Hub may supply ref's public manifests to who, a client
+// that may read only public images.
 func (p *Puller) mayUseHubMirror(ctx context.Context, who access.Requester, ref upstream.Ref) bool {
 	return who.IsOutsider() && isHub(ref) && p.deps.Registries != nil && p.deps.Registries.Route(ctx, ref).HasMirrors
 }

@@ -38,10 +38,11 @@ func (c *Client) CheckManifest(ctx context.Context, ref Ref) (digest.Digest, err
 // CheckBlob returns nil if the registry lets the caller read the blob ref.Digest. It requests one byte, and does not
 // wait for a download slot. For an outsider, Docker Hub's redirect to its storage is enough.
 func (c *Client) CheckBlob(ctx context.Context, ref Ref) error {
+	call := blobCall(ref.Digest, nil)
 	if c.identity.SkipMirrors && !c.identity.Node {
-		ctx = context.WithValue(ctx, publicCheckKey{}, ref.Digest)
+		call.publicCheck = ref.Digest
 	}
-	res, err := c.requestBlob(ctx, ref, ref.Digest, 0, 1, nil)
+	res, err := c.requestBlob(ctx, ref, call, 0, 1)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package upstream
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"maps"
 	"net/http"
@@ -109,15 +108,7 @@ func (c *Client) Allowances() []Allowance {
 	return slices.SortedFunc(maps.Values(least), func(a, b Allowance) int { return cmp.Compare(a.Registry, b.Registry) })
 }
 
-type uncountedKey struct{}
-
 var errCounted = errors.New("it would count the request towards its pull limit")
-
-// Uncounted returns a context whose requests download no manifest from a host that has announced a pull limit. A limit
-// belongs to that host, so a registry's mirrors are still asked.
-func Uncounted(ctx context.Context) context.Context {
-	return context.WithValue(ctx, uncountedKey{}, true)
-}
 
 // countsPulls reports whether p has announced a pull limit.
 func (c *Client) countsPulls(p endpoint) bool {

@@ -27,7 +27,7 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 	if err != nil {
 		return nil, err
 	}
-	res, err := c.requestBlob(ctx, ref, d, from, to, nil)
+	res, err := c.requestBlob(ctx, ref, blobCall(d, nil), from, to)
 	if err != nil {
 		release()
 		return nil, err
@@ -74,11 +74,8 @@ func (c *Client) openBody(
 
 // requestBlob requests a range of a blob, or the whole blob if the registry rejects range requests.
 // ranged may be nil.
-func (c *Client) requestBlob(
-	ctx context.Context, ref Ref, d digest.Digest, from, to int64, ranged *rangeCall,
-) (*http.Response, error) {
-	call := apiCall{method: http.MethodGet, kind: "blobs", what: d.String(), ranged: ranged}
-	if ranged != nil && ranged.isWhole(from, to) {
+func (c *Client) requestBlob(ctx context.Context, ref Ref, call apiCall, from, to int64) (*http.Response, error) {
+	if call.ranged != nil && call.ranged.isWhole(from, to) {
 		call.header = http.Header{}
 		return c.doCall(ctx, ref, call)
 	}
@@ -93,6 +90,10 @@ func (c *Client) requestBlob(
 		}
 	}
 	return res, err
+}
+
+func blobCall(d digest.Digest, ranged *rangeCall) apiCall {
+	return apiCall{method: http.MethodGet, kind: "blobs", what: d.String(), ranged: ranged}
 }
 
 func rangeHeader(from, to int64) http.Header {

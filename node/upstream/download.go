@@ -123,9 +123,9 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 			break
 		}
 	}
-	res, err := c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
+	res, err := c.requestBlob(ctx, call.Ref, blobCall(call.Ref.Digest, call), from, to)
 	if err != nil && call.isStorageLocked { // containerd gets a new address too
-		res, err = c.requestBlob(ctx, call.Ref, call.Ref.Digest, from, to, call)
+		res, err = c.requestBlob(ctx, call.Ref, blobCall(call.Ref.Digest, call), from, to)
 	}
 	if err == nil && call.target != nil && (hasRange(res, from, to) || call.isWhole(from, to)) {
 		call.target.identity = identity

@@ -50,19 +50,11 @@ func (r route) withoutPassedOnMirrors() route {
 
 func isPassedOnMirror(p endpoint) bool { return p.isPassedOnMirror }
 
-type mirrorWaitKey struct{}
-
-// WithMirrorWait returns a context whose requests wait only this long for passed-on mirrors, and then go to the
-// registry. They wait as usual if the registry's pull limit is used up, or once the registry has failed too.
-func WithMirrorWait(ctx context.Context, wait time.Duration) context.Context {
-	return context.WithValue(ctx, mirrorWaitKey{}, wait)
-}
-
-// limitMirrorWait returns a context for asking r's mirrors. It ends after the time from [WithMirrorWait], unless stop
-// is called first. stop reports whether that time has run out.
+// limitMirrorWait returns a context for asking r's mirrors. It ends after the identity's MirrorWait, unless stop
+// is called first or the registry's pull limit is used up. stop reports whether that time has run out.
 func (c *Client) limitMirrorWait(ctx context.Context, r route, ref Ref) (_ context.Context, stop func() (isLate bool)) {
-	wait, ok := ctx.Value(mirrorWaitKey{}).(time.Duration)
-	if !ok || !r.hasPassedOnMirrors() || c.allowances.isUsedUp(allowanceKey{ref.registry(), c.anonymous}) {
+	wait := c.identity.MirrorWait
+	if wait == 0 || !r.hasPassedOnMirrors() || c.allowances.isUsedUp(allowanceKey{ref.registry(), c.anonymous}) {
 		return ctx, func() bool { return false }
 	}
 	limited, giveUp := context.WithCancel(ctx) // a timeout would also end the body of a response

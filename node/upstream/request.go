@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
 )
@@ -36,7 +38,9 @@ type request struct {
 	limitKey limitKey
 	// byDigest is set for content-addressed requests, whose responses can be verified regardless of their source.
 	byDigest bool
-	sent     login.Sent
+	// publicCheck is as in [apiCall].
+	publicCheck digest.Digest
+	sent        login.Sent
 
 	// These describe the last HTTP request.
 	lastHost      string
@@ -53,22 +57,23 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		return nil, fmt.Errorf("%w: the capabilities of %s in hosts.toml exclude this request", ErrUnreachable, p.host)
 	}
 	isPull := call.method == http.MethodGet && call.kind == "manifests"
-	if isPull && ctx.Value(uncountedKey{}) != nil && c.countsPulls(p) {
+	if isPull && c.identity.Uncounted && c.countsPulls(p) {
 		return nil, fmt.Errorf("not asking %s: %w", p.host, errCounted)
 	}
 	v := &request{
-		hostClient: c.hostClient(p),
-		ctx:        ctx,
-		to:         p,
-		method:     call.method,
-		path:       p.path(repo, call.kind, call.what),
-		header:     call.header,
-		scope:      p.pullScope(repo),
-		client:     call.client,
-		isFresh:    c.identity.Fresh,
-		limitKey:   limitKey{call.method + " " + call.kind, p.prefix + repo},
-		byDigest:   call.byDigest(),
-		ranged:     call.ranged,
+		hostClient:  c.hostClient(p),
+		ctx:         ctx,
+		to:          p,
+		method:      call.method,
+		path:        p.path(repo, call.kind, call.what),
+		header:      call.header,
+		scope:       p.pullScope(repo),
+		client:      call.client,
+		isFresh:     c.identity.Fresh,
+		limitKey:    limitKey{call.method + " " + call.kind, p.prefix + repo},
+		byDigest:    call.byDigest(),
+		ranged:      call.ranged,
+		publicCheck: call.publicCheck,
 	}
 	res, err := v.doWithRetry()
 	if err == nil && v.isForManifest() && res.Header.Get("RateLimit-Limit") != "" {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/machine"
 	"github.com/dockchains/dockchain/node/internal/cache/response"
@@ -97,6 +99,7 @@ type apiCall struct {
 	header             http.Header
 	client             *login.Client // whose credentials to send; nil for the node's
 	ranged             *rangeCall    // nil except in BlobRange
+	publicCheck        digest.Digest // the blob, if the call only checks that it can be read without a login
 }
 
 // byDigest reports whether the response can be verified regardless of its source.

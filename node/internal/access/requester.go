@@ -38,7 +38,9 @@ type Requester struct {
 	Copy bool
 	// SameMachine is set for a Neighbour on this machine, which can reach the same intranet.
 	SameMachine bool
-	Fallback    Fallback
+	// Uncounted is set for a Local requester that must not spend a registry's pull limit. See [login.Identity].
+	Uncounted bool
+	Fallback  Fallback
 }
 
 // A Fallback says whether a client can ask the registry directly if the node fails its request, and from where it would
@@ -69,5 +71,5 @@ func (r Requester) Identity() login.Identity {
 	if r.Role != Local {
 		return login.Identity{SkipMirrors: r.IsOutsider()}
 	}
-	return login.Identity{Node: true, Client: r.Login}
+	return login.Identity{Node: true, Client: r.Login, Uncounted: r.Uncounted}
 }

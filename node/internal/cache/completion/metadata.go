@@ -176,7 +176,7 @@ func (k *MetadataKeeper) keepSignatures(ctx context.Context, ref upstream.Ref) e
 // keepPlatforms stores the manifests and configs of all platforms. It spends nothing of an announced pull limit. With
 // a mirror, earlier refusals of the registry do not slow it down.
 func (k *MetadataKeeper) keepPlatforms(ctx context.Context, ref upstream.Ref, hasMirror bool, warn func(string)) error {
-	ctx = upstream.Uncounted(transfers.WithBackground(ctx))
+	ctx = transfers.WithBackground(ctx)
 	unpaced, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	isPaced := false
@@ -258,7 +258,8 @@ func (k *MetadataKeeper) missingPlatforms(ref upstream.Ref) string {
 }
 
 func (k *MetadataKeeper) obtain(ctx context.Context, ref upstream.Ref, blob image.Descriptor) error {
-	err := k.deps.Puller.Obtain(ctx, access.As(access.Local), ref.Name(), blob, func(int64) {})
+	who := access.Requester{Role: access.Local, Uncounted: true}
+	err := k.deps.Puller.Obtain(ctx, who, ref.Name(), blob, func(int64) {})
 	if errdefs.IsNotFound(err) {
 		return nil // some registries have only a few platforms of an index
 	}

@@ -1,6 +1,9 @@
 package login
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // An Identity selects the credentials that requests to a registry may carry. The zero value allows none.
 type Identity struct {
@@ -12,6 +15,10 @@ type Identity struct {
 	SkipMirrors bool
 	// Signs rejects the old answers of a registry that is itself a node, because the caller signs what it reads.
 	Signs bool
+	// Uncounted downloads no manifest from a host that has announced a pull limit. Its mirrors are still asked.
+	Uncounted bool
+	// MirrorWait, if set, is how long passed-on mirrors may take before the registry is asked too.
+	MirrorWait time.Duration
 }
 
 // Key is equal for identities that send the same credentials. It does not reveal them.
@@ -27,7 +34,9 @@ func (id Identity) Key() string {
 }
 
 // Anonymous returns id without its credentials.
-func (id Identity) Anonymous() Identity { return Identity{SkipMirrors: id.SkipMirrors} }
+func (id Identity) Anonymous() Identity {
+	return Identity{SkipMirrors: id.SkipMirrors, Uncounted: id.Uncounted, MirrorWait: id.MirrorWait}
+}
 
 // Sent is a set of facts about a successful request: which endpoint answered it, and which credentials it really
 // carried, at any step of a redirect. A token counts as a credential if one was needed to obtain it.

@@ -74,7 +74,7 @@ func (p *Puller) requestPublicDocument(
 	payer := login.Identity{Node: p.deps.Client.HasLogin(ref), SkipMirrors: id.SkipMirrors}
 	if id.SkipMirrors && isHub(ref) {
 		payer.SkipMirrors = false
-		ctx = upstream.WithMirrorWait(ctx, hubMirrorWait)
+		payer.MirrorWait = hubMirrorWait
 	}
 	doc, err := p.getDocument(upstream.Promptly(ctx), []login.Identity{payer}, ref)
 	// Docker Hub's answer to the HEAD decides the origin, although the mirror sent the bytes.

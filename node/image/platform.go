@@ -91,6 +91,9 @@ func isPlatform(p ocispec.Platform) bool {
 		(p.Variant == "" || platformRegexp().MatchString(p.Variant))
 }
 
+// RunsOn reports whether an image for the platform have runs on want.
+func RunsOn(have, want ocispec.Platform) bool { return matchScore(have, want) > 0 }
+
 // exactScore is the compatibility score of an image whose platform is exactly the requested one.
 const exactScore = 100
 

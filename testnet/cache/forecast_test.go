@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -66,5 +67,26 @@ func TestForecastIsDryRun(t *testing.T) {
 		site[1].Stop()
 		w.Registry.Fail(http.StatusServiceUnavailable)
 		site[0].Pull(app.Name).WantImage(app)
+	})
+}
+
+func TestForecastForNamedPlatform(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		m := w.Site(1, world.NoSecret)[0]
+		single := w.Registry.PushImage("org/single:1", testnet.Image{Layers: []int64{1000}, Architecture: "s390x"})
+		chart := w.Registry.Tag("org/chart:1", w.Load(layChart(t, false)))
+		pinImage(t, m, single)
+		pinImage(t, m, chart)
+		for platform, want := range map[string][]string{
+			"":              {single.Name, chart.Name}, // Docker pulls it with a warning
+			"linux/s390x":   {single.Name, chart.Name},
+			"linux/riscv64": {chart.Name},
+		} {
+			req := api.ForecastRequest{Images: []string{single.Name, chart.Name}, Platform: platform}
+			if f, err := m.API().Forecast(t.Context(), req); err != nil || !slices.Equal(f.Safe, want) {
+				t.Errorf("the forecast for %q is %+v, %v; want only %q safe", platform, f, err, want)
+			}
+		}
 	})
 }

@@ -60,6 +60,9 @@ func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 			u = sum.used[i]
 		}
 		u.PulledOn = union(u.PulledOn, []string{image.FormatPlatform(platform)})
+		if req.Platform != "" {
+			u.Required = &platform
+		}
 		named = append(named, u)
 	}
 	return r.forecast(ctx, named)

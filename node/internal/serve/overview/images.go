@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
@@ -41,6 +42,8 @@ type usedImage struct {
 	Platforms []string `json:"platforms,omitempty"`
 	// PulledOn has the platforms that all members have pulled. A summary sets it.
 	PulledOn []string `json:"-"`
+	// Required is the platform that a forecast's request names. A pull for it takes no other, not even to emulate it.
+	Required *ocispec.Platform `json:"-"`
 	// Bypass is as in [transfers.Use], and BypassOn the member that reported it.
 	Bypass   string `json:"bypass,omitempty"`
 	BypassOn string `json:"-"`

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/cache/listing"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -45,6 +48,12 @@ func (e evidence) judge() ImageAtRisk {
 	}
 	if len(img.Holders) == 0 {
 		img.Reason, img.Fix = "no complete copy", "dockchain pin "+u.Name+platformFlag(img.Platform)
+		return img
+	}
+	if held := e.platforms(); u.Required != nil && !suits(held, *u.Required) {
+		img.Platform, img.Holders = image.FormatPlatform(*u.Required), []string{}
+		img.Reason = "it is cached only for " + strings.Join(firstN(held, 3), ", ")
+		img.Fix = "use an image that has this platform, and run dockchain pin NAME" + platformFlag(img.Platform)
 		return img
 	}
 	senders := len(img.Holders)
@@ -129,6 +138,14 @@ func (e evidence) platforms() (all []string) {
 		return []string{""}
 	}
 	return all
+}
+
+// suits reports whether one of the held platforms runs on want. An artifact, whose platform is "", suits all.
+func suits(held []string, want ocispec.Platform) bool {
+	return slices.ContainsFunc(held, func(name string) bool {
+		have, _ := image.ParsePlatform(name)
+		return name == "" || image.RunsOn(have, want)
+	})
 }
 
 // senders counts the members that would send a platform to the others, and reports whether all need a waiver. A

@@ -26,6 +26,8 @@ import (
 //	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]},"responses":{…}}
 const (
 	signatureKey = "signed/"
+	// writesPerEviction spreads the cost of counting the records. One eviction removes more than that many.
+	writesPerEviction = 100
 	// maxSignatureRecords bounds the images whose signatures are remembered although they are not cached.
 	maxSignatureRecords    = 2000
 	maxSignatureRecordSize = 1 << 20 // bytes of cached signatures per image; two such records fit in a transaction
@@ -133,8 +135,10 @@ func (s *Finder) putRecord(ref upstream.Ref, a signatureRecord) error {
 	if b.Len() > maxSignatureRecordSize {
 		return fmt.Errorf("%w: %d bytes", image.ErrTooLarge, b.Len())
 	}
+	written := s.recordsWritten.Add(1)
+	isEvictionDue := written%writesPerEviction == 1
 	return s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
-		if _, err := tx.Get(signatureKey + ref.String()); errors.Is(err, kv.ErrNotFound) {
+		if isEvictionDue {
 			if err := evictSignatureRecords(tx); err != nil {
 				return err
 			}

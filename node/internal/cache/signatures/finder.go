@@ -3,6 +3,7 @@ package signatures
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
@@ -38,6 +39,8 @@ type Finder struct {
 	pullConfig transfers.PullConfig
 	searches   *transfers.Tasks[*signatureSearch]
 	cooldown   transfers.Cooldown
+
+	recordsWritten atomic.Uint64
 }
 
 // NewFinder returns a Finder.

@@ -107,11 +107,12 @@ An export into an existing stick implies the flag. --since leaves out the layers
 	o.addFlags(cmd)
 	addLayersFlag(cmd, g)
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
-		args:        []nameKind{plainName}, // fetch expands the name itself, once it has a node
-		check:       checkSoleImage,
-		complete:    offerHubImages,
-		ids:         idLookup{args: firstArg},
-		adoptsCIKey: true,
+		args:          []nameKind{plainName}, // fetch expands the name itself, once it has a node
+		check:         checkSoleImage,
+		complete:      offerHubImages,
+		exportsImages: true,
+		ids:           idLookup{args: firstArg},
+		adoptsCIKey:   true,
 	})
 }
 

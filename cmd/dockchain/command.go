@@ -65,6 +65,9 @@ type traits struct {
 	notesDefault func(*cobra.Command)
 	// readsLocalImages means that the command pulls nothing, and takes archives as images. It matters with --file.
 	readsLocalImages bool
+	// exportsImages means that the command takes images to another machine, where they need not be pulled. It matters
+	// with --file.
+	exportsImages bool
 
 	// revision returns the oldest revision of the node that does what the command line promises.
 	revision func(args []string) int

@@ -91,9 +91,14 @@ func (g *global) withImages(cmd *cobra.Command, args []string, files imageFiles,
 		return err
 	}
 	for _, l := range listed {
-		if g.commands[cmd].readsLocalImages {
+		switch isExported := g.commands[cmd].exportsImages && !l.Built; {
+		case g.commands[cmd].readsLocalImages:
 			l.Platform = ""
-		} else if l.Local {
+		case isExported && l.NeverPulled && !l.IsQualified:
+			problems = append(problems, imagelist.Message{Position: l.Position, Text: l.Name +
+				" is never pulled, and the file does not name its registry; name it in full, or carry it with docker save"})
+			continue
+		case l.IsLocal() && !isExported:
 			g.ui.note("%s: skipped: %s is built here or never pulled", l.Position, l.Name)
 			continue
 		}
@@ -132,7 +137,7 @@ func (g *global) resolveListed(cmd *cobra.Command, l imagelist.Image) (namedImag
 		name, err = resolveTarget(name)
 	}
 	return namedImage{
-		name: name, platform: l.Platform, network: g.network, local: l.Local, position: l.Position.String(),
+		name: name, platform: l.Platform, network: g.network, local: l.IsLocal(), position: l.Position.String(),
 	}, err
 }
 

@@ -44,7 +44,8 @@ func (p *parser) addServices(project project, parents ...string) {
 	}
 	for i := first; i < len(p.result.Images); i++ { // a service may run what another one builds
 		img := &p.result.Images[i]
-		img.Local = img.Local || built[img.Name]
+		isOnlyBuilt, isBuilt := built[img.Name]
+		img.Built = isOnlyBuilt || (isBuilt && img.NeverPulled)
 	}
 }
 
@@ -72,6 +73,7 @@ func (s service) value(key string) (_ string, ok bool) {
 }
 
 // addImage adds the image of the service called name, and records in built whether it exists only as a local build.
+// An image that the service does not build gets no entry there.
 func (s service) addImage(name *yaml.Node, built map[string]bool) {
 	f, n := s.get("image")
 	_, build := s.get("build")
@@ -93,10 +95,12 @@ func (s service) addImage(name *yaml.Node, built map[string]bool) {
 		return
 	}
 	// Nobody pushes their builds to Docker Hub's official images.
-	if policy == "build" || (!isNull(build) && policy == "" && strings.HasPrefix(img.Name, "docker.io/library/")) {
-		built[img.Name] = true
+	isOnlyBuilt := policy == "build" || (!isNull(build) && policy == "" && strings.HasPrefix(img.Name, "docker.io/library/"))
+	if isOnlyBuilt || !isNull(build) {
+		built[img.Name] = built[img.Name] || isOnlyBuilt
 	}
-	img.Platform, img.Local = platform, policy == "never"
+	img.Platform = platform
+	img.NeverPulled = policy == "never"
 	f.result.Images = append(f.result.Images, img)
 }
 

@@ -34,8 +34,15 @@ type Image struct {
 	Position
 	Name     string
 	Platform string // of a compose service, or ""
-	Local    bool   // the file says that the image is built here or never pulled
+	Built    bool   // the file builds it, and pulls it from nowhere
+	// NeverPulled means that its pull policy is "never". It may come from a registry all the same.
+	NeverPulled bool
+	// IsQualified means that the file names its registry or its digest.
+	IsQualified bool
 }
+
+// IsLocal reports whether the file expects the image on the machine, without a pull.
+func (img Image) IsLocal() bool { return img.Built || img.NeverPulled }
 
 // A Message explains why a place in a file yields no image.
 type Message struct {

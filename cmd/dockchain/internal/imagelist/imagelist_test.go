@@ -41,7 +41,7 @@ func summary(r Result) string {
 	var all []string
 	for _, img := range r.Images {
 		name := strings.Replace(img.Name, "docker.io/library/", "~", 1)
-		if img.Local {
+		if img.IsLocal() {
 			name += " local"
 		}
 		all = append(all, strings.TrimSpace(fmt.Sprintln(img.Line, name, img.Platform)))

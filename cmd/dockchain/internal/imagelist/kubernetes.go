@@ -50,7 +50,7 @@ func (f *file) podImage(n *yaml.Node, imageKey, policyKey string) {
 	if name == nil || name.Value == "auto" { // a patch, an operator or Istio sets it
 		f.skip(n.Line, "the container names no image")
 	} else if img, ok := f.image(name); ok {
-		img.Local = scalar(get(n, policyKey)) == "Never"
+		img.NeverPulled = scalar(get(n, policyKey)) == "Never"
 		f.result.Images = append(f.result.Images, img)
 	}
 }

@@ -46,7 +46,7 @@ func (p *parser) addPossibleImages() {
 		p.compose(project)
 	}
 	for _, img := range p.result.Images {
-		if !img.Local && !slices.Contains(sure.Images, img) {
+		if !img.IsLocal() && !slices.Contains(sure.Images, img) {
 			sure.Images = append(sure.Images, img)
 			sure.Problems = slices.DeleteFunc(sure.Problems, func(m Message) bool { return m.Position == img.Position })
 		}

@@ -109,12 +109,17 @@ func (f *file) image(n *yaml.Node) (_ Image, ok bool) {
 		f.problem(n.Line, "the image's name is empty")
 		return Image{}, false
 	}
-	ref, err := reference.ParseDockerRef(name)
+	ref, err := reference.ParseNormalizedNamed(name)
 	if err != nil {
 		f.problem(n.Line, "%.200q is not an image: %v", name, err)
 		return Image{}, false
 	}
-	return Image{Position: Position{f.path, n.Line}, Name: ref.String()}, true
+	_, hasDigest := ref.(reference.Digested)
+	host, _, _ := strings.Cut(name, "/")
+	hasHost := host == reference.Domain(ref) || host == "index.docker.io"
+	img := Image{Position: Position{f.path, n.Line}, Name: reference.TagNameOnly(ref).String()}
+	img.IsQualified = hasDigest || (hasHost && host != "localhost") // podman calls its own builds localhost/NAME
+	return img, true
 }
 
 // value returns the text of n with its variables expanded, or records a problem. A missing value is "".

@@ -129,8 +129,8 @@ func variantLevel(p ocispec.Platform) int {
 	return 0
 }
 
-// isAttestation reports whether d is a BuildKit provenance or SBOM manifest, which an index lists next to its images.
-func isAttestation(d Descriptor) bool {
+// IsAttestation reports whether d is a BuildKit provenance or SBOM manifest, which an index lists next to its images.
+func IsAttestation(d Descriptor) bool {
 	if d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" {
 		return true
 	}

@@ -28,7 +28,7 @@ type layerCheck struct {
 
 func (c *layerCheck) check(ctx context.Context, d Descriptor, depth int) error {
 	v := visit{d.Digest, d.MediaType}
-	if c.done[v] || !isDocument(d.MediaType) || isAttestation(d) {
+	if c.done[v] || !isDocument(d.MediaType) || IsAttestation(d) {
 		return nil
 	}
 	c.done[v] = true

@@ -82,7 +82,7 @@ func (s *selection) consider(ctx context.Context, d Descriptor, depth int) error
 		if s.score == exactScore {
 			return nil
 		}
-		if !isDocument(child.MediaType) || isAttestation(child) {
+		if !isDocument(child.MediaType) || IsAttestation(child) {
 			continue
 		}
 		if err := s.consider(ctx, child, depth+1); err != nil {

@@ -124,7 +124,7 @@ func (w *walker) walk(ctx context.Context, d Descriptor, depth int, attestation 
 	}
 	for _, child := range doc.Manifests {
 		if isDocument(child.MediaType) {
-			err = w.walk(ctx, child, depth+1, attestation || isAttestation(child))
+			err = w.walk(ctx, child, depth+1, attestation || IsAttestation(child))
 		} else {
 			err = w.add(child, RoleLayer) // build caches list layers in an index
 		}

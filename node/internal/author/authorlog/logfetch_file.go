@@ -38,6 +38,12 @@ func (syncer *Syncer) Extras(author ledger.AuthorID) []byte {
 	return peers.Encode(extras{Evidence: fault.Evidence, Notices: syncer.Notices.Restrictions(author)})
 }
 
+// FileDate returns the date of the newest file that has brought all of author's log, or the zero time.
+func (syncer *Syncer) FileDate(author ledger.AuthorID) time.Time {
+	date, _ := syncer.deps.Validator.notices.FileDate(author)
+	return date.Written
+}
+
 // Import takes author's log from a file, with the checks of a peer's. An older log changes nothing, and another history
 // freezes it. rest is the result of [Syncer.Extras], and written is the date that the file claims, which later
 // verdicts name, also on the other nodes of a site. A date in the future is not recorded.

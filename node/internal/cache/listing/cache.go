@@ -89,6 +89,8 @@ type CachedImage struct {
 	LastPull   time.Time
 	Private    bool // the repository is not known to serve it without a login
 	Intranet   bool // it needs no login, but came from a private address
+	// IsImportedList means that it is no image, but an index with the annotation [pulled.ImportedList].
+	IsImportedList bool
 
 	PulledAs    upstream.Ref    // the repository, as a client spelled it
 	manifests   []digest.Digest // those that Root lists and that have a record
@@ -137,6 +139,7 @@ func (c *Cache) List() ([]CachedImage, error) {
 			}
 		}
 		c.classify(img)
+		img.IsImportedList = slices.ContainsFunc(img.Tags, image.IsBesideTag) && c.isImportedList(img.Root)
 		all = append(all, *img)
 	}
 	slices.SortFunc(all, func(a, b CachedImage) int {
@@ -147,6 +150,18 @@ func (c *Cache) List() ([]CachedImage, error) {
 		)
 	})
 	return all, nil
+}
+
+func (c *Cache) isImportedList(root image.Descriptor) bool {
+	if !image.IsIndex(root.MediaType) {
+		return false
+	}
+	b, err := c.deps.Content.ReadBlob(root.Digest, image.MaxManifest)
+	if err != nil {
+		return false
+	}
+	doc, err := image.Parse(root.MediaType, b)
+	return err == nil && doc.Annotations[pulled.ImportedList] != ""
 }
 
 // ByDigest groups the images of [Cache.List] by their digests, and sorts each group by repository.

@@ -110,7 +110,7 @@ func (c *Cache) HandleCached(_ context.Context, from peer.ID, req []byte) ([]byt
 		if len(a.Images) == MaxMemberMatches {
 			break
 		}
-		if img.Private || !q.matches(img) || c.isBlocked(img) {
+		if img.Private || img.IsImportedList || !q.matches(img) || c.isBlocked(img) {
 			continue
 		}
 		if content := c.inspectFor(access.Member, img); content.Complete {

@@ -9,14 +9,10 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/internal/cache/tags"
 	"github.com/dockchains/dockchain/node/upstream"
 )
-
-// ImportedList is the annotation that marks an index as the list of referrers that were imported from a file with an
-// image. The importing node stores that index under the image's fallback tag, sha256-DIGEST. Other members can find it
-// there, because members exchange tags, but not answers of the referrers API.
-const ImportedList = "com.github.dockchains.imported"
 
 // IsImported reports whether this node has imported the image root of ref's repository from a file.
 func (p *Puller) IsImported(ctx context.Context, ref upstream.Ref, root digest.Digest) bool {
@@ -28,14 +24,14 @@ func (p *Puller) IsImported(ctx context.Context, ref upstream.Ref, root digest.D
 	return ok
 }
 
-// readImportedList returns the referrers in the stored index d, if it has the annotation [ImportedList].
+// readImportedList returns the referrers in the stored index d, if it has the annotation [pulled.ImportedList].
 func (p *Puller) readImportedList(ctx context.Context, d image.Descriptor) (_ []image.Descriptor, ok bool) {
 	b, err := p.deps.Content.ReadDocument(ctx, d)
 	if err != nil {
 		return nil, false
 	}
 	list, err := image.Parse(d.MediaType, b)
-	if err != nil || list.Annotations[ImportedList] == "" {
+	if err != nil || list.Annotations[pulled.ImportedList] == "" {
 		return nil, false
 	}
 	return list.Manifests, true

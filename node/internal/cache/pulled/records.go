@@ -26,6 +26,8 @@ type TagRecord struct {
 	Checked time.Time        `json:"checked"`
 	// Slack is how much later than Checked that may have been, because a clock has stepped forward.
 	Slack time.Duration `json:"slack,omitempty"`
+	// Dated is the date of the stick that has set the tag. It orders sticks even if a clock is wrong.
+	Dated time.Time `json:"dated,omitzero"`
 	// FromMember is the ID of the peer that resolved the tag for this node, or "" if this node queried the registry.
 	FromMember string `json:"whose,omitempty"`
 	// Anonymous means that resolving the tag took no credentials.
@@ -82,6 +84,14 @@ func DeleteTagIf(tx kv.Txn, tag string, matches func(TagRecord) bool) error {
 // Confirms reports whether rec names the same image as last, for the same audience.
 func (rec TagRecord) Confirms(last TagRecord) bool {
 	return rec.Root.Digest == last.Root.Digest && rec.Anonymous == last.Anonymous && rec.Waived == last.Waived
+}
+
+// Date returns the time that a stick must have to move the tag.
+func (rec TagRecord) Date() time.Time {
+	if rec.Dated.IsZero() {
+		return rec.Checked
+	}
+	return rec.Dated
 }
 
 // Outranks reports whether outsiders should get rec in place of other, which may be nil. A mirror may lag, so any answer

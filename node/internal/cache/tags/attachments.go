@@ -2,6 +2,7 @@ package tags
 
 import (
 	"context"
+
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/pulled"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -10,7 +11,7 @@ import (
 // RememberTag records an answer that the node got for tag ref outside a pull, unless it knows a newer one. The origins
 // of rec.Root decide who may know it.
 func (ts *Resolver) RememberTag(ref upstream.Ref, rec pulled.TagRecord) {
-	if !ts.memory.get(canonicalTag(ref)).time().After(rec.Checked) {
+	if !isBetween(rec.Checked, ts.memory.get(canonicalTag(ref)).time(), ts.deps.Clock.Now()) {
 		ts.rememberImage(access.As(access.Local), ref, rec)
 	}
 }

@@ -124,7 +124,7 @@ func (ts *Resolver) ServableTags(ctx context.Context, who access.Requester, ref 
 func (ts *Resolver) storedTags(who access.Requester, ref upstream.Ref) (tags []upstream.Ref) {
 	all := ts.CachedTags(ref.Repository() + ":")
 	for t := range all {
-		if _, ok := ts.storedImage(who, t); ok {
+		if rec, ok := ts.storedImage(who, t); ok && !pulled.IsEmptyList(t.Tag, rec.Root.Digest) {
 			tags = append(tags, t)
 		}
 	}

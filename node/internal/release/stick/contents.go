@@ -46,9 +46,12 @@ type Contents struct {
 type Image struct {
 	Author ledger.AuthorID `json:"author,omitempty"` // only of a release
 	// Repo is the repository: "team/app" for a release, and otherwise "quay.io/org/app".
-	Repo string           `json:"repo"`
-	Tag  string           `json:"tag,omitempty"`
-	Root image.Descriptor `json:"root"`
+	Repo string `json:"repo"`
+	Tag  string `json:"tag,omitempty"`
+	// Label is the tag that stood beside the digest, if the image was named by both. Several images can have one label.
+	// Of another registry's images, at most one then has it as its Tag.
+	Label string           `json:"label,omitempty"`
+	Root  image.Descriptor `json:"root"`
 	// Blobs has the files of the image's platforms and attachments, and the README and layer indexes of a release.
 	Blobs []Blob `json:"blobs"`
 
@@ -95,6 +98,23 @@ func (img Image) name() string {
 		return repo + "@" + img.Root.Digest.String()
 	}
 	return repo + ":" + img.Tag
+}
+
+// line returns the name by which img was exported. It identifies img among the images of a stick.
+func (img Image) line() string {
+	if img.Label == "" {
+		return img.name()
+	}
+	return img.tagName() + "@" + img.Root.Digest.String()
+}
+
+// tagName returns [AUTHOR/]REPO:TAG with img's tag or label, or "" if it has neither.
+func (img Image) tagName() string {
+	img.Tag = cmp.Or(img.Tag, img.Label)
+	if img.Tag == "" {
+		return ""
+	}
+	return img.name()
 }
 
 // exactName is the name of a release, always with the digest.
@@ -197,6 +217,10 @@ func checkAuthor(author ledger.AuthorID) error {
 
 func (img Image) validate() error {
 	errs := []error{image.CheckDescriptor(img.Root)}
+	if img.Tag != "" && img.Label != "" && img.Tag != img.Label {
+		return errors.New("its tag and label differ")
+	}
+	img.Tag = cmp.Or(img.Tag, img.Label)
 	if img.isRelease() {
 		ref, err := image.ParseRef(img.exactName())
 		if err == nil && (ref.Repo != img.Repo || ref.Tag != img.Tag) {

@@ -125,15 +125,3 @@ func TestHaulerLayout(t *testing.T) {
 		t.Errorf("its attachments are %+v, want %+v", got, want)
 	}
 }
-
-func TestRepeatedExportProvesImage(t *testing.T) {
-	t.Parallel()
-	first, second := []Blob{{Digest: digest.FromString("amd64")}}, []Blob{{Digest: digest.FromString("arm64")}}
-	unproved := Image{Repo: "quay.io/org/app", Tag: "1", Blobs: first, Unproved: true}
-	if withImage([]Image{unproved}, Image{Repo: unproved.Repo, Tag: "1", Blobs: first})[0].Unproved {
-		t.Error("the image stays unproved")
-	}
-	if !withImage([]Image{unproved}, Image{Repo: unproved.Repo, Tag: "1", Blobs: second})[0].Unproved {
-		t.Error("another platform has proved the first")
-	}
-}

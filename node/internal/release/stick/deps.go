@@ -100,37 +100,19 @@ func (s *Service) readDocument(ctx context.Context, d image.Descriptor) (*image.
 	return image.Parse(d.MediaType, b)
 }
 
-// platformsOf returns the manifests of img whose layers it lists, and the names of their platforms.
-func (s *Service) platformsOf(ctx context.Context, img Image) (manifests []image.Descriptor, names []string) {
-	if !image.IsIndex(img.Root.MediaType) {
-		return []image.Descriptor{img.Root}, nil
-	}
-	isListed := map[string]bool{}
-	for _, b := range img.Blobs {
-		isListed[b.Digest.String()] = true
-	}
-	for _, m := range s.deps.Pulled.ListedBy(img.Root) {
-		isWhole := isListed[m.Digest.String()] && m.Platform != nil && m.Platform.OS != "unknown"
-		for _, b := range s.deps.Pulled.ListedBy(m) {
-			isWhole = isWhole && (isListed[b.Digest.String()] || image.IsForeign(b.MediaType))
-		}
-		if isWhole && ctx.Err() == nil {
-			manifests, names = append(manifests, m), append(names, image.FormatPlatform(*m.Platform))
-		}
-	}
-	return manifests, names
-}
-
 // describe returns the result for img, which has succeeded if err is nil.
 func (s *Service) describe(ctx context.Context, img Image, err error) ImageResult {
-	r := ImageResult{Ref: img.name(), Digest: img.Root.Digest.String(), Failure: failureOf(err)}
+	r := ImageResult{Ref: img.line(), Digest: img.Root.Digest.String(), Failure: failureOf(err)}
 	if img.isRelease() {
 		r.Ref = s.deps.Catalog.NameOf(img.Author) + strings.TrimPrefix(r.Ref, string(img.Author))
 	}
 	if err != nil {
 		return r
 	}
-	_, r.Platforms = s.platformsOf(ctx, img)
+	if image.IsIndex(img.Root.MediaType) {
+		_, platforms := s.platformsOf(ctx, img)
+		r.Platforms = platformNames(platforms)
+	}
 	r.SignedBy = s.deps.SignedBy(ctx, img.name(), img.Root.Digest)
 	r.Size, r.Signatures, r.Private = img.size(), len(img.Attachments), img.Private
 	for _, b := range img.Blobs {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"syscall"
 	"time"
@@ -23,8 +22,6 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-const ownPlatform = "linux/" + runtime.GOARCH
-
 // export is the state of one call of Export.
 type export struct {
 	*Service
@@ -34,6 +31,7 @@ type export struct {
 	folder  *transport.TreeReader // what the export writes into; nil for a tar or a new folder
 
 	logs   []ledger.AuthorID
+	claims tagClaims
 	result Result
 }
 
@@ -53,6 +51,7 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 	}
 	e := &export{Service: s, timeout: req.Timeout, report: transfers.Reporter(report), lease: s.deps.Blobs.NewLease()}
 	defer e.lease.Release()
+	e.claims = tagClaims{}
 	e.result = Result{Images: []ImageResult{}, Logs: []LogResult{}}
 	var since, present Contents
 	var err error
@@ -187,7 +186,7 @@ func (s *Service) checkNetwork(c Contents) error {
 
 // write writes the stick. In a directory, an image that fails does not stop the others.
 func (e *export) write(ctx context.Context, w transport.TreeWriter, isDir bool, bundles []bundle, present, since Contents) error {
-	c := Contents{Format: format, Network: e.deps.Ledger.Network(), Written: e.deps.Clock.Now().UTC(), Images: []Image{}}
+	c := Contents{Format: format, Network: e.deps.Ledger.Network(), Written: e.deps.Clock.Now().UTC()}
 	for _, author := range e.logs { // first, so that revocations fit on a stick that gets full
 		isWritten, err := e.writeLog(ctx, w, author)
 		if err != nil {
@@ -197,7 +196,7 @@ func (e *export) write(ctx context.Context, w transport.TreeWriter, isDir bool, 
 			c.Logs = append(c.Logs, author)
 		}
 	}
-	c.Images = slices.DeleteFunc(append(c.Images, present.Images...), func(img Image) bool { return e.isRefused(ctx, img) })
+	list := newImageList(slices.DeleteFunc(present.Images, func(img Image) bool { return e.isRefused(ctx, img) }))
 	for _, b := range bundles {
 		err := w.Blobs(ctx, e.deps.Blobs, blobsOf(b.images))
 		if err != nil && (!isDir || ctx.Err() != nil) {
@@ -208,24 +207,25 @@ func (e *export) write(ctx context.Context, w transport.TreeWriter, isDir bool, 
 			continue
 		}
 		for _, img := range b.images {
-			c.Images = withImage(c.Images, img)
+			list.add(img)
 		}
 	}
+	c.Images = list.withTags(e.claims)
 	e.addWarnings(ctx, c, since)
 	if err := c.validate(); err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	list, err := json.Marshal(c)
+	encoded, err := json.Marshal(c)
 	if err != nil {
 		return err
 	}
-	if len(list) > maxContentsSize {
+	if len(encoded) > maxContentsSize {
 		return fmt.Errorf("%w: %s would have more than %d bytes", image.ErrTooLarge, ContentsFile, maxContentsSize)
 	}
 	entries, runnable := e.indexOf(ctx, c.Images)
 	isForeign := func(d image.Descriptor) bool { return !isOwnEntry(d) }
 	writeIndex := func() error { return w.Index(ctx, e.deps.Blobs, entries, isForeign, runnable) }
-	steps := []func() error{writeIndex, func() error { return w.File(ContentsFile, list) }}
+	steps := []func() error{writeIndex, func() error { return w.File(ContentsFile, encoded) }}
 	if !isDir {
 		slices.Reverse(steps) // a tar that is cut short must not pass for one of docker save
 	}
@@ -247,25 +247,6 @@ func blobsOf(images []Image) (all []image.Descriptor) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b image.Descriptor) int { return int(min(max(b.Size-a.Size, -1), 1)) })
-	return all
-}
-
-// withImage returns all with img in place of any image of that name. The platforms of one image add up.
-func withImage(all []Image, img Image) []Image {
-	i := slices.IndexFunc(all, func(other Image) bool { return other.name() == img.name() })
-	if i < 0 {
-		return append(all, img)
-	}
-	if old := all[i]; old.Root.Digest == img.Root.Digest && !img.isRelease() {
-		img.Blobs = slices.Clone(img.Blobs)
-		for _, b := range old.Blobs {
-			if !slices.ContainsFunc(img.Blobs, func(other Blob) bool { return other.Digest == b.Digest }) {
-				img.Blobs, img.Unproved = append(img.Blobs, b), img.Unproved || old.Unproved
-			}
-		}
-		img.Private = img.Private || old.Private
-	}
-	all[i] = img
 	return all
 }
 

@@ -29,60 +29,63 @@ func isMetadata(d image.Descriptor) bool {
 }
 
 // indexOf returns the entries of index.json for the whole images among all, and the manifest that Docker should load
-// for each image. Referrers have no name, as with oras. cosign's tags have only ref.name, so Docker shows no extra image.
+// for each image. Only images have names. ctr unpacks every named entry, and stops at a signature or chart.
 func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Descriptor, runnable map[digest.Digest]image.Descriptor) {
 	runnable = map[digest.Digest]image.Descriptor{}
 	add := func(d image.Descriptor, tag, name string) {
 		d = plain(d)
 		d.Annotations = map[string]string{ownEntry: "1"}
-		if tag != "" {
-			d.Annotations[ocispec.AnnotationRefName] = tag
-		}
 		if name != "" {
 			d.Annotations[containerdName] = name
-		} else if doc, err := e.readDocument(ctx, d); err == nil && tag == "" {
+		} else if doc, err := e.readDocument(ctx, d); err == nil {
 			d.ArtifactType = artifactTypeOf(doc)
+		}
+		if name != "" && tag != "" {
+			d.Annotations[ocispec.AnnotationRefName] = tag
 		}
 		entries = append(entries, d)
 	}
 	for _, img := range all {
+		manifests, platforms := e.platformsOf(ctx, img)
 		switch isList := !strings.Contains(img.Tag, "."); {
 		case !img.isWhole():
+			continue
 		case img.isBeside() && isList:
 			for _, referrer := range e.deps.Pulled.ListedBy(img.Root) {
 				add(referrer, "", "")
 			}
-		case img.isBeside():
-			add(img.Root, img.Tag, "")
-		default:
-			add(img.Root, img.Tag, e.dockerName(ctx, img))
+		case img.isBeside(), platforms == nil:
+			add(img.Root, "", "")
+		case img.isRelease():
+			tag, name := e.releaseNames(ctx, img)
+			add(img.Root, tag, name)
 			runnable[img.Root.Digest] = img.Root
-			if manifests, _ := e.platformsOf(ctx, img); !img.isRelease() && len(manifests) > 0 {
-				runnable[img.Root.Digest] = manifests[0]
-			}
-			for _, a := range img.Attachments {
-				add(a.Root, a.Tag, "")
-			}
+		default:
+			add(img.Root, img.Tag, img.name())
+			runnable[img.Root.Digest] = manifests[0]
+		}
+		for _, a := range img.Attachments {
+			add(a.Root, "", "")
 		}
 	}
 	return entries, runnable
 }
 
-// dockerName returns the name under which Docker and containerd load img, or "". A release has the same one as in a
-// plain export.
-func (e *export) dockerName(ctx context.Context, img Image) string {
-	if !img.isRelease() {
-		return img.name()
-	}
+// releaseNames returns the tag and the name under which Docker and containerd load a release, as in a plain export. One
+// that was named by digest, and whose tag has moved on, gets only its digest.
+func (e *export) releaseNames(ctx context.Context, img Image) (tag, name string) {
 	c, err := e.findRelease(ctx, img)
 	if err != nil {
-		return ""
+		return "", ""
 	}
 	named, err := reference.ParseDockerRef(c.LocalName())
 	if err != nil {
-		return ""
+		return "", ""
 	}
-	return named.String()
+	if img.Label != "" && !e.isCurrent(ctx, img) {
+		return "", named.Name() + "@" + img.Root.Digest.String()
+	}
+	return img.Tag, named.String()
 }
 
 func artifactTypeOf(doc *image.Document) string {

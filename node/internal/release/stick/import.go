@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -36,7 +38,8 @@ type importing struct {
 	tree   *transport.TreeReader
 	result Result
 
-	isForeign bool // another tool has written the layout
+	isChecked map[digest.Digest]bool // the omitted layers that are intact here
+	isForeign bool                   // another tool has written the layout
 }
 
 // Import takes in the logs of a stick, and then pins its images. It goes on after an image or log that fails, and names
@@ -48,6 +51,8 @@ func (s *Service) Import(ctx context.Context, req ImportRequest, report func(tra
 	}
 	im := &importing{Service: s, req: req, report: transfers.Reporter(report), lease: s.deps.Blobs.NewLease()}
 	defer im.lease.Release()
+	defer s.deps.Pins.Recheck()
+	im.isChecked = map[digest.Digest]bool{}
 	im.store = seed.NewImportStore(s.deps.Blobs, s.deps.Gates, s.deps.Tars, im.lease)
 	im.result = Result{Images: []ImageResult{}, Logs: []LogResult{}}
 	var err error
@@ -89,28 +94,54 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 			im.lease.Add(b.Digest)
 		}
 	}
+	isIncomplete := map[string]bool{} // by tagName
 	for _, img := range c.Images {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if !img.isRelease() {
-			im.addUpstream(ctx, img)
-			continue
-		}
-		err := fmt.Errorf("%w: its author's log could not be read, and may revoke it", errdefs.ErrStickDamaged)
-		if !damaged[img.Author] {
+		var err error
+		switch {
+		case !img.isRelease():
+			err = im.addUpstream(ctx, img)
+		case damaged[img.Author]:
+			err = fmt.Errorf("%w: its author's log could not be read, and may revoke it", errdefs.ErrStickDamaged)
+		default:
 			err = im.importRelease(ctx, img)
 		}
-		if err != nil || !img.isBeside() {
-			im.result.Images = append(im.result.Images, im.describe(ctx, img, err))
+		if img.isRelease() && (err != nil || !img.isBeside()) {
+			im.addResult(ctx, img, err)
+		}
+		if err != nil {
+			isIncomplete[img.tagName()] = true
 		}
 	}
+	if err := im.unpinReplaced(ctx, c, isIncomplete); err != nil {
+		return err
+	}
 	if entries, _ := im.tree.Index(); slices.ContainsFunc(entries, func(d image.Descriptor) bool { return !isOwnEntry(d) }) {
-		im.result.Warnings = append(im.result.Warnings, "the images that other tools have added to this stick were left out; "+
-			"put them into a layout of their own")
+		im.warn("the images that other tools have added to this stick were left out; put them into a layout of their own")
 	}
 	im.warnOfLogs(ctx, c)
 	return nil
+}
+
+func (im *importing) warn(format string, args ...any) {
+	im.result.Warnings = append(im.result.Warnings, fmt.Sprintf(format, args...))
+}
+
+// addResult adds the outcome for img, which has succeeded if err is nil.
+func (im *importing) addResult(ctx context.Context, img Image, err error) {
+	r := im.describe(ctx, img, err)
+	if errors.Is(err, errOlder) {
+		r.Failure, r.Older = Failure{}, true
+	}
+	im.result.Images = append(im.result.Images, r)
+	if err != nil {
+		return
+	}
+	if _, platforms := im.platformsOf(ctx, img); !runsHere(platforms) {
+		im.warn("%s lacks this machine's platform, %s. It has only %s", r.Ref, ownPlatform, strings.Join(platformNames(platforms), ", "))
+	}
 }
 
 // importLog takes in an author's log from a stick, and returns the number of entries that the stick has.
@@ -140,12 +171,9 @@ func (f logFiles) Fetch(_ context.Context, path string, limit int64) ([]byte, er
 
 // warnOfLogs names what the imported logs have ended: pinned releases, and tags whose new releases are not here.
 func (im *importing) warnOfLogs(ctx context.Context, c Contents) {
-	warn := func(format string, args ...any) {
-		im.result.Warnings = append(im.result.Warnings, fmt.Sprintf(format, args...))
-	}
 	for _, author := range c.Logs {
 		if _, err := im.deps.Ledger.Fault(author); err == nil {
-			warn("the log of %s is frozen, because it was misused; dockchain news says more", im.deps.Catalog.NameOf(author))
+			im.warn("the log of %s is frozen, because it was misused; dockchain news says more", im.deps.Catalog.NameOf(author))
 		}
 	}
 	var tags []string
@@ -157,18 +185,22 @@ func (im *importing) warnOfLogs(ctx context.Context, c Contents) {
 		img := Image{Author: ledger.AuthorID(author), Root: image.Descriptor{Digest: pinned.Digest}}
 		img.Repo, img.Tag, _ = strings.Cut(name, ":")
 		if _, err := im.findRelease(ctx, img); err != nil {
-			warn("%s/%s is pinned, but no longer served: %v", im.deps.Catalog.NameOf(img.Author), name, err)
+			im.warn("%s/%s is pinned, but no longer served: %v", im.deps.Catalog.NameOf(img.Author), name, err)
 		}
 		tags = append(tags, pinned.Name)
 	}
+	isListed := map[digest.Digest]bool{}
+	for _, img := range c.Images {
+		isListed[img.Root.Digest] = true
+	}
 	isHere := func(r authorlog.Release) bool { // or it has failed, with a message of its own
-		isListed := slices.ContainsFunc(c.Images, func(img Image) bool { return img.Root.Digest == r.Digest })
-		return isListed || im.deps.Inventory.HasComplete(r.Infohash)
+		return isListed[r.Digest] || im.deps.Inventory.HasComplete(r.Infohash)
 	}
 	im.result.Warnings = append(im.result.Warnings, im.movedTags(ctx, tags, isHere)...)
 }
 
-// copyBlobs stores the blobs that the stick has of img. Those that it has left out must be here, and isOpen must allow them.
+// copyBlobs stores the blobs that the stick has of img. Those that it has left out must be intact here, and isOpen must
+// allow them.
 func (im *importing) copyBlobs(ctx context.Context, img Image, isOpen func(Blob) bool) error {
 	var missing int64
 	for _, b := range img.Blobs {
@@ -176,6 +208,13 @@ func (im *importing) copyBlobs(ctx context.Context, img Image, isOpen func(Blob)
 		isHere := err == nil && size == b.Size
 		if b.Omitted && (!isHere || !isOpen(b)) {
 			return fmt.Errorf("%w: its layer %s is on an earlier stick; import that first", errdefs.ErrStickDamaged, b.Digest)
+		}
+		if b.Omitted && !im.isChecked[b.Digest] {
+			if err := im.deps.Blobs.Check(ctx, b.Digest); err != nil {
+				return fmt.Errorf("%w: its layer %s is damaged on this node; import the earlier stick again, and then this one: %v",
+					errdefs.ErrStickDamaged, b.Digest, err)
+			}
+			im.isChecked[b.Digest] = true
 		}
 		if !isHere {
 			missing += b.Size

@@ -63,3 +63,13 @@ func (im *importing) seed(ctx context.Context, u *keeper.Uploads, c *fetch.Candi
 	im.deps.Receiver.Announce(ctx, u.Author, m)
 	return nil
 }
+
+// isCurrent reports whether the tag of the release img points to it, by the stored log.
+func (s *Service) isCurrent(ctx context.Context, img Image) bool {
+	t, err := s.deps.Catalog.ParseTarget(img.name())
+	if err != nil {
+		return false
+	}
+	releases, _ := s.deps.Catalog.Releases(ctx, t) // without a log, none is
+	return len(releases) > 0 && releases[0].IsCurrent && releases[0].Digest == img.Root.Digest
+}

@@ -38,7 +38,7 @@ func (x Service) searchCache(ctx context.Context, q index.Query, site bool) ([]c
 	for _, img := range all {
 		hits := filter.hitsOf(img)
 		switch {
-		case len(hits) == 0 || !x.hasContent(q, img):
+		case len(hits) == 0 || img.IsImportedList || !x.hasContent(q, img):
 		case slices.Contains(filter.words, path.Base(img.Repository)):
 			exact = append(exact, hits...)
 		default:

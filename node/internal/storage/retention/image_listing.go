@@ -165,11 +165,14 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	slices.SortFunc(inv.images, func(a, b *storedImage) int {
 		return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root))
 	})
+	of, bytes := s.kinds(inv.images), map[string]int64{}
+	inv.images = slices.DeleteFunc(inv.images, func(u *storedImage) bool {
+		return len(cached[u.root]) > 0 && cached[u.root][0].IsImportedList
+	})
 	images := map[string]int{}
 	for _, u := range inv.images {
 		images[u.kind()]++
 	}
-	of, bytes := s.kinds(inv.images), map[string]int64{}
 	err = gc.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
 		kind := of[d]
 		if kind == "" {

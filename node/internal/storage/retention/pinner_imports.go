@@ -3,6 +3,7 @@ package retention
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -10,23 +11,26 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// PinStored pins one platform of the upstream image root under name, such as docker.io/library/redis:7. It downloads
+// These methods serve imports of many images. Each change of the pins would cost a pass over all of them, so the caller
+// runs [PinState.Recheck] once, after its last call.
+
+// PinStored pins these platforms of the upstream image root under name, such as docker.io/library/redis:7. It downloads
 // nothing, and does not check which image the tag points to. So an import can protect the image from eviction first,
-// and move the tag to it afterwards.
-func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest, platform string) error {
+// and move the tag to it afterwards. A name with both a tag and a digest keeps both.
+func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest, platforms []string) error {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
 		return err
 	}
 	rec := pinRecord{Digest: root, Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
-	if rec.platforms, err = parsePlatforms(platform); err != nil {
-		return err
-	}
+	rec.platforms = slices.Compact(slices.Sorted(slices.Values(platforms)))
 	rec.nameAs(ref)
+	if _, _, isLabel := splitLabel(name); isLabel {
+		rec.names = pinNames{{text: name}}
+	}
 	if rec, err = pn.completePin(ctx, ref, rec, true, nil); err != nil {
 		return err
 	}
-	defer pn.deps.PinState.Pins.wake()
 	_, err = pn.putPin(rec)
 	return err
 }
@@ -38,7 +42,6 @@ func (pn *Pinner) PinStoredRelease(ctx context.Context, name string) error {
 		return err
 	}
 	rec.names = pinNames{rec.shownName()}
-	defer pn.deps.PinState.Pins.wake()
 	_, err = pn.putPin(rec)
 	return err
 }
@@ -54,6 +57,24 @@ func (pn *Pinner) UnpinName(name string, root digest.Digest) error {
 	if rec, _ := pn.deps.PinState.Pins.pin(root); !slices.Contains(rec.names, tag) {
 		return nil
 	}
-	defer pn.deps.PinState.Pins.wake()
 	return pn.dropNames(root, tag)
+}
+
+// UnpinNames removes the names that matches accepts from all pins. It leaves out followed names.
+func (pn *Pinner) UnpinNames(matches func(name string, root digest.Digest) bool) error {
+	_, err := pn.dropSelected(func(rec pinRecord) pinNames {
+		return slices.DeleteFunc(rec.names.explicit(), func(n pinName) bool { return !matches(n.text, rec.Digest) })
+	})
+	return err
+}
+
+// splitLabel splits HOST/REPO:TAG@DIGEST into HOST/REPO:TAG and HOST/REPO@DIGEST. An import pins an image under such a
+// name if it does not get the tag. A later stick with that tag can then find it.
+func splitLabel(name string) (byTag, byDigest string, ok bool) {
+	byTag, d, hasDigest := strings.Cut(name, "@")
+	colon := strings.LastIndexByte(byTag, ':')
+	if !hasDigest || colon <= strings.LastIndexByte(byTag, '/') {
+		return "", "", false
+	}
+	return byTag, byTag[:colon] + "@" + d, true
 }

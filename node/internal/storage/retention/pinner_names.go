@@ -23,6 +23,7 @@ const pinNamesKey = "pinnames/"
 // A pinName is one reason why an image is pinned. A pin ends with its last name.
 type pinName struct {
 	// text is HOST/REPO or AUTHOR-ID/REPO, with :TAG or @DIGEST. An image that has no repository is named by its digest.
+	// An imported one may have both; see splitLabel.
 	text string
 	// isFollowed is set if text is the key of a followRecord that points to the image. Such a name moves on to the next
 	// image. It is saved as part of that record.

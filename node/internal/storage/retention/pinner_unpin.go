@@ -149,7 +149,12 @@ func (pn *Pinner) registrySelector(target string, ref upstream.Ref) pinSelector 
 	last, isCached := pn.deps.Puller.CachedTag(ref)
 	name, tag := canonicalName(ref), canonicalName(tagged)
 	return pinSelector{
-		names:  func(text string) bool { return text == name || (hasTag && text == tag) },
+		names: func(text string) bool {
+			if byTag, byDigest, isLabel := splitLabel(text); isLabel {
+				return byDigest == name || byTag == name
+			}
+			return text == name || (hasTag && text == tag)
+		},
 		admits: func(p pinRecord) bool { return ref.Digest == "" || p.Digest == ref.Digest },
 		describes: func(p pinRecord) bool {
 			isTagsImage := isCached && p.Digest == last.Root.Digest && p.Follows == ""

@@ -1,0 +1,188 @@
+package cache
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// writeStick exports names into a new folder, a minute from now. since may be "".
+func writeStick(t *sim.T, m *world.Member, since string, names ...string) (dir string) {
+	t.Helper()
+	time.Sleep(time.Minute)
+	dir = t.TempDir()
+	req := api.StickExportRequest{Export: "oci:" + dir, Since: since}
+	for _, name := range names {
+		req.Targets = append(req.Targets, api.StickTarget{Name: name})
+	}
+	if res, err := m.API().ExportStick(t.Context(), req, nil); err != nil || stickErrors(res) != "" {
+		t.Fatalf("ExportStick(%q) = %+v, %v", names, res, err)
+	}
+	return dir
+}
+
+func stickErrors(res api.StickResult) (all string) {
+	for _, img := range res.Images {
+		all += img.Error
+	}
+	return all
+}
+
+func readStick(t *sim.T, m *world.Member, dir string, allowOlder bool) api.StickResult {
+	t.Helper()
+	res, err := m.API().ImportStick(t.Context(), api.StickImportRequest{Source: "oci:" + dir, AllowOlder: allowOlder}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(time.Minute)
+	return res
+}
+
+// closedSite stops the office and the registry, and returns a new site.
+func closedSite(w *world.World, office *world.Member, members int) world.Site {
+	office.Stop()
+	w.Registry.Fail(http.StatusServiceUnavailable)
+	time.Sleep(time.Hour)
+	return w.Site(members)
+}
+
+func wantPinned(t *sim.T, m *world.Member, when string, images ...*world.Image) {
+	t.Helper()
+	var got, want []string
+	all, err := m.API().Pins(t.Context())
+	for _, p := range all.Pins {
+		got = append(got, fmt.Sprint(p.Digest))
+	}
+	for _, img := range images {
+		want = append(want, img.Root.Digest.String())
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%s, the pins are %.15s, %v; want %.15s", when, got, err, want)
+	}
+}
+
+// All sticks are written before the first arrives, and the second member hears the wrong date.
+func TestOverruledDateFreezesNoTag(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office := w.Site(1, world.NoSecret)[0]
+		var images [3]*world.Image
+		var sticks [3]string
+		for i := range images {
+			images[i] = w.Registry.Push("org/app:1", 1000)
+			sticks[i] = writeStick(t, office, "", images[i].Name)
+		}
+		path := filepath.Join(sticks[0], "dockchain.json")
+		b, _ := os.ReadFile(path)
+		ahead := fmt.Sprintf(`"checked":"%d`, time.Now().Year()+1)
+		if err := os.WriteFile(path, regexp.MustCompile(`"checked":"\d+`).ReplaceAll(b, []byte(ahead)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		site, name := closedSite(w, office, 2), images[0].Name
+		readStick(t, site[0], sticks[0], false)
+		site.Pull(name).WantImage(images[0])
+		if res := readStick(t, site[0], sticks[1], false); !strings.Contains(fmt.Sprint(res.Warnings), "in the future") {
+			t.Errorf("the next stick gives %+v, want a warning of the date", res)
+		}
+		readStick(t, site[0], sticks[1], true)
+		site.Pull(name).WantImage(images[1])
+		site[0].Restart()
+		readStick(t, site[0], sticks[2], false)
+		site.Pull(name).WantImage(images[2])
+		readStick(t, site[0], sticks[1], false)
+		site.Pull(name).WantImage(images[2])
+	})
+}
+
+func TestLaterStickUnpinsOldDigests(t *testing.T) {
+	for _, kind := range []string{"registry", "release"} {
+		t.Run(kind, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				office := w.Site(1, world.NoSecret)[0]
+				push := func() *world.Image { return w.Registry.Push("org/db:17", 1000) }
+				if kind == "release" {
+					push = func() *world.Image { return office.Publish("db:17", 1000) }
+				}
+				line := func(img *world.Image) string { return img.Name + "@" + img.Root.Digest.String() }
+				a, b := push(), push()
+				first := writeStick(t, office, "", line(a), line(b))
+				c := push()
+				second := writeStick(t, office, "", line(c))
+				third := writeStick(t, office, "", line(b), c.Name)
+				m := closedSite(w, office, 1)[0]
+
+				readStick(t, m, first, false)
+				wantPinned(t, m, "after two digests of one tag", a, b)
+				m.Pull(a.ByDigest()).WantImage(a)
+				m.Restart()
+				readStick(t, m, third, false)
+				wantPinned(t, m, "after a stick with the tag and one old digest", b, c)
+				m.Pull(c.Name).WantImage(c)
+				readStick(t, m, second, false)
+				wantPinned(t, m, "after an older stick", b, c)
+				if err := m.API().Unpin(t.Context(), line(b)); err != nil {
+					t.Error(err)
+				}
+				wantPinned(t, m, "after unpinning the old digest", c)
+			})
+		})
+	}
+}
+
+func TestLaterStickChecksOmittedLayer(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office, old := w.Site(1, world.NoSecret)[0], w.Registry.Push("org/db:1", 100_000)
+		app := w.Registry.Tag("org/db:2", old)
+		first := writeStick(t, office, "", old.Name)
+		second := writeStick(t, office, first, app.Name)
+		m := closedSite(w, office, 1)[0]
+		readStick(t, m, first, false)
+		for d, size := range old.Blobs {
+			if size >= 100_000 {
+				m.Corrupt(d)
+			}
+		}
+		if got := stickErrors(readStick(t, m, second, false)); !strings.Contains(got, "import the earlier stick again") {
+			t.Errorf("the import says %q, want that the layer is damaged", got)
+		}
+		for _, stick := range []string{first, second} {
+			if got := stickErrors(readStick(t, m, stick, false)); got != "" {
+				t.Errorf("following that advice gives %q", got)
+			}
+		}
+		m.Pull(app.Name).WantImage(app)
+	})
+}
+
+func TestImportWarnsOfOtherPlatform(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office := w.Site(1, world.NoSecret)[0]
+		other := w.Registry.PushImage("org/other:1", testnet.Image{Layers: []int64{1000}, Architecture: "s390x"})
+		own, charts := w.Registry.PushImage("org/own:1", twoPlatforms()), w.Registry.Tag("org/charts:1", w.Load(layChart(t, true)))
+		stick := writeStick(t, office, "", other.Name, own.Name, charts.Name)
+		m := closedSite(w, office, 1)[0]
+		res := readStick(t, m, stick, false)
+		if stickErrors(res) != "" || len(res.Warnings) != 1 || !strings.HasPrefix(res.Warnings[0], other.Name+" lacks") {
+			t.Errorf("the import gives %+v, want only a warning of %s", res, other.Name)
+		}
+		if !m.Has(charts) {
+			t.Error("the index of charts has not arrived whole")
+		}
+	})
+}

@@ -2,7 +2,6 @@ package stick
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -155,17 +154,6 @@ func readFile(tree *transport.TreeReader, name string, limit int64) ([]byte, err
 func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
 var errNewerFormat = fmt.Errorf("%w: a newer version of dockchain has written %s", errdefs.ErrBadRequest, ContentsFile)
-
-func parseContents(b []byte) (c Contents, _ error) {
-	err := json.Unmarshal(b, &c)
-	if err == nil && c.Format > format {
-		return Contents{}, errNewerFormat
-	}
-	if err = cmp.Or(err, c.validate()); err != nil {
-		return Contents{}, fmt.Errorf("%w: %s is damaged: %v", errdefs.ErrStickDamaged, ContentsFile, err)
-	}
-	return c, nil
-}
 
 func (c Contents) validate() error {
 	switch {

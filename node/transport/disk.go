@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"io"
 	"io/fs"
@@ -88,11 +87,13 @@ func (OwnDisk) Write(_ context.Context, path string, write func(io.Writer) error
 		}
 		return errors.Join(write(f), f.Close())
 	}
-	part := path + "." + rand.Text()[:6] + partSuffix
-	f, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	removeAbandonedParts(path)
+	f, unlock, err := createPart(path)
 	if err != nil {
 		return err
 	}
+	defer unlock()
+	part := f.Name()
 	if err = errors.Join(write(f), durable.Sync(f), f.Close()); err == nil {
 		err = os.Rename(part, path)
 	}
@@ -128,9 +129,6 @@ func (d *localDir) Lock(ctx context.Context) (err error) {
 	d.unlock, err = lockLayout(ctx, d.Root)
 	return err
 }
-
-// partSuffix marks a file that is still being written.
-const partSuffix = ".part"
 
 func (d *localDir) Write(name string, write func(io.Writer) error) error {
 	if err := d.MkdirAll(path.Dir(name), 0o755); err != nil {

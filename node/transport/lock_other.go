@@ -11,3 +11,9 @@ import (
 func lockLayout(context.Context, *os.Root) (unlock func() error, err error) {
 	return func() error { return nil }, nil
 }
+
+// lockPart is a no-op on this platform.
+func lockPart(*os.File) (unlock func()) { return func() {} }
+
+// removeIfUnlocked keeps the file, because without locks it may belong to a running export.
+func removeIfUnlocked(string) {}

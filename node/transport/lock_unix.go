@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -34,5 +36,31 @@ func lockLayout(ctx context.Context, r *os.Root) (unlock func() error, err error
 		if !retry.Sleep(ctx, lockRetryInterval) {
 			return nil, errors.Join(context.Cause(ctx), dir.Close())
 		}
+	}
+}
+
+// lockPart takes a flock on f that lasts until unlock, even if f is closed. On file systems without flock it does
+// nothing, and neither does removeIfUnlocked.
+func lockPart(f *os.File) (unlock func()) {
+	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return func() {}
+	}
+	err = syscall.EINTR
+	for errors.Is(err, syscall.EINTR) {
+		err = syscall.Flock(fd, syscall.LOCK_EX)
+	}
+	return func() { _ = syscall.Close(fd) }
+}
+
+// removeIfUnlocked removes the file at path, unless lockPart holds it.
+func removeIfUnlocked(path string) {
+	f, err := os.OpenFile(path, os.O_WRONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0) // NFS locks only writable files
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+		_ = os.Remove(path)
 	}
 }

@@ -72,11 +72,18 @@ func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	packed := withoutExtension(path) != path
 	switch st, err := os.Stat(path); {
 	case err == nil && st.IsDir():
-		return "oci", path, ref, plain || pathExists(filepath.Join(path, "oci-layout"))
+		return "oci", path, ref, plain || isLayoutDir(path)
 	case err == nil || packed:
 		return "docker-archive", path, ref, plain || packed || hasDownloadExtension(path)
 	}
 	return "oci", path, ref, plain
+}
+
+// isLayoutDir reports whether dir looks like an OCI layout. hauler 2 writes no file oci-layout, and many other folders
+// have an index.json.
+func isLayoutDir(dir string) bool {
+	has := func(name string) bool { return pathExists(filepath.Join(dir, name)) }
+	return has("oci-layout") || (has("index.json") && has("blobs"))
 }
 
 // hasDownloadExtension reports whether path is named like a download that users mistake for an image archive.

@@ -109,7 +109,7 @@ func isLayout(arg string) bool {
 		return pathExists(path) || isStream(path) || strings.ContainsAny(path, `/\`) || withoutExtension(path) != path
 	}
 	isPlainPath := filepath.IsAbs(arg) || strings.HasPrefix(arg, ".")
-	return isPlainPath && pathExists(filepath.Join(path, "oci-layout"))
+	return isPlainPath && isLayoutDir(path)
 }
 
 // importSticks imports the sticks or layouts in sources, in their order.

@@ -207,6 +207,11 @@ func (d dir) Names() ([]string, error) {
 	return got.Names, err
 }
 
+func (d dir) List(name string) ([]string, error) {
+	got, _, err := d.roundTrip(request{Do: "list", Path: name})
+	return got.Names, err
+}
+
 // Lock waits for an exclusive lock on the directory. It ignores its argument: the context passed to OpenDir limits the
 // wait.
 func (d dir) Lock(context.Context) error {

@@ -137,6 +137,9 @@ func (s *serverConn) handle(ctx context.Context, q request) error {
 	case "names":
 		names, err := s.dir.Names()
 		return s.send(response{Names: names, Error: toWireError(err)}, nil)
+	case "list":
+		names, err := s.dir.List(q.Path)
+		return s.send(response{Names: names, Error: toWireError(err)}, nil)
 	case "lock":
 		return s.send(response{Error: toWireError(s.dir.Lock(ctx))}, nil)
 	}

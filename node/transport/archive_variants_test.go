@@ -267,7 +267,7 @@ func TestSelectRoot(t *testing.T) {
 		"another":                      {[]image.Descriptor{call(one, "a")}, "b", "", ErrNoSuchImage},
 		"nothing there":                {nil, "", "", ErrNoSuchImage},
 	} {
-		got, err := selectRoot(tt.all, tt.ref)
+		got, err := sortEntries(t.Context(), tarTree{}, tt.all).selectRoot(tt.ref)
 		if got.Digest != tt.want || !errors.Is(err, tt.err) {
 			t.Errorf("%s: %s, %v", name, got.Digest, err)
 		}
@@ -282,13 +282,13 @@ func TestSuggestedNamesAreAccepted(t *testing.T) {
 	note.Platform = &ocispec.Platform{OS: "unknown", Architecture: "unknown"}
 	note.Digest = digest.FromString("an attestation, which is no choice")
 	all := []image.Descriptor{note, call(one, "same"), call(two, "same"), three}
-	_, err := selectRoot(all, "")
+	_, err := sortEntries(t.Context(), tarTree{}, all).selectRoot("")
 	var s *selectionError
 	if !errors.As(err, &s) || len(s.names) != 3 {
 		t.Fatalf("got %v", err)
 	}
 	for i, name := range s.names {
-		if d, err := selectRoot(all, name); err != nil || d.Digest != all[i+1].Digest {
+		if d, err := sortEntries(t.Context(), tarTree{}, all).selectRoot(name); err != nil || d.Digest != all[i+1].Digest {
 			t.Errorf("%s: %s, %v", name, d.Digest, err)
 		}
 	}

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/image"
 )
 
 // Disk is the file system in which source and target paths are resolved. The default is [OwnDisk]; use [On] to
@@ -32,6 +34,8 @@ type Dir interface {
 	Open(name string) (*os.File, error)
 	// Names lists the directory's entries. A very long list is truncated.
 	Names() ([]string, error)
+	// List lists all entries of a subdirectory. It fails if there are more than 10,000.
+	List(dir string) ([]string, error)
 	// Lock waits for an exclusive write lock on the directory, and holds it until Close.
 	Lock(ctx context.Context) error
 	// Write creates or replaces a file atomically, creating parent directories. The writer is an *os.File.
@@ -112,13 +116,26 @@ type localDir struct {
 // maxNames limits the result of Names. It is enough to recognize a directory's format.
 const maxNames = 1000
 
-func (d *localDir) Names() ([]string, error) {
-	f, err := d.Root.Open(".")
+// maxListed limits the result of List. So many names of blobs fit into one response of package lent.
+const maxListed = 10_000
+
+func (d *localDir) Names() ([]string, error) { return d.firstNames(".", maxNames) }
+
+func (d *localDir) List(dir string) ([]string, error) {
+	names, err := d.firstNames(dir+"/.", maxListed+1) // with the dot, a named pipe fails instead of blocking
+	if len(names) > maxListed {
+		return nil, fmt.Errorf("%s has more than %d files: %w", dir, maxListed, image.ErrTooLarge)
+	}
+	return names, err
+}
+
+func (d *localDir) firstNames(dir string, n int) ([]string, error) {
+	f, err := d.Root.Open(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	names, err := f.Readdirnames(maxNames)
+	names, err := f.Readdirnames(n)
 	if errors.Is(err, io.EOF) {
 		err = nil // it is empty
 	}

@@ -16,6 +16,8 @@
 //	                             "annotations":{"org.opencontainers.image.ref.name":"1.0"}}]}
 //	blobs/sha256/<hex>         every manifest, config and layer
 //
+// The file oci-layout may be missing, as with hauler 2. [Layout] tells the images in index.json from their attachments.
+//
 // The image is preserved byte for byte: root digest, all platforms, compression. Non-distributable layers are skipped,
 // and their URLs are never followed. skopeo's "dir:" format is also supported; see readPlainDir.
 //

@@ -49,7 +49,7 @@ func FuzzReadIndex(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if d, err := selectRoot(all, ref); err == nil && image.CheckDigest(d.Digest) != nil {
+		if d, err := sortEntries(t.Context(), tarTree{}, all).selectRoot(ref); err == nil && image.CheckDigest(d.Digest) != nil {
 			t.Errorf("digest %q", d.Digest)
 		}
 	})

@@ -236,7 +236,7 @@ func (o *Opened) Image(ctx context.Context, refName string) (Passed, error) {
 
 func (o *Opened) root(ctx context.Context, refName string) (image.Descriptor, error) {
 	if _, isDir := o.tree.(dirTree); isDir {
-		switch ok, err := exists(o, layoutFile); {
+		switch ok, err := isLayout(o); {
 		case err != nil:
 			return image.Descriptor{}, err
 		case ok:

@@ -74,9 +74,6 @@ func (o *Opened) checkOnlyImage(ctx context.Context, p Passed, entries []image.D
 	if len(p.Configs) > 0 && slices.ContainsFunc(items, func(it archiveItem) bool { return !o.isItem(p, it) }) {
 		return errManifestConflict
 	}
-	if hasIndex, _ := exists(o, indexFile); hasIndex && len(entries) == 0 { // podman needs no oci-layout to read it
-		return errManifestConflict
-	}
 	if isLegacy, _ := exists(o, legacyFile); isLegacy && len(items) == 0 && len(entries) > 0 {
 		return fmt.Errorf("%s and %s may mean different images: %w", indexFile, legacyFile, ErrAmbiguous)
 	}
@@ -86,11 +83,11 @@ func (o *Opened) checkOnlyImage(ctx context.Context, p Passed, entries []image.D
 // withPartialPlatforms returns p, or p's whole index if the archive has parts of other platforms in it. A client
 // completes those with layers that it already has, so only a signature on the index covers what it loads.
 func (o *Opened) withPartialPlatforms(ctx context.Context, p Passed, refName string) Passed {
-	entries, _ := readIndex(o) // older archives have no index.json
-	if refName == "" {
-		entries = withoutChildren(ctx, o, entries)
+	l, err := readLayout(ctx, o)
+	if err != nil {
+		return p // older archives have no index.json
 	}
-	entry, err := selectRoot(entries, refName)
+	entry, err := l.selectRoot(refName)
 	if err == nil && p.isEntry(entry) && o.hasOtherImage(ctx, p, entry) {
 		p.Root, p.Indexes, p.DigestOnly = entry, nil, true
 	}

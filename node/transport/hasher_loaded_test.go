@@ -21,7 +21,7 @@ func TestHashListsOfOtherClients(t *testing.T) {
 		}},
 		"index.json without oci-layout": {
 			files: append(savedImage(t, "a"), tarFile{name: indexFile, body: `{"schemaVersion":2,"manifests":[]}`}),
-			err:   ErrAmbiguous,
+			err:   ErrNoSuchImage,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -282,7 +282,6 @@ func TestHostileLayouts(t *testing.T) {
 		"index is huge":            {write("index.json", strings.Repeat(" ", image.MaxManifest+1)), image.ErrTooLarge},
 		"version of tomorrow":      {write("oci-layout", `{"imageLayoutVersion":"2.0.0"}`), ErrBadArchive},
 		"two versions":             {write("oci-layout", `{"imageLayoutVersion":"1.0.0","imagelayoutversion":"2"}`), ErrBadArchive},
-		"not a layout":             {func(dir, _ string) error { return os.Remove(filepath.Join(dir, "oci-layout")) }, ErrBadArchive},
 		"index within itself gone": {write("index.json", `{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.index.v1+json","digest":"`+digest.FromString("x").String()+`","size":1}]}`), ErrIncomplete},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"slices"
 
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -33,8 +32,12 @@ func readHybrid(ctx context.Context, t tree, items []archiveItem, refName string
 	it, err := selectItem(items, refName)
 	switch {
 	case errors.Is(err, ErrSeveral):
-		if _, byName := walkLayout(ctx, t, refName); errors.Is(byName, ErrSeveral) && !tagged(items) {
-			err = byName // ctr images export puts names only in index.json
+		img, layoutErr := walkLayout(ctx, t, refName)
+		if layoutErr == nil && arePlatforms(items, refName, img, t) {
+			return img.Root, copyImage(ctx, img, t, dst, m)
+		}
+		if errors.Is(layoutErr, ErrSeveral) && !tagged(items) {
+			err = layoutErr // ctr images export puts names only in index.json
 		}
 		return image.Descriptor{}, err
 	case err != nil: // a name that only the layout has
@@ -50,6 +53,23 @@ func readHybrid(ctx context.Context, t tree, items []archiveItem, refName string
 		return image.Descriptor{}, cmp.Or(err, errManifestConflict)
 	}
 	return img.Root, copyImage(ctx, img, t, dst, m)
+}
+
+// arePlatforms reports whether refName means some of items, and all of those are platforms of img. hauler lists each
+// platform in manifest.json, under the same name.
+func arePlatforms(items []archiveItem, refName string, img *image.Image, t tree) bool {
+	isMeant := func(name string) bool { return sameName(name, refName) }
+	found := false
+	for _, it := range items {
+		if refName != "" && !slices.ContainsFunc(it.RepoTags, isMeant) {
+			continue
+		}
+		if ok, err := it.describes(img, t); err != nil || !ok {
+			return false
+		}
+		found = true
+	}
+	return found
 }
 
 func tagged(items []archiveItem) bool {
@@ -79,17 +99,18 @@ func readNamedHybrid(ctx context.Context, t tree, items []archiveItem, refName s
 // readHybridItem copies an image selected from manifest.json by name or position. Docker omits unnamed images from
 // index.json; these get a generated manifest.
 func readHybridItem(ctx context.Context, t tree, it archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
-	all, err := readIndex(t)
+	l, err := readLayout(ctx, t)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	root, err := selectRoot(all, refName)
+	all := l.entries
+	root, err := l.selectRoot(refName)
 	named := err == nil && !isPosition(refName) // index.json identifies the image too
 	if named {
 		all = []image.Descriptor{root}
 	}
 	for _, d := range all {
-		img, err := walkLayout(ctx, t, d.Digest.String())
+		img, err := walkRoot(ctx, t, d)
 		if errors.Is(err, ErrIncomplete) && !named {
 			continue
 		}
@@ -110,14 +131,11 @@ func readHybridItem(ctx context.Context, t tree, it archiveItem, refName string,
 
 // walkLayout finds the image that refName means and lists its blobs.
 func walkLayout(ctx context.Context, t tree, refName string) (*image.Image, error) {
-	all, err := readIndex(t)
+	l, err := readLayout(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	if refName == "" && len(all) > 1 {
-		all = withoutChildren(ctx, t, all)
-	}
-	root, err := selectRoot(all, refName)
+	root, err := l.selectRoot(refName)
 	if err != nil {
 		return nil, err
 	}
@@ -134,33 +152,6 @@ func walkRoot(ctx context.Context, t tree, root image.Descriptor) (*image.Image,
 		return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
 	return img, err
-}
-
-// readIndex checks a layout's version, and returns the entries of its index.json.
-func readIndex(t tree) ([]image.Descriptor, error) {
-	b, err := readText(t, layoutFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is missing: %w", layoutFile, ErrBadArchive)
-	}
-	if err != nil {
-		return nil, err
-	}
-	var layout ocispec.ImageLayout
-	if err := decodeJSON(b, &layout); err != nil {
-		return nil, fmt.Errorf("reading %s: %w: %w", layoutFile, ErrBadArchive, err)
-	}
-	if layout.Version != ocispec.ImageLayoutVersion {
-		return nil, fmt.Errorf("layout version %.20q: %w", layout.Version, ErrBadArchive)
-	}
-	b, err = readText(t, indexFile)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBadArchive, err)
-	}
-	doc, err := image.Parse(ocispec.MediaTypeImageIndex, b)
-	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", indexFile, err)
-	}
-	return doc.Manifests, nil
 }
 
 // walkPresent walks the image and checks that every blob's file exists, so that an incomplete image fails before

@@ -68,7 +68,7 @@ func readDir(ctx context.Context, dir, refName string, dst Blobs, p Progress) (i
 	}
 	defer root.Close()
 	t, m := dirTree{root}, &meter{report: p}
-	if ok, err := exists(t, layoutFile); err != nil {
+	if ok, err := isLayout(t); err != nil {
 		return image.Descriptor{}, err
 	} else if ok {
 		return readLayoutTree(ctx, t, refName, dst, m)
@@ -162,7 +162,7 @@ func readTree(ctx context.Context, t tree, refName string, dst Blobs, m *meter) 
 	if err != nil {
 		return image.Descriptor{}, fmt.Errorf("reading %s: %w", archiveFile, err)
 	}
-	switch ok, err := exists(t, layoutFile); {
+	switch ok, err := isLayout(t); {
 	case err != nil:
 		return image.Descriptor{}, err
 	case !ok:
@@ -173,7 +173,7 @@ func readTree(ctx context.Context, t tree, refName string, dst Blobs, m *meter) 
 
 // readUnlisted reads an archive without a manifest.json.
 func readUnlisted(ctx context.Context, t tree, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
-	if ok, err := exists(t, layoutFile); err != nil {
+	if ok, err := isLayout(t); err != nil {
 		return image.Descriptor{}, err
 	} else if ok {
 		return readLayoutTree(ctx, t, refName, dst, m)
@@ -183,5 +183,5 @@ func readUnlisted(ctx context.Context, t tree, refName string, dst Blobs, m *met
 	} else if ok {
 		return readLegacyTree(ctx, t, refName, dst, m)
 	}
-	return image.Descriptor{}, fmt.Errorf("both %s and %s are missing%s: %w", layoutFile, archiveFile, notSaved, ErrBadArchive)
+	return image.Descriptor{}, fmt.Errorf("both %s and %s are missing%s: %w", indexFile, archiveFile, notSaved, ErrBadArchive)
 }

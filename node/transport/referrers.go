@@ -33,7 +33,7 @@ func ReadBeside(ctx context.Context, path, artifactType string, max int64, dst B
 		return nil, fmt.Errorf("reading %s: %w", path, unreadable(err))
 	}
 	defer done()
-	if ok, err := exists(t, layoutFile); err != nil || !ok {
+	if ok, err := isLayout(t); err != nil || !ok {
 		return nil, err
 	}
 	all, err := readIndex(t)

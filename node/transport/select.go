@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -140,18 +141,27 @@ func quoteIfNeeded(s string) string {
 }
 
 // selectRoot returns the index.json entry that matches ref: a name, tag, digest or position. An empty ref selects the
-// only image, ignoring attestations and referrers.
-func selectRoot(all []image.Descriptor, ref string) (image.Descriptor, error) {
-	isImage := func(d image.Descriptor) bool { return !isAttestation(d) && !isAttachment(d) }
-	onlyImages := ref == "" && slices.ContainsFunc(all, isImage)
-	var entries []entry
-	for i, d := range all {
+// only image. Other entries count only if no image matches, because hauler gives a signature its image's name.
+func (l *Layout) selectRoot(ref string) (image.Descriptor, error) {
+	var all []int
+	for i, d := range l.entries {
 		if d.Digest == digest.Digest(ref) {
 			return d, nil
 		}
-		if onlyImages && !isImage(d) {
-			continue
-		}
+		all = append(all, i)
+	}
+	images := slices.DeleteFunc(slices.Clone(l.images), func(i int) bool { return isSecondary(l.entries[i]) })
+	root, err := l.selectAmong(images, ref)
+	if errors.Is(err, ErrNoSuchImage) {
+		return l.selectAmong(all, ref)
+	}
+	return root, err
+}
+
+func (l *Layout) selectAmong(positions []int, ref string) (image.Descriptor, error) {
+	var entries []entry
+	for _, i := range positions {
+		d := l.entries[i]
 		e := entry{position: i, id: d.Digest.String()}
 		for _, key := range []string{annotationName, ocispec.AnnotationRefName} {
 			if s := d.Annotations[key]; s != "" {
@@ -164,7 +174,13 @@ func selectRoot(all []image.Descriptor, ref string) (image.Descriptor, error) {
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	return all[entries[i].position], nil
+	return l.entries[entries[i].position], nil
+}
+
+// isSecondary reports whether the entry d is an attestation, or an artifact without a name. Users rarely mean those.
+func isSecondary(d image.Descriptor) bool {
+	isArtifact := d.ArtifactType != "" && !isImageConfig(d.ArtifactType)
+	return isAttestation(d) || (isArtifact && entryName(d) == "")
 }
 
 // selectItem picks the image of a manifest.json that ref means, or the only one.

@@ -21,7 +21,7 @@ func TestSelectFromListOfNames(t *testing.T) {
 		"team/app":             "exported later",
 		"team/app:3":           "",
 	} {
-		if got, err := selectRoot(all, ref); got.Digest != want {
+		if got, err := sortEntries(t.Context(), tarTree{}, all).selectRoot(ref); got.Digest != want {
 			t.Errorf("%s: got %q, %v; want %q", ref, got.Digest, err, want)
 		}
 	}

@@ -39,8 +39,8 @@ func readIndexBlob(ctx context.Context, t tree, d image.Descriptor) (*image.Docu
 func indexesListing(ctx context.Context, t tree, entries []image.Descriptor, manifest digest.Digest) (all []digest.Digest) {
 	isPlatform := func(m image.Descriptor) bool { return m.Digest == manifest && !isAttestation(m) }
 	seen := map[digest.Digest]bool{}
-	for _, d := range entries {
-		if !image.IsIndex(d.MediaType) || isAttestation(d) || isAttachment(d) || seen[d.Digest] {
+	for _, d := range sortEntries(ctx, t, entries).Images() {
+		if !image.IsIndex(d.MediaType) || isSecondary(d) || seen[d.Digest] {
 			continue
 		}
 		seen[d.Digest] = true

@@ -54,13 +54,22 @@ func (t tarTree) open(name string) (file, error) {
 	return file{}, fmt.Errorf("%s: too many links: %w", name, ErrBadArchive)
 }
 
+func (t tarTree) list(dir string) (names []string, _ error) {
+	for name := range t {
+		if path.Dir(name) == dir {
+			names = append(names, path.Base(name))
+		}
+	}
+	return names, nil
+}
+
 // top returns the tree rooted at the directory with the image's metadata, in case the archive wraps everything in a
 // folder.
 func (t tarTree) top() tree {
 	var dirs []string
 	for name := range t {
 		dir, base := path.Split(name)
-		if base != layoutFile && base != archiveFile && base != legacyFile {
+		if !slices.Contains([]string{indexFile, layoutFile, archiveFile, legacyFile}, base) {
 			continue
 		}
 		if dir == "" {

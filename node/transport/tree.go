@@ -17,6 +17,8 @@ import (
 // tree opens the files of a directory or archive by slash-separated path. A missing file returns fs.ErrNotExist.
 type tree interface {
 	open(name string) (file, error)
+	// list returns the names in a directory, in any order.
+	list(dir string) ([]string, error)
 }
 
 // file is one regular file of a tree.
@@ -52,6 +54,8 @@ func (t dirTree) open(name string) (file, error) {
 	return file{ReadCloser: f, size: fi.Size()}, nil
 }
 
+func (t dirTree) list(dir string) ([]string, error) { return t.root.List(dir) }
+
 // subTree is a subdirectory of a tree.
 type subTree struct {
 	tree
@@ -59,6 +63,8 @@ type subTree struct {
 }
 
 func (t subTree) open(name string) (file, error) { return t.tree.open(t.dir + "/" + name) }
+
+func (t subTree) list(dir string) ([]string, error) { return t.tree.list(t.dir + "/" + dir) }
 
 // readFile reads a small file whole.
 func readFile(t tree, name string) ([]byte, error) {

@@ -1,7 +1,9 @@
 package transport
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -48,14 +50,35 @@ func (r *TreeReader) OpenBlob(d image.Descriptor) (io.ReadCloser, error) {
 // Index returns the entries of the layout's index.json.
 func (r *TreeReader) Index() ([]image.Descriptor, error) { return readIndex(r.tree) }
 
-// SavedNames returns the names of each image in Docker's manifest.json.
+// IsLayout reports whether the directory or tar is an OCI layout.
+func (r *TreeReader) IsLayout() (bool, error) { return isLayout(r.tree) }
+
+// Layout returns the images of the layout, and their attachments.
+func (r *TreeReader) Layout(ctx context.Context) (*Layout, error) {
+	l, err := readLayout(ctx, r.tree)
+	if err != nil {
+		return nil, err
+	}
+	return l, l.addUnlisted(ctx, r.tree)
+}
+
+// SavedNames returns the names of each image in Docker's manifest.json. If one name has several images, the error
+// matches ErrAmbiguous.
 func (r *TreeReader) SavedNames() (names [][]string, _ error) {
 	b, err := readText(r.tree, archiveFile)
 	if err != nil {
 		return nil, err
 	}
 	items, err := parseArchive(b)
+	configs := map[string]string{} // by name
 	for _, it := range items {
+		for _, name := range it.RepoTags {
+			name = cmp.Or(fullName(name), name)
+			if config, ok := configs[name]; ok && config != it.Config {
+				return nil, fmt.Errorf("%s gives the name %.200q to several images or platforms: %w", archiveFile, name, ErrAmbiguous)
+			}
+			configs[name] = it.Config
+		}
 		names = append(names, it.RepoTags)
 	}
 	return names, err

@@ -1,10 +1,9 @@
 package stick
 
 import (
-	"context"
 	"encoding/json"
 	"io/fs"
-	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -45,6 +44,33 @@ func TestParseContentsRefuses(t *testing.T) {
 	}
 }
 
+// A file of the largest size, filled with empty entries at any level, is refused before they take up memory. The test is
+// not parallel, because it counts the allocations of the process.
+func TestParseContentsCountsEntries(t *testing.T) {
+	for _, c := range []struct{ before, entry, after string }{
+		{`"images":[`, `{}`, `]`},
+		{`"imageſ":[`, `{}`, `]`},
+		{`"logs":[`, `""`, `]`},
+		{`"other":[`, `{}`, `]`},
+		{``, `"other":{}`, ``},
+		{`"images":[{"blobs":[`, `{}`, `]}]`},
+		{`"images":[{"attachments":[`, `{}`, `]}]`},
+		{`"images":[`, `{"attachments":[{}` + strings.Repeat(`,{}`, maxAttachments-1) + `]}`, `]`},
+		{`"images":[{"root":{"urls":[`, `""`, `]}}]`},
+		{`"images":[{"attachments":[{"root":{"urls":[`, `""`, `]}}]}]`},
+	} {
+		entries := strings.Repeat(c.entry+",", (maxContentsSize-10_000)/(len(c.entry)+1)) + c.entry
+		b := []byte(`{"format":1,` + c.before + entries + c.after + `}`)
+		var start, end runtime.MemStats
+		runtime.ReadMemStats(&start)
+		_, err := parseContents(b)
+		runtime.ReadMemStats(&end)
+		if used := (end.TotalAlloc - start.TotalAlloc) >> 20; err == nil || used > 128 {
+			t.Fatalf("%s%.20s: got %.200v after allocating %d MiB, want an error within 128", c.before, c.entry, err, used)
+		}
+	}
+}
+
 // Accepted contents survive encoding, and name no file outside the stick.
 func FuzzParseContents(f *testing.F) {
 	f.Add(contentsWith(func(*Contents) {}))
@@ -74,20 +100,14 @@ func FuzzParseContents(f *testing.F) {
 }
 
 // Whatever another tool has written, an image gets a valid name or none.
-func FuzzForeignLayout(f *testing.F) {
-	index := `[{"mediaType":"` + ocispec.MediaTypeImageIndex + `","digest":"` + someManifest.Digest.String() + `","size":8,"annotations":{` +
-		`"org.opencontainers.image.ref.name":"` + image.ReferrersTag(someManifest.Digest) + `"}}]`
-	f.Add([]byte(index), []byte(`{"schemaVersion":2,"manifests":`+index+`}`), "quay.io/org/app:1")
-	f.Fuzz(func(t *testing.T, list, document []byte, as string) {
-		var entries []image.Descriptor
-		if json.Unmarshal(list, &entries) != nil {
-			return
-		}
-		layout, _ := readLayout(t.Context(), entries, func(context.Context, image.Descriptor) ([]byte, error) { return document, nil })
-		for _, root := range layout.images {
-			if img, err := nameImage(root, as, len(layout.images)); err == nil && (img.validate() != nil || img.isRelease()) {
-				t.Errorf("got %+v", img)
-			}
+func FuzzNameImage(f *testing.F) {
+	f.Add("localhost:5000/quay.io/org/app:1", "1", "")
+	f.Add("", "app:1", "quay.io/org/app:1")
+	f.Fuzz(func(t *testing.T, name, tag, as string) {
+		root := someManifest
+		root.Annotations = map[string]string{containerdName: name, ocispec.AnnotationRefName: tag}
+		if img, err := nameImage(root, as, 1); err == nil && (img.validate() != nil || img.isRelease()) {
+			t.Errorf("got %+v", img)
 		}
 	})
 }
@@ -100,30 +120,6 @@ func FuzzParseUpstream(f *testing.F) {
 			t.Errorf("%q becomes %+v", name, img)
 		}
 	})
-}
-
-// hauler gives a signature its image's name, and tells them apart by the annotation "kind".
-func TestHaulerLayout(t *testing.T) {
-	t.Parallel()
-	entry := func(name, kind string) image.Descriptor {
-		d := someManifest
-		d.Digest = digest.FromString(name + kind)
-		d.Annotations = map[string]string{containerdName: name, ocispec.AnnotationRefName: strings.TrimPrefix(name, "quay.io/"), "kind": kind}
-		return d
-	}
-	app, signature := entry("quay.io/org/app:1", "dev.hauler/image"), entry("quay.io/org/app:1", "dev.hauler/sigs")
-	entries := []image.Descriptor{signature, app, entry("quay.io/org/db:1", "dev.hauler/sigs")}
-	layout, err := readLayout(t.Context(), entries, func(context.Context, image.Descriptor) ([]byte, error) { return nil, fs.ErrNotExist })
-	if err != nil || len(layout.images) != 1 {
-		t.Fatalf("got %+v, %v", layout, err)
-	}
-	if img, err := nameImage(layout.images[0], "", 1); err != nil || img.name() != "quay.io/org/app:1" {
-		t.Errorf("the image is %q, %v", img.name(), err)
-	}
-	want := []Attachment{{plain(signature), image.ReferrersTag(app.Digest) + ".sig"}}
-	if got := layout.attachmentsOf(app, app.Digest); !reflect.DeepEqual(got, want) {
-		t.Errorf("its attachments are %+v, want %+v", got, want)
-	}
 }
 
 func TestRepeatedExportProvesImage(t *testing.T) {

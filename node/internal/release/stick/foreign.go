@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,32 +19,25 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// signatureKinds maps the annotation "kind" of cosign save and hauler to the endings of cosign's tags.
-var signatureKinds = map[string]string{
-	"dev.cosignproject.cosign/sigs": ".sig", "dev.hauler/sigs": ".sig",
-	"dev.cosignproject.cosign/atts": ".att", "dev.hauler/atts": ".att",
-	"dev.cosignproject.cosign/sboms": ".sbom", "dev.hauler/sboms": ".sbom",
-}
-
 // importForeign imports what another tool has written. If selected is not empty, it is the name of the only image to take.
 func (im *importing) importForeign(ctx context.Context, path, selected string) error {
 	im.isForeign = true
-	if _, err := readFile(im.tree, "oci-layout", image.MaxManifest); isMissing(err) {
+	isLayout, err := im.tree.IsLayout()
+	if err != nil {
+		return err
+	}
+	if !isLayout {
 		return im.importSaved(ctx, path, selected)
 	}
-	entries, err := im.tree.Index()
+	layout, err := im.tree.Layout(ctx)
 	if err != nil {
 		return err
 	}
 	_, notSaved := im.tree.SavedNames() // Docker keeps our mark when it saves an image that it loaded from a stick
-	if notSaved != nil && slices.ContainsFunc(entries, isOwnEntry) {
+	if notSaved != nil && slices.ContainsFunc(layout.Entries(), isOwnEntry) {
 		return fmt.Errorf("%w: it lacks %s", errdefs.ErrStickDamaged, ContentsFile)
 	}
-	layout, err := readLayout(ctx, entries, im.document)
-	if err != nil {
-		return err
-	}
-	roots := slices.DeleteFunc(slices.Clone(layout.images), func(d image.Descriptor) bool { return selected != "" && !hasName(d, selected) })
+	roots := slices.DeleteFunc(layout.Images(), func(d image.Descriptor) bool { return selected != "" && !hasName(d, selected) })
 	if len(roots) == 0 {
 		return transport.ErrNoSuchImage
 	}
@@ -67,6 +61,9 @@ func printable(name string) string { return strings.Trim(fmt.Sprintf("%.300q", n
 // importSaved imports a tar of Docker before version 25, or a folder of skopeo's dir: format. They have no signatures.
 func (im *importing) importSaved(ctx context.Context, path, selected string) error {
 	names, err := im.tree.SavedNames()
+	if errors.Is(err, transport.ErrAmbiguous) {
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
 	if err != nil { // the transport reads other formats, or explains why not
 		names = [][]string{nil}
 	}
@@ -92,7 +89,7 @@ func (im *importing) importSaved(ctx context.Context, path, selected string) err
 				img, err = nameImage(root, im.req.As, len(names))
 			}
 			if err == nil {
-				err = im.listForeign(ctx, &img, foreignLayout{}, root)
+				err = im.listForeign(ctx, &img, &transport.Layout{}, root)
 			}
 			if err != nil {
 				im.result.Images = append(im.result.Images, ImageResult{Ref: printable(cmp.Or(tag, fmt.Sprint("image ", i+1))), Failure: failureOf(err)})
@@ -124,63 +121,6 @@ func (im *importing) openBlob(d image.Descriptor) (io.ReadCloser, error) {
 	return im.tree.OpenBlob(d)
 }
 
-// A foreignLayout sorts the entries of an index.json.
-type foreignLayout struct {
-	images    []image.Descriptor
-	referrers map[digest.Digest][]image.Descriptor // by subject
-	tagged    []image.Descriptor                   // cosign's tags, and the entries of signatureKinds
-}
-
-func readLayout(ctx context.Context, entries []image.Descriptor, get image.Getter) (foreignLayout, error) {
-	if len(entries) > maxImages {
-		return foreignLayout{}, fmt.Errorf("%w: more than %d entries", image.ErrTooLarge, maxImages)
-	}
-	l := foreignLayout{referrers: map[digest.Digest][]image.Descriptor{}}
-	isChild := map[digest.Digest]bool{}
-	for i := 0; i < len(entries); i++ {
-		d := entries[i]
-		if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) {
-			continue
-		}
-		doc := &image.Document{} // the image's own import reports a missing or damaged manifest
-		if b, err := get(ctx, d); err == nil {
-			if parsed, err := image.Parse(d.MediaType, b); err == nil {
-				doc = parsed
-			}
-		}
-		tag := d.Annotations[ocispec.AnnotationRefName]
-		switch {
-		case doc.Subject != nil:
-			l.referrers[doc.Subject.Digest] = append(l.referrers[doc.Subject.Digest], d)
-		case image.IsBesideTag(tag) && image.IsIndex(d.MediaType): // the fallback tag of the referrers API
-			if len(entries)+len(doc.Manifests) <= 2*maxImages {
-				entries = append(slices.Clip(entries), plainAll(doc.Manifests)...)
-			}
-		case signatureKinds[d.Annotations["kind"]] != "", image.IsBesideTag(tag):
-			l.tagged = append(l.tagged, d)
-		default:
-			l.images = append(l.images, d)
-			for _, child := range doc.Manifests {
-				isChild[child.Digest] = true
-			}
-		}
-	}
-	// oras also lists the platforms of an index, without names.
-	l.images = slices.DeleteFunc(l.images, func(d image.Descriptor) bool { return isChild[d.Digest] && nameOf(d) == "" })
-	return l, ctx.Err()
-}
-
-func plainAll(all []image.Descriptor) (out []image.Descriptor) {
-	for _, d := range all {
-		out = append(out, plain(d))
-	}
-	return out
-}
-
-func nameOf(d image.Descriptor) string {
-	return cmp.Or(d.Annotations[containerdName], d.Annotations[ocispec.AnnotationRefName])
-}
-
 func hasName(d image.Descriptor, name string) bool {
 	return d.Annotations[ocispec.AnnotationRefName] == name || d.Digest.String() == name || isSameName(d.Annotations[containerdName], name)
 }
@@ -192,20 +132,13 @@ func isSameName(a, b string) bool {
 }
 
 // attachmentsOf returns what the layout attaches to subject, which is a manifest of the image with the entry root.
-func (l foreignLayout) attachmentsOf(root image.Descriptor, subject digest.Digest) (all []Attachment) {
-	for _, d := range l.referrers[subject] {
+func attachmentsOf(layout *transport.Layout, root image.Descriptor, subject digest.Digest) (all []Attachment) {
+	found := layout.Attached(root, subject)
+	for _, d := range found.Referrers {
 		all = append(all, Attachment{Root: plain(d)})
 	}
-	for _, d := range l.tagged {
-		tag, ending := d.Annotations[ocispec.AnnotationRefName], signatureKinds[d.Annotations["kind"]]
-		switch {
-		case image.IsBesideTag(tag):
-			if strings.HasPrefix(tag, image.ReferrersTag(subject)+".") {
-				all = append(all, Attachment{Root: plain(d), Tag: tag})
-			}
-		case subject == root.Digest && nameOf(d) == nameOf(root): // cosign names neither, and hauler both alike
-			all = append(all, Attachment{Root: plain(d), Tag: image.ReferrersTag(subject) + ending})
-		}
+	for _, tag := range slices.Sorted(maps.Keys(found.Tagged)) {
+		all = append(all, Attachment{Root: found.Tagged[tag], Tag: tag})
 	}
 	return all
 }
@@ -247,7 +180,7 @@ func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 
 // listForeign adds the blobs and attachments of img, whose entry is root. Docker saves a whole index with only some of
 // its platforms, so those without all their files are left out.
-func (im *importing) listForeign(ctx context.Context, img *Image, layout foreignLayout, root image.Descriptor) error {
+func (im *importing) listForeign(ctx context.Context, img *Image, layout *transport.Layout, root image.Descriptor) error {
 	subjects, err := []image.Descriptor{img.Root}, error(nil)
 	if image.IsIndex(root.MediaType) {
 		subjects, err = im.listPlatforms(ctx, img)
@@ -255,7 +188,7 @@ func (im *importing) listForeign(ctx context.Context, img *Image, layout foreign
 		err = im.listManifest(ctx, img, img.Root)
 	}
 	for i := 0; i < len(subjects) && err == nil; i++ {
-		for _, a := range layout.attachmentsOf(root, subjects[i].Digest) {
+		for _, a := range attachmentsOf(layout, root, subjects[i].Digest) {
 			if slices.ContainsFunc(img.Attachments, a.equals) {
 				continue
 			}
@@ -282,7 +215,7 @@ func (im *importing) listPlatforms(ctx context.Context, img *Image) (subjects []
 		switch {
 		case err == nil:
 			subjects = append(subjects, m)
-		case !errors.Is(err, errAbsent):
+		case !errors.Is(err, errAbsent), m.Platform == nil: // what names no platform travels whole
 			return nil, err
 		}
 	}

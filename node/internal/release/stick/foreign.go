@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // importForeign imports what another tool has written. If selected is not empty, it is the name of the only image to take.
@@ -149,7 +152,7 @@ func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 	if strings.ContainsAny(tag, "/:@") { // podman and hauler put the whole name there
 		name, tag = cmp.Or(name, tag), ""
 	}
-	name = cmp.Or(as, name)
+	name = cmp.Or(as, withoutLocalRegistry(name))
 	if name == "" {
 		return Image{}, fmt.Errorf("%w: the file does not say which repository it is from; add --as HOST/REPO:TAG", errdefs.ErrBadRequest)
 	}
@@ -176,6 +179,18 @@ func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 		return Image{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return img, nil
+}
+
+// withoutLocalRegistry returns HOST/REPO for localhost:5000/HOST/REPO, which is how clients pull it through a node.
+func withoutLocalRegistry(name string) string {
+	first, rest, _ := strings.Cut(name, "/")
+	second, _, hasRepo := strings.Cut(rest, "/")
+	host := (&url.URL{Host: first}).Hostname()
+	isLocal := host == "localhost" || net.ParseIP(host).IsLoopback()
+	if isLocal && hasRepo && upstream.IsHost(second) {
+		return rest
+	}
+	return name
 }
 
 // listForeign adds the blobs and attachments of img, whose entry is root. Docker saves a whole index with only some of

@@ -7,6 +7,10 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
+// AnnotationRelease marks the entry of an author's release in an exported index.json. The entry's name omits the author,
+// so the release would otherwise pass for an image of Docker Hub. Any value but "" counts.
+const AnnotationRelease = "com.github.dockchains.release"
+
 // LayoutJSON is the exact content of the file oci-layout.
 const LayoutJSON = `{"imageLayoutVersion":"1.0.0"}`
 

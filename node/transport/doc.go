@@ -49,6 +49,8 @@
 // read zstd layers, so the tar holds them twice: unchanged for the layout, and decompressed under blobs/<alg>/<diff
 // id> for manifest.json. The tar is reproducible: fixed order, no times, no owners.
 //
+// If a root has [image.AnnotationRelease] and gets a name, its entry in index.json has that annotation too.
+//
 // # Hostile input
 //
 // Archives, directories and registries are not trusted. Every blob is verified while it is copied. Absolute names are

@@ -51,7 +51,19 @@ func IsTagOf(name, chosen string) bool {
 //
 //	org.opencontainers.image.ref.name  1.0
 //	io.containerd.image.name           docker.io/library/app:1.0
-type imageName struct{ ref, full string }
+type imageName struct {
+	ref, full string
+	release   string // the value of image.AnnotationRelease
+}
+
+// givenTo returns n with the release mark of root. Without a name, an image cannot pass for another, so it needs no
+// mark. Its index.json is then the one in its torrent.
+func (n imageName) givenTo(root image.Descriptor) imageName {
+	if n != (imageName{}) {
+		n.release = root.Annotations[image.AnnotationRelease]
+	}
+	return n
+}
 
 // nameAsSaved names an image as docker save does.
 func nameAsSaved(name string) imageName {
@@ -117,6 +129,9 @@ func (n imageName) annotations() map[string]string {
 	}
 	if n.full != "" {
 		a[annotationName] = n.full
+	}
+	if n.release != "" {
+		a[image.AnnotationRelease] = n.release
 	}
 	if len(a) == 0 {
 		return nil

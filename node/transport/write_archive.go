@@ -72,7 +72,7 @@ func archiveAs(
 	ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source,
 	p Progress, elsewhere foreignLayersFunc,
 ) error {
-	if err := writeArchive(ctx, w, root, n, platform, src, &meter{report: p}, elsewhere); err != nil {
+	if err := writeArchive(ctx, w, root, n.givenTo(root), platform, src, &meter{report: p}, elsewhere); err != nil {
 		return fmt.Errorf("writing archive of %s: %w", root.Digest, err)
 	}
 	return nil

@@ -38,7 +38,7 @@ func isTorrentDir(dir string, root image.Descriptor) bool {
 }
 
 func addToLayout(ctx context.Context, dir string, root image.Descriptor, n imageName, chosen bool, src Source, p Progress) error {
-	if err := writeLayout(ctx, dir, root, n, chosen, src, &meter{report: p}); err != nil {
+	if err := writeLayout(ctx, dir, root, n.givenTo(root), chosen, src, &meter{report: p}); err != nil {
 		return fmt.Errorf("writing layout %s: %w", dir, err)
 	}
 	return nil

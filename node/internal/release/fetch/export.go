@@ -77,6 +77,9 @@ func (f *Fetcher) deliver(
 		}
 	}
 	if req.Export != "" {
+		if c.Share == nil {
+			root.Annotations = map[string]string{image.AnnotationRelease: "1"}
+		}
 		if err := f.export(ctx, root, src, req, c.name, report); err != nil {
 			return out, fmt.Errorf("exporting %s: %w", ref, errdefs.SpaceError(err))
 		}

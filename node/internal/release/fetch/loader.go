@@ -47,7 +47,7 @@ type Loading struct {
 }
 
 // An Exporter writes an image to path, for example as an OCI layout. path may end in an image name, in skopeo's
-// syntax. The default name is refName, such as "app:1.0".
+// syntax. The default name is refName, such as "app:1.0". The root of a release has [image.AnnotationRelease].
 type Exporter func(
 	ctx context.Context, root image.Descriptor, src Source, path, refName, platform string,
 	report func(item string, done, total int64),

@@ -86,7 +86,7 @@ func writeArchive(ctx context.Context, file string, write func(io.Writer) error)
 	return transport.DiskOf(ctx).Write(ctx, file, write)
 }
 
-// selectManifest returns the manifest for platform, or root if platform is empty.
+// selectManifest returns the manifest for platform, or root if platform is empty. It keeps the annotations of root.
 func selectManifest(
 	ctx context.Context, root image.Descriptor, platform string, src fetch.Source,
 ) (image.Descriptor, error) {
@@ -94,7 +94,9 @@ func selectManifest(
 	if err != nil || p == nil {
 		return root, err
 	}
-	return image.Select(ctx, root, *p, transport.Documents(src))
+	manifest, err := image.Select(ctx, root, *p, transport.Documents(src))
+	manifest.Annotations = root.Annotations
+	return manifest, err
 }
 
 func parsePlatform(s string) (*ocispec.Platform, error) {

@@ -148,6 +148,10 @@ func attachmentsOf(layout *transport.Layout, root image.Descriptor, subject dige
 
 // nameImage returns the image for an entry of a layout that has count images. as is the name that the user gave, if any.
 func nameImage(root image.Descriptor, as string, count int) (Image, error) {
+	if as == "" && root.Annotations[image.AnnotationRelease] != "" {
+		return Image{}, fmt.Errorf("%w: it is an author's release, but the file lacks the author's log. Export it again with "+
+			"--with-signatures to keep it a release, or add --as HOST/REPO:TAG", errdefs.ErrBadRequest)
+	}
 	name, tag := root.Annotations[containerdName], root.Annotations[ocispec.AnnotationRefName]
 	if strings.ContainsAny(tag, "/:@") { // podman and hauler put the whole name there
 		name, tag = cmp.Or(name, tag), ""

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -96,7 +97,13 @@ func (d *contentsDecoder) image(img *Image) error {
 
 func (d *contentsDecoder) log(author *ledger.AuthorID) error { return d.Decode(author) }
 
-func (d *contentsDecoder) blob(b *Blob) error { return d.Decode(b) }
+// blob checks the digest at once, because an image may have a very long list.
+func (d *contentsDecoder) blob(b *Blob) error {
+	if err := d.Decode(b); err != nil {
+		return err
+	}
+	return image.CheckDigest(b.Digest)
+}
 
 func (d *contentsDecoder) attachment(a *Attachment) error {
 	err := d.Decode(a)

@@ -65,8 +65,8 @@ func TestParseContentsCountsEntries(t *testing.T) {
 		runtime.ReadMemStats(&start)
 		_, err := parseContents(b)
 		runtime.ReadMemStats(&end)
-		if used := (end.TotalAlloc - start.TotalAlloc) >> 20; err == nil || used > 128 {
-			t.Fatalf("%s%.20s: got %.200v after allocating %d MiB, want an error within 128", c.before, c.entry, err, used)
+		if used := (end.TotalAlloc - start.TotalAlloc) >> 20; err == nil || used > 16 {
+			t.Fatalf("%s%.20s: got %.200v after allocating %d MiB, want an error within 16", c.before, c.entry, err, used)
 		}
 	}
 }

@@ -16,6 +16,8 @@
 //	                             "annotations":{"org.opencontainers.image.ref.name":"1.0"}}]}
 //	blobs/sha256/<hex>         every manifest, config and layer
 //
+// The file oci-layout may be missing, as with hauler 2. [Layout] tells the images in index.json from their attachments.
+//
 // The image is preserved byte for byte: root digest, all platforms, compression. Non-distributable layers are skipped,
 // and their URLs are never followed. skopeo's "dir:" format is also supported; see readPlainDir.
 //
@@ -46,6 +48,8 @@
 // 20.10 and later can load the tar, and skopeo reads it as both oci-archive and docker-archive. Docker 20.10 cannot
 // read zstd layers, so the tar holds them twice: unchanged for the layout, and decompressed under blobs/<alg>/<diff
 // id> for manifest.json. The tar is reproducible: fixed order, no times, no owners.
+//
+// If a root has [image.AnnotationRelease] and gets a name, its entry in index.json has that annotation too.
 //
 // # Hostile input
 //

@@ -161,3 +161,18 @@ func TestEarlierStickArrivesLate(t *testing.T) {
 		fixture.NewPuller(t, site).Pull(name + "old")
 	})
 }
+
+// index.json does not name cosign's tags, which publish must find all the same.
+func TestPublishFromStickKeepsSignature(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		o, l, n := fixture.NewOrigin(t), fixture.TinyImage(1).Lay(t), testnet.New(t, 1).Start().Node(0)
+		o.Push(l, "1")
+		o.Sign(l)
+		stick := "oci:" + t.TempDir()
+		wantWholeStick(t, exportStick(t, n, stick, o.Host+"/org/app:1"))
+		if _, err := fixture.APIOf(n).Publish(t.Context(), api.PublishRequest{Source: stick, As: "me/app:1"}, nil); err != nil {
+			t.Fatal(err)
+		}
+		fixture.NewPuller(t, n).Pull("me/app:" + image.ReferrersTag(l.Root.Digest) + ".sig")
+	})
+}

@@ -11,6 +11,10 @@ import (
 // so the release would otherwise pass for an image of Docker Hub. Any value but "" counts.
 const AnnotationRelease = "com.github.dockchains.release"
 
+// AnnotationTag has the tag of an artifact in an exported index.json. It stands for the standard annotation, with which
+// ctr would try to unpack the artifact.
+const AnnotationTag = "com.github.dockchains.tag"
+
 // LayoutJSON is the exact content of the file oci-layout.
 const LayoutJSON = `{"imageLayoutVersion":"1.0.0"}`
 

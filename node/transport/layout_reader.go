@@ -59,6 +59,11 @@ func readIndex(t tree) ([]image.Descriptor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", indexFile, err)
 	}
+	for _, d := range doc.Manifests {
+		if tag := d.Annotations[image.AnnotationTag]; tag != "" {
+			d.Annotations[ocispec.AnnotationRefName] = tag
+		}
+	}
 	return doc.Manifests, nil
 }
 

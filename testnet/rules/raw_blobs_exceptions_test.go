@@ -30,12 +30,13 @@ var rawBlobExceptions = []exception{
 	{"node/internal/release/publish/publication.go", `^upload:`, "sends the keeper what is published"},
 	{"node/internal/cache/listing/content.go", `^(Documents|Outline|config):`, "describe cached images, as the gate allows"},
 	{"node/internal/release/stick", `^(write|fetchRelease|addPlatform|addManifest):`, "export what they have just downloaded"},
-	{"node/internal/release/stick", `^(openBlob|copyBlob|readDocument):`, "read the documents and blobs of their own stick"},
+	{"node/internal/release/stick", `^(openBlob|copyBlob|readDocument|platformsOf):`, "read the documents and blobs of their own stick"},
 	{"node/internal/release/stick", `^attachTo:`, "reads signatures after Puller.MayRead"},
 	{"node/internal/cache/share", `^(share|FetchUpstream):`, "have just downloaded each blob for their requester"},
 
 	// They send no content to anybody.
 	{"node/internal/release/publish", `^isStored:`, "checks whether an image is complete"},
+	{"node/internal/cache/listing/cache.go", `^isImportedList:`, "reads one annotation, to hide an index from listings"},
 	{"node/internal/cache/listing/content.go", `^root:`, "reads the type of a manifest, and then asks the gate"},
 	{"node/internal/storage/retention", `.`, "finds the blobs to keep, and their sizes"},
 	{"node/registry", `^(addReferences|addManifest|childrenOf|describeManifest):`, "list what was pushed"},

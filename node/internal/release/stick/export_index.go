@@ -3,6 +3,7 @@ package stick
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -32,18 +33,18 @@ func isMetadata(d image.Descriptor) bool {
 // for each image. Only images have names. ctr unpacks every named entry, and stops at a signature or chart.
 func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Descriptor, runnable map[digest.Digest]image.Descriptor) {
 	runnable = map[digest.Digest]image.Descriptor{}
-	add := func(d image.Descriptor, tag, name string) {
+	add := func(d image.Descriptor, annotations map[string]string) {
 		d = plain(d)
-		d.Annotations = map[string]string{ownEntry: "1"}
-		if name != "" {
-			d.Annotations[containerdName] = name
-		} else if doc, err := e.readDocument(ctx, d); err == nil {
-			d.ArtifactType = artifactTypeOf(doc)
-		}
-		if name != "" && tag != "" {
-			d.Annotations[ocispec.AnnotationRefName] = tag
-		}
+		maps.DeleteFunc(annotations, func(_, value string) bool { return value == "" })
+		d.Annotations = annotations
+		d.Annotations[ownEntry] = "1"
 		entries = append(entries, d)
+	}
+	addArtifact := func(d image.Descriptor, tag string) {
+		add(d, map[string]string{image.AnnotationTag: tag})
+		if doc, err := e.readDocument(ctx, d); err == nil {
+			entries[len(entries)-1].ArtifactType = artifactTypeOf(doc)
+		}
 	}
 	for _, img := range all {
 		manifests, platforms := e.platformsOf(ctx, img)
@@ -52,20 +53,20 @@ func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Desc
 			continue
 		case img.isBeside() && isList:
 			for _, referrer := range e.deps.Pulled.ListedBy(img.Root) {
-				add(referrer, "", "")
+				addArtifact(referrer, "")
 			}
 		case img.isBeside(), platforms == nil:
-			add(img.Root, "", "")
+			addArtifact(img.Root, img.Tag)
 		case img.isRelease():
 			tag, name := e.releaseNames(ctx, img)
-			add(img.Root, tag, name)
+			add(img.Root, map[string]string{ocispec.AnnotationRefName: tag, containerdName: name, image.AnnotationRelease: "1"})
 			runnable[img.Root.Digest] = img.Root
 		default:
-			add(img.Root, img.Tag, img.name())
+			add(img.Root, map[string]string{ocispec.AnnotationRefName: img.Tag, containerdName: img.name()})
 			runnable[img.Root.Digest] = manifests[0]
 		}
 		for _, a := range img.Attachments {
-			add(a.Root, "", "")
+			addArtifact(a.Root, a.Tag)
 		}
 	}
 	return entries, runnable

@@ -3,10 +3,17 @@
 package clients
 
 import (
+	"errors"
+	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-containerregistry/pkg/registry"
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
@@ -23,10 +30,32 @@ type stickLab struct {
 	origin       *fixture.Origin
 	office, ship *testnet.Node
 	skopeo       tool.Client
+	binDir       string // has the dockchain program
+	oras         string // path of that program, if the test needs it
+	texts        int    // counts the calls of newText
 }
 
-func newStickLab(t *testing.T) *stickLab {
-	l := &stickLab{t: t, dir: t.TempDir(), origin: fixture.NewOrigin(t), skopeo: tool.New(t, "skopeo", "--insecure-policy")}
+func newStickLab(t *testing.T) *stickLab { return newStickLabWith(t, filepath.Dir(fixture.Program(t))) }
+
+// newStickLabWith uses the program in binDir, which saves a sandbox from linking it again.
+func newStickLabWith(t *testing.T, binDir string) *stickLab {
+	l := &stickLab{
+		t:      t,
+		dir:    t.TempDir(),
+		origin: fixture.NewOrigin(t),
+		skopeo: tool.New(t, "skopeo", "--insecure-policy"),
+		binDir: binDir,
+	}
+	withReferrers := fixture.NewMemoryRegistry(registry.WithReferrersSupport(true))
+	l.origin.Set(func() {
+		l.origin.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+			hasAPI := strings.HasPrefix(r.URL.Path, "/v2/"+referrersOrg+"/")
+			if hasAPI {
+				withReferrers.ServeHTTP(w, r)
+			}
+			return hasAPI
+		}
+	})
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		if cfg.Mirror = "127.0.0.1:0"; i == 0 {
 			cfg.Upstream.Instead = map[string]string{"docker.io": l.origin.Host, "quay.io": l.origin.Host}
@@ -43,12 +72,51 @@ func (l *stickLab) push(name string) string {
 	return image.Root.Digest.String()
 }
 
-// run types a command on the machine of n.
+// run types a command on the machine of n, which must succeed.
 func (l *stickLab) run(n *testnet.Node, command string) string {
 	l.t.Helper()
+	out, code := l.try(n, command)
+	if code != 0 {
+		l.t.Fatalf("%s exits with %d, want 0:\n%s", command, code, out)
+	}
+	return out
+}
+
+// try types a command on the machine of n, and returns its output and exit code.
+func (l *stickLab) try(n *testnet.Node, command string) (out string, code int) {
+	l.t.Helper()
 	sh := tool.New(l.t, "sh", "-ec")
-	sh.Env = []string{"DOCKCHAIN_HOME=" + n.Home(), "PATH=" + filepath.Dir(fixture.Program(l.t)) + ":" + os.Getenv("PATH")}
-	return sh.Must("cd " + l.dir + "\n" + command)
+	sh.Env = []string{"DOCKCHAIN_HOME=" + n.Home(), "PATH=" + l.binDir + ":" + os.Getenv("PATH")}
+	out, err := sh.Try("cd " + l.dir + "\n" + command)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return out, exit.ExitCode()
+	}
+	if err != nil {
+		l.t.Fatalf("%s: %v", command, err)
+	}
+	return out, 0
+}
+
+func (l *stickLab) cosign() tool.Client {
+	cosign := tool.New(l.t, "cosign")
+	cosign.Env = []string{"COSIGN_PASSWORD=", "HOME=" + l.dir}
+	return cosign
+}
+
+func readStickFile(t *testing.T, path string) []byte {
+	t.Helper()
+	b, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func writeStickFile(t *testing.T, path string, b []byte) {
+	t.Helper()
+	if err := os.WriteFile(path, b, 0o600); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestStickPage(t *testing.T) {
@@ -84,23 +152,69 @@ func TestStickPage(t *testing.T) {
 	mustDocker(t, "run", "--rm", "--network", "none", "saved:1")
 }
 
+// Docker, containerd and skopeo read a stick that also has signatures and artifacts, and list only its images.
 func TestToolsReadSticks(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
 		return
 	}
-	sandbox.StartDocker(t)
 	l := newStickLab(t)
-	want := l.push("org/app:1")
+	pushed := map[string]*content{}
+	for repo, kind := range map[string]contentKind{
+		"app": singleImage, "multi": platformIndex, "pinned": singleImage, "chart": helmChart, "rules": artifactIndex,
+	} {
+		c := l.pushKind(stickRepo("quay.io/org/"+repo), kind, runtime.GOARCH)
+		l.tag(c, "v-"+repo)
+		l.pushSigTag(c)
+		l.pushBundle(c)
+		pushed[repo] = c
+	}
 	l.office.PublishLayout("own:2", fixture.UnpackableImage(t))
-	l.run(l.office, "dockchain fetch quay.io/org/app:1 me/own:2 --with-signatures --export oci-archive:stick.tar")
+	byDigest := pushed["pinned"].String()
+	l.run(l.office, "dockchain fetch quay.io/org/chart:v-chart quay.io/org/app:v-app quay.io/org/rules:v-rules quay.io/org/multi:v-multi "+
+		byDigest+" me/own:2 --with-signatures --export oci-archive:stick.tar")
 	file := l.dir + "/stick.tar"
-	fixture.WantWords(t, "docker load", mustDocker(t, "load", "--input", file), "quay.io/org/app:1", "own:2")
-	fixture.WantWords(t, "skopeo", l.skopeo.Must("inspect", "oci-archive:"+file+":1"), want)
-	l.run(l.ship, "docker save -o saved.tar quay.io/org/app:1; dockchain pin docker-archive:saved.tar")
-	ctr := tool.StartContainerd(t, nil)
-	ctr.Must("images", "import", "--no-unpack", file)
-	fixture.WantWords(t, "ctr", ctr.Must("images", "ls"), "quay.io/org/app:1", want, "docker.io/library/own:2")
+
+	t.Run("skopeo", func(t *testing.T) {
+		skopeo := tool.New(t, "skopeo", "--insecure-policy")
+		fixture.WantWords(t, "skopeo", skopeo.Must("inspect", "oci-archive:"+file+":v-app"), pushed["app"].Digest.String())
+	})
+	t.Run("docker", func(t *testing.T) {
+		docker := tool.Docker(t)
+		docker.Must("load", "--input", file)
+		// Docker has no tag for an image that was named by its digest.
+		want := []string{"own:2", "quay.io/org/app:v-app", "quay.io/org/multi:v-multi", "untagged"}
+		got := strings.Fields(docker.Must("images", "--all", "--format", `{{if eq .Tag "<none>"}}untagged{{else}}{{.Repository}}:{{.Tag}}{{end}}`))
+		if slices.Sort(got); !slices.Equal(got, want) {
+			t.Errorf("docker images = %q, want %q\n%s", got, want, docker.Must("images", "--all", "--digests"))
+		}
+		docker.Must("save", "--output", l.dir+"/saved.tar", "quay.io/org/app:v-app")
+		if out, code := l.try(l.ship, "dockchain pin docker-archive:saved.tar"); code != 0 {
+			t.Errorf("the import of what Docker saved again exits with %d, want 0:\n%s", code, out)
+		}
+	})
+	imports := map[string][]string{"ctr": {"import", file}}
+	if sandbox.Current() == sandbox.Sid { // 1.6 always imports like this, and 1.7 by default
+		imports["ctr-local"] = []string{"import", "--local", file}
+	}
+	for name, args := range imports {
+		t.Run(name, func(t *testing.T) {
+			ctr := tool.StartContainerd(t, nil)
+			ctr.Args = append(ctr.Args, "images")
+			if out, err := ctr.Try(args...); err != nil {
+				t.Errorf("ctr images %s: %v, want success:\n%s", strings.Join(args, " "), err, out)
+			}
+			want := []string{"docker.io/library/own:2", "quay.io/org/app:v-app", "quay.io/org/multi:v-multi", byDigest}
+			got := strings.Fields(ctr.Must("ls", "--quiet"))
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Errorf("ctr images ls = %q, want %q", got, want)
+			}
+			fixture.WantWords(t, "ctr images ls", ctr.Must("ls"), pushed["app"].Digest.String(), pushed["multi"].Digest.String())
+			if checked := ctr.Must("check"); strings.Count(checked, " true") != len(want) {
+				t.Errorf("ctr images check:\n%s\nwant %d unpacked images", checked, len(want))
+			}
+		})
+	}
 }
 
 // cosign verifies both of its formats inside the site, whichever tool has carried them.
@@ -111,11 +225,10 @@ func TestStickCarriesSignatures(t *testing.T) {
 		return
 	}
 	l := newStickLab(t)
-	cosign := tool.New(t, "cosign")
-	cosign.Env = []string{"COSIGN_PASSWORD=", "HOME=" + l.dir}
+	cosign := l.cosign()
 	cosign.Must("generate-key-pair", "--output-key-prefix", l.dir+"/vendor")
 	const bundle, older = "--new-bundle-format=true", "--new-bundle-format=false"
-	formats := map[string]string{"bundle": bundle, "older": older, "oras": bundle, "cosign": older}
+	formats := map[string]string{"bundle": bundle, "older": older, "oras": bundle, "saved-bundle": bundle, "saved-older": older}
 	for repo, format := range formats {
 		l.push("org/" + repo + ":1")
 		cosign.Must("sign", format, "--yes", "--key", l.dir+"/vendor.key", "--use-signing-config=false", "--tlog-upload=false",
@@ -123,9 +236,12 @@ func TestStickCarriesSignatures(t *testing.T) {
 	}
 	l.run(l.office, "dockchain fetch quay.io/org/bundle:1 quay.io/org/older:1 --with-signatures --export oci:stick")
 	oras.Must("cp", "--recursive", "--from-plain-http", "--to-oci-layout", l.origin.Host+"/org/oras:1", l.dir+"/oras:1")
-	cosign.Must("save", "--dir", l.dir+"/cosign", l.origin.Host+"/org/cosign:1")
 	l.run(l.ship, `dockchain trust add vendor vendor.pub; dockchain trust require 1 'quay.io/org/*'
-		dockchain pin oci:stick; dockchain pin oci:oras --as quay.io/org/oras; dockchain pin oci:cosign --as quay.io/org/cosign:1`)
+		dockchain pin oci:stick; dockchain pin oci:oras --as quay.io/org/oras`)
+	for _, repo := range []string{"saved-bundle", "saved-older"} {
+		cosign.Must("save", "--dir", l.dir+"/"+repo, l.origin.Host+"/org/"+repo+":1")
+		l.run(l.ship, "dockchain pin oci:"+repo+" --as quay.io/org/"+repo+":1")
+	}
 	for repo, format := range formats {
 		name := l.ship.Addresses().Registry + "/quay.io/org/" + repo + ":1"
 		cosign.Must("verify", format, "--key", l.dir+"/vendor.pub", "--insecure-ignore-tlog=true", name)

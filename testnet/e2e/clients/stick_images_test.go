@@ -102,6 +102,17 @@ func (l *stickLab) pushKind(repo stickRepo, kind contentKind, arch string) *cont
 	}
 }
 
+// pushCopy pushes c to another repository.
+func (l *stickLab) pushCopy(repo stickRepo, c *content) *content {
+	var children []*content
+	for _, child := range c.children {
+		children = append(children, l.pushCopy(repo, child))
+	}
+	copied := l.pushContent(repo, c.MediaType, c.data)
+	copied.Descriptor, copied.children = c.Descriptor, children
+	return copied
+}
+
 // newText returns JSON that differs at each call, and is the same in each run of a test.
 func (l *stickLab) newText() []byte {
 	l.texts++

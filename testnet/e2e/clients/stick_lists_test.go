@@ -95,6 +95,7 @@ func (line listLine) String() string {
 type journeyRepo struct {
 	name     stickRepo
 	kind     contentKind
+	copyOf   *journeyRepo // if set, it has the same digests as that repository, with signatures of its own
 	versions []*content
 }
 
@@ -127,6 +128,7 @@ func newJourney(l *stickLab, seed int) *journey {
 		org := pickOne(j.rand, "quay.io/org/", "quay.io/"+referrersOrg+"/", "docker.io/library/")
 		j.repos = append(j.repos, &journeyRepo{name: stickRepo(org + string(kind)), kind: kind})
 	}
+	j.repos = append(j.repos, &journeyRepo{name: "quay.io/org/copy", copyOf: pickOne(j.rand, j.repos...)})
 	return j
 }
 
@@ -154,8 +156,11 @@ func (j *journey) carry(name, flags string) string {
 	if unexported != "" {
 		wantCode = 3
 	}
-	if code != wantCode || !strings.Contains(exported, unexported) {
-		j.t.Errorf("the %s export exits with %d, want %d and a message about %q", name, code, wantCode, unexported)
+	if code != wantCode {
+		j.t.Errorf("the %s export exits with %d, want %d", name, code, wantCode)
+	}
+	if !strings.Contains(exported, unexported) {
+		j.t.Errorf("the %s export does not name %s, want it reported as never pulled", name, unexported)
 	}
 	imported, code := j.try(j.ship, "dockchain pin "+kind+name)
 	if code != 0 {
@@ -166,7 +171,7 @@ func (j *journey) carry(name, flags string) string {
 	j.checkPins(lines)
 	j.t.Cleanup(func() {
 		if j.t.Failed() {
-			j.t.Logf("%s:\n%s\n$ %s\n%s\n$ dockchain pin\n%s", file, text, export, exported, imported)
+			j.t.Logf("%s:\n%s\n$ %s\n%s\n$ dockchain pin\n%s", file, text, export, withoutProgress(exported), withoutProgress(imported))
 		}
 	})
 	return name
@@ -174,9 +179,7 @@ func (j *journey) carry(name, flags string) string {
 
 // randomLines pushes new versions to repo, moves its tags, and returns lines that name some of its versions.
 func (j *journey) randomLines(repo *journeyRepo) (lines []listLine) {
-	for range 2 {
-		repo.versions = append(repo.versions, j.pushVersion(repo))
-	}
+	j.pushVersions(repo)
 	current := map[string]*content{}
 	for _, tag := range []string{"1", "stable"} {
 		current[tag] = pickOne(j.rand, repo.versions...)
@@ -198,9 +201,20 @@ func (j *journey) randomLines(repo *journeyRepo) (lines []listLine) {
 	return lines
 }
 
-// pushVersion pushes new content with random signatures, also for the manifests of an index.
-func (j *journey) pushVersion(repo *journeyRepo) *content {
-	root := j.pushKind(repo.name, repo.kind, j.arch)
+func (j *journey) pushVersions(repo *journeyRepo) {
+	if repo.copyOf != nil {
+		for _, c := range repo.copyOf.versions[len(repo.versions):] {
+			repo.versions = append(repo.versions, j.signRandomly(j.pushCopy(repo.name, c)))
+		}
+		return
+	}
+	for range 2 {
+		repo.versions = append(repo.versions, j.signRandomly(j.pushKind(repo.name, repo.kind, j.arch)))
+	}
+}
+
+// signRandomly may attach signatures to root, and to a manifest in it. It returns root.
+func (j *journey) signRandomly(root *content) *content {
 	subjects := []*content{root}
 	if image.IsIndex(root.MediaType) {
 		subjects = append(subjects, root.childrenFor(j.arch)[0])

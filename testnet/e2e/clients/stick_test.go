@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -77,7 +78,7 @@ func (l *stickLab) run(n *testnet.Node, command string) string {
 	l.t.Helper()
 	out, code := l.try(n, command)
 	if code != 0 {
-		l.t.Fatalf("%s exits with %d, want 0:\n%s", command, code, out)
+		l.t.Fatalf("%s exits with %d, want 0:\n%s", command, code, withoutProgress(out))
 	}
 	return out
 }
@@ -96,6 +97,10 @@ func (l *stickLab) try(n *testnet.Node, command string) (out string, code int) {
 	}
 	return out, 0
 }
+
+var progressLine = regexp.MustCompile(`(?m)^.* \d+ % .*\n`)
+
+func withoutProgress(out string) string { return progressLine.ReplaceAllString(out, "") }
 
 func (l *stickLab) cosign() tool.Client {
 	cosign := tool.New(l.t, "cosign")

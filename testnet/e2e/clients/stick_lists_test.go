@@ -23,7 +23,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-var stickSeeds = flag.Int("stick-seeds", 0, "number of seeds of TestStickCarriesLists (default 2, or 100 with DOCKCHAIN_NIGHTLY=1)")
+var stickSeeds = flag.Int("stick-seeds", 0,
+	"number of seeds of TestStickCarriesLists (default 2, or 100 with DOCKCHAIN_NIGHTLY=1)")
 
 // Each line of a random list gives the same digest and signatures inside the site as outside, and the site gets no other
 // tag. A second stick then moves some tags. To repeat one seed:

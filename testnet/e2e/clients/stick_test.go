@@ -176,8 +176,8 @@ func TestToolsReadSticks(t *testing.T) {
 	}
 	l.office.PublishLayout("own:2", fixture.UnpackableImage(t))
 	byDigest := pushed["pinned"].String()
-	l.run(l.office, "dockchain fetch quay.io/org/chart:v-chart quay.io/org/app:v-app quay.io/org/rules:v-rules quay.io/org/multi:v-multi "+
-		byDigest+" me/own:2 --with-signatures --export oci-archive:stick.tar")
+	l.run(l.office, "dockchain fetch quay.io/org/chart:v-chart quay.io/org/app:v-app quay.io/org/rules:v-rules "+
+		"quay.io/org/multi:v-multi "+byDigest+" me/own:2 --with-signatures --export oci-archive:stick.tar")
 	file := l.dir + "/stick.tar"
 
 	t.Run("skopeo", func(t *testing.T) {
@@ -189,7 +189,8 @@ func TestToolsReadSticks(t *testing.T) {
 		docker.Must("load", "--input", file)
 		// Docker has no tag for an image that was named by its digest.
 		want := []string{"own:2", "quay.io/org/app:v-app", "quay.io/org/multi:v-multi", "untagged"}
-		got := strings.Fields(docker.Must("images", "--all", "--format", `{{if eq .Tag "<none>"}}untagged{{else}}{{.Repository}}:{{.Tag}}{{end}}`))
+		const format = `{{if eq .Tag "<none>"}}untagged{{else}}{{.Repository}}:{{.Tag}}{{end}}`
+		got := strings.Fields(docker.Must("images", "--all", "--format", format))
 		if slices.Sort(got); !slices.Equal(got, want) {
 			t.Errorf("docker images = %q, want %q\n%s", got, want, docker.Must("images", "--all", "--digests"))
 		}

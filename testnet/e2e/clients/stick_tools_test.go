@@ -42,7 +42,8 @@ var (
 var fileWriters = []fileWriter{
 	{name: "skopeo-oci", release: sandbox.Sid, kinds: indexFirst, write: skopeoWriter("oci", "--all", "--preserve-digests")},
 	{
-		name: "skopeo-oci-archive", release: sandbox.Sid, kinds: []contentKind{helmChart, singleImage, platformIndex, plainArtifact, artifactIndex},
+		name: "skopeo-oci-archive", release: sandbox.Sid,
+		kinds: []contentKind{helmChart, singleImage, platformIndex, plainArtifact, artifactIndex},
 		write: skopeoWriter("oci-archive", "--all", "--preserve-digests"),
 	},
 	{name: "skopeo-docker-archive", release: sandbox.Sid, kinds: runnableKinds, rewrites: true, write: writeDockerArchive},
@@ -57,7 +58,10 @@ var fileWriters = []fileWriter{
 	{name: "docker-containerd", release: sandbox.Sid, kinds: runnableKinds, write: dockerWriter("")},
 	{name: "docker-containerd-prefix", release: sandbox.Sid, kinds: runnableKinds, write: dockerWriter("localhost:5000/")},
 	{name: "docker-classic", release: sandbox.Bookworm, kinds: runnableKinds, rewrites: true, write: dockerWriter("")},
-	{name: "docker-classic-prefix", release: sandbox.Bookworm, kinds: runnableKinds, rewrites: true, write: dockerWriter("localhost:5000/")},
+	{
+		name: "docker-classic-prefix", release: sandbox.Bookworm, kinds: runnableKinds, rewrites: true,
+		write: dockerWriter("localhost:5000/"),
+	},
 }
 
 // The site serves what each tool of the manual has written, with its signatures and no other tag. Without
@@ -132,7 +136,8 @@ func (l *stickLab) wantSameFiles(c *content) {
 	l.decode(config, &got)
 	l.decode(c.children[0].data, &want)
 	if got.Architecture != want.Architecture || !slices.Equal(got.RootFS.DiffIDs, want.RootFS.DiffIDs) {
-		l.t.Errorf("%s:1 has %v for %s, want %v for %s", c.repo, got.RootFS.DiffIDs, got.Architecture, want.RootFS.DiffIDs, want.Architecture)
+		l.t.Errorf("%s:1 has %v for %s, want %v for %s",
+			c.repo, got.RootFS.DiffIDs, got.Architecture, want.RootFS.DiffIDs, want.Architecture)
 	}
 }
 
@@ -217,7 +222,8 @@ func savedImagesOf(c *content, name string) []savedImage {
 		manifests = c.children
 	}
 	for _, m := range manifests {
-		if config, layer := m.children[0], m.children[1]; config.MediaType == ocispec.MediaTypeImageConfig && m.Annotations[attestedKey] == "" {
+		config, layer := m.children[0], m.children[1]
+		if config.MediaType == ocispec.MediaTypeImageConfig && m.Annotations[attestedKey] == "" {
 			all = append(all, savedImage{blobPath(config.Digest), []string{name}, []string{blobPath(layer.Digest)}})
 		}
 	}

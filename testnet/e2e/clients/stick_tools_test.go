@@ -30,7 +30,9 @@ type fileWriter struct {
 	sigTags, bundles bool
 	// rewrites is set if the tool writes a new manifest for one platform, so that the digest changes.
 	rewrites bool
-	// write writes c to the current directory of l, and returns the arguments of pin.
+	// dropsAttestations is set if the tool keeps an index, but not BuildKit's attestations in it.
+	dropsAttestations bool
+	// write writes c to a file in l.dir, and returns the arguments of pin.
 	write func(l *stickLab, c *content) string
 }
 
@@ -55,8 +57,14 @@ var fileWriters = []fileWriter{
 	{name: "hauler-1", release: sandbox.Sid, kinds: indexFirst[:4], sigTags: true, write: haulerWriter(1, "oci-archive")},
 	{name: "hauler-2", release: sandbox.Sid, kinds: indexFirst[:4], sigTags: true, write: haulerWriter(2, "oci-archive")},
 	{name: "hauler-2-store", release: sandbox.Sid, kinds: indexFirst[:4], sigTags: true, write: haulerWriter(2, "oci")},
-	{name: "docker-containerd", release: sandbox.Sid, kinds: runnableKinds, write: dockerWriter("")},
-	{name: "docker-containerd-prefix", release: sandbox.Sid, kinds: runnableKinds, write: dockerWriter("localhost:5000/")},
+	{
+		name: "docker-containerd", release: sandbox.Sid, kinds: runnableKinds, dropsAttestations: true,
+		write: dockerWriter(""),
+	},
+	{
+		name: "docker-containerd-prefix", release: sandbox.Sid, kinds: runnableKinds, dropsAttestations: true,
+		write: dockerWriter("localhost:5000/"),
+	},
 	{name: "docker-classic", release: sandbox.Bookworm, kinds: runnableKinds, rewrites: true, write: dockerWriter("")},
 	{
 		name: "docker-classic-prefix", release: sandbox.Bookworm, kinds: runnableKinds, rewrites: true,
@@ -109,6 +117,9 @@ func (w fileWriter) check(l *stickLab, kind contentKind) {
 		l.pushBundle(c)
 	}
 	l.run(l.ship, "dockchain pin "+w.write(l, c))
+	if w.dropsAttestations {
+		c.children = slices.DeleteFunc(c.children, func(m *content) bool { return m.Annotations[attestedKey] != "" })
+	}
 	if w.rewrites {
 		l.wantSameFiles(c)
 	} else if l.wantPull("1", c, runtime.GOARCH) {

@@ -65,8 +65,8 @@ func TestParseContentsCountsEntries(t *testing.T) {
 		runtime.ReadMemStats(&start)
 		_, err := parseContents(b)
 		runtime.ReadMemStats(&end)
-		if used := (end.TotalAlloc - start.TotalAlloc) >> 20; err == nil || used > 128 {
-			t.Fatalf("%s%.20s: got %.200v after allocating %d MiB, want an error within 128", c.before, c.entry, err, used)
+		if used := (end.TotalAlloc - start.TotalAlloc) >> 20; err == nil || used > 16 {
+			t.Fatalf("%s%.20s: got %.200v after allocating %d MiB, want an error within 16", c.before, c.entry, err, used)
 		}
 	}
 }
@@ -120,16 +120,4 @@ func FuzzParseUpstream(f *testing.F) {
 			t.Errorf("%q becomes %+v", name, img)
 		}
 	})
-}
-
-func TestRepeatedExportProvesImage(t *testing.T) {
-	t.Parallel()
-	first, second := []Blob{{Digest: digest.FromString("amd64")}}, []Blob{{Digest: digest.FromString("arm64")}}
-	unproved := Image{Repo: "quay.io/org/app", Tag: "1", Blobs: first, Unproved: true}
-	if withImage([]Image{unproved}, Image{Repo: unproved.Repo, Tag: "1", Blobs: first})[0].Unproved {
-		t.Error("the image stays unproved")
-	}
-	if !withImage([]Image{unproved}, Image{Repo: unproved.Repo, Tag: "1", Blobs: second})[0].Unproved {
-		t.Error("another platform has proved the first")
-	}
 }

@@ -186,3 +186,42 @@ func TestImportWarnsOfOtherPlatform(t *testing.T) {
 		}
 	})
 }
+
+func TestImportSaysWhatItHasReplaced(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office := w.Site(1, world.NoSecret)[0]
+		line := func(img *world.Image) string { return img.Name + "@" + img.Root.Digest.String() }
+		db, app := w.Registry.Push("org/db:17", 1000), office.Publish("app:1", 1000)
+		first := writeStick(t, office, "", line(db), app.Name)
+		office.Publish("app:1", 1000)
+		if _, err := office.API().Revoke(t.Context(), api.RevokeRequest{Target: app.ByDigest(), Reason: "a leak"}); err != nil {
+			t.Fatal(err)
+		}
+		second := writeStick(t, office, "", line(w.Registry.Push("org/db:17", 1000)), app.Name)
+		m := closedSite(w, office, 1)[0]
+		readStick(t, m, first, false)
+		got := fmt.Sprint(readStick(t, m, second, false).Warnings)
+		for _, want := range []string{"a leak", line(db) + " is no longer pinned", app.Root.Digest.String() + " is no longer pinned"} {
+			if !strings.Contains(got, want) {
+				t.Errorf("the warnings are %s, want %q", got, want)
+			}
+		}
+	})
+}
+
+func TestAnotherNodeAddsToStick(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		db, web := w.Registry.Push("org/db:17", 1000), w.Registry.Push("org/web:1", 1000)
+		dir := writeStick(t, w.Site(1, world.NoSecret)[0], "", db.Name)
+		req := api.StickExportRequest{Export: "oci:" + dir, Targets: []api.StickTarget{{Name: web.Name}}}
+		if _, err := w.Site(1, world.NoSecret)[0].API().ExportStick(t.Context(), req, nil); err != nil {
+			t.Fatal(err)
+		}
+		index, _ := os.ReadFile(filepath.Join(dir, "index.json"))
+		if !strings.Contains(string(index), db.Name) || !strings.Contains(string(index), web.Name) {
+			t.Errorf("index.json is %s, want the names of both images", index)
+		}
+	})
+}

@@ -53,6 +53,8 @@ type Image struct {
 	Root  image.Descriptor `json:"root"`
 	// Blobs has the files of the image's platforms and attachments, and the README and layer indexes of a release.
 	Blobs []Blob `json:"blobs"`
+	// Artifact means that it has no platform, such as a chart. A later export into the folder may lack its manifest.
+	Artifact bool `json:"artifact,omitempty"`
 
 	// The rest is only for images of other registries. The signatures of a release are releases themselves.
 

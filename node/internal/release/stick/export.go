@@ -259,6 +259,15 @@ func (e *export) addWarnings(ctx context.Context, c, since Contents) {
 			tags = append(tags, img.name())
 		}
 	}
+	isTagged := map[string]bool{}
+	for _, img := range c.Images {
+		isTagged[img.name()+"@"+img.Root.Digest.String()] = true
+	}
+	for _, img := range c.Images {
+		if _, isClaimed := e.claims[img.tagName()]; isClaimed && img.Tag == "" && !isTagged[img.line()] {
+			e.warn("%s travels without its tag, because the stick has another image for that", img.line())
+		}
+	}
 	has := func(r authorlog.Release) bool { return isCarried[r.Digest] }
 	e.result.Warnings = append(e.result.Warnings, e.movedTags(ctx, tags, has)...)
 	if hasSecrets || slices.ContainsFunc(c.Images, func(img Image) bool { return img.Private }) {

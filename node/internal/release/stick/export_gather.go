@@ -30,6 +30,8 @@ func (e *export) gather(ctx context.Context, t Target) (all []Image, err error) 
 	if err != nil {
 		return nil, err
 	}
+	_, platforms := e.platformsOf(ctx, all[0])
+	all[0].Artifact = platforms == nil
 	for _, signer := range e.deps.TrustedSigners() {
 		for _, subject := range e.subjectsOf(ctx, all[0]) {
 			if said, _ := e.deps.Store.About(subject.Digest.String(), signer); len(said) > 0 {

@@ -47,7 +47,6 @@ func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Desc
 		}
 	}
 	for _, img := range all {
-		manifests, platforms := e.platformsOf(ctx, img)
 		switch isList := !strings.Contains(img.Tag, "."); {
 		case !img.isWhole():
 			continue
@@ -55,7 +54,7 @@ func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Desc
 			for _, referrer := range e.deps.Pulled.ListedBy(img.Root) {
 				addArtifact(referrer, "")
 			}
-		case img.isBeside(), platforms == nil:
+		case img.isBeside(), img.Artifact:
 			addArtifact(img.Root, img.Tag)
 		case img.isRelease():
 			tag, name := e.releaseNames(ctx, img)
@@ -63,7 +62,9 @@ func (e *export) indexOf(ctx context.Context, all []Image) (entries []image.Desc
 			runnable[img.Root.Digest] = img.Root
 		default:
 			add(img.Root, map[string]string{ocispec.AnnotationRefName: img.Tag, containerdName: img.name()})
-			runnable[img.Root.Digest] = manifests[0]
+			if manifests, _ := e.platformsOf(ctx, img); len(manifests) > 0 {
+				runnable[img.Root.Digest] = manifests[0]
+			}
 		}
 		for _, a := range img.Attachments {
 			addArtifact(a.Root, a.Tag)

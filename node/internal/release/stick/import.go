@@ -39,6 +39,7 @@ type importing struct {
 	result Result
 
 	isChecked map[digest.Digest]bool // the omitted layers that are intact here
+	isNamed   map[string]bool        // the stick's images, as NAME:TAG@DIGEST; of other registries only those named so
 	isForeign bool                   // another tool has written the layout
 }
 
@@ -89,8 +90,12 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 		r.Failure, damaged[author] = failureOf(err), err != nil
 		im.result.Logs = append(im.result.Logs, r)
 	}
-	for _, img := range c.Images { // unpinning an old image must not free a layer that a later one has left out
-		for _, b := range img.Blobs {
+	im.isNamed = map[string]bool{}
+	for _, img := range c.Images {
+		if img.isRelease() || img.Label != "" {
+			im.isNamed[img.tagName()+"@"+img.Root.Digest.String()] = true
+		}
+		for _, b := range img.Blobs { // unpinning an old image must not free a layer that a later one has left out
 			im.lease.Add(b.Digest)
 		}
 	}
@@ -115,14 +120,11 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 			isIncomplete[img.tagName()] = true
 		}
 	}
-	if err := im.unpinReplaced(ctx, c, isIncomplete); err != nil {
-		return err
-	}
 	if entries, _ := im.tree.Index(); slices.ContainsFunc(entries, func(d image.Descriptor) bool { return !isOwnEntry(d) }) {
 		im.warn("the images that other tools have added to this stick were left out; put them into a layout of their own")
 	}
-	im.warnOfLogs(ctx, c)
-	return nil
+	im.warnOfLogs(ctx, c) // while the replaced releases are still pinned
+	return im.unpinReplaced(ctx, c, isIncomplete)
 }
 
 func (im *importing) warn(format string, args ...any) {

@@ -13,23 +13,18 @@ import (
 // same tag. It leaves out the tags in isIncomplete. The image that another registry's tag points to is unpinned only
 // when that tag moves.
 func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete map[string]bool) error {
-	replacements, isNamed := map[string]Image{}, map[string]bool{}
+	replacements := map[string]Image{}
 	for _, img := range c.Images {
 		tag := img.tagName()
-		if img.isRelease() {
-			isNamed[tag+"@"+img.Root.Digest.String()] = true
-		} else if img.Label != "" {
-			isNamed[img.line()] = true
-		}
 		isLatest := !img.isRelease() || (im.isCurrent(ctx, img) && !im.deps.Syncer.FileDate(img.Author).After(c.Written))
 		if tag != "" && isLatest && !isIncomplete[tag] {
 			replacements[tag] = img
 		}
 	}
-	return im.deps.Pinner.UnpinNames(func(name string, root digest.Digest) bool {
+	unpinned, err := im.deps.Pinner.UnpinNames(func(name string, root digest.Digest) bool {
 		tag, _, isLabel := strings.Cut(name, "@")
 		img, isReplaced := replacements[tag]
-		if !isReplaced || isNamed[tag+"@"+root.String()] {
+		if !isReplaced || im.isNamed[tag+"@"+root.String()] {
 			return false
 		}
 		if img.isRelease() {
@@ -40,4 +35,13 @@ func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete
 		imported, _ := im.deps.Tags.Cached(ref)
 		return isLabel && (im.req.AllowOlder || !isOlder(img.Checked, imported.Date()))
 	})
+	for _, pin := range unpinned {
+		im.noteUnpinned(pin)
+	}
+	return err
+}
+
+// noteUnpinned tells the user of an image, given as NAME:TAG@DIGEST, that another application may still need.
+func (im *importing) noteUnpinned(name string) {
+	im.warn("%s is no longer pinned, because the stick has replaced it. Pin that digest if you still need it", name)
 }

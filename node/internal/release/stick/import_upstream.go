@@ -87,6 +87,8 @@ func (im *importing) importUpstream(ctx context.Context, img Image) error {
 	if im.isForeign {
 		im.warn("%s was %s, and is now the file's image. If that is from elsewhere, import it with --as, and pin %[1]s again",
 			img.name(), last.Root.Digest)
+	} else if old := img.name() + "@" + last.Root.Digest.String(); img.Label != "" && !im.isNamed[old] {
+		im.noteUnpinned(old)
 	}
 	return im.deps.Pinner.UnpinName(img.name(), last.Root.Digest)
 }

@@ -60,12 +60,18 @@ func (pn *Pinner) UnpinName(name string, root digest.Digest) error {
 	return pn.dropNames(root, tag)
 }
 
-// UnpinNames removes the names that matches accepts from all pins. It leaves out followed names.
-func (pn *Pinner) UnpinNames(matches func(name string, root digest.Digest) bool) error {
+// UnpinNames removes the names that matches accepts from all pins, except followed names. It returns the pins that have
+// ended, as NAME:TAG@DIGEST.
+func (pn *Pinner) UnpinNames(matches func(name string, root digest.Digest) bool) (ended []string, _ error) {
 	_, err := pn.dropSelected(func(rec pinRecord) pinNames {
-		return slices.DeleteFunc(rec.names.explicit(), func(n pinName) bool { return !matches(n.text, rec.Digest) })
+		names := slices.DeleteFunc(rec.names.explicit(), func(n pinName) bool { return !matches(n.text, rec.Digest) })
+		if len(names) > 0 && len(names) == len(rec.names) {
+			tag, _, _ := strings.Cut(pn.displayNames(rec)[0], "@")
+			ended = append(ended, tag+"@"+rec.Digest.String())
+		}
+		return names
 	})
-	return err
+	return ended, err
 }
 
 // splitLabel splits HOST/REPO:TAG@DIGEST into HOST/REPO:TAG and HOST/REPO@DIGEST. An import pins an image under such a

@@ -38,7 +38,6 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpLayer, MaxAnswer: peers.MaxResponse, Answer: s.HolderFinder.HandleLayer},
 		{Name: peers.OpKeep, MaxAnswer: peers.MaxResponse, Answer: s.Pinner.HandleKeep},
 		{Name: peers.OpAnswer, MaxAnswer: tags.MaxAnswerResponse, Answer: s.Tags.HandleAnswer},
-		{Name: peers.OpTag, MaxAnswer: tags.MaxTagResponse, Answer: s.Tags.HandleTag},
 		{Name: peers.OpSigned, MaxAnswer: signatures.MaxResponse, Answer: s.SignatureFinder.HandleSignatures},
 		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: s.CopyFinder.HandleCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.Take},

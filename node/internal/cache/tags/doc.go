@@ -19,8 +19,6 @@
 //	        {"ref":"quay.io/org/app:1.0","ask":true}       → the same, after trying the registry
 //	        {"ref":"quay.io/org/app:1.0","list":"cached"}  → {"tags":["quay.io/org/app:1.1"]}
 //
-// Earlier releases know only the request "tag", which has no lists, deletions or refusals.
-//
 // Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
 // local network who can delay the registry could choose which image runs. Tags of private repositories are revealed
 // only under a waiver (see below).

@@ -102,12 +102,6 @@ func (n *directNet) Request(ctx context.Context, to peer.ID, op string, req []by
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	switch {
-	case op == peers.OpTag:
-		return other.HandleTag(ctx, n.id, req)
-	case other.isOld:
-		return nil, errdefs.ErrNotFound
-	}
 	return other.HandleAnswer(ctx, n.id, req)
 }
 
@@ -118,7 +112,6 @@ type node struct {
 	net      *directNet
 	hangs    bool
 	strange  bool
-	isOld    bool       // an earlier release
 	via      login.Sent // which endpoint answers
 	blobs    *blobs.Store
 }

@@ -67,23 +67,6 @@ func (ts *Resolver) newestResponse(ctx context.Context, ref upstream.Ref, q answ
 	return a
 }
 
-// HandleTag responds to a member that runs an earlier release with this node's newest image for a tag. Such a member
-// knows no refusals, and expects this node to have the manifest, so it gets an empty response in other cases.
-func (ts *Resolver) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	ref, refresh, err := decodeTagRequest(req)
-	if err != nil {
-		return nil, err
-	}
-	if !ts.MayDisclose(from, ref) || ts.Renamed(ref) != "" {
-		return nil, errdefs.ErrNotFound
-	}
-	a := ts.answerForMember(ctx, ref, refresh)
-	if a.Root == nil || !ts.hasDocument(forMember(), ref, *a.Root) {
-		return peers.Encode(tagResponse{}), nil
-	}
-	return peers.Encode(tagResponse{Root: a.Root, Age: a.Age}), nil
-}
-
 // answerForMember returns the newest answer for tag ref. With refresh, it first tries the registry briefly.
 func (ts *Resolver) answerForMember(ctx context.Context, ref upstream.Ref, refresh bool) answerResponse {
 	isPrivate := ts.deps.Source.IsKnownPrivate(ref)

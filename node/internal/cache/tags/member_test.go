@@ -70,13 +70,14 @@ func TestOnlyMembers(t *testing.T) {
 		a, b := nodes[0], nodes[1]
 		a.pull(t, app, "one")
 		r.set(func(r *registry) { r.fails = refuses })
-		question := peers.Encode(tagRequest{Ref: canonicalTag(app)})
+		question := peers.Encode(answerRequest{Ref: canonicalTag(app)})
 		told := func() bool {
-			_, err := a.HandleTag(t.Context(), b.net.id, question)
+			response, err := a.HandleAnswer(t.Context(), b.net.id, question)
 			if err != nil && !errors.Is(err, errdefs.ErrNotFound) {
 				t.Error(err)
 			}
-			return err == nil
+			answer, _ := peers.DecodeMessage[answerResponse](response) // empty after an error
+			return answer.isKnown()
 		}
 		a.strange = true
 		if b.fails(t, app, errdefs.ErrUpstream); told() {
@@ -136,14 +137,5 @@ func TestMemberWithoutRegistryAccess(t *testing.T) {
 		if got, took := cut.pull(t, app, "two"); took > 500*time.Millisecond || got.Whose != able.net.id.String() {
 			t.Errorf("%v after %v", got, took)
 		}
-	})
-}
-
-func TestEarlierReleaseAnswers(t *testing.T) {
-	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
-		nodes[0].isOld = true
-		nodes[0].pull(t, app, "one")
-		r.set(func(r *registry) { r.fails = refuses })
-		nodes[1].pull(t, app, "one")
 	})
 }

@@ -80,7 +80,7 @@ type Outlook struct {
 	// no node of their own, cannot get them.
 	Withheld Whole `json:"withheld,omitempty"`
 	// Lacks has the positions in the image's index whose manifest or config the member lacks. It is nil if the member
-	// has no whole platform, or runs an earlier release.
+	// has no whole platform.
 	Lacks []int `json:"lacks,omitzero"`
 }
 

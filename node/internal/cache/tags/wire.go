@@ -12,7 +12,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -89,13 +88,9 @@ func (a answerResponse) Validate() error {
 func (a answerResponse) isKnown() bool      { return a.Root != nil || a.Missing || a.Refused }
 func (a answerResponse) age() time.Duration { return time.Duration(a.Age) * time.Millisecond }
 
-// requestAnswer sends q to member p. Earlier releases do not know that request, so after an error it retries with their
-// tagRequest, unless q asks for a list.
+// requestAnswer sends q to member p.
 func requestAnswer(ctx context.Context, net peers.Network, p peer.ID, q answerRequest) (answerResponse, error) {
 	b, err := net.Request(ctx, p, peers.OpAnswer, peers.Encode(q))
-	if err != nil && ctx.Err() == nil && q.List == "" {
-		b, err = net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: q.Ref, Refresh: q.Refresh}))
-	}
 	if err != nil {
 		return answerResponse{}, err
 	}
@@ -107,29 +102,6 @@ func requestAnswers(
 	ctx context.Context, net peers.Network, members []peer.ID, q answerRequest,
 ) map[peer.ID]answerResponse {
 	return peers.AskEach(members, func(p peer.ID) (answerResponse, error) { return requestAnswer(ctx, net, p, q) })
-}
-
-// tagRequest and tagResponse are the messages of earlier releases, which accept no other fields.
-type tagRequest struct {
-	Ref     string `json:"ref"` // the tag to resolve, as HOST/REPO:TAG
-	Refresh bool   `json:"ask,omitempty"`
-}
-
-type tagResponse struct {
-	Root *image.Descriptor `json:"root"` // the tag's manifest or index; null if the tag is not cached
-	Age  int64             `json:"age"`  // milliseconds since the registry confirmed the tag
-}
-
-func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
-	var q tagRequest
-	if err := peers.DecodeStrict(b, &q); err != nil {
-		return ref, false, err
-	}
-	ref, err = upstream.ParseRef(q.Ref)
-	if err != nil || ref.Tag == "" {
-		return ref, false, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
-	}
-	return ref, q.Refresh, nil
 }
 
 // CheckName returns an error unless tag has the form HOST/REPO:TAG.

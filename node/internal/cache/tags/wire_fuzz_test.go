@@ -1,7 +1,6 @@
 package tags
 
 import (
-	"bytes"
 	"testing"
 
 	"github.com/dockchains/dockchain/node/image"
@@ -20,19 +19,12 @@ func FuzzTag(f *testing.F) {
 	f.Add([]byte(`{"root":` + aRoot + `,"age":-1}`))
 	x := world(f, 1, nil)[0]
 	f.Fuzz(func(t *testing.T, b []byte) {
-		ref, ask, err := decodeTagRequest(b)
-		if err == nil && (ref.Tag == "" || ref.Digest != "" || bytes.Contains(b, []byte(`"ask"`)) != ask) {
-			t.Errorf("%q is read as %v, %t", b, ref, ask)
-		}
 		a, err := peers.DecodeMessage[answerResponse](b)
 		if err == nil && (a.age() < 0 || a.age() > MaxAge || a.Root != nil && image.CheckDescriptor(*a.Root) != nil) {
 			t.Errorf("%q is read as %+v", b, a)
 		}
 		if got, err := x.HandleAnswer(t.Context(), "a stranger", b); err == nil {
 			t.Errorf("a stranger who sends %q gets %q", b, got)
-		}
-		if got, err := x.HandleTag(t.Context(), "a stranger", b); err == nil {
-			t.Errorf("a stranger who says %q is told %q", b, got)
 		}
 	})
 }
@@ -45,17 +37,4 @@ func FuzzKept(f *testing.F) {
 			t.Errorf("%q has digest %q", b, a.Root.Digest)
 		}
 	})
-}
-
-// A tag response has a canonical encoding, even if it is empty.
-func TestTagResponseEncoding(t *testing.T) {
-	t.Parallel()
-	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {
-		if _, err := peers.DecodeMessage[answerResponse]([]byte(s)); err != nil {
-			t.Errorf("%s: %v", s, err)
-		}
-	}
-	if b := peers.Encode(tagRequest{Ref: "quay.io/org/app:1.0"}); string(b) != `{"ref":"quay.io/org/app:1.0"}` {
-		t.Errorf("a question is spelled %s", b)
-	}
 }

@@ -67,7 +67,6 @@ const (
 	OpLayer     = "layer"
 	OpKeep      = "keep"
 	OpTime      = "time"
-	OpTag       = "tag"     // gets a site member's cached digest of a tag
 	OpAnswer    = "answer"  // gets a site member's newest answer for a tag, or a list of tags
 	OpNotices   = "notices" // compares the heads, revocations and evidence that the DHT keeps for an author
 	OpRecent    = "recent"  // gets the recent digest of a tag that a site member follows
@@ -79,7 +78,7 @@ const (
 	OpSite      = "site"    // proves that sender and receiver know the same site secret
 	OpZone      = "zone"    // exchanges the availability zones of two site members
 	OpLeave     = "leave"   // announces that a site member is shutting down
-	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
+	OpPermit    = "permit"  // states that a registry lets a site member pull a blob
 	OpPreheat   = "preheat" // asks a site member to prefetch an image
 	OpHolds     = "holds"   // asks a site member which cached images it has completely
 	OpSpread    = "spread"  // counts and orders the copies of a site's images

@@ -118,7 +118,8 @@ func parseOriginText(text string) access.Origin {
 // false if p sends them because of a permit that this download does not have.
 func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *Permit) (o access.Origin, ok bool) {
 	o = access.Origin{Source: access.FromNeighbour, Scope: access.Intranet, Repository: w.terms.Expected.Repository}
-	isOld := q.Repository == ""
+	// p may have become a member since q was sent. It has then applied its permits for any repository.
+	isUnnamed := q.Repository == ""
 	theirs := w.site.deps.Transfers.Origins.Current(q.Digest, parseOriginText(said))
 	switch {
 	case q.Copy:
@@ -129,7 +130,7 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *Per
 			o.Scope = access.Public
 		}
 		return o, true
-	case isOld && w.site.permits.hasSentOther(q.Digest, permit):
+	case isUnnamed && w.site.permits.hasSentOther(q.Digest, permit):
 		return o, false
 	case q.Sample != nil:
 		return atMember(q.Sample.Origin), true
@@ -137,14 +138,14 @@ func (w *Want) originFrom(p peer.ID, q downloadRequest, said string, permit *Per
 		return atMember(theirs), true
 	case q.Waive:
 		return waivedOrigin(theirs), theirs.Repository == q.Repository && theirs.Source >= access.FromOldVersion
-	case permit != nil && isOld && permit.IsOnlyListed: // it does not compare the repository
+	case permit != nil && isUnnamed && permit.IsOnlyListed: // it does not compare the repository
 		o.Source, o.Scope = access.FromOldVersion, permit.origin.Scope
 		return o, true
 	case permit != nil:
 		return atMember(permit.origin), true
 	}
 	o.Source = access.FromOldVersion
-	return o, isOld
+	return o, isUnnamed
 }
 
 // relaysStranger reports whether a member that names via and o sends unverified bytes from outside the site. via alone

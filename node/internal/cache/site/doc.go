@@ -14,8 +14,7 @@
 //	{"size":3145728,"by":"","ask":null}   the bytes follow
 //	{"size":0,"by":"","ask":["12D3K…"]}   redirect to these peers
 //
-// A request for a large blob also has "to", the end of its range. Earlier versions close such a stream, and are asked
-// again without.
+// A request for a large blob also has "to", the end of its range.
 //
 // After a request without "to", the sender checks its copy, unless the downloader sends the byte "+" as a receipt. So a
 // request from the end of the blob reports wrong bytes.
@@ -30,8 +29,8 @@
 //	track  {"key":"sha256:…","zone":"a","ticket":7}  → {"ahead":[{"peer":"12D3K…","ticket":3}]}
 //	relay  {"digest":"sha256:…","at":0,"ticket":3}   → as for seek
 //
-// Only a node that finds no source there asks all neighbours. That finds holders that no tracker knows, such as earlier
-// releases. So a tracker that fails, forgets or lies costs requests, but no copy from the registry.
+// Only a node that finds no source there asks all neighbours. That finds holders that no tracker knows. So a
+// tracker that fails, forgets or lies costs requests, but no copy from the registry.
 //
 // Members of a large site are connected to only some of the others, and downloads ignore the rest. Several of them may
 // win an election. Each winner asks its members for their trackers, dials the best, and joins a second queue there.
@@ -43,8 +42,7 @@
 //
 // A fan-out ([Site.AskMembers]) reaches all members without a new connection. It asks each for its roster, the members
 // to which it is or recently was connected, and reaches those through it. A forwarder can read and alter what it
-// forwards, so only reports and preheats travel that way, never tags, permits or blobs. Earlier releases answer
-// forwarded requests, but forward none.
+// forwards, so only reports and preheats travel that way, never tags, permits or blobs.
 //
 //	roster   {"version":7}                                          → {"name":"ci-3","version":9,"members":[…]}
 //	forward  {"route":["12D3K…"],"op":"view","body":…,"timeout":…}  → an outcome byte, and the response
@@ -54,7 +52,7 @@
 // within its zone, and relays there without a redirect.
 //
 // Package access decides who gets a blob. Between members, a request also names its repository, and the response the
-// origin of the bytes. Earlier versions close such a stream, and are asked again without:
+// origin of the bytes:
 //
 //	{"digest":"sha256:…","from":0,"sent":false,"repository":"quay.io/org/app"}
 //	{"size":3145728,"by":"","ask":null,"origin":"registry public quay.io/org/app"}

@@ -169,7 +169,7 @@ func (m *memberSet) save(to kv.Bucket) error {
 	return to.Update(func(tx kv.Txn) error { return tx.Set(directoryKey, peers.Encode(saved)) })
 }
 
-// runDirectory asks connected members for missing names, which earlier releases do not send by themselves. It saves the
+// runDirectory asks connected members for missing names, because the first exchange may have failed. It saves the
 // directory from time to time, and when ctx ends.
 func (s *Site) runDirectory(ctx context.Context) {
 	directory := s.members.directory

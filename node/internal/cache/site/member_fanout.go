@@ -142,7 +142,7 @@ func (s *Site) fanOut(ctx context.Context, ask func(context.Context, route) rout
 func (f *fanout) discover(ctx context.Context, via route, found roster) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	forwards := found.sampled.IsZero() && len(via) < maxHops
+	forwards := len(via) < maxHops
 	for _, p := range found.connected {
 		t := f.targets[p]
 		if t == nil {

@@ -101,8 +101,6 @@ func TestFanoutWithFaults(t *testing.T) {
 			case 5:
 				m.respond(peers.OpView, "nonsense")
 				want[m.name()] = ReasonUnsupported
-			case 6, 7, 8, 9, 10:
-				m.removeOps(peers.OpRoster, peers.OpForward)
 			}
 		}
 		time.Sleep(10 * time.Minute)
@@ -171,23 +169,6 @@ func TestFanoutAvoidsBrokenRoutes(t *testing.T) {
 		req := peers.Encode(viewRequest{Kind: viewStatus})
 		if _, err := asker.site.QueryMember(t.Context(), far.id, peers.OpView, req); err != nil {
 			t.Error(err)
-		}
-	})
-}
-
-// The first upgraded member reports nearly all members that it cannot reach.
-func TestFanoutAmongEarlierReleases(t *testing.T) {
-	seeds(t, 1, func(t *testing.T, seed uint64) {
-		all := newNamedSite(t, seed, 200)
-		for _, m := range all[1:] {
-			m.removeOps(peers.OpRoster, peers.OpForward)
-		}
-		responses, missed, err := all[0].site.queryMembers(t.Context(), viewRequest{Kind: viewStatus})
-		if err != nil || len(responses) != all[0].site.members.count() || len(responses)+len(missed) < 185 {
-			t.Fatalf("%d responses, %d missed, %v", len(responses), len(missed), err)
-		}
-		if missed[0].Reason != ReasonUnreached {
-			t.Errorf("missed %+v", missed[0])
 		}
 	})
 }

@@ -38,7 +38,7 @@ func (s *Site) HasLeft(p peer.ID) bool {
 	return last.Leaving || (!last.Contact.IsZero() && time.Since(last.Contact) > silenceLimit)
 }
 
-// announceLeave informs the connected members that this node is shutting down. Earlier releases ignore it.
+// announceLeave informs the connected members that this node is shutting down.
 func (s *Site) announceLeave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()

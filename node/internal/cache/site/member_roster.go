@@ -3,7 +3,6 @@ package site
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -20,8 +19,6 @@ const (
 	maxRosterLost = 128
 	// maxRoster limits all entries of a roster.
 	maxRoster = maxAskedMembers + maxRosterLost
-	// A member of an earlier release is asked for the trackers of rosterSamples keys, once per rosterSampleTTL.
-	rosterSamples, rosterSampleTTL = 8, time.Minute
 )
 
 // rosterRequest asks a member for its roster, unless that still has the given version.
@@ -59,7 +56,6 @@ func (a rosterResponse) Validate() error {
 type roster struct {
 	version   uint64
 	connected []peer.ID
-	sampled   time.Time // set for an earlier release, which forwards nothing
 }
 
 // roster returns this node's roster and its version.
@@ -110,10 +106,7 @@ func (s *Site) fetchRoster(ctx context.Context, r route) (roster, routeOutcome) 
 	}
 	now := time.Now()
 	a, err := peers.DecodeMessage[rosterResponse](b)
-	switch {
-	case err != nil && now.Sub(known.sampled) > rosterSampleTTL:
-		known = s.sampleRoster(ctx, p)
-	case err == nil && a.Version != known.version:
+	if err == nil && a.Version != known.version {
 		known = roster{version: a.Version, connected: directory.merge(a.Members, s.deps.Net.ID())}
 	}
 	directory.setName(p, a.Name)
@@ -125,21 +118,4 @@ func (s *Site) fetchRoster(ctx context.Context, r route) (roster, routeOutcome) 
 		}
 	})
 	return known, outcomeAnswered
-}
-
-// sampleRoster returns some connections of p, a connected member whose release has no rosters: its trackers for random
-// keys. Members that are connected only to such releases can thus be reported as missed.
-func (s *Site) sampleRoster(ctx context.Context, p peer.ID) roster {
-	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
-	defer cancel()
-	sample := roster{sampled: time.Now()}
-	for range rosterSamples {
-		b, _ := s.askConnected(ctx, p, peers.OpTrackers, peers.Encode(trackersRequest{trackerKey(rand.Text())}))
-		a, _ := peers.DecodeMessage[peerList](b) // any failure leaves it empty
-		if len(a.Peers) == 0 {
-			break
-		}
-		sample.connected = append(sample.connected, a.Peers...)
-	}
-	return sample
 }

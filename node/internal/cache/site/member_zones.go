@@ -80,7 +80,7 @@ type zoneTable struct {
 }
 
 type memberZone struct {
-	zone     string    // the member's zone; "" if it has none, or runs an older release
+	zone     string    // the member's zone; "" if it has none
 	sent     string    // the zone of this node that the member last acknowledged
 	failures int       // failed exchanges in a row
 	retryAt  time.Time // when the next exchange may start
@@ -179,7 +179,6 @@ func (s *Site) runZones(ctx context.Context) {
 }
 
 // exchangeZones sends this node's zone to member p, and records the zone of p. Failures are retried with a backoff.
-// Older releases always fail, because they do not know the request.
 func (s *Site) exchangeZones(ctx context.Context, p peer.ID, zone string) {
 	ctx, cancel := context.WithTimeout(ctx, zoneTimeout)
 	defer cancel()

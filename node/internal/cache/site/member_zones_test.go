@@ -1,7 +1,6 @@
 package site
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,8 +8,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -45,23 +42,6 @@ func TestMembersLearnZones(t *testing.T) {
 		a.Disconnected("b")
 		if got, err := a.HandleZone(t.Context(), "b", []byte(`{"zone":"east"}`)); !errors.Is(err, errdefs.ErrNotFound) {
 			t.Errorf("a peer that is no member got %q, %v", got, err)
-		}
-	})
-}
-
-func TestOlderMembersHaveNoZone(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := newCrowd()
-		s := c.add(t, "new", "office", aSecret)
-		s.cfg.Zone = "east"
-		c.instead["old"] = func(context.Context, peer.ID, []byte) ([]byte, error) { return nil, errors.ErrUnsupported }
-		s.members.add("old")
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
-		defer cancel()
-		s.runZones(ctx)
-		if n := len(c.asked["old"]); n < 2 || n > 12 || !s.IsMember("old") || !s.members.zones.isRemote("old") {
-			t.Errorf("asked %d times; member: %t", n, s.IsMember("old"))
 		}
 	})
 }

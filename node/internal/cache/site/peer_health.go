@@ -30,7 +30,7 @@ type peerHealth struct {
 	corrupt      *expiries
 	suspect      *expiries // peers that passed on corrupt data once, perhaps unknowingly
 	verified     *expiries // peers that sent valid data and may use plaintext streams
-	noTracker    *expiries // peers that refused to act as a tracker, as earlier releases do
+	noTracker    *expiries // peers that refused to act as a tracker
 	followFrom   time.Time // see pauseFollowing
 }
 

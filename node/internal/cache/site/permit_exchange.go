@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -35,49 +34,27 @@ const (
 	maxPermitsPerPeer = 256
 )
 
-// permitMessage tells a site member that the registry lets the sender read an image. Unknown fields are ignored, for
+// permitMessage tells a site member that the registry lets the sender read a blob. Unknown fields are ignored, for
 // compatibility between versions.
 type permitMessage struct {
-	Name     string        `json:"name"`               // the image's repository, as HOST/REPO
-	Digest   digest.Digest `json:"digest"`             // digest of the manifest or index
-	Document []byte        `json:"document,omitempty"` // from earlier versions: the manifest or index
-	Age      int64         `json:"age"`                // milliseconds since the registry granted access
-	Blob     bool          `json:"blob,omitempty"`     // the permit is only for Digest, which may be a layer
-	Listed   bool          `json:"listed,omitempty"`   // without it, 6e7a6d8 also sends other repositories' blobs
+	Name   string        `json:"name"`   // the blob's repository, as HOST/REPO
+	Digest digest.Digest `json:"digest"` // of a layer, config, manifest or index
+	Age    int64         `json:"age"`    // milliseconds since the registry granted access
+	// Blob is always true. It tells the receiver that the permit does not cover the blobs that a manifest lists.
+	Blob bool `json:"blob,omitempty"`
 }
 
-func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, named []digest.Digest, err error) {
+func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, ref, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, ref, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Age < 0 || q.Age > int64(MaxLoginValid/time.Millisecond) {
-		return q, ref, nil, fmt.Errorf("%w: invalid permit", errdefs.ErrMalformed)
+		return q, ref, fmt.Errorf("%w: invalid permit", errdefs.ErrMalformed)
 	}
 	if ref, err = upstream.ParseRef(q.Name + "@" + q.Digest.String()); err != nil {
-		return q, ref, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, ref, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if len(q.Document) > 0 {
-		if q.Digest.Algorithm().FromBytes(q.Document) != q.Digest {
-			return q, ref, nil, fmt.Errorf("%w: the permit's manifest does not match its digest", errdefs.ErrMalformed)
-		}
-		named, err = blobsIn(q.Document)
-	}
-	return q, ref, named, err
-}
-
-// blobsIn returns the digests that the manifest or index b references.
-func blobsIn(b []byte) (all []digest.Digest, err error) {
-	doc, err := image.Parse("", b)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
-	}
-	if doc.Config != nil {
-		all = append(all, doc.Config.Digest)
-	}
-	for _, d := range slices.Concat(doc.Manifests, doc.Layers) {
-		all = append(all, d.Digest)
-	}
-	return all, nil
+	return q, ref, nil
 }
 
 // A Permit is a permit that this node sends to each member before it asks that member for a private blob.
@@ -132,7 +109,6 @@ func (s *Site) sendPermit(ctx context.Context, p peer.ID, offer *Permit) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
 	a := offer.message
-	a.Listed = true
 	key := a.Name + "@" + a.Digest.String()
 	unlock, err := s.permits.sending.Lock(ctx, string(p)+key) // requests for other layers must not overtake the permit
 	if err != nil {
@@ -150,9 +126,9 @@ func (s *Site) sendPermit(ctx context.Context, p peer.ID, offer *Permit) {
 }
 
 // HandlePermit receives a permit from a node of this node's site. A permit is a node's claim that a registry lets it
-// read a private image. The sender may then download that image's blobs from this node.
+// read a private image. The sender may then download the blob that it names from this node.
 func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, ref, named, err := decodePermitMessage(req)
+	q, ref, err := decodePermitMessage(req)
 	if err != nil {
 		return nil, err
 	}
@@ -160,20 +136,10 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 	if !s.HasSecret() || !s.IsMember(from) || left <= 0 {
 		return nil, errdefs.ErrNotFound
 	}
-	if len(q.Document) == 0 && !q.Blob {
-		if b, err := s.deps.Content.ReadBlob(q.Digest, image.MaxManifest); err == nil {
-			named, _ = blobsIn(b) // an invalid manifest lists no blobs
-		}
-	}
-	a := peerPermit{
+	s.permits.add(from, peerPermit{
 		repository: ref.Repository(),
-		root:       q.Digest,
-		blobs:      map[digest.Digest]bool{q.Digest: true},
+		blob:       q.Digest,
 		until:      time.Now().Add(min(left, PeerPermitTTL)),
-	}
-	for _, d := range named {
-		a.blobs[d] = true
-	}
-	s.permits.add(from, a)
+	})
 	return peers.Encode(struct{}{}), nil
 }

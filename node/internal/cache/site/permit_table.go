@@ -16,11 +16,10 @@ import (
 // maxPermittedBlobs limits the blobs for which this node remembers the permits that it has sent.
 const maxPermittedBlobs = 10_000
 
-// A peerPermit is a member's word that a repository lets it read some blobs.
+// A peerPermit is a member's word that a repository lets it read a blob.
 type peerPermit struct {
 	repository string
-	root       digest.Digest
-	blobs      map[digest.Digest]bool
+	blob       digest.Digest
 	until      time.Time
 }
 
@@ -47,7 +46,7 @@ func (t *permitTable) add(p peer.ID, a peerPermit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := slices.DeleteFunc(t.received[p], func(old peerPermit) bool {
-		return (old.root == a.root && old.repository == a.repository) || time.Now().After(old.until)
+		return (old.blob == a.blob && old.repository == a.repository) || time.Now().After(old.until)
 	})
 	t.received[p] = append(all[max(0, len(all)+1-maxPermitsPerPeer):], a)
 }
@@ -57,7 +56,7 @@ func (t *permitTable) of(p peer.ID, d digest.Digest) (valid []peerPermit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, a := range t.received[p] {
-		if a.blobs[d] && time.Now().Before(a.until) {
+		if a.blob == d && time.Now().Before(a.until) {
 			valid = append(valid, a)
 		}
 	}

@@ -13,13 +13,13 @@ import (
 // streams long before it knows the digest, so its requests for a large blob always name their end. If the bytes turn
 // out to be wrong, it asks for the check with an empty request.
 //
-// Earlier versions send or accept only requests without an end. There, a receipt saves the check: it says that the
-// downloader found the right digest. A false receipt only cancels the check that the same download caused.
+// A request for a kept copy has no end. There, a receipt saves the check: it says that the downloader found the right
+// digest. A false receipt only cancels the check that the same download caused.
 const (
 	receipt = '+'
 	// minReceiptSize is the size of the smallest blob that gets a receipt. Smaller ones are cheap to hash.
 	minReceiptSize = 1 << 20
-	// receiptTimeout limits the wait for the sender to close the stream. Older nodes ignore receipts.
+	// receiptTimeout limits the wait for the sender to close the stream.
 	receiptTimeout = time.Second
 )
 

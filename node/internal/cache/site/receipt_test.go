@@ -3,7 +3,6 @@ package site
 import (
 	"bytes"
 	"io"
-	"net"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -72,7 +71,7 @@ func TestSenderChecksBlobOnlyAfterWrongBytes(t *testing.T) {
 	}
 }
 
-// Earlier versions name no end.
+// A request for a kept copy names no end.
 func TestSenderChecksBlobUnlessConfirmed(t *testing.T) {
 	t.Parallel()
 	for _, verified := range []bool{false, true} {
@@ -93,15 +92,4 @@ func TestSenderChecksBlobUnlessConfirmed(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestReceiptToOlderNode(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		downloader, sender := net.Pipe()
-		go closeWithReceipt(downloader)
-		if _, err := io.Copy(io.Discard, sender); err != nil { // ends only when the downloader closes
-			t.Error(err)
-		}
-	})
 }

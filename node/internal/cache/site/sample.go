@@ -21,7 +21,7 @@ import (
 // the same bytes can supply that:
 //
 //	seek  {"digest":"sha256:…","at":0}
-//	      {"state":"no","at":-1}        only with a sample; earlier versions ignore "at" here
+//	      {"state":"no","at":-1}        only with a sample
 //
 //	{"digest":"sha256:…","from":0,"sent":false,"sample":{"at":81920,"sum":"sha256:…"}}
 
@@ -148,7 +148,7 @@ func (w *Want) sampledHolders(ctx context.Context) []peer.ID {
 	return slices.Clone(s.holders)
 }
 
-// sampleFor returns the sample to send to p, or nil. Earlier versions reject requests that have one.
+// sampleFor returns the sample to send to p, or nil.
 func (s *sampling) sampleFor(p peer.ID) *Sample {
 	if !slices.Contains(s.holders, p) {
 		return nil

@@ -17,7 +17,7 @@ import (
 const (
 	// trackersPerKey is how many trackers learn of the first node that wants a blob.
 	trackersPerKey = 3
-	// maxTrackersTried limits the candidates for one key, including those that fail or run an earlier release.
+	// maxTrackersTried limits the candidates for one key, including those that fail or refuse.
 	maxTrackersTried = 8
 	// minTrackedPeers is the number of neighbours from which trackers are used. With fewer, asking all is faster.
 	minTrackedPeers = 7

@@ -89,7 +89,7 @@ func TestSurveyFindsTheNewestTag(t *testing.T) {
 		for i, m := range all {
 			m.respond(peers.OpAnswer, map[string]any{"root": root, "age": 100 - i})
 		}
-		[]func(){func() {}, all[0].kill, all[0].downgrade, all[0].stop}[seed]()
+		[]func(){func() {}, all[0].kill, all[0].refuseTracking, all[0].stop}[seed]()
 		var wg sync.WaitGroup
 		for _, m := range all[1:19] {
 			wg.Go(func() {

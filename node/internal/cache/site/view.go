@@ -162,11 +162,8 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []vie
 		}
 		from.Name = cmp.Or(a.Name, from.Name)
 		a.Member = from
-		if p, err := peer.Decode(from.Peer); err == nil {
-			s.members.directory.setName(p, a.Name) // earlier releases send no roster
-			if a.Status != nil && s.IsMember(p) {
-				a.Status.Zone = s.members.zones.of(p) // the zone that downloads go by
-			}
+		if p, err := peer.Decode(from.Peer); err == nil && a.Status != nil && s.IsMember(p) {
+			a.Status.Zone = s.members.zones.of(p) // the zone that downloads go by
 		}
 		if responses = append(responses, a); q.Kind == viewPulls && len(responses)%16 == 0 {
 			dropOlderPulls(responses, q.Limit)

@@ -44,7 +44,7 @@ type viewRequest struct {
 	To    string `json:"to,omitempty"`
 	Daily bool   `json:"daily,omitempty"`
 	Name  string `json:"name,omitempty"` // the sender's machine name
-	// Running asks only for running pulls. Older members ignore it.
+	// Running asks only for running pulls.
 	Running bool `json:"running,omitempty"`
 	// Serves is the sender's Deps.ServesOthers. Members send it when they exchange names.
 	Serves bool `json:"serves,omitempty"`

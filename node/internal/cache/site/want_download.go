@@ -130,8 +130,7 @@ func (w *Want) openFrom(
 	w.site.sendPermit(ctx, p, w.permit.Confirmed(ctx))
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
-	old := downloadRequest{Digest: w.blob.Digest, From: r.From, Redirected: sent, Sample: w.sampling.sampleFor(p)}
-	q := old
+	q := downloadRequest{Digest: w.blob.Digest, From: r.From, Redirected: sent, Sample: w.sampling.sampleFor(p)}
 	if w.site.IsMember(p) {
 		q.Repository = w.terms.Expected.Repository
 	}
@@ -139,10 +138,8 @@ func (w *Want) openFrom(
 		q.To = r.To
 	}
 	part, redirects, err = w.openStream(ctx, p, q)
-	switch {
-	case err != nil && ctx.Err() == nil && q != old:
-		return w.openStream(ctx, p, old) // earlier versions close the stream
-	case err == nil && part == nil && len(redirects) == 0 && q.Repository != "" && w.terms.MayWaive:
+	isRefused := err == nil && part == nil && len(redirects) == 0
+	if isRefused && q.Repository != "" && w.terms.MayWaive {
 		q.Waive, q.Sample = true, nil
 		part, redirects, _ = w.openStream(ctx, p, q) // the first answer stands
 	}

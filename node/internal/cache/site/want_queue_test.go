@@ -71,10 +71,10 @@ func (m *simulatedNode) hold() {
 	m.idle = true
 }
 
-// downgrade makes m behave as an earlier release, which neither is nor uses a tracker.
-func (m *simulatedNode) downgrade() {
-	added := []string{peers.OpTrack, peers.OpTrackers, peers.OpRelay, peers.OpCard, peers.OpSurvey}
-	m.ops = slices.DeleteFunc(m.ops, func(op peers.Operation) bool { return slices.Contains(added, op.Name) })
+// refuseTracking makes m neither be nor use a tracker.
+func (m *simulatedNode) refuseTracking() {
+	refused := []string{peers.OpTrack, peers.OpTrackers, peers.OpRelay, peers.OpCard, peers.OpSurvey}
+	m.ops = slices.DeleteFunc(m.ops, func(op peers.Operation) bool { return slices.Contains(refused, op.Name) })
 	for id := range m.v.all {
 		m.site.health.markNoTracker(id)
 	}
@@ -111,14 +111,14 @@ func TestOneCopyWhenTrackersFail(t *testing.T) {
 		time.AfterFunc(time.Duration(m.v.rand(40))*time.Millisecond, f)
 	}
 	for name, fail := range map[string]func(*simulatedNode){
-		"dead":            func(m *simulatedNode) { m.kill() },
-		"hung":            func(m *simulatedNode) { m.stop() },
-		"dying":           func(m *simulatedNode) { soon(m, m.kill) },
-		"hanging":         func(m *simulatedNode) { soon(m, m.stop) },
-		"restarting":      func(m *simulatedNode) { soon(m, m.site.queues.all.Clear) },
-		"earlier release": (*simulatedNode).downgrade,
-		"omitting":        func(m *simulatedNode) { m.respond(peers.OpTrack, trackResponse{}) },
-		"garbage":         func(m *simulatedNode) { m.respond(peers.OpTrack, "garbage") },
+		"dead":       func(m *simulatedNode) { m.kill() },
+		"hung":       func(m *simulatedNode) { m.stop() },
+		"dying":      func(m *simulatedNode) { soon(m, m.kill) },
+		"hanging":    func(m *simulatedNode) { soon(m, m.stop) },
+		"restarting": func(m *simulatedNode) { soon(m, m.site.queues.all.Clear) },
+		"refusing":   (*simulatedNode).refuseTracking,
+		"omitting":   func(m *simulatedNode) { m.respond(peers.OpTrack, trackResponse{}) },
+		"garbage":    func(m *simulatedNode) { m.respond(peers.OpTrack, "garbage") },
 		"inventing": func(m *simulatedNode) {
 			m.respond(peers.OpTrack, trackResponse{[]queueEntry{{m.v.ids()[0], 1}, {m.v.ids()[1], 1}, {"\x00\x03one", 1}}})
 		},
@@ -139,17 +139,6 @@ func TestOneCopyWhenTrackersFail(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestOneCopyWithEarlierReleases(t *testing.T) {
-	seeds(t, 8, func(t *testing.T, seed uint64) {
-		v := newSimulatedSite(t, seed, 16, 50_000)
-		for _, id := range v.ids()[:1+2*seed] {
-			v.all[id].downgrade()
-		}
-		v.pull(3*time.Second, startSpreads[seed%4])
-		v.copies(100)
-	})
 }
 
 func TestHolderUnknownToTrackersIsFound(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -18,8 +17,8 @@ import (
 //	inner/sha256:…        only members do
 //	login/HOST sha256:…   members with a permit for HOST do
 //
-// Those versions inferred their marks, so a mark that they wrote may be false. This version still writes marks, so that
-// a user can downgrade.
+// Those versions inferred their marks, so a mark that they wrote may be false. [Origins.Migrate] converts them, and
+// [Origins.DeleteMarks] then removes them.
 const (
 	publicMark   = "open/"
 	intranetMark = "inner/"
@@ -33,40 +32,6 @@ const (
 	restrictedSentinel = restrictedKey + "-"
 	publicSentinel     = publicMark + "-"
 )
-
-// writeMarks writes the marks of blob d for earlier versions. They give no wider access than the blob's origins do.
-func writeMarks(tx kv.Txn, d digest.Digest, origins []Origin) error {
-	isPublic := Decide(As(Guest), "", origins...) == Allow
-	isForMembers := false
-	var errs []error
-	for _, o := range origins {
-		if !o.NeedsLogin() && o.Scope != Network {
-			isForMembers = true
-		}
-		if o.NeedsLogin() && o.IsConfirmed() {
-			errs = append(errs, tx.Set(loginMark+hostOf(o.Repository)+" "+d.String(), nil))
-		}
-	}
-	return errors.Join(append(errs,
-		setIf(tx, isPublic, publicMark+d.String(), ""),
-		setIf(tx, isForMembers && !isPublic, intranetMark+d.String(), ""),
-	)...)
-}
-
-// pruneLoginMarks deletes the keys under "login/" whose blobs have no origin any more, up to originsPerTransaction in
-// one call. Those keys tell earlier versions which blobs a member with a permit may read.
-func (s *Origins) pruneLoginMarks() error {
-	return s.records.Update(func(tx kv.Txn) error {
-		var errs []error
-		for _, key := range slices.Collect(kv.Keys(tx, loginMark, "")) {
-			_, d, _ := strings.Cut(key, " ")
-			if len(errs) < originsPerTransaction && s.Of(digest.Digest(d)) == nil {
-				errs = append(errs, tx.Delete(loginMark+key))
-			}
-		}
-		return errors.Join(append(errs, tx.Err())...)
-	})
-}
 
 // An OldRepository describes a repository that an earlier version has cached, so that [Origins.Migrate] can give
 // origins to its blobs.
@@ -126,6 +91,42 @@ func (s *Origins) Migrate(all []OldRepository, wasStrict bool) error {
 	return s.records.Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(restrictedSentinel, nil), tx.Set(publicSentinel, nil))
 	})
+}
+
+// DeleteMarks deletes all marks from the database, but not the sentinels. It does nothing while the marks still need
+// to be converted.
+func (s *Origins) DeleteMarks() error {
+	if s.NeedsMigration() {
+		return nil
+	}
+	var keys []string
+	err := s.records.View(func(tx kv.Txn) error {
+		for _, mark := range []string{publicMark, intranetMark, loginMark} {
+			for rest := range kv.Keys(tx, mark, "") {
+				if key := mark + rest; key != publicSentinel {
+					keys = append(keys, key)
+				}
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return fmt.Errorf("reading the marks of an earlier version: %w", err)
+	}
+	for batch := range slices.Chunk(keys, originsPerTransaction) {
+		err := s.records.Update(func(tx kv.Txn) error {
+			for _, key := range batch {
+				if err := tx.Delete(key); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("deleting the marks of an earlier version: %w", err)
+		}
+	}
+	return nil
 }
 
 // DropOldMarks stops trusting an earlier version's "public" marks in the given repositories: their FromOldMark origins

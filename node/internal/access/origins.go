@@ -233,7 +233,7 @@ func (s *Origins) Prune(whileGone func(d digest.Digest, forget func())) error {
 	if len(gone) == 0 {
 		return nil
 	}
-	return errors.Join(s.savePartial(gone...), s.pruneLoginMarks())
+	return s.savePartial(gone...)
 }
 
 // save makes the current origins of the given blobs, and of their partial files, durable.
@@ -281,7 +281,6 @@ func (s *Origins) write(tx kv.Txn, d digest.Digest) error {
 		setIf(tx, checked != "", checkedKey+d.String(), checked),
 		setIf(tx, len(lines) > 0, originsKey+d.String(), strings.Join(lines, "\n")),
 		setIf(tx, isResumable(partial), partialKey+d.String(), partial.String()),
-		writeMarks(tx, d, stored),
 	)
 }
 

@@ -61,7 +61,7 @@ func TestOriginsAddUpAndLast(t *testing.T) {
 	open := Origin{Source: FromRegistry, Scope: Public, Repository: private.Repository}
 	must(t, s.AddToPartial(layer, open), s.AddToPartial(layer, private), s.AddToPartial(layer, open))
 	must(t, loadOrigins(t, records).CommitPartial(layer))
-	if got := marksOf(t, records); got != "login/team.example origins/" {
+	if got := marksOf(t, records); got != "origins/" {
 		t.Errorf("a blob with private bytes has the keys %q", got)
 	}
 	must(t, loadOrigins(t, records).Add(layer, public))
@@ -92,13 +92,13 @@ func TestMigrate(t *testing.T) {
 		listedBy       []OldRepository
 		want, wantKeys string
 	}{
-		{"public", publicMark, true, []OldRepository{plain}, "[old intranet " + app + "]", "inner/origins/"},
+		{"public", publicMark, true, []OldRepository{plain}, "[old intranet " + app + "]", "origins/"},
 		{"perhaps false", publicMark, false, []OldRepository{withLogin}, "[old-mark node-login " + app + "]", "origins/"},
 		{"not listed", publicMark, false, nil, "[]", ""},
 		{"unmarked", "", false, []OldRepository{plain}, "[old node-login " + app + "]", "origins/"},
 		{"unmarked and strict", "", true, []OldRepository{plain}, "[]", ""},
-		{"login", login, true, []OldRepository{withLogin}, "[registry node-login " + app + "]", login + "origins/"},
-		{"listed by another", login, false, []OldRepository{restricted, lister}, "[old client-login " + app + "]", login + "origins/"},
+		{"login", login, true, []OldRepository{withLogin}, "[registry node-login " + app + "]", "origins/"},
+		{"listed by another", login, false, []OldRepository{restricted, lister}, "[old client-login " + app + "]", "origins/"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			records := new(kv.Mem)
@@ -106,18 +106,16 @@ func TestMigrate(t *testing.T) {
 			for i := range tt.listedBy {
 				tt.listedBy[i].Blobs = []digest.Digest{layer}
 			}
-			for range 2 { // the second time follows a downgrade
-				s := loadOrigins(t, records)
-				before := s.NeedsMigration()
-				must(t, s.Migrate(tt.listedBy, tt.strict))
-				load(t, records, false)
-				if !before || s.NeedsMigration() {
-					t.Errorf("needed before: %t, after: %t", before, s.NeedsMigration())
-				}
-				if got, keys := fmt.Sprint(s.Of(layer)), marksOf(t, records); got != tt.want || keys != tt.wantKeys {
-					t.Errorf("got %s with the keys %q, want %s with %q", got, keys, tt.want, tt.wantKeys)
-				}
-				must(t, records.Update(func(tx kv.Txn) error { return tx.Delete(restrictedSentinel) }))
+			s := loadOrigins(t, records)
+			before := s.NeedsMigration()
+			must(t, s.DeleteMarks()) // too early, so it must delete nothing
+			must(t, s.Migrate(tt.listedBy, tt.strict), s.DeleteMarks())
+			load(t, records, false)
+			if !before || s.NeedsMigration() {
+				t.Errorf("needed before: %t, after: %t", before, s.NeedsMigration())
+			}
+			if got, keys := fmt.Sprint(s.Of(layer)), marksOf(t, records); got != tt.want || keys != tt.wantKeys {
+				t.Errorf("got %s with the keys %q, want %s with %q", got, keys, tt.want, tt.wantKeys)
 			}
 		})
 	}

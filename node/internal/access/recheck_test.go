@@ -74,7 +74,7 @@ func TestRefusalOutlastsOldMarks(t *testing.T) {
 	records := new(kv.Mem)
 	saveAsEarlierVersion(t, records, originsKey, falseMark.String())
 	must(t, loadOrigins(t, records).Refuse(layer, oldMark, true))
-	if got := marksOf(t, records); got != "checked/inner/origins/" {
+	if got := marksOf(t, records); got != "checked/origins/" {
 		t.Errorf("a refused blob has the keys %q", got)
 	}
 	s := loadOrigins(t, records)

@@ -23,7 +23,10 @@ func (p *Puller) Migrate(wasStrict bool) error {
 	if p.deps.Registries == nil { // offline, the node's logins are unknown
 		return nil
 	}
-	return p.migrateMarks(wasStrict)
+	if err := p.migrateMarks(wasStrict); err != nil {
+		return err
+	}
+	return p.origins.DeleteMarks()
 }
 
 // migrateMarks gives origins to the blobs that a version without origins has cached. See [access.Origins.Migrate].
@@ -55,15 +58,7 @@ func (p *Puller) migrateMarks(wasStrict bool) error {
 			HadLogin:   hadLogin[ref.Host] || p.deps.Registries.HasLogin(ref),
 		})
 	}
-	err = p.origins.Migrate(all, wasStrict)
-	const recordsPerTransaction = 500
-	for some := range slices.Chunk(images, recordsPerTransaction) {
-		if err == nil {
-			// Drop the images' old marks of being public, which an earlier version would believe after a downgrade.
-			err = p.deps.Pulled.Rewrite(some...)
-		}
-	}
-	return err
+	return p.origins.Migrate(all, wasStrict)
 }
 
 // hostsWithOldLogins returns the registries for which the node had a login under an earlier version. It infers them

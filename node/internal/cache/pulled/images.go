@@ -64,18 +64,3 @@ func (g *Index) SetLacksPlatforms(name string, root digest.Digest, lacks bool) e
 		return tx.Set(key, peers.Encode(rec))
 	})
 }
-
-// Rewrite saves the given records, except those that were deleted meanwhile.
-func (g *Index) Rewrite(all ...Image) error {
-	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
-		for _, a := range all {
-			if _, err := tx.Get(a.key()); errors.Is(err, kv.ErrNotFound) {
-				continue
-			}
-			if err := tx.Set(a.key(), peers.Encode(a.TagRecord)); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}

@@ -91,7 +91,6 @@ func (z *Reader) readHeader(uint) error {
 	if flags&reservedFlags != 0 {
 		return gzip.ErrHeader
 	}
-	z.Members++
 	z.crc, z.size, z.isResumed = 0, 0, false
 	z.windowStart = z.outEnd
 	z.next = (*Reader).readBlockHeader

@@ -55,8 +55,6 @@ type Reader struct {
 type state struct {
 	// OnBoundary, if set before the first Read, is called at each boundary. The window is valid only during the call.
 	OnBoundary func(Boundary)
-	// Members counts the headers that were read.
-	Members int
 	// IsCutInHeader means that the file ended inside the name or comment of a further member. Read reports that as io.EOF.
 	IsCutInHeader bool
 

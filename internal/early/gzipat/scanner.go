@@ -20,7 +20,6 @@ const windowsShare = 20
 type Scanner struct {
 	Checkpoints Checkpoints
 	Ends        []int64 // see Map
-	Streams     int     // number of gzip streams so far
 	WindowBytes int64   // bytes written to windows
 
 	z   *inflate.Reader
@@ -90,7 +89,6 @@ func (s *Scanner) Read(b []byte) (int, error) {
 	toAligned := int(alignment - s.out%alignment)
 	n, err := s.z.Read(b[:min(len(b), toAligned)])
 	s.out += int64(n)
-	s.Streams = s.z.Members
 	if n == toAligned {
 		s.Ends = append(s.Ends, s.z.Consumed())
 	}

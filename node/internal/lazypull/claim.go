@@ -122,17 +122,14 @@ func (s *Starter) describeLocal(ctx context.Context, l *layer) error {
 	return err
 }
 
-// anyFormat, as the PIECE of opClaim, says that the sender understands all formats of layers, and a refusal. Earlier
-// releases ignore that field, and send 0. They get claims only about layers of one gzip stream, because they could take
-// any other for false.
+// anyFormat is the PIECE of opClaim. It says that the sender understands all formats of layers, and a refusal.
 const anyFormat = 1
 
 // A refusal is why a member makes no claim about a layer that it has. It is sent as a payload of one byte.
 type refusal byte
 
 const (
-	errOldMember refusal = iota // never sent
-	errStillIndexing
+	errStillIndexing refusal = iota + 1
 	errUnmountable
 	errNoSpaceForCopy
 	errSiteOff
@@ -141,8 +138,6 @@ const (
 
 func (r refusal) Error() string {
 	switch r {
-	case errOldMember:
-		return "the member that has it runs an older dockchain, and has no index of it"
 	case errStillIndexing:
 		return "the member that has it is still indexing it"
 	case errUnmountable:
@@ -155,23 +150,15 @@ func (r refusal) Error() string {
 	return "the member that has it cannot index it"
 }
 
-// requestClaim returns the requests whose responses one call of receiveClaim reads.
-func requestClaim(blob digest.Digest) []request {
-	return []request{{kind: opHas, digest: blob}, {kind: opClaim, digest: blob, piece: anyFormat}}
+// requestClaim returns the request whose response receiveClaim reads.
+func requestClaim(blob digest.Digest) request {
+	return request{kind: opClaim, digest: blob, piece: anyFormat}
 }
 
 // receiveClaim returns a signed claim. The stream stays usable only after errNotAvailable or a refusal.
 func (c *stream) receiveClaim() ([]byte, error) {
-	_, err := c.receive(0)
-	has := err == nil
-	if !has && !errors.Is(err, errNotAvailable) {
-		return nil, err
-	}
 	signed, err := c.receive(maxClaimBytes)
-	switch {
-	case has && errors.Is(err, errNotAvailable):
-		return nil, errOldMember
-	case err == nil && len(signed) == 1:
+	if err == nil && len(signed) == 1 {
 		return nil, refusal(signed[0])
 	}
 	return signed, err

@@ -18,12 +18,8 @@ const claimTimeout = 2 * time.Second
 // pipelined requests run together. If the layer is not indexed in time, the work goes on for the next request.
 func (ss *serverStream) beginClaim(q request) reply {
 	s := ss.starter
-	format, err := ss.checkClaimable(q)
-	if err != nil {
-		return func() ([]byte, error) { return refuse(q, err) }
-	}
-	if q.piece != anyFormat {
-		s.forgetAdopted(q.digest) // its streams must be counted
+	if err := ss.checkClaimable(q); err != nil {
+		return func() ([]byte, error) { return refuse(err) }
 	}
 	deadline, job := time.Now().Add(claimTimeout), s.startIndexing(q.digest)
 	return func() ([]byte, error) {
@@ -32,33 +28,31 @@ func (ss *serverStream) beginClaim(q request) reply {
 		case !ss.mayServe(q.digest): // the peer may have delayed this response
 			return nil, errdefs.ErrNotFound
 		case err != nil:
-			return refuse(q, err)
-		case q.piece != anyFormat && (format != layerindex.Gzip || job.severalStreams):
-			return nil, errdefs.ErrNotFound
+			return refuse(err)
 		}
 		return c.sign(s.deps.Key)
 	}
 }
 
-// checkClaimable returns the format of q's layer. Only a peer that may read the layer gets a refusal as the error.
-func (ss *serverStream) checkClaimable(q request) (layerindex.Compression, error) {
+// checkClaimable returns an error unless q may get a claim. Only a peer that may read the layer gets a refusal.
+func (ss *serverStream) checkClaimable(q request) error {
 	s := ss.starter
 	switch {
 	case s.deps.Pause.Active():
-		return 0, errdefs.ErrPaused
+		return errdefs.ErrPaused
 	case !s.cfg.Site && s.deps.Site.MayServeMember(ss.to, q.digest):
-		return 0, errSiteOff
+		return errSiteOff
 	case !ss.mayServe(q.digest):
-		return 0, errdefs.ErrNotFound
+		return errdefs.ErrNotFound
 	case !s.cfg.Site:
-		return 0, errSiteOff
+		return errSiteOff
 	}
-	format, _, err := ss.formatOf(q.digest)
-	return format, err
+	_, _, err := ss.formatOf(q.digest)
+	return err
 }
 
-func refuse(q request, err error) ([]byte, error) {
-	if why, ok := errors.AsType[refusal](err); ok && q.piece == anyFormat {
+func refuse(err error) ([]byte, error) {
+	if why, ok := errors.AsType[refusal](err); ok {
 		return []byte{byte(why)}, nil
 	}
 	return nil, err
@@ -66,10 +60,9 @@ func refuse(q request, err error) ([]byte, error) {
 
 // An indexJob makes the claim about one layer. Its other fields are valid once done is closed.
 type indexJob struct {
-	done           chan struct{}
-	claim          claim
-	severalStreams bool
-	err            error
+	done  chan struct{}
+	claim claim
+	err   error
 }
 
 // startIndexing returns the running job for a stored layer, or starts one.
@@ -88,7 +81,7 @@ func (s *Starter) startIndexing(layer digest.Digest) *indexJob {
 			s.log.Debug("cannot index a layer", "digest", layer, "err", err)
 			return
 		}
-		job.claim, job.severalStreams = claimAbout(layer, t), t.SeveralStreams || len(t.Adopted) > 0
+		job.claim = claimAbout(layer, t)
 	})
 	return job
 }

@@ -15,7 +15,7 @@
 //
 // In these cases, a holder sends the piece of the tar itself (wire.go):
 //
-//   - The layer is zstd, or the holder runs an earlier release.
+//   - The layer is zstd, or the holder sends no resume points.
 //   - It is a plain layer of a release, whose pieces are the swarm's too.
 //   - The range is late, or does not yield the signed piece.
 //   - Several nodes start the layer at the same time. They relay its first pieces to each other (referral.go).

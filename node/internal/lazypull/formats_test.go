@@ -84,7 +84,7 @@ func (h *realHolder) ask(kind byte, d digest.Digest, piece int) ([]byte, error) 
 
 func (h *realHolder) claim(d digest.Digest) ([]byte, error) {
 	for {
-		must(h.t, h.send(requestClaim(d)...))
+		must(h.t, h.send(requestClaim(d)))
 		if signed, err := h.receiveClaim(); !errors.Is(err, errStillIndexing) {
 			return signed, err
 		}
@@ -115,9 +115,6 @@ func TestHolderServesEveryFormat(t *testing.T) {
 		other.diffID = digest.FromString("other")
 		if other.applyClaim(signed, h.id) == nil || h.starter.describeLocal(t.Context(), &other) == nil {
 			t.Errorf("%s: another diff ID is accepted", name)
-		}
-		if _, err := h.ask(opClaim, d, 0); (err == nil) != (name == "gzip") {
-			t.Errorf("%s: claim for an earlier release: %v", name, err)
 		}
 		for kind, want := range map[byte][]byte{opInfo: want.info, opIndex: want.index} {
 			if got, err := h.ask(kind, d, 0); !bytes.Equal(got, want) {
@@ -215,9 +212,9 @@ func TestClaimRefusals(t *testing.T) {
 		defer holder.stop()
 		c, began := pipeTo(t, holder), time.Now()
 		for i := range 15 {
-			must(t, c.send(requestClaim(digest.FromString(fmt.Sprint(i)))...))
+			must(t, c.send(requestClaim(digest.FromString(fmt.Sprint(i)))))
 		}
-		must(t, c.send(requestClaim(tiny)...))
+		must(t, c.send(requestClaim(tiny)))
 		for range 15 {
 			if _, err := c.receiveClaim(); !errors.Is(err, errStillIndexing) {
 				t.Fatal(err)
@@ -233,15 +230,11 @@ func TestClaimRefusals(t *testing.T) {
 			f.cfg.Site, f.strangers = false, strangers
 			f.start()
 			c := pipeTo(t, f.nodes[0].starter)
-			must(t, c.send(requestClaim(digest.FromBytes(f.layer.blob))...))
+			must(t, c.send(requestClaim(digest.FromBytes(f.layer.blob))))
 			if _, err := c.receiveClaim(); !errors.Is(err, want) {
 				t.Errorf("%v, want %v", err, want)
 			}
 		})
-	}
-	old := stream{r: bufio.NewReader(bytes.NewReader([]byte{formPlain, 0, 0, 0, 0, formNone, 0, 0, 0, 0}))}
-	if _, err := old.receiveClaim(); !errors.Is(err, errOldMember) {
-		t.Errorf("an earlier release: %v", err)
 	}
 }
 

@@ -39,7 +39,7 @@ type pendingLayer struct {
 	layout           *metainfo.Layout // the layer's piece sizes and hashes; nil if they were lost
 	end              func()           // tells the download scheduler that the layer is no longer mounted
 
-	points      *resumePoints // nil for zstd, and if the holder runs an earlier release
+	points      *resumePoints // nil for zstd, and if the holder has sent none
 	blocks      *blockTable   // only for a layer of a release that has points
 	fromBlob    sync.Map      // has the pieces that were read from the blob
 	crowdPieces int           // how many more come from peers for the holder's sake; guarded by the downloader's mu

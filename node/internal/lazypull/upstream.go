@@ -143,7 +143,7 @@ func (s *Starter) askMember(ctx context.Context, member peer.ID, blobs []digest.
 	var requests []request
 	for _, d := range blobs {
 		said[d] = memberAnswer{err: errors.New("the member that has it does not answer")}
-		requests = append(append(requests, requestClaim(d)...), request{kind: opOrder, digest: d})
+		requests = append(requests, requestClaim(d), request{kind: opOrder, digest: d})
 	}
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()

@@ -2,7 +2,6 @@ package publish
 
 import (
 	"context"
-	"fmt"
 	"runtime"
 	"sync"
 	"time"
@@ -76,15 +75,11 @@ func (p *Publisher) indexLayer(
 		index, err = p.deps.Tars.IndexOf(ctx, layer)
 		return index, documents.SignedTar{}, err
 	}
-	// Discard a scan that came from another node. It does not say whether the layer has several gzip streams.
+	// Discard a scan that came from another node. The author signs only what this node has scanned itself.
 	p.deps.Tars.ForgetAdopted(layer)
 	t, err := p.deps.Tars.TarOf(ctx, layer)
 	if err != nil {
 		return nil, documents.SignedTar{}, err
-	}
-	// Earlier versions of dockchain cannot serve pieces of such a layer.
-	if t.SeveralStreams {
-		return nil, documents.SignedTar{}, fmt.Errorf("%w: it has several gzip streams", layerindex.ErrUnmountable)
 	}
 	return t.Index, documents.SignedTar{Digest: t.Digest, Size: t.Size, Infohash: metainfo.InfohashOf(t.Info).String()}, nil
 }

@@ -25,7 +25,7 @@ func emptyLayers() map[string][]byte {
 	}
 }
 
-func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
+func TestAuthorsSignIndexesOfTarAndGzip(t *testing.T) {
 	t.Parallel()
 	s := seedtest.NewSeeder(t, seedtest.OpenLogs(t))
 	p := &Publisher{deps: PublisherDeps{Tars: s}}
@@ -34,7 +34,7 @@ func TestAuthorsSignOnlyWhatEarlierReleasesServe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := p.indexLayer(t.Context(), d); (err == nil) != (name == "tar" || name == "gzip") {
+		if _, _, err := p.indexLayer(t.Context(), d); (err == nil) != (name != "zstd") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -76,7 +76,7 @@ func (c *layerScan) scanGzip(r io.Reader) (*Tar, error) {
 	}
 	t, err := c.scanTar(z, c.size*usualCompressionRatio)
 	if err == nil {
-		t.Places, t.SeveralStreams, c.windowBytes = z.Checkpoints, z.Streams > 1, z.WindowBytes
+		t.Places, c.windowBytes = z.Checkpoints, z.WindowBytes
 		t.Ends = z.Ends
 	}
 	return t, err

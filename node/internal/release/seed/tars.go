@@ -41,12 +41,11 @@ type Tar struct {
 	Info   []byte             `json:"info"`   // info dictionary of the tar's layer torrent
 	Places gzipat.Checkpoints `json:"places"` // in Copy if there is one, or else in the gzip layer
 
-	SeveralStreams bool          `json:"several_streams,omitempty"` // the layer consists of several gzip streams
-	Copy           digest.Digest `json:"copy,omitempty"`            // the blob with the seekable copy of a zstd layer
+	Copy digest.Digest `json:"copy,omitempty"` // the blob with the seekable copy of a zstd layer
 
 	Ends []int64 `json:"ends,omitempty"` // see gzipat.Map
 	// Adopted has all resume points of a gzip layer that another node has scanned. Places then has only some of them.
-	// They are unverified, and SeveralStreams is unknown.
+	// They are unverified.
 	Adopted gzipat.Checkpoints `json:"adopted,omitempty"`
 }
 

@@ -44,8 +44,8 @@ func (r *reuse) chunkList(ctx context.Context) (list chunks.List, began time.Tim
 	return list, began
 }
 
-// requestChunksFrom requests the chunk list of b from p. A failed request is not penalized, because older versions
-// lack the operation.
+// requestChunksFrom requests the chunk list of b from p. A failed request is not penalized, because p may
+// have no list, or be busy.
 func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.TorrentBlob) (chunks.List, error) {
 	answer, err := u.deps.Net.Request(ctx, p, peers.OpChunks, peers.Encode(peers.BlobRequest{Digest: b.Digest}))
 	if err != nil {

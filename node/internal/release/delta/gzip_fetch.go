@@ -210,8 +210,6 @@ func (g *gzipFill) completeList(c *holderConn, saved *os.File) (int64, error) {
 	case have == 0:
 		length = body.N
 		err = errors.Join(saved.Truncate(0), binary.Write(saved, binary.BigEndian, uint32(length)))
-	case body.N == length: // earlier releases ignore the offset
-		_, err = io.CopyN(io.Discard, body, have)
 	case body.N != length-have:
 		g.updater.DropList(g.layer.Blob.Digest)
 		err = errors.New("the holders have different lists")

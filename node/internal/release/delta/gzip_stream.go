@@ -23,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
 )
 
-// An asker first sends the direct request GzipOp, which earlier releases refuse at no cost. It then opens a stream with
+// An asker first sends the direct request GzipOp. It then opens a stream with
 // StreamMagic and the layer's digest as a line. Each request is a byte and a number, and each response is a length and
 // that many bytes. Numbers have 4 bytes, big-endian. A holder that is still working repeats the length stillWorking.
 const (
@@ -34,7 +34,7 @@ const (
 
 	askProbe  = 'p' // that many zeros
 	askSample = 's' // empty if the layer has no list
-	askList   = 'l' // from that offset, which earlier releases ignore; after askSample
+	askList   = 'l' // from that offset; after askSample
 	askRanges = 'r' // that many bytes of packed ranges follow; the response has those parts of the layer
 
 	lengthSize   = 4

@@ -111,34 +111,29 @@ func TestRepeatedFillKeepsTheList(t *testing.T) {
 func TestGzipListResumes(t *testing.T) {
 	t.Parallel()
 	const header, list = "\x00\x00\x00\x08", "12345678"
-	for _, ignoresOffset := range []bool{false, true} {
-		saved, err := os.Create(filepath.Join(t.TempDir(), "list"))
-		if err != nil {
-			t.Fatal(err)
+	saved, err := os.Create(filepath.Join(t.TempDir(), "list"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer saved.Close()
+	g := gzipFill{reuse: &reuse{layer: wanted(nil)}}
+	for _, cut := range []uint32{3, 5, 8} {
+		asker, holder := net.Pipe()
+		go func() {
+			defer holder.Close()
+			var q [5]byte
+			_, _ = io.ReadFull(holder, q[:])
+			offset := binary.BigEndian.Uint32(q[1:])
+			_ = respond(holder, bytes.NewBufferString(list[offset:cut]), int64(len(list[offset:])))
+		}()
+		_, err := g.completeList(&holderConn{stream: asker}, saved)
+		got, _ := os.ReadFile(saved.Name())
+		if string(got) != header+list[:cut] || errors.Is(err, errInterrupted) != (cut < 8) {
+			t.Errorf("after %d bytes, %q is saved: %v", cut, got, err)
 		}
-		defer saved.Close()
-		g := gzipFill{reuse: &reuse{layer: wanted(nil)}}
-		for _, cut := range []uint32{3, 5, 8} {
-			asker, holder := net.Pipe()
-			go func() {
-				defer holder.Close()
-				var q [5]byte
-				_, _ = io.ReadFull(holder, q[:])
-				offset := binary.BigEndian.Uint32(q[1:])
-				if ignoresOffset {
-					offset = 0
-				}
-				_ = respond(holder, bytes.NewBufferString(list[offset:cut]), int64(len(list[offset:])))
-			}()
-			_, err := g.completeList(&holderConn{stream: asker}, saved)
-			got, _ := os.ReadFile(saved.Name())
-			if string(got) != header+list[:cut] || errors.Is(err, errInterrupted) != (cut < 8) {
-				t.Errorf("after %d bytes, %q is saved: %v", cut, got, err)
-			}
-		}
-		if _, err := g.completeList(nil, saved); err != nil { // it needs no holder
-			t.Error(err)
-		}
+	}
+	if _, err := g.completeList(nil, saved); err != nil { // it needs no holder
+		t.Error(err)
 	}
 }
 

@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -163,11 +162,6 @@ func (k keeperNetwork) OpenStream(ctx context.Context, p peer.ID) (net.Conn, err
 		_, _ = io.WriteString(c, swarmdefs.SideStreamMagic) // the next write fails too
 	}
 	return c, err
-}
-
-func (k keeperNetwork) Lacks(ctx context.Context, p peer.ID, op string) bool {
-	_, err := k.Request(ctx, p, op, nil)
-	return errors.Is(err, p2p.ErrUnknownOp)
 }
 
 // keeperAPI implements api.Options.ViaKeeper.

@@ -113,7 +113,7 @@ func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyEl
 // openLog chooses between proofs and a download of the keeper's log.
 func (signer *Signer) openLog(ctx context.Context, s *keeper.Session) error {
 	if signer.deps.Syncer.Deferred.Has(signer.deps.Me.ID) {
-		if !s.HasProofs || s.Head.Size <= signer.deps.Keeper.PublishOnly.MaxLog {
+		if s.Head.Size <= signer.deps.Keeper.PublishOnly.MaxLog {
 			return signer.fetchDeferred(ctx, s)
 		}
 		s.UseProofs()

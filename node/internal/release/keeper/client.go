@@ -49,8 +49,6 @@ type Network interface {
 	// ConnectAt connects to the node at a multiaddr, whose peer ID is optional.
 	ConnectAt(ctx context.Context, address string) (peer.ID, error)
 	OpenStream(context.Context, peer.ID) (net.Conn, error)
-	// Lacks reports whether a peer answers that it does not know the direct request op.
-	Lacks(ctx context.Context, p peer.ID, op string) bool
 }
 
 // A Signer describes the machine that opens a session.
@@ -72,7 +70,6 @@ type Session struct {
 	Address      string                 // with the peer ID
 	Head         Head                   // of the keeper's log, at the last connection or lease
 	IsPaused     bool                   // at the last connection
-	HasProofs    bool                   // at the last connection
 	LogBytes     int64                  // of the keeper's log, at the last connection; 0 if unknown
 	Excerpt      *ledger.Excerpt        // the keeper's log, while the signer has no copy; otherwise nil
 	BitTorrent   []string               // the keeper's addresses for ordinary clients
@@ -99,10 +96,7 @@ func Open(ctx context.Context, network Network, address string, signer Signer) (
 	}
 	err := s.greet(ctx)
 	if errors.Is(err, errdefs.ErrKeeperAbsent) {
-		if isOld := network.Lacks(ctx, s.Peer, Op); !isOld {
-			return s, s.Retry(ctx, func(context.Context) error { return nil })
-		}
-		err = errdefs.ErrKeeperOld
+		return s, s.Retry(ctx, func(context.Context) error { return nil })
 	}
 	return s, s.explain(ctx, err)
 }
@@ -191,7 +185,7 @@ func (s *Session) greet(ctx context.Context) error {
 		NobodyElse: s.signer.NobodyElse,
 		IsSole:     s.signer.IsSole,
 	}}, nil)
-	s.Head, s.BitTorrent, s.IsPaused, s.HasProofs = res.Head, res.BitTorrent, res.IsPaused, res.HasProofs
+	s.Head, s.BitTorrent, s.IsPaused = res.Head, res.BitTorrent, res.IsPaused
 	s.LogBytes = res.LogBytes
 	for _, upload := range s.uploaded {
 		if err == nil {

@@ -32,5 +32,5 @@
 //
 // After a broken stream, [Session] connects again and repeats its request. That is safe for all of them. The keeper
 // keeps the start of each unfinished blob and chunk list on its disk. The response to an offer has their lengths, and
-// match, fill and upload leave out those bytes. This needs the hello's secret, which earlier releases do not know.
+// match, fill and upload leave out those bytes. This needs the hello's secret.
 package keeper

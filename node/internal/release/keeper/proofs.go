@@ -16,7 +16,7 @@ type History struct {
 	Documents []uint64 `json:"documents,omitempty"` // the entries of its current README and layer indexes
 }
 
-// History asks the keeper about the image root. It needs s.HasProofs.
+// History asks the keeper about the image root.
 func (s *Session) History(ctx context.Context, root digest.Digest) (History, error) {
 	res, err := s.askWithoutLog(ctx, request{History: root})
 	return res.History, err
@@ -41,9 +41,7 @@ func (s *Session) EndProofs() {
 // askWithoutLog returns [ledger.ErrUnsettled] if the keeper cannot answer q.
 func (s *Session) askWithoutLog(ctx context.Context, q request) (res response, _ error) {
 	err := s.Retry(ctx, func(ctx context.Context) (err error) {
-		if s.HasProofs { // it may have restarted with an earlier release
-			res, err = s.call(ctx, q, nil)
-		}
+		res, err = s.call(ctx, q, nil)
 		return err
 	})
 	if err == nil && !res.HasProofs {

@@ -26,7 +26,7 @@ import (
 const (
 	// StreamMagic is the first byte of a session.
 	StreamMagic = 'k'
-	// Op is a direct request that only nodes with this protocol answer.
+	// Op is a direct request with an empty response. A signer may send it to learn that a node speaks this protocol.
 	Op = "keeper"
 	// MaxBatch limits the entries of one batch.
 	MaxBatch = 128
@@ -80,7 +80,7 @@ type Offer struct {
 	Tag    string             `json:"tag"`
 	Images []image.Descriptor `json:"images"` // their roots
 	Blobs  []image.Descriptor `json:"blobs"`  // all blobs of the images, and documents such as a README
-	// Also has the further names to be signed, as REPO:TAG. Older signers send none, and older keepers ignore them.
+	// Also has the further names to be signed, as REPO:TAG.
 	Also []string `json:"also,omitempty"`
 }
 
@@ -148,7 +148,7 @@ var (
 	ErrMoved = errors.New("the log has grown meanwhile")
 	// ErrUnsure means that the keeper may have appended a batch, but gave no receipt.
 	ErrUnsure = errors.New("it may have stored the entry")
-	// errUnconfirmed has its advice in the text, so that signers of earlier releases show it too.
+	// errUnconfirmed has its advice in the text, so that it reaches the signer with the refusal.
 	errUnconfirmed = fmt.Errorf("%w: it was restored or repaired, or copied without a clean stop, "+
 		"and may lack the newest entries of your log. "+
 		"Check that dockchain ledger log AUTHOR on the keeper shows your last entry. "+

@@ -10,7 +10,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
 	"github.com/dockchains/dockchain/node/journal"
 	journals "github.com/dockchains/dockchain/node/journal/copies"
-	"github.com/dockchains/dockchain/p2p"
 )
 
 // openJournalCopies opens the local replicas of other machines' journals.
@@ -30,7 +29,6 @@ func (n *Node) openJournalCopies() (journalcopies.Config, error) {
 		Keeper: keeper,
 		Of:     n.cfg.JournalCopiesOf,
 		To:     n.cfg.JournalCopy,
-		IsOld:  func(err error) bool { return errors.Is(err, p2p.ErrUnknownOp) },
 		Sealer: func() journalcopies.Sealer { return n.services.Sealer },
 		Seals:  len(n.cfg.JournalTrustees) > 0,
 	}, nil

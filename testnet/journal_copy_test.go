@@ -160,26 +160,6 @@ func TestJournalCopyOverACut(t *testing.T) {
 	})
 }
 
-// A peer that is too old to store journal copies is reported once.
-func TestJournalCopyAtAnOldPeer(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		to := ""
-		net := testnet.New(t, 1).Configure(func(i int, cfg *node.Config) {
-			if i > 0 {
-				cfg.JournalCopy = []string{to}
-			}
-		}).Start()
-		old := net.Hostile()
-		to = old.Addr()
-		web := net.Add(net.Node(0))
-		write(t, web, 0, 10)
-		awaitCopiedTo(t, web, "an older release")
-		if !web.Log("an older release") {
-			t.Error("the log does not tell")
-		}
-	})
-}
-
 // A restored machine starts a new journal, which is copied alongside the old one.
 func TestCopiedJournalOfARestoredMachine(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {

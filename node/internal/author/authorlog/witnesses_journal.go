@@ -173,7 +173,7 @@ func (w *journalWitness) queryKnown(ctx context.Context) error {
 	known, err := queryKnownJournals(ctx, w.journal, w.client)
 	if err != nil {
 		w.log.Debug("cannot list the journals known to a witness", "err", err)
-		return nil // the witness may be an older release; journal verify asks again
+		return nil // journal verify asks again
 	}
 	lost, err := w.journal.NoteKnown(ctx, known)
 	if lost > 0 {
@@ -217,7 +217,7 @@ func (w *journalWitness) reportFailure(err error) {
 	case w.failures < cosignWarnAfter:
 		return
 	case errors.Is(err, witness.ErrUnknownLog):
-		w.log.Info("a witness does not cosign the journal: it runs an older release, or does not know this author; asking it again")
+		w.log.Info("a witness does not cosign the journal: it does not know this author; asking it again")
 	default:
 		w.log.Warn("a witness does not cosign the journal; asking it again", "err", err)
 	}

@@ -69,9 +69,9 @@ func (b *buffer) count(s string) int {
 	return strings.Count(b.b.String(), s)
 }
 
-// A witness on an older release does not support journals. The node logs this once, retries until the witness is
-// upgraded, and then gets a cosignature every ten minutes.
-func TestJournalOfOldWitness(t *testing.T) {
+// A witness may not know the author. The node logs this once, retries until the witness knows
+// the author, and then gets a cosignature every ten minutes.
+func TestJournalAtWitnessThatLacksTheAuthor(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)
 	var said buffer

@@ -88,8 +88,6 @@ type Config struct {
 	Of []string
 	// To lists the peers that receive a copy of this node's journal, as peer ids or multiaddrs.
 	To []string
-	// IsOld reports whether an error means that the peer runs a version too old to support the request.
-	IsOld func(error) bool
 	// Sealer returns the service that holds the keys of sealed (encrypted) copies. If Seals is set, this node's
 	// journal is replicated only in sealed form.
 	Sealer func() Sealer

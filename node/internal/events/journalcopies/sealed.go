@@ -29,8 +29,6 @@ import (
 //  3. each entry, encoded as in journal.Part
 const OpSealed = "journal-sealed"
 
-var errSealedUnsupported = errors.New("it runs an older release, which keeps only plain copies, so it gets none; update it")
-
 // Sealer provides the daily keys that encrypt and decrypt sealed journal copies.
 type Sealer interface {
 	SealDay(ctx context.Context, day uint32) (journal.LockedDay, []byte, error)

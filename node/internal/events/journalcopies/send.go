@@ -32,7 +32,6 @@ const (
 
 // Reasons why a journal is not copied.
 var (
-	errPeerTooOld    = errors.New("it runs an older release, which keeps no copies of journals")
 	errUntrusted     = errors.New("it keeps no copy for this author")
 	errUnknownAuthor = errors.New("it does not know the log of this author yet")
 	errChanged       = errors.New("its copy differs from the journal here: the journal was changed on this machine")
@@ -192,9 +191,9 @@ func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *targ
 		r.Gone = append(r.Gone, h[:])
 	}
 	var b []byte
-	op, old := Op, errPeerTooOld
+	op := Op
 	if copier.cfg.Seals {
-		op, old = OpSealed, errSealedUnsupported
+		op = OpSealed
 		b, err = encodeSealed(j, r)
 	} else {
 		b = peers.Encode(r)
@@ -203,9 +202,6 @@ func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *targ
 		b, err = copier.deps.Net.Request(ctx, t.id, op, b)
 	}
 	if err != nil {
-		if copier.cfg.IsOld != nil && copier.cfg.IsOld(err) {
-			err = old
-		}
 		return 0, err
 	}
 	has, err = decodeResponse(b)
@@ -251,8 +247,7 @@ func (copier *Copier) recordResult(t *target, err error) {
 		return
 	}
 	t.failures++
-	lasting := errors.Is(err, errPeerTooOld) || errors.Is(err, errSealedUnsupported) || errors.Is(err, errUntrusted) ||
-		errors.Is(err, errChanged) || errors.Is(err, errShorter)
+	lasting := errors.Is(err, errUntrusted) || errors.Is(err, errChanged) || errors.Is(err, errShorter)
 	if !t.warned && (lasting || t.failures >= warnAfterFailures) {
 		t.warned = true
 		copier.log.Warn("a node does not copy this journal; trying again", "peer", t.id, "err", err)

@@ -88,7 +88,7 @@ func (r *Reader) tell(ctx context.Context, isTold map[peer.ID]bool) {
 	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
 	var wg sync.WaitGroup
 	for _, p := range firstN(members, historyFanOut) {
-		isTold[p] = true // even if it fails: earlier releases always do, and other members try too
+		isTold[p] = true // even if it fails, because other members try too
 		wg.Go(func() { _, _ = r.deps.Net.Request(ctx, p, peers.OpHistory, []byte(fetchHistory)) })
 	}
 	wg.Wait()

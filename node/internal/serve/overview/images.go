@@ -108,7 +108,7 @@ func mostPulled(counts map[string]int64, limit int) []PullCount {
 // nameLists is the record of names in use, as members exchange it.
 type nameLists struct {
 	Used []usedImage `json:"used,omitempty"`
-	// Unserved names have no digest, which earlier releases would reject in Used.
+	// Unserved names have no digest, which members require in Used.
 	Unserved []usedImage `json:"unserved,omitempty"`
 	Pinned   []usedImage `json:"pinned,omitempty"`
 	Removed  []usedImage `json:"removed,omitempty"`

@@ -119,7 +119,6 @@ func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []sit
 	if err != nil {
 		return nil, nil, err
 	}
-	sum.used = slices.DeleteFunc(sum.used, r.localNames(ctx)) // earlier releases report them
 	sum.add(nameOf(members[0].Member), own)
 	return sum, members, nil
 }

@@ -149,7 +149,7 @@ func suits(held []string, want ocispec.Platform) bool {
 }
 
 // senders counts the members that would send a platform to the others, and reports whether all need a waiver. A
-// holder that is too old for outlooks counts.
+// holder that has sent no outlook counts.
 func (e evidence) senders(platform string) (n int, needWaiver bool) {
 	needWaiver = true
 	for _, o := range e.outlooks {

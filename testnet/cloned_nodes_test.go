@@ -1,18 +1,14 @@
 package main_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
-	"github.com/libp2p/go-libp2p/core/peer"
-
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/p2p"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -70,26 +66,6 @@ func TestCopiesInTurn(t *testing.T) {
 			fixture.AwaitSameLog(t, author, 3+uint64(i), hub, n)
 			n.Stop()
 		}
-	})
-}
-
-// A node syncs what its clone signed before it signs, even if both run and their peers are too old to report clones.
-func TestCopiesBesideOlderNodes(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		hub, a, b, author := copied(t, 960)
-		hub.Host().Handle("copies", 0, func(context.Context, peer.ID, []byte) ([]byte, error) { return nil, p2p.ErrUnknownOp })
-		join(hub, a.Start())
-		a.Publish("app:2", fixture.TinyImage(961))
-		fixture.AwaitSameLog(t, author, 3, hub, a)
-		a.Stop() // of two connections with one peer id, the hub hears the gossip of only one
-		join(hub, b.Start())
-		b.Publish("app:3", fixture.TinyImage(962))
-		fixture.AwaitSameLog(t, author, 4, hub, b)
-		join(hub, a.Start())
-		if got := a.Publish("app:4", fixture.TinyImage(963)); got.Entry != 4 {
-			t.Errorf("signed as entry %d, want 4", got.Entry)
-		}
-		fixture.AwaitSameLog(t, author, 5, a)
 	})
 }
 

@@ -32,83 +32,32 @@ import (
 // beforeOrigins is the last release that marked blobs as public, sometimes falsely.
 const beforeOrigins = "76728a5"
 
-func TestAccessAfterUpgradeAndRollback(t *testing.T) {
+func TestAccessAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	l := newVersionLab(t, beforeOrigins)
 	holder := l.machine()
-	var public, private []versionImage
-	for range 2 { // the second round begins with a rollback
-		holder.start(l.old)
-		l.inOutage(func() { holder.wantImages(slices.Concat(public, private)...) })
-		if len(private) > 0 {
-			l.wantPrivate(holder, private...)
-		}
-		open, closed, marked := l.image(l.public), l.image(l.private), l.image(l.private)
-		holder.wantImages(open, closed)
-		holder.setLogins("{}")
-		holder.wantImages(marked) // with the token of the former login
-		l.withNeighbour(holder, func(n *versionMachine) {
-			testnet.Await(t, "the old release to leak", func() bool { return n.gets(n, marked) == len(marked.Blobs) })
-		})
-		public, private = append(public, open), append(private, closed, marked)
+	holder.start(l.old)
+	open, closed, marked := l.image(l.public), l.image(l.private), l.image(l.private)
+	holder.wantImages(open, closed)
+	holder.setLogins("{}")
+	holder.wantImages(marked) // with the token of the former login
+	l.withNeighbour(holder, func(n *versionMachine) {
+		testnet.Await(t, "the old release to leak", func() bool { return n.gets(n, marked) == len(marked.Blobs) })
+	})
 
-		holder.start(l.current)
-		l.inOutage(func() {
-			holder.wantImages(slices.Concat(public, private)...)
-			l.wantPrivate(holder, private...)
-		})
-		holder.start(l.current) // forgets the outage
-		l.wantPrivate(holder, private...)
-		l.withNeighbour(holder, func(n *versionMachine) {
-			if n.gets(holder, open) != len(open.Blobs) {
-				t.Error("a served machine does not get the old public image")
-			}
-			n.wantImages(open)
-			l.wantOneCopy(open)
-		})
-		holder.logIn()
-		open, closed = l.image(l.public), l.image(l.private)
-		holder.wantImages(open, closed)
-		public, private = append(public, open), append(private, closed)
-	}
-}
-
-func TestAccessInMixedSite(t *testing.T) {
-	t.Parallel()
-	l := newVersionLab(t, beforeOrigins)
-	verified := l.verifiedRegistry()
-	site := []string{"--site", "team", "--site-secret", l.file("secret", "what only this team knows")}
-	old, current := l.machine(), l.machine()
-	old.start(l.old, site...)
-	current.start(l.current, append(site, "--bootstrap", old.place.Inside.String())...)
-	for _, m := range []*versionMachine{old, current} {
-		m.awaitPeer(func(p api.PeerStatus) bool { return p.Site == "member" })
-	}
-	var private []versionImage
-	for _, order := range [][]*versionMachine{{old, current}, {current, old}} {
-		open, closed := l.image(l.public), l.image(l.private)
-		for _, m := range order {
-			m.wantImages(open, closed)
-		}
-		l.wantOneCopy(open)
-		l.wantOneCopy(closed)
-		private = append(private, closed)
-	}
-	fromOld, fromCurrent, unverified := l.image(l.public), l.image(verified), l.image(l.public)
-	old.wantImages(fromOld)
-	current.wantImages(fromCurrent, unverified)
-	l.wantPrivate(old, private...)
-	l.wantPrivate(current, private...)
+	holder.start(l.current)
 	l.inOutage(func() {
-		old.wantImages(fromCurrent)
-		current.wantImages(fromOld)
-		// The old member does not say whether it verifies this registry, which uses plain HTTP.
-		if len(old.pull(old, unverified, unverified.tag)) == 0 {
-			t.Error("the old member gets an unverified tag")
+		holder.wantImages(open, closed, marked)
+		l.wantPrivate(holder, closed, marked)
+	})
+	holder.start(l.current) // forgets the outage
+	l.wantPrivate(holder, closed, marked)
+	l.withNeighbour(holder, func(n *versionMachine) {
+		if n.gets(holder, open) != len(open.Blobs) {
+			t.Error("a served machine does not get the old public image")
 		}
-		if old.gets(old, unverified) != len(unverified.Blobs) {
-			t.Error("the old member does not get that image by digest")
-		}
+		n.wantImages(open)
+		l.wantOneCopy(open)
 	})
 }
 

@@ -43,12 +43,12 @@ func TestNewNodeAmongReleasedOnes(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
 	alice := lab.join(oldProgram(t), nil)
-	bob := lab.join(oldProgram(t), alice)
+	bob := lab.join(oldProgram(t), alice, "--full-index")
 	app := alice.release("app:1", 1)
 	bob.awaitFound(app)
 
 	laptop := lab.join(fixture.Program(t), bob, fullBudget)
-	laptop.awaitRemoteSearch("app", api.RemoteUnanswered, 0)
+	laptop.awaitRemoteSearch("app", api.RemoteAnswered, 1)
 	laptop.fetch(app.ref(), app.layout, nil)
 	laptop.awaitFound(alice.release("app:2", 2)) // it now keeps her log
 	tool := laptop.release("tool:1", 3)
@@ -132,7 +132,6 @@ func (n *roadNode) revoke(r smallRelease, others ...*roadNode) {
 		testnet.Await(t, "the revocation of "+r.name, func() bool { return !other.lists(r) })
 		var err error
 		testnet.Await(t, "a verdict on "+r.name, func() bool {
-			// The oldest program looks for a valid release until the timeout.
 			_, err = other.Fetch(t.Context(), api.FetchRequest{Target: r.ref(), Timeout: testnet.Short}, nil)
 			return err == nil || errors.Is(err, api.ErrRejected)
 		})

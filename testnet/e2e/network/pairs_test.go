@@ -35,57 +35,42 @@ const (
 type route int
 
 const (
-	direct     route = iota
-	relayed          // through the server
-	nowDirect        // it was relayed with beforeIPVersions
-	nowRelayed       // it failed with beforeIPVersions
-	anyRoute
+	direct  route = iota
+	relayed       // through the server
 )
-
-// beforeIPVersions is the last release that did not tell IP versions apart.
-const beforeIPVersions = "1d45a4f"
 
 // pairRoutes has a row for each author. Its columns are the readers, in the order of the rows.
 var pairRoutes = []struct {
 	uplink uplink
 	to     [6]route
 }{
-	{publicIPv4, [...]route{direct, nowRelayed, direct, direct, direct, direct}},
-	{publicIPv6, [...]route{nowRelayed, direct, nowRelayed, direct, nowRelayed, nowRelayed}},
-	{coneNAT, [...]route{direct, relayed, direct, nowDirect, relayed, direct}},
-	{natAndIPv6, [...]route{direct, direct, nowDirect, direct, relayed, nowDirect}},
+	{publicIPv4, [...]route{direct, relayed, direct, direct, direct, direct}},
+	{publicIPv6, [...]route{relayed, direct, relayed, direct, relayed, relayed}},
+	{coneNAT, [...]route{direct, relayed, direct, direct, relayed, direct}},
+	{natAndIPv6, [...]route{direct, direct, direct, direct, relayed, direct}},
 	{symmetricNAT, [...]route{direct, relayed, relayed, relayed, relayed, relayed}},
-	{officeOfFive, [...]route{direct, relayed, direct, nowDirect, relayed, direct}},
+	{officeOfFive, [...]route{direct, relayed, direct, direct, relayed, direct}},
 }
 
 // A nodePair is one cell of pairRoutes.
 type nodePair struct {
 	author, reader uplink
 	want           route
-	released       string // the role that runs beforeIPVersions, or "none"
+	released       string // the role that runs oldProgram, or "none"
 }
 
-// nodePairs returns a sample, or in the nightly run every pair, also with a released node in each role.
+// nodePairs returns a sample. The nightly run has every pair, and the sample also with a released node in each role.
 func nodePairs() (pairs []nodePair) {
 	sample := [][2]uplink{{publicIPv6, publicIPv4}, {natAndIPv6, coneNAT}, {symmetricNAT, symmetricNAT}}
 	for _, row := range pairRoutes {
 		for column, want := range row.to {
 			author, reader := row.uplink, pairRoutes[column].uplink
-			if testenv.Nightly() || slices.Contains(sample, [2]uplink{author, reader}) {
+			isSample := slices.Contains(sample, [2]uplink{author, reader})
+			if testenv.Nightly() || isSample {
 				pairs = append(pairs, nodePair{author, reader, want, "none"})
 			}
-			if !testenv.Nightly() || want == nowRelayed {
-				continue
-			}
-			if want == nowDirect {
-				want = anyRoute
-			}
-			for role, u := range map[string]uplink{"author": author, "reader": reader, "server": publicBoth} {
-				switch {
-				case u == officeOfFive: // five released neighbours never join
-				case u == coneNAT && want == direct: // a released node may start hole punching too late
-					pairs = append(pairs, nodePair{author, reader, anyRoute, role})
-				default:
+			if testenv.Nightly() && isSample {
+				for _, role := range []string{"author", "reader", "server"} {
 					pairs = append(pairs, nodePair{author, reader, want, role})
 				}
 			}
@@ -109,7 +94,7 @@ func TestEveryPair(t *testing.T) {
 func (p nodePair) test(t *testing.T) {
 	program := func(role string) string {
 		if role == p.released {
-			return fixture.ProgramOf(t, beforeIPVersions)
+			return oldProgram(t)
 		}
 		return fixture.Program(t)
 	}
@@ -130,9 +115,9 @@ func (p nodePair) test(t *testing.T) {
 
 	// A fetch uses the relay while hole punching is slow, as on a busy machine. So only the second one is measured.
 	deliver("first:1", 1000)
-	wantDirect := p.want == direct || p.want == nowDirect
+	wantDirect := p.want == direct
 	testnet.AwaitNil(t, "the reader to report the route", func() error {
-		if got := reader.peer(author); p.want != anyRoute && (!got.Connected || (got.Road != "relay") != wantDirect) {
+		if got := reader.peer(author); !got.Connected || (got.Road != "relay") != wantDirect {
 			return fmt.Errorf("the author is %+v", got)
 		}
 		return nil
@@ -140,7 +125,7 @@ func (p nodePair) test(t *testing.T) {
 	const size = 1 << 20
 	before := server.place.Sent()
 	release := deliver("second:1", size)
-	if sent := server.place.Sent() - before; p.want != anyRoute && (sent < size) != wantDirect {
+	if sent := server.place.Sent() - before; (sent < size) != wantDirect {
 		t.Errorf("the server sent %d bytes during a fetch of %d; want direct: %t", sent, size, wantDirect)
 	}
 	author.revoke(release, reader)

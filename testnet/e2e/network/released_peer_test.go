@@ -18,10 +18,13 @@ import (
 // rollingUpgradeFrom is the release whose nodes must work together with today's.
 const rollingUpgradeFrom = "15ca45e"
 
+// oldProgram returns the path of the program of rollingUpgradeFrom.
+func oldProgram(t *testing.T) string { return fixture.ProgramOf(t, rollingUpgradeFrom) }
+
 // During a rolling upgrade, the released program can have any role beside today's.
 func TestReleasedPeer(t *testing.T) {
 	t.Parallel()
-	old, current := fixture.ProgramOf(t, rollingUpgradeFrom), fixture.Program(t)
+	old, current := oldProgram(t), fixture.Program(t)
 	for role, test := range map[string]func(*testing.T){
 		"author": func(t *testing.T) { testAuthorAndReader(t, old, current) },
 		"reader": func(t *testing.T) { testAuthorAndReader(t, current, old) },

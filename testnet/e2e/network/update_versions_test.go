@@ -20,13 +20,10 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// beforeResuming is the last release whose updates and uploads could not resume.
-const beforeResuming = "1d45a4f"
-
 // The keeper has one version, and is the only holder. The author and the reader have the other version.
 func TestUpdatesBetweenVersions(t *testing.T) {
 	t.Parallel()
-	old, current := fixture.ProgramOf(t, beforeResuming), fixture.Program(t)
+	old, current := oldProgram(t), fixture.Program(t)
 	for name, programs := range map[string][2]string{"old keeper": {old, current}, "new keeper": {current, old}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

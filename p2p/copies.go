@@ -144,7 +144,7 @@ func (h *Host) runCopyQuery(ctx context.Context, q *copyQuery) {
 	saw := h.copies.seenBy(q.to)
 	err := h.copies.refresh(ctx, q.to, func(ctx context.Context) error { return h.requestCopies(ctx, q) })
 	h.copies.end(q)
-	if err != nil { // for example, an older version without this request
+	if err != nil {
 		h.log.Debug("cannot query a peer for copies of this node", "peer", q.to, "err", err)
 	}
 	if saw && !h.copies.seenBy(q.to) {

@@ -104,7 +104,7 @@ func (h *Host) referNeighbours(ctx context.Context) {
 			})
 		}
 	}
-	if err := g.Wait(); err != nil { // earlier releases lack the operation
+	if err := g.Wait(); err != nil {
 		h.log.Debug("cannot refer a neighbour to an outside peer", "err", oneLine(err))
 	}
 }

@@ -89,7 +89,7 @@ func explainReset(err error) error {
 			return &sentinel.RelayBudgetError{IsRemote: reset.Remote, Until: time.Now().Add(left)}
 		}
 	}
-	if errors.Is(err, network.ErrReset) { // neither older nodes nor a relay that ends a circuit give a reason
+	if errors.Is(err, network.ErrReset) { // a relay that ends a circuit gives no reason
 		return fmt.Errorf("through a relay: %w", err)
 	}
 	return err

@@ -22,7 +22,7 @@ import (
 // Numbers are big-endian, and the length must match the request. An invalid frame closes the connection and bans the
 // peer, like a corrupt piece.
 //
-// The sender decides for each block; see sendBlock. Older nodes lack the extension and exchange piece messages.
+// The sender decides for each block; see sendBlock. Ordinary clients lack the extension and exchange piece messages.
 const extCompressed pp.ExtensionName = "dc_zstd"
 
 const (

@@ -177,8 +177,8 @@ func (syncer *Syncer) fetchForPeer(author ledger.AuthorID, from peer.ID) {
 	}
 }
 
-// OnLogRequest fetches a left-out log if a peer asks for a revocation in it that this node has forwarded. Nodes of
-// earlier releases get entries only from their connected peers, and retry for some seconds. It also notes who
+// OnLogRequest fetches a left-out log if a peer asks for a revocation in it that this node has forwarded. That peer
+// may have no other source for the entry, and retries for some seconds. It also notes who
 // downloads this node's own log.
 func (syncer *Syncer) OnLogRequest(from peer.ID, req []byte) {
 	pull, err := reconcile.DecodePull(req)

@@ -23,19 +23,19 @@
 // the log. With "offer":true, a custodian first requests what it lacks from the sender. Authors and the holders of
 // their images make such offers. So does a custodian that has had none for a while, as in Kademlia (Maymounkov and
 // Mazières, 2002, section 2.5). A custodian also makes an offer within seconds to each node that has become one of the
-// 20 closest in its routing table. Earlier releases refuse the request, at no cost to either side.
+// 20 closest in its routing table.
 //
 // An author never signs past a head, so a head whose entries are lost blocks her until she changes her keys. A head
 // therefore enters the DHT only once another node than the signer has its entries. Custodians and holders take it from
 // their own copy of the log, and the signer offers one that a peer has proved to it. A head that is a revocation, or
-// has new keys, does not wait. Earlier releases keep and offer every head.
+// has new keys, does not wait.
 //
 // A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
 //
 // In a site without a network, an answer is only as recent as the file that brought the log. So requests and responses
 // carry that [FileDate], as "file":{"size":7,"written":"…"}, and the receiver saves it and passes it on. The author's
 // own node depends on no file, and answers "own":true instead. A node that expects outside peers sends them neither
-// field, and ignores their dates. Earlier releases ignore both fields.
+// field, and ignores their dates.
 //
 // A node looks an author up at the first fetch of a release, for verify, when it comes online, and every 12 hours. A
 // fetch waits at most 5 seconds for that. The node looks up its own author before the first signature after a start, a

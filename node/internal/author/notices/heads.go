@@ -10,8 +10,8 @@ import (
 
 // This file decides when a head enters the DHT. See the package comment.
 
-// Hear stores what is urgent in a gossiped entry or evidence about author, if this node is a custodian. So the notices
-// of earlier releases reach the DHT too. The caller has verified data.
+// Hear stores what is urgent in a gossiped entry or evidence about author, if this node is a custodian. So a notice
+// reaches the DHT even if its signer fails to offer it. The caller has verified data.
 func (s *Service) Hear(author ledger.AuthorID, data []byte) {
 	if !s.isNear(author) {
 		return

@@ -241,7 +241,7 @@ func (l *Lookup) timeToWait() time.Duration {
 }
 
 // Sources returns the nodes that may have a newer copy of the log than have: those that said so, and the providers
-// that have not answered, such as earlier releases.
+// that have not answered.
 func (l *Lookup) Sources(have Version) (all []peer.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

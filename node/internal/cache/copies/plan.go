@@ -59,7 +59,7 @@ func (s copySurvey) plan(n int) map[peer.ID][]copyOrder {
 }
 
 // sourcesFor returns the holders that p should turn to: the first, and then preferably those with tags that it lacks.
-// lacksTags is false for members of earlier releases, which would get the same order for ever.
+// lacksTags is false if p has reported no tag sets, because it would get the same order for ever.
 func (s copySurvey) sourcesFor(p peer.ID, key string, holders []peer.ID) (sources []peer.ID, lacksTags bool) {
 	own := s[p].TagSets[key]
 	seen := append(slices.Clone(own), tagSetOf(listing.CachedImage{}))

@@ -58,7 +58,7 @@ type (
 		Age        int64            `json:"age"`
 		Restricted bool             `json:"restricted,omitempty"`
 		Tags       []tags.Copy      `json:"tags,omitempty"`
-		MoreTags   []tags.Copy      `json:"more_tags,omitempty"` // too many for earlier releases, or unverified
+		MoreTags   []tags.Copy      `json:"more_tags,omitempty"` // beyond the limit of Tags, or unverified
 		TagSet     uint32           `json:"tag_set,omitempty"`
 		Metadata   []digest.Digest  `json:"metadata,omitempty"` // the manifests and configs of Root that it has
 	}

@@ -122,7 +122,7 @@ func (r *refresher) refreshNext(ctx context.Context) error {
 			s.hasTexts = err == nil
 		}
 		s.isPending = s.isPending || err != nil
-		if !peers.IsRefusal(err) { // earlier releases lack the operation
+		if !peers.IsRefusal(err) { // a peer may decline
 			r.client.penalize(p, err)
 		}
 		if v == nil {

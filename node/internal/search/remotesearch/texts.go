@@ -124,7 +124,7 @@ func (s *Server) proveText(ctx context.Context, at releaseAt) []byte {
 }
 
 // addTexts asks p for the texts of the results that may inherit one, and adds them to the results. An error means that
-// p lied or was silent. Its refusal is none, because earlier releases lack the operation.
+// p lied or was silent. A refusal is no error, because the texts are optional.
 func (c *Client) addTexts(ctx context.Context, p peer.ID, results []Result) error {
 	var req textsRequest
 	for _, r := range results {

@@ -40,7 +40,7 @@ type searchRequest struct {
 const minResults = 50
 
 func newSearchRequest(q index.Query) searchRequest {
-	// A version line travels as NAME:TAG. Earlier releases read that as an exact tag, but would reject a new field.
+	// A version line travels as NAME:TAG. It has no field of its own, because requests are decoded strictly.
 	if text := q.Text + ":" + q.Tag; q.Line {
 		if parsed, err := index.Parse(text); err == nil && parsed.Text == q.Text && parsed.Tag == q.Tag {
 			q.Text, q.Tag = text, ""

@@ -182,7 +182,7 @@ func (m *memberPreheat) run(ctx context.Context, interval time.Duration) {
 		case err != nil && time.Since(m.heard) > memberIdleTimeout:
 			why := "it does not answer, or its program is too old for this"
 			if m.member.Reason == site.ReasonUnreached {
-				why = "no member can forward the request to it; earlier releases do not forward"
+				why = "no member can forward the request to it"
 			}
 			m.fail("not_found", why)
 			return

@@ -111,8 +111,6 @@ podSecurityContext:
 # Labels a new namespace so that Pod Security admits the pods. It needs Helm 4 with server-side apply.
 # Unset, it counts as true, but helm template asks you to choose for a namespace other than "dockchain".
 # labelNamespace: true
-# Runs the image in a Job before an upgrade. With helm template, set it to upgrade a strict version 2026-12-29.
-checkImage: false
 
 # The first two need the Prometheus Operator. The labels are those that your Prometheus and Grafana select.
 serviceMonitor:

@@ -87,12 +87,8 @@ func TestUsersLabelsWin(t *testing.T) {
 	wantText(t, all["PrometheusRule/dockchain"].Metadata.Labels[key], "mine")
 }
 
-func TestImageCheckNeedsNoCluster(t *testing.T) {
+// Helm reuses the stored values of a release in an upgrade, and the schema refuses unknown ones.
+func TestStoredCheckImageIsAccepted(t *testing.T) {
 	t.Parallel()
-	render := newRenderer(t)
-	for values, want := range map[string]bool{"strict=true": false, "strict=true,checkImage=true": true} {
-		if _, got := parse(t, render.run(t, "--set="+values))["Job/dockchain-image-check"]; got != want {
-			t.Errorf("with %s, the Job is rendered: %t", values, got)
-		}
-	}
+	newRenderer(t).run(t, "--set=strict=true,checkImage=true")
 }

@@ -23,7 +23,7 @@ const (
 
 // allApps are the values of the label app in the pods of the chart and the manual.
 var allApps = []string{
-	"dockchain", "dockchain-configure", "dockchain-guard", "dockchain-image-check", "dockchain-mounts",
+	"dockchain", "dockchain-configure", "dockchain-guard", "dockchain-mounts",
 	"dockchain-rescue",
 }
 

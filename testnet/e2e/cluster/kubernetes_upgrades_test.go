@@ -36,8 +36,6 @@ func TestKubernetesUpgrades(t *testing.T) {
 	l.upload(filepath.Join(programs, firstChart), releasedImage)
 	l.step("from the release", upgradeDuringPulls)
 	l.step("from the strict release", upgradeStrictRelease)
-	l.step("strict release uninstalled after a typo", uninstallAfterStoppedUpgrade)
-	l.step("strict release that refuses the image", upgradeToUnsignedImage)
 	l.step("mistyped image", correctMistypedImage)
 	l.step("uninstall without a healthy pod", uninstallBrokenPods)
 	l.step("namespace deleted", deleteNamespace)
@@ -88,53 +86,14 @@ func upgradeStrictRelease(l *kubeLab) {
 	const next = cluster.OpenHost + "/dockchain:next"
 	l.upload(programs, next)
 	l.installRelease(strictMode)
-	l.wantUpgradeStopped(wrongRegistry)
-	l.wantUpgradeStopped(releasedImage)
-	l.wantStopped("rollback", "dockchain") // to the first failed revision
-	l.helm("rollback", "dockchain", "1")   // Helm leaves a stopped rollback pending
 	l.install("--reuse-values", "--set=image="+next)
 	l.awaitRollout()
 	l.wantPullsShared(cluster.OpenHost)
 
 	l.mistype(wrongRegistry)
-	l.helm("rollback", "dockchain") // checks the image again, now without a node
+	l.helm("rollback", "dockchain")
 	l.awaitRollout()
 	l.uninstall()
-}
-
-func uninstallAfterStoppedUpgrade(l *kubeLab) {
-	l.installRelease(strictMode)
-	l.wantUpgradeStopped(wrongTag)
-	l.uninstall()
-}
-
-// The manual's advice relies on the node to refuse only images that exist.
-func upgradeToUnsignedImage(l *kubeLab) {
-	const unsigned = cluster.OpenHost + "/dockchain:unsigned"
-	l.upload(programs, unsigned)
-	l.installRelease(strictMode, "--set=trust.keys.ci[0]="+publicKey(l.t),
-		`--set-json=trust.rules=[{"images": "*", "signatures": 1, "of": ["ci"]}]`)
-	wantText(l.t, fmt.Sprint(l.machines[0].Pull(unsigned+"-typo", "")), "not found")
-	wantText(l.t, fmt.Sprint(l.machines[0].Pull(unsigned, "")), "403 Forbidden")
-	l.wantUpgradeStopped(unsigned)
-	l.install("--reuse-values", "--set=image="+unsigned, "--no-hooks")
-	l.awaitRollout()
-	l.uninstall()
-}
-
-func (l *kubeLab) wantUpgradeStopped(image string) {
-	l.t.Helper()
-	l.wantStopped("upgrade", "dockchain", chartDir, "--reuse-values", "--set=image="+image)
-}
-
-// wantStopped checks that a Helm command fails at the image check, before it changes the pods.
-func (l *kubeLab) wantStopped(args ...string) {
-	l.t.Helper()
-	_, err := l.kube.Control.Try(append([]string{"helm", "--namespace=dockchain", "--timeout=15s"}, args...)...)
-	wantText(l.t, fmt.Sprint(err), "dockchain-image-check")
-	if l.field("ds/dockchain", ".metadata.generation") != "1" {
-		l.t.Fatalf("helm %s has changed the DaemonSet", args)
-	}
 }
 
 // mistype upgrades a strict installation to an image that does not exist, and waits until no machine has a node.

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 )
 
-// TestKubernetesEarlyUpgrade upgrades the last release without the differ, and rolls that back.
+// TestKubernetesEarlyUpgrade upgrades the last release without the differ.
 func TestKubernetesEarlyUpgrade(t *testing.T) {
 	const commit = "6e7a6d8"
 	testenv.Root(t)
@@ -37,17 +37,12 @@ func TestKubernetesEarlyUpgrade(t *testing.T) {
 	unpacked := runAfterRestart(1, "before")
 
 	l.install("--reuse-values")
-	mounted := runAfterRestart(2, "upgraded")
+	runAfterRestart(2, "upgraded")
 	if completeLayers(m) == 0 {
 		t.Error("the upgraded machine has mounted no layer")
 	}
 	l.runPod("unpacked", m, unpacked, "")
-
-	l.helm("rollback", "dockchain")
-	runAfterRestart(3, "after")
-	m.Await("the release to unpack the layers", func() bool { return mountedLayers(m) == 0 })
-	l.runPod("mounted", m, mounted, "")
-	for _, container := range []string{"before", "upgraded", "unpacked", "after", "mounted"} {
+	for _, container := range []string{"before", "upgraded", "unpacked"} {
 		m.Run("sha256sum", rootOf(m, container)+"/file1")
 	}
 }

@@ -36,8 +36,6 @@ type configurer struct {
 		acquire(context.Context) error
 		release(context.Context) error
 	}
-	// checkDiffer fails while the snapshotter of an earlier release runs, with which the drop-in would fail pulls.
-	checkDiffer func(context.Context) error
 	// failure gets the reason why the machine cannot be configured.
 	failure  io.Writer
 	label    func(context.Context, bool) error
@@ -86,10 +84,6 @@ func (c configurer) configure(ctx context.Context) error {
 		return err
 	}
 	c.setLabel(ctx, loaded) // an earlier installation may have left it
-	untilDone(ctx, c.log.With("task", "wait for the snapshotter's update"), func() error { return c.checkDiffer(ctx) })
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
 	untilDone(ctx, c.log.With("task", "wait for other machines"), func() error { return c.lease.acquire(ctx) })
 	if ctx.Err() != nil {
 		return ctx.Err()

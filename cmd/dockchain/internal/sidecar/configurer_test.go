@@ -81,7 +81,6 @@ func TestConfigurer(t *testing.T) {
 		{fakeMachine{file: true, held: true, runtime: true}, "-lease +label"},
 		{fakeMachine{fault: "unsupported", labeled: true}, "-label"},
 		{fakeMachine{fault: "no systemd"}, ""},
-		{fakeMachine{fault: "old snapshotter", runtime: true, labeled: true}, ""},
 		{fakeMachine{fault: "busy"}, ""},
 		{fakeMachine{fault: "invalid"}, "+lease -lease"},
 		{fakeMachine{fault: "ignored"}, takenBack + " -lease"},
@@ -98,12 +97,11 @@ func TestConfigurer(t *testing.T) {
 			m.terminate = cancel
 			var failure strings.Builder
 			must(t, configurer{
-				failure:     &failure,
-				checkDiffer: func(context.Context) error { return m.fail("old snapshotter") },
-				dropIn:      m,
-				containerd:  m,
-				lease:       m,
-				label:       func(_ context.Context, on bool) error { return m.set("label", &m.labeled, on) },
+				failure:    &failure,
+				dropIn:     m,
+				containerd: m,
+				lease:      m,
+				label:      func(_ context.Context, on bool) error { return m.set("label", &m.labeled, on) },
 				isWanted: func(context.Context) (bool, error) {
 					err := m.fail("no API server")
 					return err == nil && m.fault != "uninstalled", err

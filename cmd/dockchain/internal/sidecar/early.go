@@ -16,7 +16,6 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
 )
 
 // earlyLabel marks the Nodes that the chart's RuntimeClass selects.
@@ -43,14 +42,13 @@ func runConfigure(ctx context.Context, o options, api apiServer, log *slog.Logge
 	defer stop()
 	go turn.keepAlive(alive)
 	return configurer{
-		dropIn:      setup.DropIn{Root: "/", MountsDir: o.mountsDir, Containerd: program("containerd").run},
-		containerd:  containerdUnit{criClient(o.socket), program("systemctl").run},
-		lease:       turn,
-		checkDiffer: func(ctx context.Context) error { return checkDiffer(ctx, mountpaths.DefaultSnapshotterSocket) },
-		failure:     failure,
-		label:       func(ctx context.Context, on bool) error { return api.setEarlyLabel(ctx, o.nodeName, on) },
-		isWanted:    func(ctx context.Context) (bool, error) { return api.hasConfigurer(ctx, o.daemonSet) },
-		log:         log,
+		dropIn:     setup.DropIn{Root: "/", MountsDir: o.mountsDir, Containerd: program("containerd").run},
+		containerd: containerdUnit{criClient(o.socket), program("systemctl").run},
+		lease:      turn,
+		failure:    failure,
+		label:      func(ctx context.Context, on bool) error { return api.setEarlyLabel(ctx, o.nodeName, on) },
+		isWanted:   func(ctx context.Context) (bool, error) { return api.hasConfigurer(ctx, o.daemonSet) },
+		log:        log,
 	}.run(ctx)
 }
 
@@ -65,18 +63,6 @@ func runConfigured(ctx context.Context, o options, _ apiServer, _ *slog.Logger) 
 	}
 	reason, _ := os.ReadFile(failureFile) // empty unless the configurer has given up
 	return fmt.Errorf("%w: %s", errNoRuntime, cmp.Or(string(reason), "the pod's log says why"))
-}
-
-// checkDiffer returns an error if a snapshotter answers at socket, and has no differ. The call has no effect, because
-// the differ does not implement that method.
-func checkDiffer(ctx context.Context, socket string) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	_, err := callGRPC(ctx, socket, "containerd.services.diff.v1.Diff", "Diff", nil)
-	if errors.Is(err, errors.ErrUnsupported) && strings.Contains(err.Error(), "unknown service") {
-		return errors.New("the pod dockchain-mounts on this machine still runs an earlier version")
-	}
-	return nil
 }
 
 // program is the name of a program of the machine.

@@ -75,8 +75,7 @@ func (c containerdConfig) planDifferList(p *Plan) error {
 // differListEditor adds the differ to the diff service's list, as a named block wherever that list is.
 type differListEditor struct{}
 
-// added includes proxyBlock so that earlier releases, too, take the first value for the marker of a block to remove.
-func (differListEditor) added() []string { return []string{differBlock, proxyBlock} }
+func (differListEditor) added() []string { return []string{differBlock} }
 
 func (differListEditor) add(text []byte) ([]byte, error) {
 	doc, err := parseTOML(text)

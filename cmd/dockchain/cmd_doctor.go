@@ -127,7 +127,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	lines = append(lines, checkInodes(ctx, p.EarlyClients)...)
+	lines = append(lines, checkPodmanEarly(ctx, p.EarlyClients)...)
 	lines = withMissingUnits(lines, sources.missingUnits(file))
 	for i, l := range lines {
 		lines[i].Mend = g.adaptHint(ctx, l.Mend)

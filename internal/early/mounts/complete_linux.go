@@ -108,8 +108,7 @@ func (*completeLayers) NewLoop(path string) *os.File {
 	return device
 }
 
-// completeLayer returns the record of t. To earlier releases it is a layer that has arrived, so after a rollback they
-// mount it and then unpack it.
+// completeLayer returns the record of t.
 func completeLayer(t snapshotter.Tar) *layer {
 	l := &layer{
 		Mount: api.Mount{

@@ -19,7 +19,7 @@ const syncDelay = 30 * time.Second
 
 // run syncs, repairs, rebuilds and unpacks complete layers until ctx is done.
 func (c *completeLayers) run(ctx context.Context, snapshots *snapshotter.Snapshotter, content *snapshotter.Content) {
-	defer c.syncBefore(0) // earlier releases do not check a tar after a power cut
+	defer c.syncBefore(0) // or the next boot must hash those tars
 	for retry.Sleep(ctx, pollInterval) {
 		for _, l := range c.due(func(l *layer) bool { return l.isDamaged }) {
 			c.repair(ctx, l, content)

@@ -56,12 +56,6 @@ type Config struct {
 	Ready func()
 }
 
-// Outdated lists what must restart before all containers have one device and distinct inode numbers.
-type Outdated struct {
-	Service  bool     // it runs release 35ef913 or an earlier one
-	Overlays []string // the mount points of containers
-}
-
 // Node is the part of the node's API that the mount service uses.
 type Node interface {
 	SyncMounts(context.Context, api.MountsReport) (api.MountsPlan, error)

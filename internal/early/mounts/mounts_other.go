@@ -34,6 +34,3 @@ func RemoveIncomplete(context.Context, string, string) ([]string, error) { retur
 
 // UnmountComplete does nothing on this platform.
 func UnmountComplete(string) error { return nil }
-
-// FindOutdated finds nothing on this platform.
-func FindOutdated(string) (Outdated, error) { return Outdated{}, nil }

@@ -32,16 +32,15 @@ const arrivalPollInterval = 200 * time.Millisecond
 // service holds the state of the mount service.
 type service struct {
 	Config
-	log           *slog.Logger
-	checkErr      error // the result of Check; if set, no new layer is mounted
-	reads         *readState
-	state         *stateFile
-	complete      *completeLayers
-	sendsVerdicts atomic.Bool              // the node is known to understand them
-	snapshots     *snapshotter.Snapshotter // nil unless the service serves containerd
-	draining      atomic.Bool              // the service is about to stop, so containerd gets no new mounts
-	inflating     singleflight.Group       // runs ensureTar, by layer ID
-	nodeHungAt    atomic.Pointer[time.Time]
+	log        *slog.Logger
+	checkErr   error // the result of Check; if set, no new layer is mounted
+	reads      *readState
+	state      *stateFile
+	complete   *completeLayers
+	snapshots  *snapshotter.Snapshotter // nil unless the service serves containerd
+	draining   atomic.Bool              // the service is about to stop, so containerd gets no new mounts
+	inflating  singleflight.Group       // runs ensureTar, by layer ID
+	nodeHungAt atomic.Pointer[time.Time]
 
 	// mu is held during requests to the node, so nothing that an ordinary image needs may take it.
 	mu             sync.Mutex
@@ -82,8 +81,9 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		return err
 	}
 	defer func() {
-		if err := state.close(); err != nil {
-			log.Warn("cannot save the layers for earlier releases", "err", err)
+		err := state.saveComplete(nil) // makes up for a write that has failed
+		if err != nil {
+			log.Warn("cannot save the layers", "err", err)
 		}
 	}()
 	s := &service{
@@ -178,10 +178,8 @@ func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 	var failed atomic.Bool
 	go func() {
 		if plan, err := s.reads.node.SyncMounts(ctx, report); err == nil {
-			s.sendsVerdicts.Store(plan.TakesVerdicts)
 			answered <- plan
 		} else if ctx.Err() == nil {
-			s.sendsVerdicts.Store(false) // it may come back as an earlier release
 			s.log.Debug("the node does not answer", "err", err)
 			failed.Store(true)
 		}
@@ -227,7 +225,7 @@ func (s *service) report() api.MountsReport {
 		Users:       map[string][]string{},
 	}
 	// Without any verdicts, the node verifies its layers itself. That also finds a blob that is damaged on its disk.
-	if s.sendsVerdicts.Load() && !s.hasLayer(func(l *layer) bool { return !l.Whole && l.settleErr != nil }) {
+	if !s.hasLayer(func(l *layer) bool { return !l.Whole && l.settleErr != nil }) {
 		r.Verdicts = map[string]string{}
 	}
 	for id, offered := range s.released {

@@ -25,8 +25,7 @@ const minJournalSize = 64 << 10
 //
 // state.json is a list of layers. Changes go to a journal, so that their cost does not depend on the number of layers.
 // Its first line is the digest of the state.json that it continues. Each further line is a JSON object of layers by ID,
-// with null for a removed one. The journal is merged into state.json when it outgrows that file. It is also merged and
-// deleted when the service stops, because earlier releases do not read it.
+// with null for a removed one. The journal is merged into state.json when it outgrows that file.
 type stateFile struct {
 	dir string
 
@@ -157,44 +156,28 @@ func (f *stateFile) merge() error {
 	return nil
 }
 
-// close leaves all layers in state.json.
-func (f *stateFile) close() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err := f.merge(); err != nil {
-		return err
-	}
-	f.journalSpace = -1
-	return os.Remove(journalPath(f.dir))
-}
-
 // loadState returns the saved layers by ID. The service may be running.
 func loadState(dir string) (map[string]*layer, error) {
-	all, _, err := readStateFiles(dir)
-	return all, err
-}
-
-func readStateFiles(dir string) (all map[string]*layer, hasJournal bool, _ error) {
 	journal, err := os.ReadFile(journalPath(dir)) // first, so that a merge in between loses nothing
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, false, err
+		return nil, err
 	}
 	state, err := os.ReadFile(statePath(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		state, err = []byte("[]"), nil
 	}
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
 	changes, hasJournal := bytes.CutPrefix(journal, journalHeader(state))
 	if !hasJournal {
 		changes = nil
 	}
-	all, err = decodeState(state, changes)
+	all, err := decodeState(state, changes)
 	if err != nil {
-		return nil, false, fmt.Errorf("reading %s: %w", statePath(dir), err)
+		return nil, fmt.Errorf("reading %s: %w", statePath(dir), err)
 	}
-	return all, hasJournal, nil
+	return all, nil
 }
 
 // decodeState decodes state.json, and applies the lines of a journal.

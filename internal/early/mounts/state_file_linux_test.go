@@ -43,7 +43,7 @@ func newCompleteLayer() *layer {
 	return completeLayer(tar)
 }
 
-// Every saved change survives crashes, and earlier releases find it after a stop.
+// Every saved change survives crashes.
 func TestStateFile(t *testing.T) {
 	t.Parallel()
 	dir, random, want := t.TempDir(), rand.New(rand.NewPCG(1, 2)), map[string]*layer{}
@@ -65,11 +65,7 @@ func TestStateFile(t *testing.T) {
 			f, _, _, err = openState(dir)
 			must(t, err)
 			must(t, f.saveComplete(nil))
-		case 1:
-			must(t, f.close())
-			state, _ := os.ReadFile(statePath(dir))
-			check(decodeState(state, nil))
-		case 2:
+		case 1, 2:
 			delete(want, planned.ID)
 			must(t, f.savePlanned(nil))
 		case 3, 4:
@@ -87,7 +83,7 @@ func TestStateFile(t *testing.T) {
 	must(t, f.saveComplete(nil))
 	l := newCompleteLayer()
 	must(t, f.saveComplete(map[string]*layer{l.ID: l}))
-	must(t, os.WriteFile(statePath(dir), []byte("[]"), 0o600)) // an earlier release has removed all layers
+	must(t, os.WriteFile(statePath(dir), []byte("[]"), 0o600)) // the journal continues another state.json
 	clear(want)
 	check(loadState(dir))
 }

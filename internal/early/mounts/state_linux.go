@@ -28,7 +28,7 @@ type layer struct {
 	Created time.Time `json:"created"`
 	// Nested is false for layers of earlier releases, whose EROFS image has the layer's files at its root.
 	Nested bool `json:"nested,omitempty"`
-	// Slot selects its inode numbers; see layerindex.Renumber. Earlier releases drop it.
+	// Slot selects its inode numbers; see layerindex.Renumber.
 	Slot int `json:"slot,omitempty"`
 	// GraphRoot is the store of a podman 4 that has an alias for the layer; see addOwnAlias.
 	GraphRoot string `json:"graph_root,omitempty"`

@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -136,14 +135,7 @@ func (l *dockerLab) want32BitUnpacked() {
 	}
 }
 
-func wantOutdated(t *testing.T, dir string, service bool, containers int) {
-	t.Helper()
-	if got, err := mounts.FindOutdated(dir); err != nil || got.Service != service || len(got.Overlays) != containers {
-		t.Errorf("outdated: %+v, %v; want %t and %d containers", got, err, service, containers)
-	}
-}
-
-// The layers of release 35ef913 are rebuilt under a running container, and that release can take them back.
+// The layers of release 35ef913 are rebuilt under a running container.
 func TestDockerUpgrade(t *testing.T) {
 	t.Parallel()
 	released := fixture.ProgramOf(t, "35ef913")
@@ -151,12 +143,6 @@ func TestDockerUpgrade(t *testing.T) {
 		return
 	}
 	l := newDockerLabWith(t, released)
-	switchTo := func(program string) {
-		l.snapshotter.stop(syscall.SIGTERM)
-		l.snapshotter.line[0] = program
-		l.snapshotter.start()
-		l.awaitReconnect()
-	}
 	layers := linkedImage(t, l.base)
 	layers.Blobs[2] = gzipLayer(t, file("inexact/file", nil), dir("inexact", 0o700, 0))
 	image := l.push(layers, "linked")
@@ -164,23 +150,20 @@ func TestDockerUpgrade(t *testing.T) {
 	l.wantTars(6)
 	writeFile(t, "/build/Dockerfile", "FROM scratch\nCOPY --from="+image+" /app /app\n")
 	l.docker.Must("build", "/build")
-	wantOutdated(t, snapshotterDir, true, 1)
 
-	switchTo(fixture.Program(t))
+	l.snapshotter.stop(syscall.SIGTERM)
+	l.snapshotter.line[0] = fixture.Program(t)
+	l.snapshotter.start()
+	l.awaitReconnect()
 	l.wantCopies(image)
-	wantOutdated(t, snapshotterDir, false, 1)
 	l.docker.Must("container", "prune", "-f")
 	l.docker.Must("image", "prune", "-af")
 	l.docker.Must("builder", "prune", "-af")
 	l.wantTars(5)
 	c.read(30)()
-
-	switchTo(released)
-	l.reboot()
-	l.run(image).read(20)()
 }
 
-// After an upgrade from release 35ef913, doctor names each step that podman's containers need.
+// After an upgrade from release 35ef913, the layers are renumbered, and doctor asks for the setup that podman needs.
 func TestPodmanInodes(t *testing.T) {
 	t.Parallel()
 	released := fixture.ProgramOf(t, "35ef913")
@@ -188,19 +171,16 @@ func TestPodmanInodes(t *testing.T) {
 		return
 	}
 	l := newPodmanLab(t, released)
-	wantSteps := func(want int) {
+	wantSetupAdvice := func(want bool) {
 		t.Helper()
 		out, _ := exec.Command(fixture.Program(t), "doctor", "-o", "json", "--home", l.node.Home()).Output()
-		for i, step := range []string{"mounted without xino=on: 1", "podman lacks the mount option", "dockchain-mounts is older"} {
-			if strings.Contains(string(out), step) != (i < want) {
-				t.Errorf("doctor is wrong about %q with %d steps left:\n%s", step, want, out)
-			}
+		if got := strings.Contains(string(out), "podman lacks the mount option"); got != want {
+			t.Errorf("doctor asks for the setup: %t, want %t\n%s", got, want, out)
 		}
 	}
 	tool.New(t, released).Must("setup", "podman", "--early", "--home", l.node.Home())
 	image := l.publish(linkedImage(t, baseLayer(t, "true")))
 	c := l.run(image)
-	wantSteps(3)
 
 	l.service.stop(syscall.SIGTERM)
 	l.node.Stop()
@@ -212,16 +192,15 @@ func TestPodmanInodes(t *testing.T) {
 			return syscall.Stat(dir, &s) != nil || s.Ino < 1<<32
 		})
 	})
-	wantSteps(2)
+	wantSetupAdvice(true)
 	c.read(30)()
 	wantLinkedFiles(t, "podman image mount", lastLine(l.podman.Must("image", "mount", image)))
 
 	command(t, l.node, "setup", "podman", "--early")
-	wantSteps(1)
+	wantSetupAdvice(false)
 	l.podman.Must("rm", "-af", "-t0")
 	l.run(image)
 	wantOneDevice(t, l.podman)
-	wantSteps(0)
 	exported := t.TempDir()
 	tool.New(t, "sh").Must("-c", `podman export "$(podman create "$0")" | tar x -C "$1" app`, image, exported)
 	wantLinkedFiles(t, "podman export", exported)

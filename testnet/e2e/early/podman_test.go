@@ -38,7 +38,8 @@ runroot = "/run/containers/storage"
 additionalimagestores = [%q]
 `, mounts.StoreDir(mountpaths.DefaultDir)))
 	l.start(program, testnet.Home(t))
-	command(t, l.node, "alias", "add", "alice", command(t, l.alice, "author", "show", "-o", "name"))
+	alice := command(t, l.alice, "author", "show", "-o", "name")
+	tool.New(t, program).Must("alias", "add", "alice", alice, "--home", l.node.Home())
 	return l
 }
 

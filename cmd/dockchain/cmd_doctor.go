@@ -249,13 +249,13 @@ func doctorView(u *ui, lines []doctor.Line) view {
 		v.names = append(v.names, l.Check+" "+l.State)
 		v.rows = append(v.rows, []string{l.State, l.Check, l.Text})
 		if l.Cause != "" {
-			v.rows = append(v.rows, []string{"", "", u.reword("  why: ", "  because: ") + l.Cause})
+			v.rows = append(v.rows, []string{"", "", "  why: " + l.Cause})
 		}
 		if l.Tip != "" {
 			v.rows = append(v.rows, []string{"", "", l.Tip})
 		}
 		if l.Mend != "" {
-			v.rows = append(v.rows, []string{"", "", u.reword("  fix: ", "  mend it: ") + l.Mend})
+			v.rows = append(v.rows, []string{"", "", "  fix: " + l.Mend})
 		}
 	}
 	return v

@@ -106,7 +106,7 @@ func fetchesView(u *ui, list []api.FetchRecord) view {
 		}
 		v.names = append(v.names, name)
 		v.rows = append(v.rows, []string{
-			u.truncateForPipe(name, 60), r.State, units.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID,
+			name, r.State, units.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID,
 			orDash(r.Why),
 		})
 	}

@@ -103,18 +103,14 @@ func collectedView(u *ui, c api.Collected) view {
 	if c.DryRun {
 		did, used = "would free", "used then"
 	}
-	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, units.Bytes(c.Freed), plural(c.Files, "file"),
-		plural(c.Images, "image"), evictionText(u), units.Bytes(c.Used), used)
+	line := fmt.Sprintf("%s %s in %s; %s removed to make room; %s are %s", did, units.Bytes(c.Freed), plural(c.Files, "file"),
+		plural(c.Images, "image"), units.Bytes(c.Used), used)
 	if c.Quota > 0 {
 		line += " of " + units.Bytes(c.Quota)
 	}
 	v.lines = []string{line}
 	if c.Recent > 0 {
-		v.lines = append(v.lines, units.Bytes(c.Recent)+u.reword(" of unneeded files are too new to be removed; to remove them too: dockchain gc --grace 0s",
-			" more came lately and stay for now, though nothing needs them: dockchain gc --grace 0s removes them"))
+		v.lines = append(v.lines, units.Bytes(c.Recent)+" of unneeded files are too new to be removed; to remove them too: dockchain gc --grace 0s")
 	}
 	return v
 }
-
-// evictionText returns the phrase that gc prints after the number of evicted images.
-func evictionText(u *ui) string { return u.reword("removed to make room", "gave way") }

@@ -205,7 +205,7 @@ func journalView(u *ui, list []api.JournalEntry) view {
 		}
 		v.rows = append(v.rows, []string{
 			strconv.FormatUint(e.Number, 10), formatTimestamp(e.At), string(e.Kind) + " " + e.Action,
-			orDash(container), orDash(u.truncateForPipe(image, 60)), orDash(entryDetails(e)),
+			orDash(container), orDash(image), orDash(entryDetails(e)),
 		})
 	}
 	return v

@@ -97,7 +97,7 @@ func allJournalsView(u *ui, list []api.HostEntry) view {
 	}
 	v.header = slices.Insert(slices.Clone(v.header), 0, "HOST")
 	for i, e := range list {
-		v.rows[i] = slices.Insert(v.rows[i], 0, u.truncateForPipe(e.Host, 20))
+		v.rows[i] = slices.Insert(v.rows[i], 0, e.Host)
 	}
 	return v
 }
@@ -106,7 +106,7 @@ func allJournalsView(u *ui, list []api.HostEntry) view {
 // node replicates.
 func addJournalCopies(add func(name, value string), u *ui, s api.Status) {
 	for _, t := range s.JournalCopiedTo {
-		text := shorten(t.Peer, 60) + upToDateText(u)
+		text := shorten(t.Peer, 60) + " is up to date"
 		switch {
 		case t.Behind > 0:
 			text = fmt.Sprintf("%s is %d behind", shorten(t.Peer, 60), t.Behind)
@@ -124,17 +124,17 @@ func addJournalCopies(add func(name, value string), u *ui, s api.Status) {
 			text = shorten(c.Name, 20) + ", nothing yet"
 		}
 		if c.Silent {
-			text += "; SILENT for " + u.elapsed(c.Heard)
+			text += "; SILENT for " + u.age(c.Heard)
 		}
 		switch c.Wrong {
 		case "":
 		case "shorter":
-			text += u.reword("; ENTRIES ARE MISSING on that machine, but are kept here", "; it LACKS ENTRIES on its machine that are kept here")
+			text += "; ENTRIES ARE MISSING on that machine, but are kept here"
 		default:
-			text += u.reword("; it WAS CHANGED on that machine; the original is kept here", "; it WAS CHANGED on its machine: what is kept here is what it was")
+			text += "; it WAS CHANGED on that machine; the original is kept here"
 		}
 		if c.Missed > 0 {
-			text += fmt.Sprintf(u.reword("; %d entries were deleted there before they were copied", "; %d made room there before they were copied"), c.Missed)
+			text += fmt.Sprintf("; %d entries were deleted there before they were copied", c.Missed)
 		}
 		add("journal of", text)
 	}

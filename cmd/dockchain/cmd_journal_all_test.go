@@ -47,9 +47,9 @@ func TestJournalCopiesInStatus(t *testing.T) {
 		},
 	})
 	want := []string{
-		"journal copied to 12D3 has all", "journal copied to 12D5, nothing yet", "journal copied to 12D4 is 3 behind: it is away",
-		"journal of web, entries up to number 12", "journal of db, entries up to number 3; SILENT for 1 hour",
-		"journal of old, entries up to number 5; it LACKS ENTRIES on its machine that are kept here",
+		"journal copied to 12D3 is up to date", "journal copied to 12D5, nothing yet", "journal copied to 12D4 is 3 behind: it is away",
+		"journal of web, entries up to number 12", "journal of db, entries up to number 3; SILENT for 1 h",
+		"journal of old, entries up to number 5; ENTRIES ARE MISSING on that machine, but are kept here",
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("-want +got\n%s", d)

@@ -175,8 +175,7 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	v.lines = append(v.lines, "")
 	v.lines = append(v.lines, stateLines(u, s)...)
 	b := s.Budget
-	v.lines = append(v.lines, fmt.Sprintf(u.reword("connections: %d of %d, at most %d per torrent; libp2p: at most %d peers; memory for requests: %s",
-		"connections: %d of %d, %d at most of a torrent; libp2p: %d peers at most; memory for requests: %s"),
+	v.lines = append(v.lines, fmt.Sprintf("connections: %d of %d, at most %d per torrent; libp2p: at most %d peers; memory for requests: %s",
 		s.Connections, b.Connections, b.ConnectionsPerTorrent, b.Peers, units.Bytes(b.RequestMemory)))
 	return v
 }
@@ -193,7 +192,7 @@ func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 	}
 	var schedule []string
 	if s.Window != "" {
-		schedule = append(schedule, s.Window+u.reword(" applies", " holds"))
+		schedule = append(schedule, s.Window+" applies")
 	}
 	if !s.Next.IsZero() {
 		schedule = append(schedule, "next change "+formatTime(s.Next))

@@ -106,7 +106,7 @@ func peersView(u *ui, peers []api.PeerStatus) view {
 		v.names = append(v.names, p.ID)
 		row := []string{
 			p.ID, yesNo(p.Connected), peerTransport(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
-			u.truncateForPipe(orDash(p.Agent), 30), orDash(strings.Join(p.Reasons, "; ")),
+			orDash(p.Agent), orDash(strings.Join(p.Reasons, "; ")),
 		}
 		received, sent := units.Bytes(p.BytesFrom), units.Bytes(p.BytesTo)
 		v.rows = append(v.rows, slices.Insert(row, nameColumn, orDash(p.Name), orDash(address), received, sent))

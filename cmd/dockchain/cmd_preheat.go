@@ -170,7 +170,7 @@ func preheatedView(u *ui, all []api.Preheated) view {
 		if p.State == api.FetchDone {
 			size, took = units.Bytes(p.Size), units.Duration(time.Duration(p.Seconds*float64(time.Second)))
 		}
-		v.rows = append(v.rows, []string{name, u.truncateForPipe(p.Image, 60), p.State, size, took, orDash(cmp.Or(p.Why, p.Old))})
+		v.rows = append(v.rows, []string{name, p.Image, p.State, size, took, orDash(cmp.Or(p.Why, p.Old))})
 	}
 	return v
 }

@@ -202,9 +202,8 @@ func restoredView(u *ui, r restoreResult) view {
 		v.lines = append(v.lines, restoredKeeperLines(r)...)
 	}
 	if r.Asks {
-		v.lines = append(v.lines, u.reword("Start the node now. "+
-			"It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",
-			"Nothing is signed until others have said how long your log is: start the node, and dockchain status tells."))
+		v.lines = append(v.lines, "Start the node now. "+
+			"It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.")
 	}
 	return v
 }

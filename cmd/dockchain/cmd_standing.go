@@ -110,12 +110,12 @@ func standingLines(u *ui, s, author *api.Standing) []string {
 	if s == nil {
 		return nil
 	}
-	lines := []string{fmt.Sprintf(u.reword("standing %d of 100, based on %s:", "stands %d of 100, by %s:"), s.Score, peopleCountText(s.People))}
+	lines := []string{fmt.Sprintf("standing %d of 100, based on %s:", s.Score, peopleCountText(s.People))}
 	for _, p := range s.Said {
 		lines = append(lines, "  "+contributionText(p))
 	}
 	if author != nil && author.Score != s.Score {
-		lines = append(lines, fmt.Sprintf(u.reword("all images of this author: standing %d, based on %s", "all images of its author stand %d, by %s"),
+		lines = append(lines, fmt.Sprintf("all images of this author: standing %d, based on %s",
 			author.Score, peopleCountText(author.People)))
 	}
 	return lines

@@ -27,7 +27,7 @@ func TestUpstreamStanding(t *testing.T) {
 	t.Parallel()
 	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: api.Standing{Score: 33, People: 1, Said: []api.RanSaid{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
 	v := authorStandingView(newUI(t.Output(), t.Output()), s, "postgres")
-	if d := cmp.Diff([]string{"", "stands 33 of 100, by 1 person:", "  ann  signed it"}, v.lines); d != "" || v.rows[0][0] != "docker.io/library/postgres" || v.rows[0][1] != "33  1 person" {
+	if d := cmp.Diff([]string{"", "standing 33 of 100, based on 1 person:", "  ann  signed it"}, v.lines); d != "" || v.rows[0][0] != "docker.io/library/postgres" || v.rows[0][1] != "33  1 person" {
 		t.Errorf("%q, (-want +got):\n%s", v.rows, d)
 	}
 }
@@ -56,11 +56,11 @@ func TestStandingLines(t *testing.T) {
 	}}
 	s.Said[0].Clean, s.Said[0].Bad, s.Said[0].Endorsed, s.Said[2].Clean = 55, 1, true, 1
 	want := []string{
-		"stands 73 of 100, by 3 people:",
+		"standing 73 of 100, based on 3 people:",
 		"  ann  ran it on 56 days, 1 of them bad; signed it",
 		"  cyd  signed it",
 		"  dan  ran it on 1 day; counts 25%, as cyd trusts their judgement",
-		"all images of its author stand 50, by 1 person",
+		"all images of this author: standing 50, based on 1 person",
 	}
 	if d := cmp.Diff(want, standingLines(newUI(t.Output(), t.Output()), s, &api.Standing{Score: 50, People: 1})); d != "" {
 		t.Error(d)

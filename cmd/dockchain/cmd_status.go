@@ -147,7 +147,7 @@ func statusView(u *ui, s api.Status) view {
 	running := "no"
 	if s.Addresses.Socket != "" {
 		if running = "yes"; u.now().Sub(s.Started) >= time.Minute {
-			running = "for " + u.elapsed(s.Started)
+			running = "for " + u.age(s.Started)
 		}
 	}
 	add("running", running)
@@ -212,7 +212,7 @@ func statusView(u *ui, s api.Status) view {
 		add("saved", units.Bytes(s.Saved)+" on the wire, by compressing")
 	}
 	if s.Found > 0 {
-		add("found", units.Bytes(s.Found)+u.reword(" of new layers reused from layers on this disk", " of new layers in those that were here"))
+		add("found", units.Bytes(s.Found)+" of new layers reused from layers on this disk")
 	}
 	for _, t := range s.Transfers {
 		add("fetching", fmt.Sprintf("%s  %s of %s, %s/s, %s", shorten(t.Target, 60), units.Bytes(t.Done), units.Bytes(t.Total),

@@ -67,7 +67,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 		for _, l := range m.RateLimits {
 			left = append(left, fmt.Sprintf("%d of %d from %s", l.Remaining, l.Limit, l.Registry))
 		}
-		state := "running for " + u.elapsed(m.Started)
+		state := "running for " + u.age(m.Started)
 		if len(m.Problems) > 0 {
 			state += ", " + plural(len(m.Problems), "problem")
 		}

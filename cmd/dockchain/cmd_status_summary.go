@@ -22,7 +22,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	}
 	state := "not running"
 	if s.Addresses.Socket != "" {
-		state = "running for " + u.elapsed(s.Started)
+		state = "running for " + u.age(s.Started)
 	}
 	state += ", network " + s.Network
 	if s.Addresses.Registry != "" {
@@ -81,13 +81,13 @@ func diskSummary(u *ui, s api.Status) string {
 }
 
 func todaySummary(u *ui, t *api.PullFigures) string {
-	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.reword("from registries", "asked of registries"), units.Bytes(t.Saved))
+	return fmt.Sprintf("%s, %d from registries, %s saved", plural(int(t.Pulls), "pull"), t.Asked, units.Bytes(t.Saved))
 }
 
 // addUnreachable adds a status row for each unreachable upstream registry.
 func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	for _, r := range s.RegistriesAway {
-		text := r.Host + " has not answered for " + u.elapsed(r.Since)
+		text := r.Host + " has not answered for " + u.age(r.Since)
 		if r.Old > 0 {
 			text += "; " + plural(r.Old, "older answer") + " served"
 		}

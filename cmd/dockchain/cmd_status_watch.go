@@ -54,8 +54,8 @@ func activityView(u *ui, a api.Activity) view {
 	v.lines = append(v.lines, fmt.Sprintf("%s connected over libp2p; %s, %d of them active",
 		plural(a.Peers, "peer"), plural(a.Limits.Loaded, "torrent")+" loaded", a.Limits.Active))
 	if l := a.Limits; l.Unreachable+l.Banned+l.Refused > 0 {
-		v.lines = append(v.lines, fmt.Sprintf("%s %s, %s banned, %s refused", plural(int(l.Unreachable), "dial"),
-			u.reword("failed", "in vain"), plural(int(l.Banned), "peer"), plural(int(l.Refused), "connection")))
+		v.lines = append(v.lines, fmt.Sprintf("%s failed, %s banned, %s refused", plural(int(l.Unreachable), "dial"),
+			plural(int(l.Banned), "peer"), plural(int(l.Refused), "connection")))
 	}
 	for _, t := range a.Transfers {
 		line := "fetching " + shorten(t.Target, 60) + "  " + units.Bytes(t.Done)

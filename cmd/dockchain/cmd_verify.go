@@ -251,8 +251,7 @@ func untrustedAuthorLines(u *ui, ref string, v api.Verdict) []string {
 			return nil
 		}
 	}
-	return []string{u.reword("nobody you trust vouches for this image, and anyone can use any name; to trust its author: dockchain trust add NAME AUTHOR",
-		"nobody whom you trust stands behind it, and anybody can give an image any name: dockchain trust add NAME AUTHOR says whom you trust")}
+	return []string{"nobody you trust vouches for this image, and anyone can use any name; to trust its author: dockchain trust add NAME AUTHOR"}
 }
 
 // foreignLines returns a warning that an image has n non-distributable (foreign) layers, or nil if n is 0.

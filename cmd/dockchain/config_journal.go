@@ -67,7 +67,7 @@ down gets everything later; no entry is dropped.
 // addJournalEndpoints adds a status row for each journal endpoint, with its delivery lag and last error.
 func addJournalEndpoints(add func(name, value string), u *ui, s api.Status) {
 	for _, e := range s.JournalEndpoints {
-		text := e.Name + upToDateText(u)
+		text := e.Name + " is up to date"
 		if e.Behind > 0 {
 			text = fmt.Sprintf("%s is %d behind", e.Name, e.Behind)
 		}
@@ -83,6 +83,3 @@ func addJournalEndpoints(add func(name, value string), u *ui, s api.Status) {
 		add("journal to", text)
 	}
 }
-
-// upToDateText returns the status suffix for an endpoint or peer that has received the whole journal.
-func upToDateText(u *ui) string { return u.reword(" is up to date", " has all") }

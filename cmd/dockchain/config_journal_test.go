@@ -69,7 +69,7 @@ func TestJournalEndpointsInStatus(t *testing.T) {
 	addJournalEndpoints(func(_, value string) { got = append(got, value) }, &ui{now: func() time.Time { return now }}, api.Status{JournalEndpoints: []api.JournalEndpoint{
 		{Name: "a"}, {Name: "b", Behind: 12, Oldest: &old, Error: "it answered 503"}, {Name: "c", Behind: 1, Oldest: &now, Disabled: true},
 	}})
-	want := []string{"a has all", "b is 12 behind, by 3 hours: it answered 503", "c is 1 behind; it is disabled"}
+	want := []string{"a is up to date", "b is 12 behind, by 3 h: it answered 503", "c is 1 behind; it is disabled"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}

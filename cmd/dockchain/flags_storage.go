@@ -218,9 +218,10 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 		add("share room", fmt.Sprintf("%s of %s, %s", units.Bytes(room.Bytes), units.Bytes(room.Size), plural(room.Images, "image")))
 	}
 	if s.Runs > 0 {
-		gc := fmt.Sprintf("%s, %s removed, %s %s", plural(int(s.Runs), "run"), units.Bytes(s.Collected), plural(int(s.Evicted), "image"), evictionText(u))
+		gc := fmt.Sprintf("%s, %s removed, %s removed to make room",
+			plural(int(s.Runs), "run"), units.Bytes(s.Collected), plural(int(s.Evicted), "image"))
 		if s.Refused > 0 {
-			gc += fmt.Sprintf(", %s %s", u.reword("disk too full", "no room"), plural(int(s.Refused), "time"))
+			gc += ", disk too full " + plural(int(s.Refused), "time")
 		}
 		add("gc", gc)
 	}
@@ -246,7 +247,7 @@ func diskUsageText(u *ui, s *api.StorageStatus) string {
 		used += " of " + units.Bytes(s.Quota)
 	}
 	if s.Free > 0 {
-		used += fmt.Sprintf("; %s free on the disk, %s %s", units.Bytes(s.Free), units.Bytes(s.KeepFree), u.reword("must stay free", "kept so"))
+		used += fmt.Sprintf("; %s free on the disk, %s must stay free", units.Bytes(s.Free), units.Bytes(s.KeepFree))
 	}
 	return used
 }

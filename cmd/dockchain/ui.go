@@ -290,41 +290,12 @@ func shorten(s string, max int) string {
 	return string([]rune(s)[:max-1]) + "…"
 }
 
-// truncateForPipe truncates s to max runes if the output is not a terminal, because earlier dockchain versions did and
-// scripts may rely on it. On a terminal it returns s unchanged, and the table is fitted to the width later.
-func (u *ui) truncateForPipe(s string, max int) string {
-	if u.isTTY() {
-		return s
-	}
-	return shorten(s, max)
-}
-
-// age formats the approximate time since t. If the output is not a terminal, it keeps the wording of earlier dockchain
-// versions, which scripts may parse.
+// age formats the approximate time since t, or returns "-" for the zero time.
 func (u *ui) age(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	switch d := u.now().Sub(t); {
-	case u.isTTY():
-		return units.Duration(d)
-	case d < time.Minute:
-		return "now"
-	case d < time.Hour:
-		return plural(int(d.Minutes()), "minute")
-	case d < 48*time.Hour:
-		return plural(int(d.Hours()), "hour")
-	default:
-		return plural(int(d.Hours()/24), "day")
-	}
-}
-
-// elapsed formats the time since t for use in a sentence, as in "running for 3 minutes".
-func (u *ui) elapsed(t time.Time) string {
-	if !u.isTTY() && u.now().Sub(t) < time.Minute {
-		return "less than a minute"
-	}
-	return u.age(t)
+	return units.Duration(u.now().Sub(t))
 }
 
 // elapsedAgo formats t as "3 minutes ago" or "just now". Unlike ago, it never prints a date.

@@ -11,10 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/testnet/released"
 )
 
 // tabled has a command for each function that makes a table, as it runs in this order. ID stands for
@@ -166,35 +164,5 @@ func TestViewsFitTerminals(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-// Piped output for a released version's data matches that version's output.
-func TestPipedOutputIsUnchanged(t *testing.T) {
-	t.Parallel()
-	all, err := txtar.ParseFile("testdata/pipes.txtar")
-	if err != nil {
-		t.Fatal(err)
-	}
-	homes := map[string]at{}
-	for _, f := range all.Files {
-		release, command, _ := strings.Cut(f.Name, " ")
-		a, unpacked := homes[release]
-		if !unpacked {
-			a = at{t, filepath.Join(released.Unpack(t, promises+release), "a")}
-			homes[release] = a
-		}
-		got := ""
-		for line := range strings.Lines(strings.ReplaceAll(a.mustSay(command), a.home, "HOME")) {
-			if !strings.HasPrefix(line, "database: ") && !strings.HasSuffix(line, " in all\n") { // whose size depends on the disk
-				got += line
-			}
-		}
-		if d := cmp.Diff(string(f.Data), got); d != "" {
-			t.Errorf("dockchain %s (-released +now):\n%s", command, d)
-		}
-	}
-	if len(homes) == 0 {
-		t.Error("no command was compared")
 	}
 }

@@ -129,7 +129,7 @@ func goldenViews(u *ui) map[string]view {
 				Peer: []string{"/ip4/127.0.0.1/tcp/4747/p2p/12D3KooWA"}, BitTorrent: "127.0.0.1:4748"},
 			Storage: &api.StorageStatus{Used: 1_300_000_000, Quota: 50_000_000_000, Free: 80_000_000_000, KeepFree: 1_000_000_000, Pinned: 1, Lent: 7_000_000,
 				Seeders: 3, Pins: []api.Pin{pin}, Runs: 4, Collected: 2_000_000, Evicted: 1, Refused: 2, Last: created},
-			Today: new(pulledOf()), Peers: 2, Authors: 1, Entries: 5, Releases: 4, Images: 3, Blobs: 20, Bytes: 1_240_000_000, Started: created,
+			Today: new(pulledOf()), Peers: 2, Authors: 1, Entries: 5, Releases: 4, Images: 3, StoredImages: 3, Blobs: 20, Bytes: 1_240_000_000, Started: created,
 			Transfers: []api.Transfer{{Target: magnet, Done: 10, Total: 20_000_000, Rate: 1000, Peers: 1, Started: created}},
 		}),
 		"peers": peersView(u, []api.PeerStatus{{

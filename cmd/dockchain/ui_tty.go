@@ -26,15 +26,6 @@ func (u *ui) isTableOnTerminal() bool {
 	return u.isTable() && (u.forceTTY || terminalWidth(u.out) > 0)
 }
 
-// reword chooses between two versions of a message. On a terminal it returns words, the current wording. Otherwise it
-// returns released, the wording of earlier dockchain versions, which scripts may depend on.
-func (u *ui) reword(words, released string) string {
-	if u.isTTY() {
-		return words
-	}
-	return released
-}
-
 // writeTTYLines renders lines without wrapping, because some are commands to copy.
 func (u *ui) writeTTYLines(lines []ttyLine) string { return u.writeTTYWrapped(lines, math.MaxInt) }
 

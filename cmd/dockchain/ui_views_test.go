@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -57,19 +55,6 @@ just now  alice/app:1        done   disk 1 MB    0 s  -
 	if got := u.writeFitted(v, 80, false); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-}
-
-func TestRecentTimesInPipes(t *testing.T) {
-	t.Parallel()
-	u, now := newUI(nil, nil), time.Now()
-	u.now = func() time.Time { return now }
-	s := filled[api.Status]()
-	s.RegistriesAway[0].Since, s.JournalCopies[0].Heard, s.JournalCopies[0].Wrong = now, now, ""
-	var out bytes.Buffer
-	writeTable(&out, statusView(u, s))
-	writeTable(&out, membersView(u, []api.MemberStatus{{Started: now}}))
-	wantPhrases(t, out.String(), "answered for less than a minute", "SILENT for less than a minute", "running for less than a minute")
-	wantPhrases(t, strings.Join(memberCells(u, api.NetworkMember{Seen: now}), " "), "just now")
 }
 
 func TestViewsCountImagesAlike(t *testing.T) {

@@ -62,20 +62,13 @@ func storedEntries(ctx context.Context, c *api.Client, kind string) (entries []l
 }
 
 func pinnedEntries(ctx context.Context, c *api.Client) (entries []localEntry, _ error) {
-	images, err := storedEntries(ctx, c, "pinned")
-	if err != nil {
-		return nil, err
-	}
 	all, err := c.Pins(ctx)
 	for _, f := range all.Follows {
 		entries = append(entries, localEntry{[]string{f.Name}, f.Digest})
 	}
 	for _, p := range all.Pins {
-		entry := localEntry{append([]string{p.Follows, p.Ref}, strings.Split(p.Names, ",")...), p.Digest}
-		if i := slices.IndexFunc(images, func(e localEntry) bool { return e.digest == p.Digest }); p.Ref == "" && i >= 0 {
-			entry = images[i] // older nodes do not name the pins of other registries' images
-		}
-		entries = append(entries, entry)
+		names := append([]string{p.Follows, p.Ref}, strings.Split(p.Names, ",")...)
+		entries = append(entries, localEntry{names, p.Digest})
 	}
 	return entries, err
 }

@@ -75,11 +75,6 @@ func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
 func (g *global) locateAll(ctx context.Context, c api.Locator, ids idArgs, fallback string) (chosen string, _ error) {
 	for i, id := range ids.values {
 		loc, err := c.Locate(ctx, api.LocateRequest{Target: id, Purpose: ids.purpose, Default: fallback})
-		// An older node would sign or remove a digest in its first network, even if the image is private.
-		if isUnsupported(err) && (ids.purpose == "" || !slices.ContainsFunc(ids.values, isImageID)) {
-			g.ui.note("The running node is too old to look in all its networks. Restart it, or add --network.")
-			return "", nil
-		}
 		if err != nil {
 			return "", err
 		}

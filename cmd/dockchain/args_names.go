@@ -119,10 +119,7 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 	} else {
 		found, err = c.FullImages(ctx, name, kind == bareFetched)
 	}
-	switch {
-	case errors.Is(err, api.ErrBadRequest): // an older node, which only accepts full names
-		return name, nil
-	case err != nil:
+	if err != nil {
 		return "", err
 	}
 	if kind == bareShown && !g.ui.isTableOnTerminal() {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/api"
@@ -38,17 +37,6 @@ func (g *global) checkOffer(ctx context.Context, c *api.Client, network string, 
 		}
 	}
 	v, err := c.CheckAudience(ctx, req)
-	switch {
-	case err == nil:
-		// The node applies the rule again to the offer itself, but then lacks this command's signs. The name of the
-		// network in the request's header tells it that they agreed.
-		c = c.In(network)
-	case isUnsupported(err): // an older node checks only its own empty values, when the offer arrives
-		var d audiencerule.Decision
-		signs := slices.Concat(req.Signs, audiencerule.RememberedRequest(g.home))
-		d, err = audiencerule.Decide(network, signs, func() (string, error) { return newRepositoryInLog(ctx, c, req) })
-		v = d.Ruling(req.Caller, localNames(g.networks(ctx)))
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +46,9 @@ func (g *global) checkOffer(ctx context.Context, c *api.Client, network string, 
 	if v.Reason != "" {
 		g.warn("%s", v)
 	}
-	return c, nil
+	// The node applies the rule again to the offer itself, but then lacks this command's signs. The name of the network
+	// in the request's header tells it that they agreed.
+	return c.In(network), nil
 }
 
 // checkStatement returns an error if an empty flag may have chosen a, the audience of something other than an image.
@@ -77,34 +67,4 @@ func (g *global) checkStatement(a audience) error {
 
 func refusalError(v audiencerule.Ruling) error {
 	return &nameError{&usageError{err: errors.New(v.Reason)}, v.Hint}
-}
-
-// localNames maps the names of the private ones among networks to what the node calls them.
-func localNames(networks []api.Network) map[string]string {
-	names := map[string]string{}
-	for _, n := range networks {
-		if n.Private {
-			names[n.Network] = n.Name
-		}
-	}
-	return names
-}
-
-// newRepositoryInLog returns a repository of req that the user's log does not mention, or "". It is for nodes before
-// revision.AudienceRule, which offer only the summaries of their entries.
-func newRepositoryInLog(ctx context.Context, c *api.Client, req audiencerule.Offer) (string, error) {
-	for _, name := range slices.Concat(req.Releases, req.Shares) {
-		repo, _ := splitTag(name)
-		isMentioned, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool {
-			if len(req.Shares) == 0 {
-				return e.Type == "release" && strings.HasPrefix(e.About, strings.TrimPrefix(repo, "me/")+":")
-			}
-			shared, isShare := strings.CutPrefix(e.About, "shares ")
-			return isShare && strings.Contains("/"+shared, "/"+repo+":")
-		})
-		if err != nil || !isMentioned {
-			return repo, err
-		}
-	}
-	return "", nil
 }

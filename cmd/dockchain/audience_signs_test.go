@@ -1,12 +1,9 @@
 package main
 
 import (
-	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -60,29 +57,6 @@ func TestMisspeltVariables(t *testing.T) {
 		(&global{ui: newUI(t.Output(), &stderr)}).warnOfMisspeltVariables([]string{k.envVar() + "=value"})
 		if stderr.Len() > 0 {
 			t.Errorf("a known variable gets the warning %q", &stderr)
-		}
-	}
-}
-
-// A node that lacks the rule cannot say which repositories are new, so the command reads the summaries in its log.
-func TestNewRepositoryInLog(t *testing.T) {
-	t.Parallel()
-	c := api.NewLocalClient(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"size":2,"entries":[{"type":"release","about":"tools/app:1 is sha256:0"},
-			{"type":"attest","about":"shares docker.io/library/redis:7, which was sha256:0 on 2027-01-01"}]}`)
-	}))
-	defer c.Close()
-	for _, tt := range []struct {
-		req  audiencerule.Offer
-		want string
-	}{
-		{audiencerule.Offer{Releases: []string{"me/tools/app:2", "me/tools/app"}}, ""},
-		{audiencerule.Offer{Releases: []string{"me/tools/app:2", "me/app:2"}}, "me/app"},
-		{audiencerule.Offer{Shares: []string{"redis:8", "docker.io/library/redis"}}, ""},
-		{audiencerule.Offer{Shares: []string{"dis:7"}}, "dis"},
-	} {
-		if got, err := newRepositoryInLog(t.Context(), c, tt.req); got != tt.want || err != nil {
-			t.Errorf("newRepositoryInLog(%+v) = %q, %v, want %q", tt.req, got, err, tt.want)
 		}
 	}
 }

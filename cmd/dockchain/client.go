@@ -27,8 +27,24 @@ func (g *global) socket() string {
 	return node.SocketPath(g.home)
 }
 
-// withNode calls do with a client of the running node.
+// withNode calls do with a client of the running node, unless checkRevision refuses that node.
 func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error {
+	return g.withAnyNode(ctx, func(c *api.Client) error {
+		if err := g.checkRevision(ctx, c); err != nil {
+			return err
+		}
+		return do(c)
+	})
+}
+
+// isNodeRunning reports whether a node of any revision answers.
+func (g *global) isNodeRunning(ctx context.Context) bool {
+	return g.withAnyNode(ctx, func(*api.Client) error { return nil }) == nil
+}
+
+// withAnyNode calls do with a client of the running node, whatever its revision. do must check the revision before it
+// asks the node to change anything.
+func (g *global) withAnyNode(ctx context.Context, do func(*api.Client) error) error {
 	if g.homeErr != nil {
 		return g.homeErr
 	}
@@ -48,11 +64,6 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 			err = causeError{errUserNodeStopped, err}
 		}
 		return err
-	}
-	if g.network != "" { // an older node would ignore the choice and use its only network
-		if _, err := c.Networks(ctx); err != nil {
-			return explainUnsupported(ctx, c, fmt.Errorf("%w: --network: %w", api.ErrNoNetwork, err))
-		}
 	}
 	return withProxyHint(ctx, c, explainUnsupported(ctx, c, g.use(ctx, c, do)))
 }
@@ -161,7 +172,7 @@ func (g *global) newNode(ctx context.Context, cfg node.Config, log *slog.Logger)
 		if !errors.Is(err, node.ErrLocked) {
 			return n, err
 		}
-		if answers := g.withNode(ctx, func(*api.Client) error { return nil }) == nil; answers {
+		if g.isNodeRunning(ctx) {
 			return nil, err
 		}
 		if !retry.Sleep(ctx, 50*time.Millisecond) {

@@ -5,110 +5,93 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
 )
 
-// serveRevision serves a fake node of the given revision, and returns its data directory. It answers the routes that
-// it has no canned response for with the error "reached".
-func serveRevision(t *testing.T, has int) string {
+// A revisionNode is a fake node that fails every request to change something.
+type revisionNode struct {
+	home    string
+	changes atomic.Int32 // the number of such requests
+}
+
+func serveRevision(t *testing.T, has int) *revisionNode {
 	t.Helper()
-	failure := func(text string) string { return fmt.Sprintf(`{"error":{"code":"bad_request","message":%q}}`, text) }
-	responses := map[string]string{
-		"GET version":               `{"version":"devel"}`,
-		"GET status":                `{}`,
-		"GET networks":              `{"networks":[{"name":"acme","first":true,"private":true}]}`,
-		"GET networks/locate":       `{}`,
-		"GET networks/acme/members": `{"members":[{"name":"bob","state":"removed"},{"name":"eve","state":"expired"}]}`,
-		"GET show alice/app:1":      `{"ref":"alice/app:1","author":"a"}`,
-		"POST verify":               `{"result":{"ref":"alice/app:1","verdict":{"accepted":true}}}`,
-	}
-	if has < revision.Lockout {
-		responses["GET networks/locate"] = failure("no such route")
-		responses["GET networks/acme/members/eve/missing"] = failure("no such route")
-		responses["POST revoke"] = failure(`reading the body: json: unknown field "new"`)
-	} else if has > revision.Lockout {
-		responses["GET version"] = fmt.Sprintf(`{"version":"devel","revision":%d}`, has)
-	}
-	home := t.TempDir()
-	l, err := net.Listen("unix", node.SocketPath(home))
+	n := &revisionNode{home: t.TempDir()}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /api/v1/version", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"version":"devel","revision":%d}`, has)
+	})
+	mux.HandleFunc("GET /", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") })
+	mux.HandleFunc("POST /api/v1/stop", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+		n.changes.Add(1)
+		w.WriteHeader(http.StatusBadRequest)
+	})
+	l, err := net.Listen("unix", node.SocketPath(n.home))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		key := r.Method + " " + strings.TrimPrefix(r.URL.Path, "/api/v1/") + " " + r.URL.Query().Get("ref")
-		body := cmpOr(responses[strings.TrimSpace(key)], failure("reached"))
-		if strings.HasPrefix(body, `{"error"`) {
-			w.WriteHeader(http.StatusBadRequest)
-		}
-		fmt.Fprintln(w, body)
-	})}
+	s := &http.Server{Handler: mux}
 	go func() { _ = s.Serve(l) }()
 	t.Cleanup(func() { _ = s.Close() })
-	return home
+	return n
 }
 
-// homeEnv returns an environment in which commands use the data directory home.
-func homeEnv(home string) func(string) (string, bool) {
-	return func(name string) (string, bool) {
+// run executes a command line with the data directory of n.
+func (n *revisionNode) run(t *testing.T, line string) (output string, code int) {
+	env := func(name string) (string, bool) {
 		if name == "HOME" || name == "DOCKCHAIN_HOME" {
-			return home, true
+			return n.home, true
 		}
 		return "", false
 	}
+	var out strings.Builder
+	code = execute(t.Context(), strings.Fields(line), newUI(&out, &out), env)
+	return out.String(), code
 }
 
-func TestOlderNode(t *testing.T) {
+func TestOlderNodeIsRefused(t *testing.T) {
 	t.Parallel()
-	for has := range revision.Current + 2 {
-		home, root := serveRevision(t, has), " --root "+t.TempDir()
-		env := homeEnv(home)
-		for line, need := range map[string]int{
-			"stop":                             revision.Any,
-			"status":                           revision.Current,
-			"author rotate":                    revision.Lockout,
-			"author recover":                   revision.Lockout,
-			"setup containerd --strict" + root: revision.Lockout,
-			"setup containerd --undo" + root:   revision.Any,
-			"search app":                       revision.Any,
-			"search app --group":               revision.Lockout,
-			"revoke me/app:1 --yes":            revision.Lockout,
-			"network rm eve --fetch":           revision.Lockout,
-			"network invite carol":             revision.Any,
-			"network invite eve":               revision.Lockout,
-			"network invite Bob":               revision.LocalCopies,
-			"network invite bob --read-only":   revision.Any,
-			"verify alice/app:1":               revision.Any,
-			"verify reg.example/alice/app:1":   revision.LocalCopies,
-			"verify --all":                     revision.LocalCopies,
+	refusal, root := olderNodeError().Error(), " --root "+t.TempDir()
+	for _, has := range []int{0, revision.Oldest - 1, revision.Oldest} {
+		for line, isChecked := range map[string]bool{
+			"publish oci:" + t.TempDir() + " --as me/app:1": true,
+
+			"share reg.example/app:1":        true,
+			"revoke me/app:1 --yes":          true,
+			"search app":                     true,
+			"run --detach":                   true,
+			"setup podman" + root:            true,
+			"setup containerd --undo" + root: false,
+			"stop":                           false,
+			"restart":                        false,
+			"status":                         false,
 		} {
-			var out strings.Builder
-			code := execute(t.Context(), strings.Fields(line), newUI(&out, &out), env)
-			says := strings.Contains(out.String(), errOlderNode.Error()) && strings.Contains(out.String(), "dockchain restart")
-			if says != (has < need) || says && (code == 0) != (line == "status") {
-				t.Errorf("%s with revision %d, needs %d: exit code %d\n%s", line, has, need, code, &out)
+			n := serveRevision(t, has)
+			out, code := n.run(t, line)
+			got, want := strings.Contains(out, refusal), isChecked && has < revision.Oldest
+			if got != want {
+				t.Errorf("%s with revision %d: refused = %t, want %t\n%s", line, has, got, want, out)
+			}
+			if changes := n.changes.Load(); want && (code != 1 || changes > 0) {
+				t.Errorf("%s with revision %d: exit code %d after %d changes, want 1 after none", line, has, code, changes)
 			}
 		}
 	}
 }
 
-// On a terminal, an older node's answer must not suggest that an image is not cached.
-func TestOlderNodeLeavesOutCache(t *testing.T) {
+// The user restarts the node next, and it must then know that the job meant a private network.
+func TestRefusedDetachRemembersNetwork(t *testing.T) {
 	t.Parallel()
-	for has := range revision.Current + 1 {
-		home := serveRevision(t, has)
-		env := homeEnv(home)
-		for _, line := range []string{"search postgres", "show postgres:17"} {
-			var out strings.Builder
-			u := newUI(&out, &out)
-			u.forceTTY = true
-			execute(t.Context(), strings.Fields(line), u, env)
-			if strings.Contains(out.String(), "cached images are left out") != (has < revision.CachedImages) {
-				t.Errorf("%s with revision %d:\n%s", line, has, &out)
-			}
-		}
+	n := serveRevision(t, revision.Oldest-1)
+	out, code := n.run(t, "run --detach --invitation "+n.home+"/missing")
+	if signs := audiencerule.RememberedRequest(n.home); code == 0 || len(signs) == 0 {
+		t.Errorf("got exit code %d and the signs %v, want a failure and a sign\n%s", code, signs, out)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -116,7 +115,6 @@ next key and theirs, and they sign the proposal.`,
 	s.addFlags(cmd)
 	signAgain.addFlag(cmd)
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
-		revision:    func([]string) int { return revisionIf(!hasAnyFlag(cmd, "propose"), revision.Lockout) },
 		spinner:     true,
 		changesKeys: true,
 	})

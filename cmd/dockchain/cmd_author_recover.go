@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -74,7 +73,6 @@ revoked, unless the log is frozen or you add --void-from.`,
 	cmd.Flags().BoolVar(&req.Alone, "alone", false, "lock out a running copy of this data directory")
 	signAgain.addFlag(cmd)
 	return declare(cmd, inDefaultNetwork, signsPublicly, traits{
-		revision:    func([]string) int { return revision.Lockout },
 		spinner:     true,
 		changesKeys: true,
 	})

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node/api"
@@ -25,7 +25,7 @@ func runNobodyElse(ctx context.Context, g *global) error {
 			v.lines = append(v.lines, fmt.Sprintf("this node signs for your author again, from after entry %d on", a.Size-1))
 		} else {
 			advice := keyadvice.For(before.UsesCIKey)
-			v.lines = append(v.lines, doctor.KeysReplaced+": another node changed them; "+advice.Replaced)
+			v.lines = append(v.lines, diagnosis.KeysReplaced+": another node changed them; "+advice.Replaced)
 		}
 		return v
 	}, func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
@@ -62,7 +62,7 @@ func confirmKeeper(ctx context.Context, g *global) error {
 		}
 		return err
 	})
-	if !s.hasKeeper() && (errors.Is(err, api.ErrNotRunning) || isUnsupported(err)) {
+	if !s.hasKeeper() && errors.Is(err, api.ErrNotRunning) {
 		return nil // only a running node could have named one, with its flag
 	}
 	return err

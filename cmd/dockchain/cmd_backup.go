@@ -97,7 +97,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 			s, size, err = encryptBackup(ctx, c, w, passphrase, images)
 			lost = s.Lost
 			if err == nil && !s.Images && !stdout && pathExists(file) { // the previous backup may have images
-				lost = lostBlobsOf(ctx, c)
+				lost, err = lostBlobsOf(ctx, c)
 			}
 			return err
 		})
@@ -119,15 +119,11 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	} else if err := g.ui.print(backupView(backupResult{file, size, s})); err != nil {
 		return err
 	}
-	return g.checkBackupComplete(s, images)
+	return g.checkBackupComplete(s)
 }
 
 // checkBackupComplete returns an error that wraps errPartial if the backup s lacks some of the requested images.
-func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) error {
-	if images != api.NoImages && !s.Images {
-		return &nameError{fmt.Errorf("%w: the backup has no images, because %v", errPartial, errOlderNode),
-			"restart the node and repeat the command, or add --images"}
-	}
+func (g *global) checkBackupComplete(s backup.Summary) error {
 	if s.KeptImages > 0 && !s.Images {
 		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy",
 			plural(s.KeptImages, "image"))
@@ -145,7 +141,10 @@ func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) 
 // warnSecondaryNetworks warns that a backup made without --network covers only the node's first network. It prints the
 // backup command for each other network.
 func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
-	all, _ := c.Networks(ctx) // older nodes lack the route, and have only one network
+	all, err := c.Networks(ctx)
+	if err != nil {
+		g.warn("cannot check whether the node has networks that are not in this backup: %v", err)
+	}
 	for _, n := range all {
 		if !n.First && g.network == "" {
 			g.ui.note("The network %s is not in this backup. To back it up: %s", n.Name, g.commandLine("backup --network "+n.Name+" FILE"))

@@ -43,12 +43,15 @@ func (g *global) keepEarlierBackup(
 }
 
 // lostBlobsOf returns the blobs that the node has lost, or nil if it reports none.
-func lostBlobsOf(ctx context.Context, c *api.Client) *api.LostBlobs {
+func lostBlobsOf(ctx context.Context, c *api.Client) (*api.LostBlobs, error) {
 	lost, err := c.LostBlobs(ctx)
-	if err != nil || lost.Count == 0 { // older nodes lack the route
-		return nil
+	if err != nil {
+		return nil, fmt.Errorf("looking for lost files: %w", err)
 	}
-	return &lost
+	if lost.Count == 0 {
+		return nil, nil
+	}
+	return &lost, nil
 }
 
 // mayHaveLostBlobs reports whether the backup in file has a blob that s lists as lost, or cannot be read.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -35,7 +34,6 @@ a release of yours, use dockchain revoke. A block frees no disk space; dockchain
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
 		args:     []nameKind{shortAuthor},
 		complete: offerImages,
-		revision: func(args []string) int { return g.blockRevision(cmd.Context(), args) },
 	})
 }
 
@@ -89,8 +87,7 @@ func newUnblockCommand(g *global) command {
 		},
 	}
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
-		args:     []nameKind{shortAuthor},
-		revision: func(args []string) int { return g.blockRevision(cmd.Context(), args) },
+		args: []nameKind{shortAuthor},
 	})
 }
 
@@ -115,9 +112,4 @@ func (g *global) changeBlocks(targets []string, doing, done string, change func(
 		v.names, v.lines = append(v.names, b.Name), append(v.lines, line)
 	}
 	return errors.Join(err, g.ui.print(v))
-}
-
-// blockRevision returns the oldest revision that applies a change of blocks to all of the node's networks.
-func (g *global) blockRevision(ctx context.Context, args []string) int {
-	return revisionIf(len(args) > 0 && len(g.networks(ctx)) > 1, revision.Lockout)
 }

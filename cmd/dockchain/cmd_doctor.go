@@ -68,7 +68,7 @@ check fails, the exit code is 1. Without a running node, the command opens the d
 	f.StringVar(&c.Policy, "witness-policy", "", "`file`: witness policy")
 	f.IntVar(&samples, "blobs", samples, "`number`: image files to hash")
 	bindSettings(f, "registry", "mirror", "api", "bittorrent", "witness-policy")
-	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true, spinner: true})
+	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true, allowsBadConfig: true, spinner: true})
 }
 
 func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error {

@@ -11,17 +11,34 @@ import (
 
 // checkLostBlobs names the missing blobs of own, kept and pushed images, in one network or else in all.
 func checkLostBlobs(ctx context.Context, c *api.Client, home, network string) []doctor.Line {
-	lines := lostBlobLines(lostBlobsOf(ctx, c), lostBlobsFix(home, network))
-	all, _ := c.Networks(ctx) // older nodes lack the route, and have only one network
+	lines := lostBlobLines(ctx, c, lostBlobsFix(home, network))
+	all, err := c.Networks(ctx)
+	if err != nil {
+		return append(lines, uncheckedBlobsLine(err))
+	}
 	for _, n := range all {
 		if !n.First && network == "" {
-			lines = append(lines, lostBlobLines(lostBlobsOf(ctx, c.In(n.Name)), lostBlobsFix(home, n.Name))...)
+			lines = append(lines, lostBlobLines(ctx, c.In(n.Name), lostBlobsFix(home, n.Name))...)
 		}
 	}
 	return lines
 }
 
-func lostBlobLines(lost *api.LostBlobs, fix string) []doctor.Line {
+func uncheckedBlobsLine(err error) doctor.Line {
+	return doctor.Line{
+		Check: health.LostBlobsCheck,
+		State: doctor.Warn,
+		Text:  "cannot check whether images lack files",
+		Cause: err.Error(),
+		Mend:  "fix the other problems, and repeat dockchain doctor",
+	}
+}
+
+func lostBlobLines(ctx context.Context, c *api.Client, fix string) []doctor.Line {
+	lost, err := lostBlobsOf(ctx, c)
+	if err != nil {
+		return []doctor.Line{uncheckedBlobsLine(err)}
+	}
 	p := health.LostBlobsProblem(lost)
 	if p == nil {
 		return nil

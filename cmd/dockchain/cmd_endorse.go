@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -67,7 +66,6 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
 		check:         checkSoleImage,
 		complete:      offerImages,
 		ids:           idLookup{args: firstArg, purpose: api.ToSign},
-		revision:      func([]string) int { return revisionIf(hasAnyFlag(cmd, "rebuilt"), revision.Lockout) },
 	})
 }
 

@@ -216,8 +216,7 @@ func diskUsageLines(here api.ImagesHere) (lines []string) {
 		}
 	}
 	total := units.Bytes(here.Bytes) + " in all"
-	known := here.ImageBytes > 0 || here.Total == 0 // older nodes do not set ImageBytes
-	if known && here.ImageBytes != here.Bytes {
+	if here.ImageBytes != here.Bytes {
 		total = units.Bytes(here.ImageBytes) + "; data directory: " + total
 	}
 	return append(lines, plural(here.Total, "image")+", "+total)

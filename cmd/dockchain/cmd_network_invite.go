@@ -58,9 +58,6 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		err := g.chooseFoundedNetwork(ctx, c)
 		if err == nil {
-			err = requireRevision(ctx, c, inviteRevision(ctx, c, g.network, o.req))
-		}
-		if err == nil {
 			_, err = g.announceAudience(ctx, c)
 		}
 		var res api.Invited

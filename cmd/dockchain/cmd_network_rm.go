@@ -81,7 +81,7 @@ func runNetworkRemove(ctx context.Context, g *global, o networkRemoveOptions) er
 func offerMemberImages(ctx context.Context, g *global, c *api.Client, o networkRemoveOptions) error {
 	missing, err := c.MissingImages(ctx, g.network, o.name)
 	if err != nil && !o.fetch && !errors.Is(err, api.ErrNoMember) && !errors.Is(err, api.ErrNotFounder) {
-		g.ui.note("Cannot check which images only %s has: %v", o.name, explainUnsupported(ctx, c, err))
+		g.ui.note("Cannot check which images only %s has: %v", o.name, err)
 		return nil // a removal may be urgent
 	}
 	if len(missing) == 0 {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -197,9 +196,6 @@ func (o pinOptions) pin(ctx context.Context, g *global, c *api.Client, img named
 		Timeout:  o.timeout,
 		Platform: cmp.Or(o.platform, img.platform),
 	}, show)
-	if err == nil && !p.Whole && !o.follow {
-		err = requireRevision(ctx, c, revision.FetchedPins)
-	}
 	return p, o.withHubHint(img.name, err)
 }
 
@@ -235,8 +231,11 @@ func runUnpin(ctx context.Context, g *global, targets []string) error {
 		return err
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		kept, _ := c.KeptReleases(ctx) // an older node cannot tell
-		err := g.forEach(targets, "unpinning", func(target string) error {
+		kept, err := c.KeptReleases(ctx)
+		if err != nil {
+			return fmt.Errorf("listing the kept releases: %w", err)
+		}
+		err = g.forEach(targets, "unpinning", func(target string) error {
 			return withListHint("dockchain pin ls", c.Unpin(ctx, target))
 		})
 		if len(kept) > 0 {

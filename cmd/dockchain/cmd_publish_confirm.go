@@ -70,7 +70,10 @@ func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name s
 	}
 	// Pushes lack this command's signs, so no flag here helps if the node refuses them.
 	offer := audiencerule.Offer{Releases: []string{name}, Keeper: keepers.None, Caller: audiencerule.Push}
-	pushes, _ := c.CheckAudience(ctx, offer) // an older node cannot say, and announceOffer reports other errors
+	pushes, err := c.CheckAudience(ctx, offer)
+	if err != nil {
+		return err
+	}
 	if !pushes.Refused {
 		offer.Caller = audiencerule.Command
 	}

@@ -39,7 +39,7 @@ with dockchain run --detach.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g) },
 	}
-	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true})
+	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true, allowsBadConfig: true})
 }
 
 // restartResult is the JSON output of the restart command.

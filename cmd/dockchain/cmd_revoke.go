@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -100,9 +98,6 @@ func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequ
 			return err
 		}
 		res, err := c.Revoke(ctx, req)
-		if errors.Is(err, api.ErrNotYours) { // older nodes do not let a founder withdraw a member's release
-			err = cmp.Or(requireRevision(ctx, c, revision.Lockout), err)
-		}
 		if err != nil {
 			return fmt.Errorf("revoking %s: %w", shorten(req.Target+req.Key, 80), err)
 		}

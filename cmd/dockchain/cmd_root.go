@@ -94,9 +94,6 @@ for a whole team, and publish signed images. Every image is verified before it i
 			if err := g.prepareSigning(cmd); err != nil {
 				return err
 			}
-			if err := g.checkNodeRevision(cmd, args); err != nil {
-				return err
-			}
 			if err := g.selectNetwork(cmd, args); err != nil {
 				return err
 			}

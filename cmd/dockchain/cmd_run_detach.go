@@ -59,7 +59,8 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 		}
 	}
 	if runs {
-		if err := g.withNode(ctx, func(c *api.Client) error { return g.adoptRunningNode(ctx, c, o.node) }); err != nil {
+		err := g.withAnyNode(ctx, func(c *api.Client) error { return g.adoptRunningNode(ctx, c, o.node) })
+		if err != nil {
 			return err
 		}
 	}
@@ -105,7 +106,7 @@ func (g *global) warnIgnoredSettings(ctx context.Context) {
 // runningAddresses returns the addresses of the node that runs with this data directory. runs is false if no node
 // responds.
 func (g *global) runningAddresses(ctx context.Context) (a api.Addresses, runs bool) {
-	err := g.withNode(ctx, func(c *api.Client) error {
+	err := g.withAnyNode(ctx, func(c *api.Client) error {
 		s, err := c.Status(ctx)
 		a = s.Addresses
 		return err

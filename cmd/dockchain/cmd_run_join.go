@@ -24,8 +24,10 @@ func (g *global) adoptRunningNode(ctx context.Context, c *api.Client, cfg node.C
 	if cfg.Invitation != "" {
 		text, readErr = node.ReadInvitation(cfg.Invitation)
 	}
-	// A script may go on after a failure, so even an invitation that cannot be read or used is remembered.
-	err := errors.Join(readErr, g.leaveSigns(ctx, c, g.startOf(cfg, text, readErr), audiencerule.RememberRequest))
+	// A script may go on after a failure, so even an invitation that cannot be read or used is remembered. A node that
+	// is refused finds the signs after its restart.
+	signsErr := g.leaveSigns(ctx, c, g.startOf(cfg, text, readErr), audiencerule.RememberRequest)
+	err := errors.Join(readErr, signsErr, g.checkRevision(ctx, c))
 	if err != nil || text == "" {
 		return err
 	}
@@ -81,11 +83,9 @@ func (g *global) leaveSigns(ctx context.Context, c *api.Client, start audienceru
 	if len(signs) == 0 {
 		return nil
 	}
-	isNamed := slices.ContainsFunc(signs, func(s audiencerule.Sign) bool {
-		return s.Kind == audiencerule.Named || s.Kind == audiencerule.Default
-	})
-	if !isNamed && errors.Is(requireRevision(ctx, c, revision.AudienceRule), errOlderNode) {
-		g.warn("%v, and still publishes pushes to %s; restart it: dockchain restart", errOlderNode, first)
+	// A restart leaves the node as old as it was if it runs in a container, or from another path.
+	if err := requireRevision(ctx, c, revision.Oldest); errors.Is(err, errOlderNode) {
+		g.warn("%v, and may still publish pushes to %s", errOlderNode, first)
 	}
 	if slices.ContainsFunc(signs, func(s audiencerule.Sign) bool { return s.Kind == audiencerule.Empty }) {
 		g.warn("%s is empty, so the running node now refuses to publish to %s, also for other jobs; "+

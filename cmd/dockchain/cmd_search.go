@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -75,10 +74,7 @@ its magnet link from -o json.`,
 		nameFlags: []string{"author"},
 		complete:  offerHubImages,
 		ids:       idLookup{flags: []string{"author"}},
-		revision: func([]string) int {
-			return max(revisionIf(o.cached, revision.CachedImages), revisionIf(o.group, revision.Lockout))
-		},
-		spinner: true,
+		spinner:   true,
 	})
 }
 
@@ -92,9 +88,6 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 	req := o.request(words, g.ui.isTableOnTerminal())
 	req.Site = req.Cached && req.Remote
 	return g.withData(ctx, func(c *api.Client) error {
-		if req.Cached {
-			noteCacheLeftOut(ctx, g.ui, c)
-		}
 		page, err := printSearch(ctx, g.ui, c, req, o.remote)
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
@@ -135,11 +128,8 @@ func (o searchOptions) request(words []string, onTerminal bool) api.SearchReques
 // noteMoreResults says how to list the tags and rows that page leaves out.
 func noteMoreResults(u *ui, req api.SearchRequest, page api.SearchPage) {
 	hidesTags := slices.ContainsFunc(page.Results, func(f api.Found) bool { return f.OtherTags > 0 })
-	switch {
-	case hidesTags && u.isTableOnTerminal():
+	if hidesTags && u.isTableOnTerminal() {
 		u.note("for the other tags: --all-tags")
-	case req.Group && repeatsRepository(page.Results): // earlier releases ignore the option
-		u.note("the running node is too old to group tags; restart it")
 	}
 	if shown := req.Offset + len(page.Results); shown < page.Total {
 		u.note("%d of %d; for more: --offset %d", len(page.Results), page.Total, shown)
@@ -149,19 +139,6 @@ func noteMoreResults(u *ui, req api.SearchRequest, page api.SearchPage) {
 	if lag := page.Indexing; lag != nil {
 		u.note("%s", incompleteIndexHint(lag.Done, lag.Total))
 	}
-}
-
-// repeatsRepository reports whether two results are tags of the same repository.
-func repeatsRepository(found []api.Found) bool {
-	repos := map[string]bool{}
-	for _, f := range found {
-		repo := f.Ref[:strings.LastIndexByte(f.Ref, ':')+1]
-		if repos[repo] {
-			return true
-		}
-		repos[repo] = f.Cached == nil // a cached repository may also be shared
-	}
-	return false
 }
 
 // noResultsHint explains an empty search result. It prints the number of known images, similar names, and how to find

@@ -137,9 +137,6 @@ func TestSearchNotesMoreResults(t *testing.T) {
 		"":                               {Results: append(one, api.Found{Ref: "host:5000/web:1"})},
 		"1 of 2; for more: --offset 1\n": {Results: one, Total: 2},
 
-		"the running node is too old to group tags; restart it\n": {
-			Results: append(one, api.Found{Ref: "host:5000/app:2"}),
-		},
 		"index nodes have more matches; add words to narrow the search\n": {
 			Results: one, Remote: &api.RemoteSearch{More: true},
 		},

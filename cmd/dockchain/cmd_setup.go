@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/engine"
 )
 
@@ -119,6 +118,9 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			if o.CA != "" && o.remote != "" {
 				return &usageError{err: errors.New("--ca is for a node on this machine"), command: "dockchain setup"}
 			}
+			if err := o.checkSetupNode(cmd.Context(), g); err != nil {
+				return err
+			}
 			o.AllHosts = !cmd.Flags().Changed("host")
 			o.OpenPushListener = func() ([]byte, error) { return o.openPushListener(cmd.Context(), g) }
 			var notes []string
@@ -148,14 +150,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.BoolVar(&o.watch, "watch", false, "keep running, and bypass the node while it does not answer (containerd)")
 	f.StringVar(&o.Root, "root", "/", "`directory`: root of the client's file system")
 	bindSettings(f, "registry", "mirror")
-	return declare(cmd, onWholeNode, signsNothing, traits{
-		args: []nameKind{notAName},
-		revision: func(args []string) int {
-			needsNode := (args[0] == "docker" || args[0] == "containerd") && !hasAnyFlag(cmd, "undo", "print", "node")
-			return revisionIf(needsNode && hasAnyFlag(cmd, "strict", "early", "ca"), revision.Lockout)
-		},
-		usesSetupNode: true,
-	}).with(newSetupDataCommand(g))
+	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}}).with(newSetupDataCommand(g))
 }
 
 // watchSetup implements --watch: it adds and removes the node as containerd's mirror as the node goes up and down.

@@ -115,9 +115,23 @@ func (g *global) statusForSetup(ctx context.Context) (s api.Status, ok bool) {
 	return s, err == nil
 }
 
-// withSetupNode is like withNode. Under sudo it falls back to the invoking user's node.
+// checkSetupNode refuses to connect clients to a running node below revision.Oldest.
+func (o *setupOptions) checkSetupNode(ctx context.Context, g *global) error {
+	if o.undo || o.print || o.remote != "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
+	defer cancel()
+	err := g.withSetupNode(ctx, func(c *api.Client) error { return g.checkRevision(ctx, c) })
+	if errors.Is(err, errOlderNode) {
+		return err
+	}
+	return nil // setup also works while the node is stopped or hangs
+}
+
+// withSetupNode is like withAnyNode. Under sudo it falls back to the invoking user's node.
 func (g *global) withSetupNode(ctx context.Context, do func(*api.Client) error) error {
-	err := g.withNode(ctx, do)
+	err := g.withAnyNode(ctx, do)
 	name, _ := g.env("SUDO_USER")
 	if err == nil || errors.Is(err, errOlderNode) || name == "" || g.homeSet {
 		return err

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -29,10 +28,9 @@ func (g *global) explainNotShown(ctx context.Context, c *api.Client, target stri
 	if isNotCached(err) {
 		return err
 	}
-	noteCacheLeftOut(ctx, g.ui, c)
 	_, invalid := upstream.ParseRef(hubLibrary + target)
 	isHubName := invalid == nil && !strings.Contains(target, "/") && !isImageID(target)
-	if isHubName && errors.Is(err, api.ErrBadRequest) && requireRevision(ctx, c, revision.CachedImages) == nil {
+	if isHubName && errors.Is(err, api.ErrBadRequest) {
 		g.ui.note("%s is not cached on this node.", hubLibrary+target)
 	}
 	return g.wrapNoPeers(ctx, c, target, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
@@ -65,8 +66,9 @@ Ctrl-C; with -o jsonl, one line each time.`,
 	cmd.MarkFlagsMutuallyExclusive("watch", "outage")
 	cmd.MarkFlagsMutuallyExclusive("watch", "site")
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
-		args:    []nameKind{bareFetched}, // for --file
-		spinner: true,
+		args:           []nameKind{bareFetched}, // for --file
+		acceptsAnyNode: true,
+		spinner:        true,
 	})
 }
 
@@ -117,7 +119,7 @@ func nextSteps(u *ui, s api.Status) []string {
 	switch {
 	case s.Indexing != nil:
 		out = append(out, incompleteIndexHint(s.Indexing.Done, s.Indexing.Total))
-	case s.Releases == 0 && storedImages(s) == 0:
+	case s.Releases == 0 && s.StoredImages == 0:
 		out = append(out, noImagesHint)
 	}
 	return out
@@ -187,7 +189,7 @@ func statusView(u *ui, s api.Status) view {
 		catalogue += ", " + indexProgress(s.Indexing.Done, s.Indexing.Total)
 	}
 	add("catalogue", catalogue)
-	add("held", fmt.Sprintf("%s in %s, %s", plural(storedImages(s), "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
+	add("held", fmt.Sprintf("%s in %s, %s", plural(s.StoredImages, "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
 	addRevoked(add, s)
 	addOnlyHere(add, s)
 	addTimestamps(add, s, u.now(), true)
@@ -256,7 +258,7 @@ func siteSummary(s *api.SiteStatus) string {
 func addAuthorProblems(add func(name, value string), s api.Status) {
 	advice := keyadvice.For(s.UsesCIKey)
 	if s.Restored != "" && !s.Replaced {
-		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
+		add("restored", "this node does not sign yet: "+s.Restored+"; "+diagnosis.RestoredFix)
 	}
 	switch {
 	case slices.ContainsFunc(s.Copies, func(c api.Copy) bool { return c.Decided }):

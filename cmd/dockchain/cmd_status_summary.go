@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -38,7 +37,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 		peers += ", joined by " + way
 	}
 	add("peers", peers)
-	add("images", fmt.Sprintf("%d here, %s; %d known", storedImages(s), units.Bytes(s.Bytes), s.Releases))
+	add("images", fmt.Sprintf("%d here, %s; %d known", s.StoredImages, units.Bytes(s.Bytes), s.Releases))
 	add("left out", leftOutSummary(s.Limits))
 	add("disk", diskSummary(u, s))
 	today := "no pulls"
@@ -106,6 +105,3 @@ func addOnlyHere(add func(name, value string), s api.Status) {
 		add("only here", onlyHereText(s.Storage.OnlyHere))
 	}
 }
-
-// storedImages returns the number of images on the disk. Older nodes report only those that they seed.
-func storedImages(s api.Status) int { return cmp.Or(s.StoredImages, s.Images) }

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/lent"
@@ -73,9 +72,6 @@ func (o *fetchOptions) exportStick(ctx context.Context, g *global, images []name
 	}
 	return g.withNodeOrTemp(ctx, o.tempNode, func(c *api.Client, _ bool) error {
 		c = c.In(images[0].network)
-		if err := requireRevision(ctx, c, revision.Sticks); err != nil {
-			return err
-		}
 		var errs []error
 		for _, img := range images {
 			name, err := g.expandName(ctx, c, bareFetched, img.name)
@@ -131,9 +127,6 @@ func (o pinOptions) importSticks(ctx context.Context, g *global, sources []strin
 		}
 	}
 	return g.withNode(ctx, func(c *api.Client) error {
-		if err := requireRevision(ctx, c, revision.Sticks); err != nil {
-			return err
-		}
 		var all api.StickResult
 		var errs []error
 		for _, source := range sources {

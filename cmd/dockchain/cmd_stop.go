@@ -27,7 +27,7 @@ In a job, so are all pushes that no published image contains or has attached.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runStop(cmd.Context(), g) },
 	}
-	return declare(cmd, onWholeNode, signsNothing, traits{})
+	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true})
 }
 
 // stopResult is the JSON output of the stop command.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -97,7 +96,6 @@ The exit code is 12 if some images are refused or altered, and 3 if some could n
 		complete:         offerImages,
 		ids:              idLookup{args: firstArg},
 		readsLocalImages: true,
-		revision:         func([]string) int { return revisionIf(hasAnyFlag(cmd, "all"), revision.LocalCopies) },
 	})
 }
 
@@ -125,7 +123,6 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 
 // verifyName is verifyTarget for a name that may be short.
 func verifyName(ctx context.Context, g *global, c *api.Client, o verifyOptions, target string) (api.Verified, error) {
-	checked := target
 	res, err := verifyTarget(ctx, g, c, o, target)
 	_, _, _, isPath := splitPath(target)
 	if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) {
@@ -135,12 +132,8 @@ func verifyName(ctx context.Context, g *global, c *api.Client, o verifyOptions, 
 			return res, ferr
 		}
 		if full != target {
-			checked = full
 			res, err = verifyTarget(ctx, g, c, o, full)
 		}
-	}
-	if err := checkVerifyRevision(ctx, c, checked, res, err); err != nil {
-		return res, err
 	}
 	if errors.Is(err, api.ErrNotFound) && hasDetachedSignature(target) {
 		return res, &nameError{fmt.Errorf("verifying %s: %w", shorten(target, 80), err),

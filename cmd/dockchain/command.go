@@ -69,10 +69,8 @@ type traits struct {
 	// with --file.
 	exportsImages bool
 
-	// revision returns the oldest revision of the node that does what the command line promises.
-	revision func(args []string) int
-	// usesSetupNode means that the command finds its node with withSetupNode, and also works while the node hangs.
-	usesSetupNode bool
+	// acceptsAnyNode lets the command examine or replace a running node below revision.Oldest.
+	acceptsAnyNode bool
 	// allowsBadConfig lets the command run with an invalid configuration; see global.configErr.
 	allowsBadConfig bool
 	// runsNode means that the command is the node. It reads the key for CI, and systemd may have started it.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/peeraddr"
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -191,15 +190,12 @@ func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
 		return nil
 	}
 	c = c.In(g.network)
-	if g.signing.from = logSize(ctx, c); g.signing.from == s.from && !s.cmd.syncsAlways {
+	g.signing.from = logSize(ctx, c)
+	if g.signing.from == s.from && !s.cmd.syncsAlways {
 		return nil
 	}
-	var req api.SyncRequest
-	if has, _ := c.Revision(ctx); has < revision.KeeperFirst {
-		req.From = s.from
-	}
-	switch synced, err := s.sync(ctx, c, req); {
-	case isUnsupported(err) && !s.hasKeeper():
+	synced, err := s.sync(ctx, c, api.SyncRequest{})
+	switch {
 	case err != nil:
 		return &nameError{fmt.Errorf("%w: it is signed, but the keeper has not confirmed it: %v", errPartial, err),
 			"do not repeat the command; the keeper gets the entries when it meets your running node, or when you sign again"}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/node/api"
 )
 
 // Hints are written for a node that is stopped and that the user starts by hand, as in "dockchain run --mirror ADDRESS".
@@ -31,7 +30,7 @@ func (g *global) nodeState(ctx context.Context) nodeState {
 	defer cancel()
 	n := nodeState{configSources: g.nodeSources(ctx), command: g.adminCommand}
 	n.file, _ = n.read() // an invalid file only makes the hint less exact
-	n.running = g.withNode(ctx, func(*api.Client) error { return nil }) == nil
+	n.running = g.isNodeRunning(ctx)
 	return n
 }
 

@@ -82,11 +82,7 @@ func signersText(publisher, name string, trusted []string) (string, tone) {
 // signedOrSharedBy returns the "signed by …" text for the search result f, and its colour. For an image from an
 // upstream registry it adds "shared by …".
 func signedOrSharedBy(f api.Found) (string, tone) {
-	signer, name := f.Signer, f.SignerName
-	if signer == "" { // older nodes do not set Signer
-		signer, name = signerKind(f.Ref, f.Author), signerName(f.Ref)
-	}
-	text, t := signersText(signer, name, f.SignedBy)
+	text, t := signersText(f.Signer, f.SignerName, f.SignedBy)
 	if f.Cached != nil && f.Shared == nil {
 		cached := "cached, " + cachedAccess(f.Cached)
 		if len(f.SignedBy) == 0 { // its registry may have signatures that the node never asked for

@@ -16,12 +16,12 @@ func TestSignedFor(t *testing.T) {
 		want  string
 		tone  tone
 	}{
-		{api.Found{Ref: "me/app:1", Author: "bafk"}, "signed by you", tonePlain},
-		{api.Found{Ref: "dalia/app:1", Author: "bafk"}, "signed by dalia", tonePlain},
-		{api.Found{Ref: "bafk/app:1", Author: "bafk"}, "signed by a stranger", toneWarn},
+		{api.Found{Ref: "me/app:1", Signer: signerMe}, "signed by you", tonePlain},
+		{api.Found{Ref: "dalia/app:1", Signer: signerNamed, SignerName: "dalia"}, "signed by dalia", tonePlain},
+		{api.Found{Ref: "bafk/app:1", Signer: signerUnknown}, "signed by a stranger", toneWarn},
 		{api.Found{Shared: shared(1).Shared, SignedBy: []string{"me"}}, "signed by you, shared by 1 person", tonePlain},
 		{
-			api.Found{Ref: "bafk/app:1", Author: "bafk", SignedBy: []string{"ann", "bob"}},
+			api.Found{Ref: "bafk/app:1", Signer: signerUnknown, SignedBy: []string{"ann", "bob"}},
 			"signed by ann and bob, whom you trust, published by a stranger", tonePlain,
 		},
 		{shared(2), "signed by nobody, shared by 2 people", toneWarn},

@@ -6,28 +6,12 @@
 package revision
 
 const (
-	// Any is the revision of all releases up to 79119c3.
-	Any = iota
-	// Lockout is release 76728a5. A change of keys locks out earlier copies of the data directory. The node also
-	// restarts on request, redirects pushes, starts images early for containerd, and applies blocks to all networks.
-	Lockout
-	// LocalCopies compares a local copy of an image with its owner's release, and invites removed members again.
-	LocalCopies
-	// FetchedPins fetches the layers of a pinned image of another registry.
-	FetchedPins
-	// CachedImages searches and shows cached images.
-	CachedImages
-	// SeveralNames publishes an image under several names at once.
-	SeveralNames
-	// KeeperFirst gives the keeper the content of proposals and attached proofs before it appends them.
-	KeeperFirst
-	// AudienceRule refuses to give an image to an open network if there are signs that it is meant for another one.
-	AudienceRule
-	// Sticks exports images with their signatures and logs, and imports them.
-	Sticks
+	// Oldest is the lowest revision that commands work with, that of version 2027-01-05. A node below it can accept a
+	// request and ignore a part of it. For example, it may give a private image to an open network.
+	Oldest = iota + 8
 	// PushListener redirects pushes over TLS, and finds out whether an insecure registry has TLS.
 	PushListener
 
 	// Current is the revision of this program.
-	Current = iota - 1
+	Current = Oldest + iota - 1
 )

@@ -115,12 +115,9 @@ func authorizeKeyAccess(ctx context.Context) error {
 }
 
 // Backup streams a backup of the node. The caller must close the stream. A complete archive ends with the file
-// end.json. An older node takes KeptImages for NoImages, which the field "images" in backup.json shows.
+// end.json.
 func (c *Client) Backup(ctx context.Context, images BackupImages) (io.ReadCloser, error) {
 	res, err := c.do(ctx, http.MethodGet, "backup?images="+string(images), nil)
-	if errors.Is(err, ErrBadRequest) {
-		return nil, errors.New("the running node is an older version that cannot make backups: restart it with this program")
-	}
 	if err != nil {
 		return nil, err
 	}

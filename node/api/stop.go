@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -54,9 +53,6 @@ func (s *server) stop(w http.ResponseWriter, r *http.Request) {
 // Stop ends the node, and returns when its process has ended.
 func (c *Client) Stop(ctx context.Context) error {
 	res, err := c.do(ctx, http.MethodPost, "stop", nil)
-	if errors.Is(err, ErrBadRequest) {
-		return errors.New("the running node is an older version that does not stop on request: end its process")
-	}
 	if err != nil {
 		return err
 	}

@@ -2,15 +2,7 @@ package doctor
 
 import (
 	"context"
-
-	"github.com/dockchains/dockchain/internal/diagnosis"
 )
-
-// RestoredFix is the suggested fix for a node that was restored from a backup, and does not sign yet.
-const RestoredFix = diagnosis.RestoredFix
-
-// KeysReplaced is the problem text for a node whose keys were rotated on another machine.
-const KeysReplaced = diagnosis.KeysReplaced
 
 // checkAuthor names the author for whom this node signs.
 func checkAuthor(ctx context.Context, p *Patient) []Line {

@@ -70,6 +70,7 @@ func registry(t *testing.T, status int, header string) string {
 	t.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if header != "" {
+			w.Header().Set("Server", "dockchain")
 			w.Header().Set("Docker-Distribution-Api-Version", header)
 		}
 		w.WriteHeader(status)

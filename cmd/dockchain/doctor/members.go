@@ -14,7 +14,11 @@ func Membership(n api.Network) string {
 
 // checkMembers lists the private networks that need no attention.
 func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
-	for _, n := range p.networks(ctx) {
+	networks, err := p.networks(ctx)
+	if err != nil {
+		return warn("members", "cannot list the node's networks", err.Error(), "dockchain network ls")
+	}
+	for _, n := range networks {
 		if n.Private && diagnosis.MembershipProblem(n, p.Now(), false) == nil {
 			lines = append(lines, ok("members", n.Name+": "+Membership(n))...)
 		}
@@ -22,11 +26,10 @@ func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 	return lines
 }
 
-func (p *Patient) networks(ctx context.Context) []api.Network {
+func (p *Patient) networks(ctx context.Context) ([]api.Network, error) {
 	node, is := p.Node.(api.Networks)
 	if !is {
-		return nil
+		return nil, nil
 	}
-	all, _ := node.Networks(ctx) // an older node has no such route
-	return all
+	return node.Networks(ctx)
 }

@@ -13,7 +13,8 @@ func knownProblems(ctx context.Context, p *Patient) []health.CacheProblem {
 	if p.Node == nil {
 		return nil
 	}
-	f := diagnosis.Facts{Running: p.Running, Claims: p.claims(ctx), Networks: p.networks(ctx), Now: p.Now()}
+	networks, _ := p.networks(ctx) // checkMembers reports the error
+	f := diagnosis.Facts{Running: p.Running, Claims: p.claims(ctx), Networks: networks, Now: p.Now()}
 	f.Status, _ = p.Node.Status(ctx) // checkStore reports the error
 	f.Status.Home = p.Home
 	if a, err := p.Node.Author(ctx, "me"); err == nil { // checkAuthor reports the error

@@ -32,8 +32,6 @@ func reachLines(s api.Status, peers []api.PeerStatus) []Line {
 		fix = "open TCP and UDP port 4747 and TCP port 4748 in the firewall"
 	}
 	switch {
-	case inbound > 0 && s.Reach == "": // an older node
-		return ok("reach", callers)
 	case inbound > 0 && !onInternet:
 		return ok("reach", callers+" from a private network; no peer is on the internet")
 	case slices.ContainsFunc(s.Addresses.Peer, isRelayAddr):

@@ -110,7 +110,7 @@ func (c routeCheck) checkResponse(res *http.Response) *endpoint.Obstacle {
 	case res.StatusCode == http.StatusForbidden && (server == "" || server == "dockchain"):
 		return obstacle(answer, "on the node, add this machine's IP range to the setting serve, "+
 			"or this host name to registry_host")
-	case server != "dockchain" && !c.isOwn(): // older nodes do not identify themselves
+	case server != "dockchain":
 		return obstacle("the program there is not a node: "+answer+" from "+cmp.Or(server, "an unknown program"),
 			c.SetupWith("")+"; or: "+c.Undo)
 	case res.StatusCode != http.StatusOK:

@@ -68,7 +68,7 @@ check fails, the exit code is 1. Without a running node, the command opens the d
 	f.StringVar(&c.Policy, "witness-policy", "", "`file`: witness policy")
 	f.IntVar(&samples, "blobs", samples, "`number`: image files to hash")
 	bindSettings(f, "registry", "mirror", "api", "bittorrent", "witness-policy")
-	return declare(cmd, onWholeNode, signsNothing, traits{allowsBadConfig: true, spinner: true})
+	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true, allowsBadConfig: true, spinner: true})
 }
 
 func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error {
@@ -127,7 +127,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	lines = append(lines, checkInodes(ctx, p.EarlyClients)...)
+	lines = append(lines, checkPodmanEarly(ctx, p.EarlyClients)...)
 	lines = withMissingUnits(lines, sources.missingUnits(file))
 	for i, l := range lines {
 		lines[i].Mend = g.adaptHint(ctx, l.Mend)
@@ -249,13 +249,13 @@ func doctorView(u *ui, lines []doctor.Line) view {
 		v.names = append(v.names, l.Check+" "+l.State)
 		v.rows = append(v.rows, []string{l.State, l.Check, l.Text})
 		if l.Cause != "" {
-			v.rows = append(v.rows, []string{"", "", u.reword("  why: ", "  because: ") + l.Cause})
+			v.rows = append(v.rows, []string{"", "", "  why: " + l.Cause})
 		}
 		if l.Tip != "" {
 			v.rows = append(v.rows, []string{"", "", l.Tip})
 		}
 		if l.Mend != "" {
-			v.rows = append(v.rows, []string{"", "", u.reword("  fix: ", "  mend it: ") + l.Mend})
+			v.rows = append(v.rows, []string{"", "", "  fix: " + l.Mend})
 		}
 	}
 	return v

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
@@ -65,8 +66,9 @@ Ctrl-C; with -o jsonl, one line each time.`,
 	cmd.MarkFlagsMutuallyExclusive("watch", "outage")
 	cmd.MarkFlagsMutuallyExclusive("watch", "site")
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
-		args:    []nameKind{bareFetched}, // for --file
-		spinner: true,
+		args:           []nameKind{bareFetched}, // for --file
+		acceptsAnyNode: true,
+		spinner:        true,
 	})
 }
 
@@ -117,7 +119,7 @@ func nextSteps(u *ui, s api.Status) []string {
 	switch {
 	case s.Indexing != nil:
 		out = append(out, incompleteIndexHint(s.Indexing.Done, s.Indexing.Total))
-	case s.Releases == 0 && storedImages(s) == 0:
+	case s.Releases == 0 && s.StoredImages == 0:
 		out = append(out, noImagesHint)
 	}
 	return out
@@ -147,7 +149,7 @@ func statusView(u *ui, s api.Status) view {
 	running := "no"
 	if s.Addresses.Socket != "" {
 		if running = "yes"; u.now().Sub(s.Started) >= time.Minute {
-			running = "for " + u.elapsed(s.Started)
+			running = "for " + u.age(s.Started)
 		}
 	}
 	add("running", running)
@@ -187,7 +189,7 @@ func statusView(u *ui, s api.Status) view {
 		catalogue += ", " + indexProgress(s.Indexing.Done, s.Indexing.Total)
 	}
 	add("catalogue", catalogue)
-	add("held", fmt.Sprintf("%s in %s, %s", plural(storedImages(s), "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
+	add("held", fmt.Sprintf("%s in %s, %s", plural(s.StoredImages, "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
 	addRevoked(add, s)
 	addOnlyHere(add, s)
 	addTimestamps(add, s, u.now(), true)
@@ -212,7 +214,7 @@ func statusView(u *ui, s api.Status) view {
 		add("saved", units.Bytes(s.Saved)+" on the wire, by compressing")
 	}
 	if s.Found > 0 {
-		add("found", units.Bytes(s.Found)+u.reword(" of new layers reused from layers on this disk", " of new layers in those that were here"))
+		add("found", units.Bytes(s.Found)+" of new layers reused from layers on this disk")
 	}
 	for _, t := range s.Transfers {
 		add("fetching", fmt.Sprintf("%s  %s of %s, %s/s, %s", shorten(t.Target, 60), units.Bytes(t.Done), units.Bytes(t.Total),
@@ -256,7 +258,7 @@ func siteSummary(s *api.SiteStatus) string {
 func addAuthorProblems(add func(name, value string), s api.Status) {
 	advice := keyadvice.For(s.UsesCIKey)
 	if s.Restored != "" && !s.Replaced {
-		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
+		add("restored", "this node does not sign yet: "+s.Restored+"; "+diagnosis.RestoredFix)
 	}
 	switch {
 	case slices.ContainsFunc(s.Copies, func(c api.Copy) bool { return c.Decided }):

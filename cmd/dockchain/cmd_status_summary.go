@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,7 +21,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	}
 	state := "not running"
 	if s.Addresses.Socket != "" {
-		state = "running for " + u.elapsed(s.Started)
+		state = "running for " + u.age(s.Started)
 	}
 	state += ", network " + s.Network
 	if s.Addresses.Registry != "" {
@@ -38,7 +37,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 		peers += ", joined by " + way
 	}
 	add("peers", peers)
-	add("images", fmt.Sprintf("%d here, %s; %d known", storedImages(s), units.Bytes(s.Bytes), s.Releases))
+	add("images", fmt.Sprintf("%d here, %s; %d known", s.StoredImages, units.Bytes(s.Bytes), s.Releases))
 	add("left out", leftOutSummary(s.Limits))
 	add("disk", diskSummary(u, s))
 	today := "no pulls"
@@ -81,13 +80,13 @@ func diskSummary(u *ui, s api.Status) string {
 }
 
 func todaySummary(u *ui, t *api.PullFigures) string {
-	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.reword("from registries", "asked of registries"), units.Bytes(t.Saved))
+	return fmt.Sprintf("%s, %d from registries, %s saved", plural(int(t.Pulls), "pull"), t.Asked, units.Bytes(t.Saved))
 }
 
 // addUnreachable adds a status row for each unreachable upstream registry.
 func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	for _, r := range s.RegistriesAway {
-		text := r.Host + " has not answered for " + u.elapsed(r.Since)
+		text := r.Host + " has not answered for " + u.age(r.Since)
 		if r.Old > 0 {
 			text += "; " + plural(r.Old, "older answer") + " served"
 		}
@@ -106,6 +105,3 @@ func addOnlyHere(add func(name, value string), s api.Status) {
 		add("only here", onlyHereText(s.Storage.OnlyHere))
 	}
 }
-
-// storedImages returns the number of images on the disk. Older nodes report only those that they seed.
-func storedImages(s api.Status) int { return cmp.Or(s.StoredImages, s.Images) }

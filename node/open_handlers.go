@@ -18,10 +18,12 @@ func (n *Node) openRegistry() error {
 	cfg.Bucket = n.store.Registry()
 	cfg.Exchange = registryAdapter{n.exchange, n.services.Publisher}
 	cfg.Pulls = n.services.Pulls
+	cfg.Blocks = n.services.Pulls
+	cfg.Lists = n.exchange
+	cfg.Counter = n.exchange
 	cfg.TagsWarning = n.services.Catalog.TagsWarning
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
 	cfg.Referrers = n.exchange
-	cfg.ReferrersOrOld = n.services.Puller.Referrers
 	cfg.AwaitPublish = n.ciKey != nil
 	cfg.Gateway = n.cfg.gateway()
 	cfg.Releases = ownReleases{n.services.Publisher, n.services.Fetcher, n.services.Signer, n.me.ID, n.online}

@@ -20,13 +20,6 @@ func (a requesterAdapter) Challenge(_ context.Context, who access.Requester, err
 	return a.node.services.RegistryClient.Challenge(who, err)
 }
 
-func (a requesterAdapter) Referrers(
-	ctx context.Context, who access.Requester, req mirror.ReferrersRequest,
-) ([]image.Descriptor, error) {
-	got, err := a.Puller.Referrers(ctx, who, req)
-	return got.Manifests, err
-}
-
 // Prepare starts images early only in the primary network.
 func (a requesterAdapter) Prepare(
 	ctx context.Context, who access.Requester, name string, manifest image.Descriptor,

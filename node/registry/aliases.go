@@ -45,12 +45,10 @@ const maxNamesShown = 3
 
 // describeAlias returns a phrase for error messages that says which author the alias name refers to.
 func (r *Registry) describeAlias(ctx context.Context, name string) string {
-	if r.lists != nil {
-		aliases, err := r.lists.Aliases(ctx)
-		for _, a := range aliases {
-			if err == nil && a.Name == name {
-				return name + " is your name for the author " + a.Author
-			}
+	aliases, err := r.Lists.Aliases(ctx)
+	for _, a := range aliases {
+		if err == nil && a.Name == name {
+			return name + " is your name for the author " + a.Author
 		}
 	}
 	return name + " is another author"

@@ -17,19 +17,9 @@ import (
 // maxReplaced limits the older attachments that one call of Attach deletes.
 const maxReplaced = 100
 
-// Attach stores content as an OCI artifact that refers to the manifest subject, like oras attach, and publishes it.
-// name must be a repository of this node's author, such as "me/app". Older referrers of the same artifact type are
-// deleted.
-func (r *Registry) Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error) {
-	d, err := r.StoreAttachment(ctx, name, subject, artifactType, content)
-	if err != nil || r.Referrers == nil {
-		return d, err
-	}
-	repo, _ := r.parseRepository(name) // it was just accepted
-	return d, r.Referrers.PublishReferrers(ctx, repo.name, subject.Digest)
-}
-
-// StoreAttachment is [Registry.Attach], but leaves the publishing to the caller.
+// StoreAttachment stores content as an OCI artifact that refers to the manifest subject, like oras attach. The caller
+// publishes it. name must be a repository of this node's author, such as "me/app". Older referrers of the same artifact
+// type are deleted.
 func (r *Registry) StoreAttachment(
 	ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte,
 ) (digest.Digest, error) {

@@ -138,9 +138,7 @@ func (w *watchedReader) endWait(n int64, err error) {
 // countServed makes the response x add the bytes that it sends to the node's statistics. It is for content from peers
 // or upstream registries, not for content that was pushed here. cached says whether the content was already on disk.
 func (r *Registry) countServed(x *requestState, cached bool) {
-	if r.counter != nil {
-		x.w.count = r.counter.Gives(x.repo.name, cached)
-	}
+	x.w.count = r.Counter.Gives(x.repo.name, cached)
 }
 
 // isDamaged reports whether stored blob d fails its digest check. Call it before telling a client that it need not

@@ -42,7 +42,7 @@ func TestRangeIsAnnouncedBeforeFirstRead(t *testing.T) {
 	t.Parallel()
 	d := digest.FromString("blob")
 	blob := &rangeRecorder{fakeExchange: newFakeExchange()}
-	h := newFixture(t, func(c *Config) { c.Exchange = blob }).registry.Handler()
+	h := newFixture(t, withExchange(blob)).registry.Handler()
 	for _, tt := range []struct {
 		method, ranges, ifRange string
 		size, from, to          int64

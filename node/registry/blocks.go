@@ -7,14 +7,11 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-var _ blockChecker = (*pull.Service)(nil)
-
-// A blockChecker looks up images on the user's blocklist. Config.Pulls or Config.Exchange may implement it. The
-// registry uses it only for pushed images, because other images are already checked when they are pulled.
+// A blockChecker looks up images on the user's blocklist. The registry uses it only for pushed images, because
+// other images are already checked when they are pulled.
 type blockChecker interface {
 	// BlockOf returns the blocklist entry that covers the named repository of an author or the image d, or nil.
 	BlockOf(name string, d digest.Digest) *authorlog.Block
@@ -25,15 +22,9 @@ type blockChecker interface {
 // refuseBlocked returns an error if the pushed manifest or blob d belongs to an image on the user's blocklist. A blob
 // is still served if the repository also has it in an image that is not on the list.
 func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
-	blocks, ok := r.Pulls.(blockChecker)
-	if !ok {
-		blocks, ok = r.Exchange.(blockChecker)
-	}
-	if !ok {
-		return nil
-	}
-	b := blocks.BlockOf(repo.name, d)
-	if part := blocks.BlockOfPart(d); b == nil && part != nil && !r.inUnblockedImage(blocks, repo.name, d) {
+	b := r.Blocks.BlockOf(repo.name, d)
+	part := r.Blocks.BlockOfPart(d)
+	if b == nil && part != nil && !r.inUnblockedImage(repo.name, d) {
 		b = part
 	}
 	if b == nil {
@@ -44,7 +35,7 @@ func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 
 // inUnblockedImage reports whether blob d is part of an image that was pushed to the named repository and is not on
 // the user's blocklist.
-func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest) bool {
+func (r *Registry) inUnblockedImage(name string, d digest.Digest) bool {
 	var all []digest.Digest
 	err := r.Bucket.View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, manifestKey(name, ""), "") {
@@ -60,8 +51,8 @@ func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.D
 	unvisited := map[digest.Digest]bool{}
 	for _, in := range all {
 		switch {
-		case blocks.BlockOf(name, in) != nil:
-		case blocks.BlockOfPart(in) == nil:
+		case r.Blocks.BlockOf(name, in) != nil:
+		case r.Blocks.BlockOfPart(in) == nil:
 			next = append(next, in)
 		default:
 			unvisited[in] = true

@@ -10,7 +10,7 @@ import (
 )
 
 // allPartsBlocked reports every blob as a part of a blocked image.
-type allPartsBlocked struct{ Exchange }
+type allPartsBlocked struct{}
 
 func (allPartsBlocked) BlockOf(string, digest.Digest) *authorlog.Block { return nil }
 func (allPartsBlocked) BlockOfPart(digest.Digest) *authorlog.Block     { return &authorlog.Block{} }
@@ -24,6 +24,6 @@ func TestBlockedImageWithManyPaths(t *testing.T) {
 		f.push("a/b", "v1", img)
 		all = append(all, img.descriptor())
 	}
-	f.restart(func(c *Config) { c.Exchange = allPartsBlocked{c.Exchange} })
+	f.restart(func(c *Config) { c.Blocks = allPartsBlocked{} })
 	f.want(f.do("GET", "/v2/a/b/manifests/"+all[0].Digest.String(), nil), 403)
 }

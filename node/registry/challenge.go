@@ -1,14 +1,8 @@
 package registry
 
 import (
-	"context"
 	"net/http"
 )
-
-// A challenger relays the login challenges of upstream registries.
-type challenger interface {
-	Challenge(ctx context.Context, err error) string
-}
 
 // challengeOrFallback returns the response to a request that failed with err, whose OCI form is e. That is the
 // upstream registry's challenge if a login could help.

@@ -49,10 +49,10 @@ func (r *Registry) deleteManifest(x *requestState) error {
 // untagReleases hides the tags under which this node's author released image d. Clients that delete by digest, as
 // skopeo does, expect the tags to disappear too.
 func (r *Registry) untagReleases(x *requestState, d digest.Digest) error {
-	if r.lists == nil || x.repo.owner != ownMine {
+	if x.repo.owner != ownMine {
 		return nil
 	}
-	tags, err := r.lists.TagsOf(x.req.Context(), x.repo.name, d)
+	tags, err := r.Lists.TagsOf(x.req.Context(), x.repo.name, d)
 	for _, tag := range tags {
 		if err != nil {
 			break

@@ -192,7 +192,8 @@ func (f *fixture) start(configure ...func(*Config)) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	cfg := Config{Blobs: store, Bucket: f.bucket, Exchange: f.exchange, Observer: f.events}
+	cfg := Config{Blobs: store, Bucket: f.bucket, Observer: f.events}
+	withExchange(f.exchange)(&cfg)
 	for _, c := range configure {
 		c(&cfg)
 	}

@@ -92,10 +92,7 @@ func (r *Registry) refuseDeletion(x *requestState, ref reference) error {
 
 // isTagged reports whether a released tag names the image d. It is only for advice, so an error counts as no.
 func (r *Registry) isTagged(x *requestState, d digest.Digest) bool {
-	if r.lists == nil {
-		return false
-	}
-	tags, _ := r.lists.TagsOf(x.req.Context(), x.repo.name, d)
+	tags, _ := r.Lists.TagsOf(x.req.Context(), x.repo.name, d)
 	return len(tags) > 0
 }
 

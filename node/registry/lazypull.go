@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -10,13 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
 
-// Starter enables lazy pulls: it sees an image before podman or containerd receives the manifest.
-type Starter interface {
-	// Prepare mounts the layers if it can. It returns an error only if the manifest must not be served now.
-	Prepare(ctx context.Context, name string, manifest image.Descriptor) error
-}
-
-// prepareLazyPull calls the Starter if the client is podman, buildah or CRI-O on this machine, or any containerd. In a
+// prepareLazyPull starts a lazy pull if the client is podman, buildah or CRI-O on this machine, or any containerd. In a
 // cluster, the address of this machine's containerd is not loopback.
 func (r *Registry) prepareLazyPull(x *requestState, manifest image.Descriptor) error {
 	client, ok := lazypull.ClientOf(x.req.UserAgent())

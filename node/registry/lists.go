@@ -44,7 +44,7 @@ func parsePage(q url.Values, limit int) (page, error) {
 	return p, nil
 }
 
-// Lists enumerates released and upstream content, as opposed to pushed content. Paged results are in byte order, start
+// Lists enumerates released content, as opposed to pushed content. Paged results are in byte order, start
 // after the given name ("" for the beginning), and have at most limit entries.
 type Lists interface {
 	// Tags returns the pullable tags of an author's repository (AUTHOR/REPO), or ErrNotFound if the repository does
@@ -54,8 +54,6 @@ type Lists interface {
 	TagsOf(ctx context.Context, name string, d digest.Digest) ([]string, error)
 	// Repositories returns the repositories that this node's author released, named like "me/app".
 	Repositories(ctx context.Context, after string, limit int) ([]string, error)
-	// UpstreamTags returns the page of HOST/REPO's tags that query selects, and the query for the next page.
-	UpstreamTags(ctx context.Context, name string, query url.Values) (tags []string, next url.Values, err error)
 	// Aliases returns the user's local names for authors.
 	Aliases(ctx context.Context) ([]authorlog.Alias, error)
 }
@@ -68,7 +66,7 @@ type tagList struct {
 
 // listTags handles tags/list. Tags are in byte order, except that an upstream registry's order is kept.
 func (r *Registry) listTags(x *requestState) error {
-	if x.repo.owner == ownUpstream && r.lists != nil {
+	if x.repo.owner == ownUpstream {
 		return r.listUpstream(x)
 	}
 	p, err := parsePage(x.req.URL.Query(), r.Page)
@@ -103,19 +101,16 @@ func (p page) cut(list []string) (entries []string, more bool) {
 // tagsOf returns the tags for page p, and one extra tag if another page follows.
 func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	if !x.repo.writable() {
-		if r.lists == nil {
-			return nil, noRepo(x.repo.requested)
-		}
-		return r.lists.Tags(x.req.Context(), x.repo.name, p.last, p.n+1)
+		return r.Lists.Tags(x.req.Context(), x.repo.name, p.last, p.n+1)
 	}
 	known, err := r.repositories.exists(x.repo.name)
 	if err != nil {
 		return nil, err
 	}
 	released := emptyLister
-	if r.lists != nil && x.repo.owner == ownMine {
+	if x.repo.owner == ownMine {
 		released = func(after string, limit int) ([]string, error) {
-			tags, err := r.lists.Tags(x.req.Context(), x.repo.name, after, limit)
+			tags, err := r.Lists.Tags(x.req.Context(), x.repo.name, after, limit)
 			if known && errors.Is(err, errdefs.ErrNotFound) {
 				return nil, nil
 			}
@@ -158,11 +153,8 @@ func (r *Registry) listRepositories(x *requestState) error {
 	if err != nil {
 		return err
 	}
-	released := emptyLister
-	if r.lists != nil {
-		released = func(after string, limit int) ([]string, error) {
-			return r.lists.Repositories(x.req.Context(), after, limit)
-		}
+	released := func(after string, limit int) ([]string, error) {
+		return r.Lists.Repositories(x.req.Context(), after, limit)
 	}
 	names, err := union(p.last, p.n+1, r.repositories.listAfter(repoKey("")), released, emptyLister)
 	if err != nil {
@@ -178,10 +170,7 @@ func (r *Registry) listRepositories(x *requestState) error {
 
 // withoutHidden removes the pushed repositories whose first component is now shadowed by an author's alias.
 func (r *Registry) withoutHidden(x *requestState, names []string) ([]string, error) {
-	if r.lists == nil {
-		return names, nil
-	}
-	aliases, err := r.lists.Aliases(x.req.Context())
+	aliases, err := r.Lists.Aliases(x.req.Context())
 	if err != nil || len(aliases) == 0 {
 		return names, err
 	}

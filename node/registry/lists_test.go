@@ -75,7 +75,7 @@ func listOf(all []string) sortedLister {
 
 func newListing(t *testing.T, tags map[string][]string) (*fixture, *listing) {
 	l := &listing{fakeExchange: newFakeExchange(), tags: tags}
-	return newFixture(t, func(c *Config) { c.Exchange = l }), l
+	return newFixture(t, withExchange(l)), l
 }
 
 // pages follows the links from a path, and gives what all pages list.

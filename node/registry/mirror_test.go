@@ -109,7 +109,7 @@ func TestMirrorClientsFallBack(t *testing.T) {
 		t.Run(tt.err.Error(), func(t *testing.T) {
 			t.Parallel()
 			ex := &troubled{fakeExchange: newFakeExchange(), pull: fmt.Errorf("pulling: %w", tt.err), open: tt.err}
-			f := newFixture(t, func(c *Config) { c.Exchange = ex })
+			f := newFixture(t, withExchange(ex))
 			for door, url := range doors(f) {
 				manifests, blob := tt.manifests, tt.blob
 				if door == "name" {
@@ -154,7 +154,7 @@ func TestBlobBeginsOrIsRefused(t *testing.T) {
 			ex := &troubled{fakeExchange: newFakeExchange(), read: err}
 			ex.release(img, "quay.io/org/app:1.0")
 			for _, door := range []string{"ns", "mirror"} {
-				f := newFixture(t, func(c *Config) { c.Exchange, c.First = ex, 100*time.Millisecond })
+				f := newFixture(t, func(c *Config) { c.First = 100 * time.Millisecond }, withExchange(ex))
 				blob := doors(f)[door]("blobs/" + layer.String())
 				get := func(ranges string, want int) {
 					t.Helper()
@@ -187,7 +187,7 @@ func TestConcurrentRangesAreAborted(t *testing.T) {
 	d := digest.FromBytes(content)
 	ex := &troubled{fakeExchange: newFakeExchange(), at: 1000, read: errdefs.ErrUpstream}
 	ex.content[d] = content
-	f := newFixture(t, func(c *Config) { c.Exchange = ex })
+	f := newFixture(t, withExchange(ex))
 	url := f.server.URL + "/v2/org/app/blobs/" + d.String() + "?ns=quay.io"
 	f.want(f.do("GET", url, nil, "Range", "bytes=0-999"), 206)
 	if n, cut := f.cut(url, "bytes=2000-"); !cut || n != 0 {

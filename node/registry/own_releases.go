@@ -6,7 +6,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // ownReleases answers questions about the releases of this node's author. A name is a repository such as "me/app".
@@ -29,35 +28,3 @@ type ownReleases interface {
 	// KeeperHas asks the author's keeper for the manifest d. It reports false if there is no answer.
 	KeeperHas(ctx context.Context, d digest.Digest) bool
 }
-
-// exchangeReleases is the ownReleases of programs that run a Registry without a node.
-type exchangeReleases struct{ exchange Exchange }
-
-func (e exchangeReleases) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, bool, error) {
-	if isReleased, err := e.exchange.Released(ctx, name+":"+tag); err != nil || !isReleased {
-		return "", false, err
-	}
-	got, _ := e.exchange.Pull(ctx, transfers.PullRequest{Target: name + ":" + tag, Peek: true}) // it may be revoked
-	return got.Root.Digest, got.Root.Digest != "", nil
-}
-
-func (exchangeReleases) CheckRelease(context.Context, string, digest.Digest) error { return nil }
-
-func (exchangeReleases) TagRevocation(context.Context, string, string, digest.Digest) (string, error) {
-	return "", nil
-}
-
-func (exchangeReleases) Revocation(context.Context, string, digest.Digest) (string, error) {
-	return "", nil
-}
-
-func (exchangeReleases) ConvertedFrom(context.Context, string, *image.Document) ([]digest.Digest, error) {
-	return nil, nil
-}
-
-func (exchangeReleases) IsDigestRevoked(digest.Digest) bool { return false }
-
-func (exchangeReleases) IsPart(context.Context, digest.Digest, func(string) bool) bool { return false }
-
-// KeeperHas cannot ask, so it lets the search decide.
-func (exchangeReleases) KeeperHas(context.Context, digest.Digest) bool { return true }

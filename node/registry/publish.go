@@ -100,9 +100,6 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 		_, err := r.Exchange.Publish(ctx, publish.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
 		return err
 	}
-	if r.Referrers == nil {
-		return nil
-	}
 	if err := r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject)); err != nil || ref == p.ref {
 		return err
 	}

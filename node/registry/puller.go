@@ -31,14 +31,3 @@ func (r *Registry) openReleased(x *requestState, blob pull.Blob) (transfers.Cont
 	}
 	return r.Pulls.Open(ctx, blob, pull.Options{Requester: x.who})
 }
-
-// exchangePuller pulls through an Exchange, for programs that run a Registry without a node.
-type exchangePuller struct{ exchange Exchange }
-
-func (p exchangePuller) Pull(ctx context.Context, req transfers.PullRequest, _ pull.Options) (transfers.Pulled, error) {
-	return p.exchange.Pull(ctx, req)
-}
-
-func (p exchangePuller) Open(ctx context.Context, blob pull.Blob, _ pull.Options) (transfers.Content, error) {
-	return p.exchange.OpenContent(ctx, blob.Name, blob.Digest)
-}

@@ -13,16 +13,12 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Referrers lists and publishes the OCI referrers of images, such as signatures, SBOMs and attestations.
+// Referrers publishes the OCI referrers of images, such as signatures, SBOMs and attestations.
 type Referrers interface {
-	// Referrers returns the released or upstream referrers of an image. It returns errdefs.ErrNotFound if no source is
-	// available.
-	Referrers(ctx context.Context, req mirror.ReferrersRequest) ([]image.Descriptor, error)
 	// PublishReferrers releases the referrers that were pushed to a repository of this node's author, if their subject
 	// is released, or if cosign has pushed them to a repository that publishes on push. See
 	// [publish.Publisher.PublishReferrers].
@@ -96,14 +92,8 @@ func (r *Registry) pushedReferrers(x *requestState, subject digest.Digest, p pag
 // those that were deleted from this registry. A non-empty filter is the artifact type to ask for.
 func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter string) ([]image.Descriptor, error) {
 	mine := x.repo.owner == ownMine
-	if r.Referrers == nil {
-		if mine {
-			return nil, nil
-		}
-		return nil, noManifest("the referrers of " + subject.String())
-	}
 	x.w.clearDeadlines()
-	got, err := r.referrersOrOld(x.req.Context(), x.who, mirror.ReferrersRequest{
+	got, err := r.Requesters.Referrers(x.req.Context(), x.who, mirror.ReferrersRequest{
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
 	switch {
@@ -116,16 +106,6 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 	}
 	x.warnOfOldAnswer(got.Old)
 	return got.Manifests, nil
-}
-
-func (r *Registry) referrersOrOld(
-	ctx context.Context, who access.Requester, req mirror.ReferrersRequest,
-) (mirror.ReferrersResult, error) {
-	if r.ReferrersOrOld != nil {
-		return r.ReferrersOrOld(ctx, who, req)
-	}
-	list, err := r.Requesters.Referrers(ctx, who, req)
-	return mirror.ReferrersResult{Manifests: list}, err
 }
 
 // mergePage returns page p of an image's referrers, and reports whether more pages follow. pushed is that page of the

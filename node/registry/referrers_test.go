@@ -32,7 +32,9 @@ func (f fakeReferrers) Referrers(_ context.Context, req mirror.ReferrersRequest)
 }
 
 func (f fakeReferrers) PublishReferrers(_ context.Context, name string, subject digest.Digest) error {
-	f.published <- name + "@" + subject.String()
+	if f.published != nil {
+		f.published <- name + "@" + subject.String()
+	}
 	return nil
 }
 
@@ -55,7 +57,7 @@ func TestReferrersOfOthers(t *testing.T) {
 	}
 	lists[4].ArtifactType = "application/x.b"
 	others := fakeReferrers{lists: map[string][]image.Descriptor{"alice/app": lists, "me/app": lists[1:], "quay.io/org/app": {}}}
-	f := newFixture(t, func(c *Config) { c.Referrers = others })
+	f := newFixture(t, withReferrers(others))
 	of := "/referrers/" + img.digest.String()
 
 	f.referrers("/v2/alice/app"+of, "", made...)
@@ -98,7 +100,7 @@ func TestReferrersOfOthers(t *testing.T) {
 func TestReferrersPublishOnPush(t *testing.T) {
 	t.Parallel()
 	others := fakeReferrers{published: make(chan string, 1)}
-	f := newFixture(t, func(c *Config) { c.Referrers = others })
+	f := newFixture(t, withReferrers(others))
 	on := true
 	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)

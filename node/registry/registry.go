@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
-	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dockchains/dockchain/internal/audiencerule"
@@ -17,7 +18,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
 	"github.com/dockchains/dockchain/node/internal/gateway"
 	"github.com/dockchains/dockchain/node/internal/release/publish"
 	"github.com/dockchains/dockchain/node/internal/serve/views"
@@ -25,24 +25,19 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Exchange is the registry's interface to the rest of the node, for pulling and publishing. If it also implements
-// [Lists], listings include released and upstream content.
+// Exchange is the registry's interface to the rest of the node, for names and publishing.
 type Exchange interface {
 	// OwnerOf returns who owns the repository names that start with the given component.
 	OwnerOf(first string) (authorlog.Owner, error)
 	// Released reports whether the local ledger has a release for ref.
 	Released(ctx context.Context, ref string) (bool, error)
 	Publish(ctx context.Context, req publish.PublishRequest, report func(transfers.Progress)) (publish.Published, error)
-	// Pull resolves a released or upstream reference to its manifest or index.
-	Pull(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
-	// OpenContent opens a blob of an image that was pulled by this name.
-	OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 }
 
-// Counter is an optional interface of Exchange that counts the bytes served from published and upstream images. Its
-// method Gives returns a function to call with the bytes sent in one response for the named repository. The boolean
-// parameter says whether the content was already cached.
+// Counter counts the bytes served from published and upstream images.
 type Counter interface {
+	// Gives returns a function to call with the bytes sent in one response for the named repository. here says whether
+	// the content was already cached.
 	Gives(name string, here bool) (count func(n int64))
 }
 
@@ -57,45 +52,39 @@ type Observer interface {
 type Guests interface {
 	IsGuest(req *http.Request) bool
 	// AdmitGuest returns an error if a guest may not ask for reference, a tag or digest of HOST/REPO. For tag and
-	// referrer lists, reference is "". The request must be served with the returned context. A node checks each blob
-	// itself; other programs must check here that the image is public.
+	// referrer lists, reference is "". The request must be served with the returned context. The node checks each
+	// blob itself.
 	AdmitGuest(ctx context.Context, name, reference string) (context.Context, error)
 }
 
 // Config holds a Registry's dependencies and limits.
 type Config struct {
-	Blobs    *blobs.Store
-	Bucket   kv.Bucket
-	Exchange Exchange
-	// Pulls is the node's pull service. Other programs leave it nil, and pulls then go through Exchange.
-	Pulls puller
-	// Requesters takes over from Challenger, Starter and the upstream lists, which cannot know who asks. Other programs
-	// leave it nil.
+	// The fields of this group are required.
+	Blobs      *blobs.Store
+	Bucket     kv.Bucket
+	Exchange   Exchange
+	Pulls      puller
+	Blocks     blockChecker
+	Lists      Lists
+	Counter    Counter
 	Requesters requesterService
+	Referrers  Referrers
+	Releases   ownReleases
+
 	// TagsWarning returns the text of a Warning header for the tag list of AUTHOR/REPO, or "". It may be nil.
 	TagsWarning func(name string) string
-	// Referrers supplies released and upstream referrers. If it is nil, only pushed referrers are listed.
-	Referrers Referrers
-	// ReferrersOrOld takes over from Requesters.Referrers, which cannot say that a list is old. Other programs leave it nil.
-	ReferrersOrOld func(context.Context, access.Requester, mirror.ReferrersRequest) (mirror.ReferrersResult, error)
-	Observer       Observer // may be nil
+	Observer    Observer // may be nil
 	// AwaitPublish makes a push that publishes succeed only once it is published.
 	AwaitPublish bool
 	// Gateway has the repositories that publish on push, and wait for that, without "me/" and without a setting of
-	// their own. It needs Releases. Other programs leave it nil.
+	// their own.
 	Gateway gateway.Patterns
-	// Releases reads the log of this node's author. Other programs leave it nil.
-	Releases ownReleases
 	// PublishRefusal returns why a push that would be published is denied now, or nil. It may be nil.
 	PublishRefusal func() error
-	// Audience decides whether a push to the named repository may be published. Other programs leave it nil.
+	// Audience decides whether a push to the named repository may be published. It may be nil.
 	Audience func(ctx context.Context, name string) (audiencerule.Ruling, error)
 	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
-	// Challenger supplies the WWW-Authenticate header for a failed request. It may be nil.
-	Challenger challenger
-	// Starter enables lazy pulls for podman on this machine. It may be nil.
-	Starter Starter
 	// IsOwn reports whether the host in an image name refers to this registry. If it is nil, only the request's own
 	// host does.
 	IsOwn func(host string) bool
@@ -129,16 +118,33 @@ type Config struct {
 	Sockets sockets.Stack
 }
 
+// checkRequired returns an error that names the required fields that are nil.
+func (c Config) checkRequired() error {
+	var missing []string
+	for name, isSet := range map[string]bool{
+		"Blobs":      c.Blobs != nil,
+		"Bucket":     c.Bucket != nil,
+		"Exchange":   c.Exchange != nil,
+		"Pulls":      c.Pulls != nil,
+		"Blocks":     c.Blocks != nil,
+		"Lists":      c.Lists != nil,
+		"Counter":    c.Counter != nil,
+		"Requesters": c.Requesters != nil,
+		"Referrers":  c.Referrers != nil,
+		"Releases":   c.Releases != nil,
+	} {
+		if !isSet {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	slices.Sort(missing)
+	return fmt.Errorf("the registry's Config lacks %s", strings.Join(missing, ", "))
+}
+
 func (c Config) withDefaults() Config {
-	if c.Pulls == nil {
-		c.Pulls = exchangePuller{c.Exchange}
-	}
-	if c.Requesters == nil {
-		c.Requesters = configService{c}
-	}
-	if c.Releases == nil {
-		c.Releases = exchangeReleases{c.Exchange}
-	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -173,8 +179,6 @@ type Registry struct {
 	log          *slog.Logger
 	repositories *repoStore
 	pushed       *access.Gate
-	lists        Lists // lists published and upstream images; if nil, only pushed ones are listed
-	counter      Counter
 	uploads      *blobs.Uploads
 	requests     chan struct{}               // semaphore for concurrent requests
 	documents    *semaphore.Weighted         // bytes of manifests in memory
@@ -190,6 +194,9 @@ type Registry struct {
 
 // New returns a Registry with the repositories and unfinished uploads found in cfg's stores.
 func New(cfg Config) (*Registry, error) {
+	if err := cfg.checkRequired(); err != nil {
+		return nil, err
+	}
 	cfg = cfg.withDefaults()
 	uploads, err := cfg.Blobs.Uploads(cfg.Uploads)
 	if err != nil {
@@ -199,13 +206,9 @@ func New(cfg Config) (*Registry, error) {
 	if err != nil {
 		return nil, err
 	}
-	lists, _ := cfg.Exchange.(Lists)
-	counter, _ := cfg.Exchange.(Counter)
 	repositories := newRepoStore(cfg.Bucket, cfg.Now)
 	r := &Registry{
 		Config:       cfg,
-		lists:        lists,
-		counter:      counter,
 		log:          cfg.Log.With("component", "registry"),
 		repositories: repositories,
 		pushed:       access.NewGate(cfg.Blobs, repositories.origins),

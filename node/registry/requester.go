@@ -8,7 +8,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/access"
 	"github.com/dockchains/dockchain/node/internal/cache/login"
 	"github.com/dockchains/dockchain/node/internal/cache/mirror"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -18,9 +17,13 @@ type requesterService interface {
 	RelaysLogins() bool
 	// Challenge returns the WWW-Authenticate header for a request that failed with err, or "" if no login would help.
 	Challenge(ctx context.Context, who access.Requester, err error) string
+	// ListTags returns the page of HOST/REPO's tags that query selects, and the query for the next page.
 	ListTags(ctx context.Context, who access.Requester, name string, query url.Values) ([]string, url.Values, error)
-	Referrers(ctx context.Context, who access.Requester, req mirror.ReferrersRequest) ([]image.Descriptor, error)
-	// Prepare is [Starter.Prepare].
+	// Referrers returns the released or upstream referrers of an image. It returns errdefs.ErrNotFound if no source is
+	// available.
+	Referrers(ctx context.Context, who access.Requester, req mirror.ReferrersRequest) (mirror.ReferrersResult, error)
+	// Prepare sees an image before podman or containerd receives the manifest, and mounts the layers if it can. It
+	// returns an error only if the manifest must not be served now.
 	Prepare(ctx context.Context, who access.Requester, name string, manifest image.Descriptor) error
 }
 
@@ -40,38 +43,4 @@ func (r *Registry) requesterOf(x *requestState) access.Requester {
 		}
 	}
 	return who
-}
-
-// configService is the requesterService of programs that run a Registry without a node. Their Guests restrict clients.
-type configService struct{ cfg Config }
-
-func (configService) RelaysLogins() bool { return false }
-
-func (s configService) Challenge(ctx context.Context, _ access.Requester, err error) string {
-	if s.cfg.Challenger == nil {
-		return ""
-	}
-	return s.cfg.Challenger.Challenge(ctx, err)
-}
-
-func (s configService) ListTags(
-	ctx context.Context, _ access.Requester, name string, query url.Values,
-) ([]string, url.Values, error) {
-	if lists, ok := s.cfg.Exchange.(Lists); ok {
-		return lists.UpstreamTags(ctx, name, query)
-	}
-	return nil, nil, errdefs.ErrNotFound
-}
-
-func (s configService) Referrers(
-	ctx context.Context, _ access.Requester, req mirror.ReferrersRequest,
-) ([]image.Descriptor, error) {
-	return s.cfg.Referrers.Referrers(ctx, req)
-}
-
-func (s configService) Prepare(ctx context.Context, _ access.Requester, name string, manifest image.Descriptor) error {
-	if s.cfg.Starter == nil {
-		return nil
-	}
-	return s.cfg.Starter.Prepare(ctx, name, manifest)
 }

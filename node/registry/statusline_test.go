@@ -18,7 +18,7 @@ import (
 func TestRefusedHeadTellsWhy(t *testing.T) {
 	t.Parallel()
 	x := &troubled{fakeExchange: newFakeExchange()}
-	f := newFixture(t, func(cfg *Config) { cfg.Exchange = x })
+	f := newFixture(t, withExchange(x))
 	reason := ledger.Reason{Rule: "trusted", Text: "ein Schlüssel fehlt\r\nX-Made-Up: 1\r\n\r\n" + strings.Repeat("é", 2*statusline.MaxReason)}
 	x.pull = &errdefs.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 	for name, url := range doors(f) {
@@ -51,7 +51,7 @@ func (c *counting) Pull(context.Context, transfers.PullRequest) (transfers.Pulle
 func TestFailedHeadIsCached(t *testing.T) {
 	t.Parallel()
 	x := &counting{fakeExchange: newFakeExchange()}
-	f := newFixture(t, func(cfg *Config) { cfg.Exchange = x })
+	f := newFixture(t, withExchange(x))
 	for i, step := range []struct {
 		method string
 		asked  int64

@@ -18,7 +18,7 @@ import (
 // maxResponseSize limits a response document or stream line, in bytes.
 const maxResponseSize = 64 << 20
 
-// Client is an API client. It implements Backend, so the same code can drive a node in this process or in another.
+// Client is an API client. The same code can drive a node in this process or in another.
 type Client struct {
 	base    string
 	token   string
@@ -28,8 +28,6 @@ type Client struct {
 	keeper  string // see WithKeeper
 	http    *http.Client
 }
-
-var _ Backend = (*Client)(nil)
 
 // NewSocketClient returns a client for a node's unix socket. It connects on first use.
 func NewSocketClient(path string) *Client {

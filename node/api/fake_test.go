@@ -7,6 +7,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
 )
 
 // fake is a Backend whose answers a test sets; what is not set panics, and the
@@ -108,7 +112,6 @@ func (f *fake) ExplainPolicy(ctx context.Context, r PolicyRequest) (PolicyStatus
 	return f.policy(ctx, r)
 }
 func (f *fake) ProposeKeys(ctx context.Context, r KeyChange) (Said, error)    { return f.keys(ctx, r) }
-func (f *fake) AppendProposal(ctx context.Context, p string) (Said, error)    { return f.append(ctx, p) }
 func (f *fake) Endorse(ctx context.Context, r EndorseRequest) (Said, error)   { return f.endorse(ctx, r) }
 func (f *fake) Attest(ctx context.Context, r AttestRequest) (Said, error)     { return f.attest(ctx, r) }
 func (f *fake) Vouch(ctx context.Context, r VouchRequest) (Said, error)       { return f.vouch(ctx, r) }
@@ -121,9 +124,9 @@ func (f *fake) Revoke(ctx context.Context, r RevokeRequest) (Revoked, error) {
 }
 
 // roads are the ways a client reaches a handler; each test goes them all.
-func roads(t *testing.T, b Backend) map[string]*Client {
+func roads(t *testing.T, b *fake) map[string]*Client {
 	t.Helper()
-	h := Handler(b, Options{Version: "v1.2.3", Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
+	h := Handler(b, Options{Version: "v1.2.3", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	tcp := httptest.NewServer(GuardTCP(h, "secret"))
 	t.Cleanup(tcp.Close)
 	path := t.TempDir() + "/api.sock"
@@ -159,4 +162,19 @@ func serveUntilEnd(t *testing.T, ln net.Listener, h http.Handler) {
 			t.Errorf("Serve: %v", err)
 		}
 	})
+}
+
+func (f *fake) ProveSignatures(ctx context.Context, target string) (LedgerProof, error) {
+	return f.prove(ctx, target)
+}
+
+// fakeKeeper appends the proposals of a fake, and attaches nothing.
+type fakeKeeper struct{ backend *fake }
+
+func (k fakeKeeper) AppendProposal(ctx context.Context, proposal string, _ Way) (Said, error) {
+	return k.backend.append(ctx, proposal)
+}
+
+func (fakeKeeper) AttachProof(context.Context, string, image.Descriptor, []byte, Way) (digest.Digest, error) {
+	return "", ErrNotFound
 }

@@ -60,7 +60,8 @@ func FuzzRequest(f *testing.F) {
 	} {
 		f.Add(seed.request, []byte(seed.body))
 	}
-	h := Handler(agreeable(), Options{Version: "dev", Log: slog.New(slog.DiscardHandler), Statistics: &fakeStats{}})
+	b := agreeable()
+	h := Handler(b, Options{Version: "dev", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.DiscardHandler), Statistics: &fakeStats{}})
 	f.Fuzz(func(t *testing.T, request string, body []byte) {
 		method, target, ok := strings.Cut(request, " ")
 		if !ok || !strings.HasPrefix(target, "/") {

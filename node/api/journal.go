@@ -103,6 +103,11 @@ type Journal interface {
 	JournalEntries(context.Context, JournalRequest) (JournalPage, error)
 	ProveJournal(ctx context.Context, entry uint64) (JournalProof, error)
 	VerifyJournal(context.Context) (JournalCheck, error)
+	// ProveStretch proves all entries in a time range.
+	ProveStretch(context.Context, StretchRequest) (Stretch, error)
+	// AllJournals returns the latest entries of this node's event journal and its replicas of other machines'
+	// journals, in time order. If the request has a cursor in Ends, it resumes there. It ignores From and Before.
+	AllJournals(context.Context, JournalRequest) (HostEntries, error)
 }
 
 func (s *server) journalRoutes(mux *router) {

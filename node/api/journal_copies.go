@@ -23,16 +23,8 @@ type (
 	HostEntry       = journalcopies.HostEntry
 )
 
-// AllJournals reads the node's journal together with its copies of other machines' journals. [Client] implements it.
-type AllJournals interface {
-	// AllJournals returns the latest entries of this node's event journal and its replicas of other machines'
-	// journals, in time order. If the request has a cursor in Ends, it resumes there. It ignores From and Before.
-	AllJournals(context.Context, JournalRequest) (HostEntries, error)
-}
-
 func (s *server) allJournalsRoutes(mux *router) {
-	all, ok := s.Journal.(AllJournals)
-	if !ok {
+	if s.Journal == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/journal/all", func(w http.ResponseWriter, r *http.Request) {
@@ -49,7 +41,7 @@ func (s *server) allJournalsRoutes(mux *router) {
 			if err != nil {
 				return HostEntries{}, err
 			}
-			page, err := all.AllJournals(ctx, req)
+			page, err := s.Journal.AllJournals(ctx, req)
 			page.Entries = orEmpty(page.Entries)
 			return page, err
 		})

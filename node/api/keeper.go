@@ -42,7 +42,7 @@ func (c *Client) Sync(ctx context.Context, req SyncRequest) (res Synced, err err
 	return res, err
 }
 
-// keeperRoutes has the calls whose counterparts in [Backend] and [Shelf] cannot name a keeper.
+// keeperRoutes has the calls for which a request can name a keeper.
 type keeperRoutes interface {
 	AppendProposal(ctx context.Context, proposal string, way Way) (Said, error)
 	AttachProof(ctx context.Context, name string, subject image.Descriptor, proof []byte, way Way) (digest.Digest, error)

@@ -130,8 +130,8 @@ func (s *server) prove(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (LedgerProof, error) {
 		q := r.URL.Query()
 		prove := s.backend.ProveRelease
-		if x, ok := s.backend.(signaturesProver); ok && q.Get("signatures") == "true" {
-			prove = x.ProveSignatures
+		if q.Get("signatures") == "true" {
+			prove = s.backend.ProveSignatures
 		}
 		p, err := prove(ctx, q.Get("ref"))
 		if err != nil {

@@ -76,10 +76,6 @@ type Mounts interface {
 	SyncMounts(context.Context, MountsReport) (MountsPlan, error)
 	MountSource(ctx context.Context, id string) (MountSource, error)
 	ReadPiece(context.Context, PieceRequest) error
-}
-
-// chainMounter is an optional interface of [Mounts], for containerd's snapshotter.
-type chainMounter interface {
 	MountChain(context.Context, ChainRequest) (Mount, error)
 }
 
@@ -97,9 +93,9 @@ func (s *server) mountsRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/mounts/{id}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (MountSource, error) { return s.Mounts.MountSource(ctx, r.PathValue("id")) })
 	})
-	if m, ok := s.Mounts.(chainMounter); ok {
-		mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, m.MountChain) })
-	}
+	mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) {
+		handleJSON(w, r, s.Mounts.MountChain)
+	})
 	mux.HandleFunc("POST /api/v1/mounts/read", func(w http.ResponseWriter, r *http.Request) {
 		var req PieceRequest
 		err := readJSON(r, &req)

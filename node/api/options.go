@@ -33,7 +33,7 @@ type Options struct {
 	// PublishRefusal, if not nil, is called before each publish or share request. An error rejects the request. isNamed
 	// is true if the request sets NetworkHeader.
 	PublishRefusal func(isNamed bool) error
-	// Audience serves /api/v1/audience, and is asked before each publish or share request. Other programs leave it nil.
+	// Audience serves /api/v1/audience, and is asked before each publish or share request. It may be nil.
 	Audience func(context.Context, audiencerule.Offer) (audiencerule.Ruling, error)
 	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)
@@ -50,9 +50,9 @@ type Options struct {
 	Forecast func(context.Context, ForecastRequest) (Forecast, error)
 	// Sync serves /api/v1/author/sync. If it is nil, that route returns 404.
 	Sync func(context.Context, SyncRequest) (Synced, error)
-	// ViaKeeper appends proposals and attaches proofs with the keeper that a request names. Other programs leave it nil.
+	// ViaKeeper appends proposals and attaches proofs with the keeper that a request names. It is required.
 	ViaKeeper keeperRoutes
-	// Sticks serves /api/v1/sticks/. Other programs leave it nil.
+	// Sticks serves /api/v1/sticks/. It may be nil.
 	Sticks sticks
 	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.
 	CacheDetails func(ctx context.Context, names []string) ([]CacheDetails, error)

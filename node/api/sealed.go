@@ -93,20 +93,15 @@ type Sealer interface {
 	Disclose(context.Context, DiscloseRequest) (Disclosed, error)
 }
 
-// Stretches is an optional interface of a Journal that proves all entries in a time range. [Client] implements it.
-type Stretches interface {
-	ProveStretch(context.Context, StretchRequest) (Stretch, error)
-}
-
 func (s *server) sealedRoutes(mux *router) {
-	if j, ok := s.Journal.(Stretches); ok {
+	if s.Journal != nil {
 		mux.HandleFunc("GET /api/v1/journal/stretch", func(w http.ResponseWriter, r *http.Request) {
 			respond(w, r, func(ctx context.Context) (Stretch, error) {
 				req, err := journalRequest(r.URL.Query())
 				if err != nil {
 					return Stretch{}, err
 				}
-				return j.ProveStretch(ctx, StretchRequest{Host: r.URL.Query().Get("host"), Since: req.Since, Until: req.Until})
+				return s.Journal.ProveStretch(ctx, StretchRequest{Host: r.URL.Query().Get("host"), Since: req.Since, Until: req.Until})
 			})
 		})
 	}
@@ -119,10 +114,7 @@ func (s *server) sealedRoutes(mux *router) {
 	mux.HandleFunc("POST /api/v1/disclose", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Disclose) })
 }
 
-var (
-	_ Sealer    = (*Client)(nil)
-	_ Stretches = (*Client)(nil)
-)
+var _ Sealer = (*Client)(nil)
 
 // ReaderKey generates an encryption key pair for the node's author and publishes the public key, so that others can
 // encrypt documents for this author.

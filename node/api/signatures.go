@@ -2,14 +2,10 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
 
-	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
@@ -32,11 +28,6 @@ type (
 // the trust rules in the parameter by.
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return authorlog.CheckSignatures(proof, by)
-}
-
-// signaturesProver is a Backend that proves who signed an image.
-type signaturesProver interface {
-	ProveSignatures(ctx context.Context, target string) (LedgerProof, error)
 }
 
 // ProveSignatures returns a proof of who signed an image, which can be checked without a node. format is "dockchain",
@@ -63,19 +54,9 @@ type attachRequest struct {
 	Ref string `json:"ref"`
 }
 
-// attacher is an optional interface of Shelf that attaches referrers to the images of this node's author.
-type attacher interface {
-	Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error)
-}
-
 func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, func(ctx context.Context, req attachRequest) (out AttachedProof, err error) {
-		prover, _ := s.backend.(signaturesProver)
-		shelf, ok := s.Shelf.(attacher)
-		if prover == nil || !ok {
-			return out, fmt.Errorf("%w: this node has no registry to store the proof in", ErrNotFound)
-		}
-		p, err := prover.ProveSignatures(ctx, req.Ref)
+		p, err := s.backend.ProveSignatures(ctx, req.Ref)
 		if err != nil {
 			return out, err
 		}
@@ -84,12 +65,7 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 			return out, err
 		}
 		name, _, _ := strings.Cut(p.Ref, ":")
-		var d digest.Digest
-		if s.ViaKeeper != nil {
-			d, err = s.ViaKeeper.AttachProof(ctx, name, subject, []byte(p.Proof), wayOf(r))
-		} else {
-			d, err = shelf.Attach(ctx, name, subject, ProofType, []byte(p.Proof))
-		}
+		d, err := s.ViaKeeper.AttachProof(ctx, name, subject, []byte(p.Proof), wayOf(r))
 		return AttachedProof{p.Ref, subject.Digest.String(), d.String(), len(p.Proof)}, err
 	})
 }

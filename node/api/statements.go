@@ -16,10 +16,7 @@ func (s *server) proposeKeys(w http.ResponseWriter, r *http.Request) {
 }
 func (s *server) appendProposal(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, func(ctx context.Context, req appendRequest) (Said, error) {
-		if s.ViaKeeper != nil {
-			return s.ViaKeeper.AppendProposal(ctx, req.Proposal, wayOf(r))
-		}
-		return s.backend.AppendProposal(ctx, req.Proposal)
+		return s.ViaKeeper.AppendProposal(ctx, req.Proposal, wayOf(r))
 	})
 }
 func (s *server) accept(w http.ResponseWriter, r *http.Request) {

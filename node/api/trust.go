@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -54,6 +53,7 @@ type Trust interface {
 	Distrust(ctx context.Context, name string, keys ...string) (TrustStatus, error)
 	Require(context.Context, TrustRule) (TrustStatus, error)
 	Unrequire(ctx context.Context, images string) (TrustStatus, error)
+	UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error)
 }
 
 func (s *server) trustRoutes(mux *router) {
@@ -83,10 +83,7 @@ func (s *server) trustRoutes(mux *router) {
 			if role == "" {
 				return s.Trust.Unrequire(ctx, images)
 			}
-			if t, ok := s.Trust.(rulesWithRoles); ok {
-				return t.UnrequireAs(ctx, images, role)
-			}
-			return TrustStatus{}, fmt.Errorf("%w: no rule has a role", ErrNotFound)
+			return s.Trust.UnrequireAs(ctx, images, role)
 		})
 	})
 }
@@ -133,11 +130,6 @@ func (c *Client) Require(ctx context.Context, r TrustRule) (TrustStatus, error) 
 // Unrequire removes the signature rule for an image pattern.
 func (c *Client) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}}.Encode(), nil)
-}
-
-// rulesWithRoles is an optional interface of Trust for removing rules that require a signer role.
-type rulesWithRoles interface {
-	UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error)
 }
 
 // UnrequireAs removes the signature rule for an image pattern and signer role. An empty role selects the rule without

@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/private/multinet"
 )
 
@@ -26,7 +25,7 @@ func (n *Node) asNetwork() multinet.Network {
 			Store:     n.store,
 			Blobs:     n.blobs,
 			Ledger:    n.ledger,
-			Pushed:    signing.SourcesOf(nil, n.exchange.Pushed).Local,
+			Pushed:    n.exchange.Pushed,
 			Signer:    s.Signer,
 			Rater:     s.Rater,
 			Collector: s.Collector,

@@ -55,7 +55,7 @@ func (x *Exchange) AppendProposal(ctx context.Context, proposal string) (Said, e
 
 // Attest signs an attestation about an image.
 func (x *Exchange) Attest(ctx context.Context, req AttestRequest) (Said, error) {
-	return x.services().Signer.Attest(ctx, req, signing.SourcesOf(x.services().Puller, x.Pushed))
+	return x.services().Signer.Attest(ctx, req, signing.Sources{Registries: x.services().Puller, Local: x.Pushed})
 }
 
 // Author returns the keys that sign for an author.
@@ -69,7 +69,7 @@ func (x *Exchange) Voice() Voice { return x.services().Signer.Identity() }
 
 // Endorse signs an endorsement of an image.
 func (x *Exchange) Endorse(ctx context.Context, req EndorseRequest) (Said, error) {
-	return x.services().Signer.Endorse(ctx, req, signing.SourcesOf(x.services().Puller, x.Pushed))
+	return x.services().Signer.Endorse(ctx, req, signing.Sources{Registries: x.services().Puller, Local: x.Pushed})
 }
 
 // ProposeKeys proposes a change of the author's keys. The new keys must also sign the proposal.

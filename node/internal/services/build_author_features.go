@@ -34,7 +34,7 @@ func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger)
 		Catalog: s.Catalog,
 		Syncer:  s.Syncer,
 		Signer:  s.Signer,
-		Sources: signing.SourcesOf(s.Puller, deps.Pushed),
+		Sources: signing.Sources{Registries: s.Puller, Local: deps.Pushed},
 	}, log)
 	if err != nil {
 		return err

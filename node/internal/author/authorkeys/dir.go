@@ -31,7 +31,7 @@ const (
 	workFile             = "work"  // holds the bits and nonce of the proof of work in the log's first entry
 )
 
-// A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles] and [identity.KeyStager].
+// A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles].
 type Dir struct{ dir string }
 
 // In returns the directory for the author's keys inside the data directory home. It need not exist yet.

@@ -132,3 +132,7 @@ var errNoNextKey = errors.New("a key for CI has none; run this on the machine th
 func (jobKeys) Next() (ledger.Key, error)                    { return ledger.Key{}, errNoNextKey }
 func (jobKeys) Upcoming() (ledger.Key, error)                { return ledger.Key{}, errNoNextKey }
 func (j jobKeys) Settle(ledger.KeyState) (ledger.Key, error) { return j.signing, nil }
+
+func (jobKeys) Stage() (signing, next ledger.Key, err error) {
+	return ledger.Key{}, ledger.Key{}, errNoNextKey
+}

@@ -28,7 +28,7 @@ func (d Dir) Upcoming() (ledger.Key, error) { return LoadOrCreateKey(d.path(upco
 
 // Stage prepares a key rotation. It generates a new signing key and its successor, and saves them in temporary key
 // files. It never reuses the keys of a failed rotation, because a backup may contain those. It implements
-// identity.KeyStager.
+// identity.AuthorFiles.
 func (d Dir) Stage() (signing, next ledger.Key, err error) {
 	if signing, err = createKey(d.path(stagedSigningKeyFile)); err != nil {
 		return signing, next, err

@@ -7,7 +7,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
@@ -17,11 +16,9 @@ func TestRecoverEndsWithFreshKeys(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		revocations int
-		ownFiles    bool
 	}{
-		{"one commit", 2, false},
-		{"more than fits one commit", 1001, false},
-		{"AuthorFiles without staging", 2, true},
+		{"one commit", 2},
+		{"more than fits one commit", 1001},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			check := func(err error) {
@@ -33,9 +30,7 @@ func TestRecoverEndsWithFreshKeys(t *testing.T) {
 			stores := nodetest.OpenStores(t)
 			me, err := authorkeys.In(t.TempDir()).Open(t.Context(), "public", 0, stores.Ledger)
 			check(err)
-			if stores.Me = &me; tt.ownFiles {
-				me.Files = struct{ identity.AuthorFiles }{me.Files}
-			}
+			stores.Me = &me
 			s := authorlogtest.Open(t, stores, authorlogtest.Config{})
 			revoke := ledger.Draft{Statement: &ledger.Revoke{Repo: "app", Tag: "1"}, Keys: []ledger.Key{me.Key}}
 			_, err = stores.Ledger.AppendAll(t.Context(), me.ID, slices.Repeat([]ledger.Draft{revoke}, tt.revocations))

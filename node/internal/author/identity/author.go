@@ -31,10 +31,6 @@ type AuthorFiles interface {
 	Upcoming() (ledger.Key, error)
 	// Settle updates the key files to match the author's current key state, and returns the signing key.
 	Settle(ledger.KeyState) (ledger.Key, error)
-}
-
-// A KeyStager is an AuthorFiles that can replace the signing key and its successor key in one step.
-type KeyStager interface {
 	// Stage creates and saves a new signing key and its successor, without using them yet. They replace any keys from
 	// an earlier call. Settle activates them once the author's log records the key change.
 	Stage() (signing, next ledger.Key, err error)

@@ -23,13 +23,6 @@ type Sources struct {
 	Local      LocalRegistry // looks up images pushed to this node; nil if the node accepts no pushes
 }
 
-// SourcesOf returns a Sources that looks up upstream images in r and locally pushed images in pushed. pushed is
-// ignored unless it implements LocalRegistry.
-func SourcesOf(r Registries, pushed any) Sources {
-	shelf, _ := pushed.(LocalRegistry) // may be nil
-	return Sources{Registries: r, Local: shelf}
-}
-
 // Registries looks up images in upstream registries.
 type Registries interface {
 	// DigestToSign asks the registry to resolve ref's tag, or to confirm that ref's digest exists.

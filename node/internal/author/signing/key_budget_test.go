@@ -18,6 +18,10 @@ type numberedKeys struct{ n uint64 }
 func (k *numberedKeys) Next() (ledger.Key, error)     { return ledgertest.Key(k.n + 1), nil }
 func (k *numberedKeys) Upcoming() (ledger.Key, error) { return ledgertest.Key(k.n + 2), nil }
 
+func (k *numberedKeys) Stage() (signing, next ledger.Key, err error) {
+	return ledgertest.Key(k.n + 2), ledgertest.Key(k.n + 3), nil
+}
+
 func (k *numberedKeys) Settle(state ledger.KeyState) (ledger.Key, error) {
 	for ledgertest.Key(k.n).Public() != state.Keys[0] {
 		k.n++

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -61,16 +60,12 @@ func (signer *Signer) rekey(
 	ctx context.Context, opts checkOptions, makePlan func() (rekeyPlan, error),
 ) (AuthorStatus, error) {
 	signer.findCopies(ctx) // a copy may have changed the keys already
-	stager, ok := signer.deps.Me.Files.(identity.KeyStager)
-	if !ok {
-		return signer.rekeyInSteps(ctx, opts, makePlan)
-	}
 	return signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
 		plan, err := makePlan()
 		if err != nil {
 			return nil, err
 		}
-		signing, successor, err := stager.Stage()
+		signing, successor, err := signer.deps.Me.Files.Stage()
 		if err != nil {
 			return nil, fmt.Errorf("creating new keys: %w", err)
 		}
@@ -86,33 +81,6 @@ func (signer *Signer) rekey(
 			signedBy(signing, founder...), // first, because the first member that is not void is the founder
 			signedBy(signing, plan.signAgain...),
 		), nil
-	})
-}
-
-// rekeyInSteps replaces the author's keys with keys that no copy of the data directory has. It uses two commits, for
-// programs whose own key storage (AuthorFiles) can save only one new key at a time.
-func (signer *Signer) rekeyInSteps(
-	ctx context.Context, opts checkOptions, makePlan func() (rekeyPlan, error),
-) (AuthorStatus, error) {
-	step := func(next ledger.Key, plan rekeyPlan) ([]ledger.Draft, error) {
-		upcoming, err := signer.deps.Me.Files.Upcoming()
-		if err != nil {
-			return nil, fmt.Errorf("creating the key after the next: %w", err)
-		}
-		return signedBy(next, slices.Insert(plan.signAgain, 0, plan.keyEvent(singleKey(next, upcoming)))...), nil
-	}
-	_, err := signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
-		plan, err := makePlan()
-		if err != nil {
-			return nil, err
-		}
-		return step(next, plan)
-	})
-	if err != nil {
-		return AuthorStatus{}, err
-	}
-	return signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
-		return step(next, rekeyPlan{})
 	})
 }
 

@@ -16,6 +16,10 @@ type Network interface {
 	Publish(ctx context.Context, data []byte) error
 	PublishEvidence(ctx context.Context, data []byte) error
 	Provide(ctx context.Context, key []byte) error
+	// ProvideAll announces many keys together, in the background.
+	ProvideAll(keys ...[]byte) error
+	// Holders returns one address for each of up to max cached providers of key. It sends no requests.
+	Holders(key []byte, max int) []string
 	FindProviders(ctx context.Context, key []byte, max int) <-chan peer.AddrInfo
 	StopProvide(key []byte)
 	PutValue(ctx context.Context, key string, value []byte) error

@@ -23,10 +23,8 @@ func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error 
 	if f.deps.Engine == nil {
 		return fmt.Errorf("nothing was fetched: %w", errdefs.ErrNoEngine)
 	}
-	if e, ok := f.deps.Engine.(PingableEngine); ok {
-		if err := e.Ping(ctx); err != nil {
-			return fmt.Errorf("nothing was fetched: %w", err)
-		}
+	if err := f.deps.Engine.Ping(ctx); err != nil {
+		return fmt.Errorf("nothing was fetched: %w", err)
 	}
 	return nil
 }

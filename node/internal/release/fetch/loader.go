@@ -18,19 +18,10 @@ import (
 
 // Engine loads images into the Docker Engine. It connects on demand.
 type Engine interface {
-	Load(ctx context.Context, root image.Descriptor, src Source, name, platform string, progress func(done, total int64)) error
-}
-
-// GuardedEngine is an Engine that consults Loading.Yields before it moves a tag away from another image.
-type GuardedEngine interface {
-	Engine
-	// LoadAs loads an image and returns its Docker image ID.
+	// LoadAs loads an image and returns its Docker image ID. It consults l.Yields before it moves a tag away from
+	// another image.
 	LoadAs(ctx context.Context, root image.Descriptor, src Source, l Loading) (id string, err error)
-}
-
-// PingableEngine is an Engine whose availability can be checked before a download starts.
-type PingableEngine interface {
-	Engine
+	// Ping returns an error if the Engine is unavailable.
 	Ping(ctx context.Context) error
 }
 
@@ -71,11 +62,7 @@ type loader struct {
 func (l *loader) Load(
 	ctx context.Context, repo seed.Repo, root image.Descriptor, src Source, loading Loading,
 ) (string, error) {
-	guarded, ok := l.deps.Engine.(GuardedEngine)
-	if !ok {
-		return loading.Name, l.deps.Engine.Load(ctx, root, src, loading.Name, loading.Platform, loading.Progress)
-	}
-	id, err := guarded.LoadAs(ctx, root, src, loading)
+	id, err := l.deps.Engine.LoadAs(ctx, root, src, loading)
 	if err != nil || loading.Name == "" {
 		return id, err
 	}

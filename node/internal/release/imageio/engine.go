@@ -21,19 +21,6 @@ import (
 // while the node runs.
 type Engine struct{}
 
-// Load loads the image root into Docker under name, reading its blobs from src. report receives the progress.
-func (d Engine) Load(
-	ctx context.Context,
-	root image.Descriptor,
-	src fetch.Source,
-	name,
-	platform string,
-	report func(done, total int64),
-) error {
-	_, err := d.LoadAs(ctx, root, src, fetch.Loading{Name: name, Platform: platform, Progress: report})
-	return err
-}
-
 // Ping returns an error if Docker does not respond.
 func (Engine) Ping(ctx context.Context) error {
 	e, err := OpenEngine(ctx)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/bykind"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -115,11 +114,10 @@ func (p *Publisher) referrersIn(root image.Descriptor, tag string) (referrers []
 
 // wasPushedOrDeleted reports whether a client of this node's registry has pushed or deleted d in ref's repository.
 func (p *Publisher) wasPushedOrDeleted(ref image.Ref, d image.Descriptor) (bool, error) {
-	local := signing.SourcesOf(nil, p.deps.Pushed).Local
-	if local == nil {
+	if p.deps.Pushed == nil {
 		return false, nil
 	}
-	names, err := local.NamesOf(d.Digest)
+	names, err := p.deps.Pushed.NamesOf(d.Digest)
 	if err != nil {
 		return false, err
 	}

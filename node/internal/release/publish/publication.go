@@ -213,7 +213,7 @@ func (pub *publication) announce(ctx context.Context) {
 		if d := r.torrents; pub.keeper == nil {
 			wg.Go(func() { deps.Seeder.Announce(ctx, d.Infohash, d.Map, r.Proved) })
 		} else if r.isStored() && !signing.UsesProofs(pub.keeper) {
-			deps.Seeder.Provide(ctx, d.Infohash, d.Map)
+			deps.Seeder.Provide(d.Infohash, d.Map)
 		}
 	}
 }

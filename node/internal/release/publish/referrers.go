@@ -33,8 +33,9 @@ const (
 	referrerBytes    = 512                        // maximum bytes of an OCI index entry without annotations
 )
 
-// Pushed finds an image's referrers in the local registry.
+// Pushed finds images and their referrers in the local registry.
 type Pushed interface {
+	signing.LocalRegistry
 	// Attached returns the referrers of subject that were pushed to the repository name, such as "me/app".
 	Attached(name string, subject digest.Digest) (Attached, error)
 	// Left returns list without the manifests that were deleted from the repository.

@@ -48,7 +48,7 @@ type (
 		CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error
 		LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 		LinkVia(m metainfo.Magnet, address string, bittorrent []string) metainfo.Magnet
-		Provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap)
+		Provide(ih metainfo.Infohash, m image.TorrentMap)
 		RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest)
 		RestoreOwnReleases(ctx context.Context) error
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -20,8 +19,8 @@ const storedTransport = "blobs"
 // an error unless each blob came with the image, or is public. named is the digest in the source, and root is that
 // image or one of its platforms.
 func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root image.Descriptor) error {
-	if local := signing.SourcesOf(nil, p.deps.Pushed).Local; local != nil {
-		if names, err := local.NamesOf(named); err != nil || len(names) > 0 {
+	if p.deps.Pushed != nil {
+		if names, err := p.deps.Pushed.NamesOf(named); err != nil || len(names) > 0 {
 			// A pushed image needs no check, because the client had to supply all its blobs.
 			return err
 		}

@@ -73,37 +73,13 @@ func blobKeys(m image.TorrentMap) [][]byte {
 	return keys
 }
 
-// A batchProvider is a network that can announce many DHT keys together, in the background.
-type batchProvider interface {
-	ProvideAll(keys ...[]byte) error
-}
-
-// provideAll announces keys. It uses batches if net supports them, because there may be ten thousand images.
-func provideAll(ctx context.Context, net peers.Network, keys [][]byte) error {
-	if len(keys) == 0 {
-		return nil
-	}
-	if many, ok := net.(batchProvider); ok {
-		return many.ProvideAll(keys...)
-	}
-	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
-	defer cancel()
-	var g errgroup.Group
-	g.SetLimit(announceParallel)
-	for _, key := range keys {
-		g.Go(func() error { return net.Provide(ctx, key) })
-	}
-	_ = g.Wait() // the network retries
-	return nil
-}
-
 // Provide announces this node in the DHT as a holder of an image, and of its author's log.
-func (s *Seeder) Provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
+func (s *Seeder) Provide(ih metainfo.Infohash, m image.TorrentMap) {
 	if s.deps.Net == nil {
 		return
 	}
 	s.logs.addImage(ih)
-	if err := provideAll(ctx, s.deps.Net, append(blobKeys(m), peers.InfohashKey(ih))); err != nil {
+	if err := s.deps.Net.ProvideAll(append(blobKeys(m), peers.InfohashKey(ih))...); err != nil {
 		s.log.Warn("cannot announce an image", "infohash", ih, "err", err)
 	}
 }
@@ -184,7 +160,7 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 				continue
 			}
 			if hold, ok := s.deps.Inventory.Get(ih); ok { // it may have been removed
-				s.Provide(ctx, ih, hold.Map)
+				s.Provide(ih, hold.Map)
 			}
 		}
 	}

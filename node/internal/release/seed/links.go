@@ -28,18 +28,12 @@ const (
 	findHoldersTimeout = 500 * time.Millisecond
 )
 
-// A holderLister is a network that caches the providers of DHT keys.
-type holderLister interface {
-	// Holders returns one address for each of up to max cached providers of key. It sends no requests.
-	Holders(key []byte, max int) []string
-}
-
 // HoldersOf returns the addresses of up to max other nodes that are known to have image ih.
 func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
-	if net, ok := s.deps.Net.(holderLister); ok {
-		return net.Holders(peers.InfohashKey(ih), max)
+	if s.deps.Net == nil {
+		return nil
 	}
-	return nil
+	return s.deps.Net.Holders(peers.InfohashKey(ih), max)
 }
 
 // FindHolders briefly searches the DHT for nodes that have an image, so that HoldersOf can return them. It does

@@ -123,7 +123,10 @@ func (a *logAnnouncer) update(ctx context.Context) {
 		}
 	}
 	a.announced = wanted
-	if err := provideAll(ctx, a.net, keys); err != nil {
+	if len(keys) == 0 {
+		return
+	}
+	if err := a.net.ProvideAll(keys...); err != nil {
 		a.log.Warn("cannot announce logs", "err", err)
 	}
 }

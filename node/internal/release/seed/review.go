@@ -131,7 +131,7 @@ func (s *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *L
 		s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		return false
 	}
-	s.Provide(ctx, ih, hold.Map)
+	s.Provide(ih, hold.Map)
 	return true
 }
 

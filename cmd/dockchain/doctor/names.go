@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -31,14 +30,4 @@ func (p *Patient) claims(ctx context.Context) []api.OwnClaim {
 	}
 	own, _ := node.Claims(ctx) // node errors are reported by another check
 	return own
-}
-
-// HandsChanged describes a domain or account name that now belongs to a different author.
-func HandsChanged(c api.ChangedName) string {
-	return diagnosis.HandsChanged(c)
-}
-
-// HandsFix returns the commands with which the user accepts or rejects the new owner of a name.
-func HandsFix(c api.ChangedName) string {
-	return diagnosis.HandsFix(c)
 }

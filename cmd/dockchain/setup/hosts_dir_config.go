@@ -1,37 +1,12 @@
 package setup
 
 import (
-	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
-
-// CheckConfig returns an error if containerd's config.toml suggests that it will not read d.Dir as intended. It cannot
-// be sure, because it does not know containerd's version.
-func (d HostsDir) CheckConfig() error {
-	dirs, err := d.configuredDirs()
-	switch {
-	case err != nil:
-		return fmt.Errorf("checking config_path: %w", err)
-	case len(dirs) == 0:
-		return fmt.Errorf("found no config_path in %s; unless containerd has it from elsewhere: %s",
-			d.ConfigDir, d.Inspect().Fix)
-	case dirs[0] != filepath.Clean(d.Dir):
-		return fmt.Errorf("config_path begins with %s, not with %s", dirs[0], d.Dir)
-	case len(dirs) > 1:
-		err = errors.New("config_path names several folders, but then containerd 2.1.0 to 2.3.4 reads none of them")
-	}
-	for _, dir := range dirs[1:] {
-		if !d.isReadable(dir) {
-			err = errors.Join(err, fmt.Errorf("%s is not mounted, so _default hides its settings", dir))
-		}
-	}
-	return err
-}
 
 // criConfig returns the first of containerd's configurations that has a config_path, or else the first of all.
 func (d HostsDir) criConfig() (found criConfig, _ error) {
@@ -77,7 +52,7 @@ var snapRevisionRegexp = lazyregexp.New(`^(/var/snap/[^/]+)/x?[0-9]+/`)
 // searchPath returns d.Dir, and the readable directories that containerd searches after it. A _default in d.Dir
 // hides these, so their settings must be repeated.
 func (d HostsDir) searchPath() []string {
-	dirs, _ := d.configuredDirs() // CheckConfig reports the error
+	dirs, _ := d.configuredDirs() // Inspect reports the error
 	if len(dirs) == 0 {
 		dirs = []string{defaultCerts, dockerCerts} // the default since containerd 2.2
 	}

@@ -57,7 +57,7 @@ func TestFixFitsTheFile(t *testing.T) {
 			podchecktest.Apply(t, d.Root, found.Fix)
 			mirror(t, d)
 			config, err := d.criConfig()
-			must(t, err, d.CheckConfig())
+			must(t, err)
 			if _, setting := config.conflictingSetting(); setting != "" || d.Inspect().Fix != restartContainerd {
 				t.Errorf("after %q, %q is left, and the fix is %q", found.Fix, setting, d.Inspect().Fix)
 			}

@@ -223,24 +223,6 @@ func TestHostsDirExport(t *testing.T) {
 	}
 }
 
-func TestHostsDirCheckConfig(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct{ file, path, dir, want string }{
-		{"config.toml", "/certs/", "/certs", "<nil>"},
-		{"conf.d/cri.toml", "/certs", "/certs", "<nil>"},
-		{"containerd.toml", "/var/snap/microk8s/7/certs", "/var/snap/microk8s/current/certs", "<nil>"},
-		{"config.toml", "", "/certs", "no config_path"},
-		{"config.toml", "/other", "/certs", "begins with /other"},
-		{"config.toml", "/certs:/other", "/certs", "/other is not mounted"},
-	} {
-		text := fmt.Sprintf("version = 2\n[%s.registry]\nconfig_path = %q\n", v2, c.path)
-		d := HostsDir{Root: lay(t, map[string]string{c.file: text}), Dir: c.dir, ConfigDir: "/"}
-		if err := d.CheckConfig(); !strings.Contains(fmt.Sprint(err), c.want) {
-			t.Errorf("%v: %v", c, err)
-		}
-	}
-}
-
 func TestSetupWithCA(t *testing.T) {
 	t.Parallel()
 	for _, strict := range []bool{false, true} {

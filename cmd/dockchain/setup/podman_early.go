@@ -12,7 +12,7 @@ import (
 // Names and paths for setting up podman's lazy pulls, which start containers before the download ends. That setup has
 // its own undo record, so that it can be reverted independently of the registry mirror setup.
 const (
-	// EarlyClient is the client name to pass to Undo to revert the lazy-pull setup.
+	// EarlyClient is the client name to pass to UndoAt to revert the lazy-pull setup.
 	EarlyClient = "podman-early"
 	// MountsUnit is the systemd unit that mounts layers for lazy pulls.
 	MountsUnit = "dockchain-mounts.service"

@@ -23,7 +23,7 @@
 // the client's own program.
 //
 // An undo record in /etc/dockchain/setup/CLIENT holds the original files and the list of created directories. It is
-// saved before the first change, and files are replaced atomically, so [Undo] works after a crash at any point.
+// saved before the first change, and files are replaced atomically, so [UndoAt] works after a crash at any point.
 // A pod cannot keep such a record, and uses [HostsDir].
 //
 // New programs should not use this package. It is part of the dockchain command, and stays public so that existing
@@ -57,7 +57,7 @@ var (
 	// ErrNotAllowed means that the user may not access the container runtime's configuration files, usually because
 	// root owns them.
 	ErrNotAllowed = errors.New("no permission to change the client's configuration")
-	// ErrNothing means that Undo found no setup to revert.
+	// ErrNothing means that UndoAt found no setup to revert.
 	ErrNothing = errors.New("nothing was set up here")
 	// ErrBadAddress means that a registry address or host name is invalid.
 	ErrBadAddress = errors.New("not the address of a registry")
@@ -305,10 +305,7 @@ func (p *Plan) revert(w recordedFile, old record) error {
 	return nil
 }
 
-// Undo returns a plan that reverts a client's system-wide setup under root, and preserves all other edits.
-func Undo(client, root string) (Plan, error) { return UndoAt(client, Options{Root: root}) }
-
-// UndoAt is like Undo, but takes Options, so that it can also revert a per-user setup.
+// UndoAt returns a plan that reverts a client's setup, system-wide or per user, and preserves all other edits.
 func UndoAt(client string, o Options) (Plan, error) {
 	p, old, err := newPlan(client, &o)
 	if errors.Is(err, fs.ErrNotExist) {

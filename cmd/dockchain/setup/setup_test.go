@@ -383,3 +383,6 @@ func write(t *testing.T, path, text string) {
 		t.Fatal(err)
 	}
 }
+
+// Undo returns a plan that reverts a client's system-wide setup under root, and preserves all other edits.
+func Undo(client, root string) (Plan, error) { return UndoAt(client, Options{Root: root}) }

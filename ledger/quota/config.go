@@ -7,6 +7,13 @@ import (
 	"time"
 )
 
+const (
+	// DefaultWorkBits is the default proof of work, in bits, that a new author needs.
+	DefaultWorkBits = 16
+	// MaxWorkBits is the most proof of work that a node may require. It takes more than a day on one core.
+	MaxWorkBits = 40
+)
+
 // Rate configures a token bucket: its sustained rate and its burst size.
 type Rate struct {
 	PerSecond float64

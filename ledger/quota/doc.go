@@ -1,4 +1,4 @@
-// Package quota implements the rate limits, storage quotas and proof of work that protect a node from floods of log
+// Package quota implements the rate limits and storage quotas that protect a node from floods of log
 // entries. It only makes decisions, which the caller enforces. It does no I/O, takes its clock from [Config], and
 // imports no other package of this module, so that package ledger may import it.
 //
@@ -53,14 +53,4 @@
 // A log is never evicted if the user named its author or fetched one of its images. A local request protects a log for
 // [Config.Unused]; requests by peers do not. Frozen logs are kept with their evidence while they fill at most half of
 // the author limit.
-//
-// # Work
-//
-// A nonce below 2^53 (exact as a JSON number in any language) is an n-bit proof of work on a payload if this hash
-// begins with n zero bits:
-//
-//	SHA-256("dockchain-pow/1" || SHA-256(payload) || nonce)     nonce: 8 bytes, big endian
-//
-// A hash takes 0.13 µs (BenchmarkWorkHash), so on one core 16 bits take 9 ms on average, and 22 bits half a second.
-// The work is done once, before the inception is written.
 package quota

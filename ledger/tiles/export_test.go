@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 func exports(t *testing.T, l *plainLog, dir string) {
@@ -21,7 +22,7 @@ func exports(t *testing.T, l *plainLog, dir string) {
 	if err := tiles.Export(t.Context(), l.log(), dir); err != nil {
 		t.Fatal(err)
 	}
-	r, err := tiles.Open(t.Context(), tiles.Dir{FS: os.DirFS(dir)}, l.verify())
+	r, err := tiles.Open(t.Context(), tilestest.Dir{FS: os.DirFS(dir)}, l.verify())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func TestExportCrash(t *testing.T) {
 		if !errors.Is(err, errDisk) {
 			t.Fatal(err)
 		}
-		r, err := tiles.Open(t.Context(), tiles.Dir{FS: os.DirFS(dir)}, l.verify())
+		r, err := tiles.Open(t.Context(), tilestest.Dir{FS: os.DirFS(dir)}, l.verify())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -43,7 +44,7 @@ func TestGolden(t *testing.T) {
 			t.Errorf("%s: got\n%.300q\nwant\n%.300q", name, got[name], b)
 		}
 	}
-	r, err := tiles.Open(t.Context(), tiles.Dir{FS: os.DirFS(golden)}, l.verify())
+	r, err := tiles.Open(t.Context(), tilestest.Dir{FS: os.DirFS(golden)}, l.verify())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -84,21 +84,3 @@ func (l Log) rootAt(size uint64) (tlog.Hash, error) {
 		return l.source.Hashes(l.author, indexes)
 	}))
 }
-
-// Prove returns the tlog-proof of an entry under the newest checkpoint.
-func (l Log) Prove(index uint64) (*Proof, error) {
-	head, err := l.source.Head(l.author)
-	if err != nil {
-		return nil, fmt.Errorf("proving entry %d: %w", index, err)
-	}
-	if index >= head.Size {
-		return nil, fmt.Errorf("proving entry %d: %w: it has %d", index, ledger.ErrNotFound, head.Size)
-	}
-	hashes, err := tlog.ProveRecord(int64(head.Size), int64(index), tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
-		return l.source.Hashes(l.author, indexes)
-	}))
-	if err != nil {
-		return nil, fmt.Errorf("proving entry %d: %w", index, err)
-	}
-	return &Proof{Index: index, Hashes: hashes, Checkpoint: head.Checkpoint}, nil
-}

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 // source has one log in memory, whoever asks.
@@ -90,11 +91,11 @@ func (l *plainLog) grow(t testing.TB, size int) {
 func (l *plainLog) log() tiles.Log { return tiles.Of(l.source, l.author) }
 
 func (l *plainLog) verify() tiles.Verify {
-	return tiles.ByKeys(note.Key{Name: l.origin, Alg: note.Ed25519, Public: ledgertest.Key(1).Public()})
+	return tilestest.ByKeys(note.Key{Name: l.origin, Alg: note.Ed25519, Public: ledgertest.Key(1).Public()})
 }
 
 // served returns a fetcher over HTTP.
-func served(t testing.TB, h http.Handler) tiles.HTTP {
+func served(t testing.TB, h http.Handler) tilestest.HTTP {
 	t.Helper()
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
@@ -102,7 +103,7 @@ func served(t testing.TB, h http.Handler) tiles.HTTP {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return tiles.HTTP{Prefix: prefix, Client: server.Client()}
+	return tilestest.HTTP{Prefix: prefix, Client: server.Client()}
 }
 
 // memory is a fetcher over a map, which counts.

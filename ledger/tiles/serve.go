@@ -12,13 +12,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Handler serves one log over HTTP. Server-side errors are passed to report, if it is not nil.
-func Handler(l Log, report func(error)) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		serve(w, r, l, strings.TrimPrefix(r.URL.Path, "/"), report)
-	})
-}
-
 // Handlers serves the logs of all authors, each below /<author>/.
 func Handlers(s Source, report func(error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

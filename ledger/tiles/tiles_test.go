@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 // TestReadServed reads logs of all shapes over HTTP, from an export and from
@@ -38,7 +39,7 @@ func TestReadServed(t *testing.T) {
 			}
 			for name, f := range map[string]tiles.Fetcher{
 				"http":   served(t, tiles.Handler(l.log(), func(err error) { t.Error(err) })),
-				"export": tiles.Dir{FS: os.DirFS(dir)},
+				"export": tilestest.Dir{FS: os.DirFS(dir)},
 				"memory": &memory{files: l.resources(t)},
 			} {
 				r, err := tiles.Open(t.Context(), f, l.verify())
@@ -301,7 +302,7 @@ func TestReadEveryCheckpoint(t *testing.T) {
 		}
 		checkpoints = append(checkpoints, l.head.Checkpoint)
 	}
-	f := tiles.Dir{FS: os.DirFS(dir)}
+	f := tilestest.Dir{FS: os.DirFS(dir)}
 	newest, err := tiles.Open(t.Context(), f, l.verify())
 	if err != nil {
 		t.Fatal(err)
@@ -335,8 +336,8 @@ func TestOpenAuthor(t *testing.T) {
 		ledgertest.Append(t, l, author, key, "app", "1.0", i)
 	}
 	base := served(t, tiles.Handlers(l, func(err error) { t.Error(err) }))
-	at := func(path string) tiles.HTTP {
-		return tiles.HTTP{Prefix: base.Prefix.JoinPath(path), Client: base.Client}
+	at := func(path string) tilestest.HTTP {
+		return tilestest.HTTP{Prefix: base.Prefix.JoinPath(path), Client: base.Client}
 	}
 	r, err := tiles.OpenAuthor(t.Context(), at(string(author)), author)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 // Any tlog-tiles client can follow a growing log without a token.
@@ -35,7 +36,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	for size := uint64(1); size < 4; size++ {
-		r, err := tiles.OpenAuthor(t.Context(), tiles.HTTP{Prefix: prefix, Client: srv.Client()}, author)
+		r, err := tiles.OpenAuthor(t.Context(), tilestest.HTTP{Prefix: prefix, Client: srv.Client()}, author)
 		if err != nil {
 			t.Fatal(err)
 		}

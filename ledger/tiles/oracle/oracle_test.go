@@ -25,6 +25,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 // authorLog is a real log of releases in memory.
@@ -92,15 +93,15 @@ func TestTesseraReadsOurs(t *testing.T) {
 				if err := fsck.New(l.origin, l.verifier, f, hashBundle, fsck.Opts{N: 4}).Check(t.Context()); err != nil {
 					t.Errorf("%s: fsck: %v", name, err)
 				}
-				l.proves(t, name, f)
+				l.proves(t, name, f, dir)
 			}
 		})
 	}
 }
 
 // proves builds proofs with tessera's client, out of our tiles, and wants them
-// to be ours.
-func (l *authorLog) proves(t *testing.T, name string, f fsck.Fetcher) {
+// to be those that we build from the export in dir.
+func (l *authorLog) proves(t *testing.T, name string, f fsck.Fetcher, dir string) {
 	t.Helper()
 	ctx := t.Context()
 	c, _, _, err := client.FetchCheckpoint(ctx, f.ReadCheckpoint, l.verifier, l.origin)
@@ -111,12 +112,20 @@ func (l *authorLog) proves(t *testing.T, name string, f fsck.Fetcher) {
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
+	key, err := note.ParseKey(l.key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reader, err := tiles.Open(ctx, tilestest.Dir{FS: os.DirFS(dir)}, tilestest.ByKeys(key))
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, i := range []uint64{0, l.size / 2, l.size - 1} {
 		theirs, err := builder.InclusionProof(ctx, i)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		ours, err := tiles.Of(l.ledger, l.author).Prove(i)
+		ours, err := reader.Prove(ctx, i)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -171,7 +180,7 @@ func TestDamage(t *testing.T) {
 	}
 	judge := func() (theirs, ours error) {
 		theirs = fsck.New(l.origin, l.verifier, client.FileFetcher{Root: dir}, hashBundle, fsck.Opts{N: 2}).Check(t.Context())
-		r, ours := tiles.Open(t.Context(), tiles.Dir{FS: os.DirFS(dir)}, tiles.ByKeys(key))
+		r, ours := tiles.Open(t.Context(), tilestest.Dir{FS: os.DirFS(dir)}, tilestest.ByKeys(key))
 		if ours == nil {
 			ours = r.Entries(t.Context(), 0, l.size, func(uint64, []byte) error { return nil })
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 // tesseraLog is a log that tessera's POSIX driver keeps in a directory.
@@ -78,14 +79,14 @@ func TestOursReadsTessera(t *testing.T) {
 	t.Parallel()
 	sizes := []int{1, 2, 3, 7, 15, 255, 256, 257, 600}
 	l := grownByTessera(t, sizes...)
-	f := tiles.Dir{FS: os.DirFS(l.dir)}
-	newest, err := tiles.Open(t.Context(), f, tiles.ByKeys(l.key))
+	f := tilestest.Dir{FS: os.DirFS(l.dir)}
+	newest, err := tiles.Open(t.Context(), f, tilestest.ByKeys(l.key))
 	if err != nil {
 		t.Fatal(err)
 	}
 	newer, _ := newest.Checkpoint()
 	for i, signed := range l.checkpoints {
-		r, err := tiles.OpenAt(f, signed, tiles.ByKeys(l.key))
+		r, err := tiles.OpenAt(f, signed, tilestest.ByKeys(l.key))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +108,7 @@ func TestOursReadsTessera(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := p.Verify(l.leaves[index], tiles.ByKeys(l.key)); err != nil {
+			if _, err := p.Verify(l.leaves[index], tilestest.ByKeys(l.key)); err != nil {
 				t.Errorf("proof of %d of %d: %v", index, older.Size, err)
 			}
 		}

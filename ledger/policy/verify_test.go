@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 func TestVerify(t *testing.T) {
@@ -257,12 +258,12 @@ func splitView(t *testing.T, p *policy.Policy, n, f, left int) (a, b bool) {
 		if left>>i&1 == 0 {
 			order = []int{1, 0}
 		}
-		store := witness.NewMem()
+		store := witnesstest.NewMem()
 		for _, fork := range order {
 			if i < f {
-				store = witness.NewMem() // a faulty one forgets
+				store = witnesstest.NewMem() // a faulty one forgets
 			}
-			logs, err := witness.NewKeys(logKey())
+			logs, err := witnesstest.NewKeys(logKey())
 			if err != nil {
 				t.Fatal(err)
 			}

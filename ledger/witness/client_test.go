@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // direct carries requests without a network, through the encodings of one.
@@ -40,7 +41,7 @@ func (s *scripted) AddCheckpoint(context.Context, []byte) (witness.Answer, error
 func TestClientOverHTTP(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 40)
-	w := newWitness(t, witness.NewMem(), nil, log)
+	w := newWitness(t, witnesstest.NewMem(), nil, log)
 	server := httptest.NewServer(http.StripPrefix("/w", w.Handler(nil)))
 	defer server.Close()
 	prefix, err := url.Parse(server.URL + "/w/")
@@ -66,7 +67,7 @@ func TestClientOverHTTP(t *testing.T) {
 func TestRestoreFromBackup(t *testing.T) {
 	t.Parallel()
 	log, restored := newLog(t, "example.com/log", "a", 20), newLog(t, "example.com/log", "a", 10)
-	w := newWitness(t, witness.NewMem(), nil, log)
+	w := newWitness(t, witnesstest.NewMem(), nil, log)
 	mustCosign(t, w, log.request(t, 0, 20))
 	client := witness.NewClient(w.Key(), direct{w})
 	_, err := client.Cosign(t.Context(), restored.checkpoint(t, 10), restored.prove)
@@ -90,7 +91,7 @@ func TestRestoreFromBackup(t *testing.T) {
 func TestSeen(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 20)
-	w := newWitness(t, witness.NewMem(), nil, log)
+	w := newWitness(t, witnesstest.NewMem(), nil, log)
 	client := witness.NewClient(w.Key(), direct{w})
 	seen := func(size int64, want uint64) {
 		t.Helper()
@@ -117,13 +118,13 @@ func TestSeen(t *testing.T) {
 func TestHostileWitness(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 20)
-	honest := newWitness(t, witness.NewMem(), nil, log)
+	honest := newWitness(t, witnesstest.NewMem(), nil, log)
 	conflict := func(body string) witness.Answer {
 		return witness.Answer{Status: 409, Type: "text/x.tlog.size", Body: []byte(body)}
 	}
 	ok := func(body []byte) witness.Answer { return witness.Answer{Status: 200, Body: body} }
 	cosign := func(size int64) []byte {
-		w := newWitness(t, witness.NewMem(), nil, log)
+		w := newWitness(t, witnesstest.NewMem(), nil, log)
 		sig, err := w.AddCheckpoint(t.Context(), log.request(t, 0, size))
 		if err != nil {
 			t.Fatal(err)
@@ -180,11 +181,11 @@ func TestCollect(t *testing.T) {
 	log := newLog(t, "example.com/log", "a", 20)
 	var clients []*witness.Client
 	for i := range 4 {
-		keys, err := witness.NewKeys(log.vkey())
+		keys, err := witnesstest.NewKeys(log.vkey())
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, err := witness.New(witness.Config{Name: "w", Key: ledgertest.Key(uint64(100 + i)), Logs: keys, Store: witness.NewMem()})
+		w, err := witness.New(witness.Config{Name: "w", Key: ledgertest.Key(uint64(100 + i)), Logs: keys, Store: witnesstest.NewMem()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // A witness lists an author's journals only for that author.
@@ -19,7 +20,7 @@ func TestJournalsQuery(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 9)
 	log := ledger.Origin("test", author)
-	store := witness.NewMem()
+	store := witnesstest.NewMem()
 	w := newWitnessWith(t, witness.Config{Store: store, Logs: witness.BoundJournals(witness.Authors(l), store)})
 	client := witness.NewClient(w.Key(), direct{w})
 	ask := func(log string, to note.Key, at time.Time, key ledger.Key) ([]witness.KnownJournal, error) {

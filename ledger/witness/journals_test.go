@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // journalOf is one of an author, whose log has its first entry alone.
@@ -26,7 +27,7 @@ func journalOf(t *testing.T, size int64) (*foreignLog, *ledger.Ledger, ledger.Au
 func TestJournalIsWitnessed(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 5000)
-	store := witness.NewMem()
+	store := witnesstest.NewMem()
 	w := newWitnessWith(t, witness.Config{Store: store, Logs: witness.BoundJournals(witness.Authors(l), store)})
 	ask := func(j *foreignLog, old, size int64) error {
 		_, err := w.AddCheckpoint(t.Context(), j.request(t, old, size))
@@ -63,7 +64,7 @@ func TestJournalIsWitnessed(t *testing.T) {
 func TestManyJournals(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 2)
-	store := witness.NewMem()
+	store := witnesstest.NewMem()
 	w := newWitnessWith(t, witness.Config{Store: store, Logs: witness.BoundJournals(witness.Authors(l), store)})
 	taken := 0
 	for n := range uint64(100) {

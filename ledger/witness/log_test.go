@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // foreignLog is a log of another program: an origin, one key, hashes.
@@ -99,7 +100,7 @@ func newWitnessWith(t testing.TB, cfg witness.Config, logs ...*foreignLog) *witn
 	for _, l := range logs {
 		keys = append(keys, l.vkey())
 	}
-	known, err := witness.NewKeys(keys...)
+	known, err := witnesstest.NewKeys(keys...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // example is that of https://c2sp.org/tlog-witness.
@@ -77,7 +78,7 @@ func FuzzParseRequest(f *testing.F) {
 		if r, err := witness.ParseRequest(in); err == nil && !bytes.Equal(r.Encode(), in) {
 			t.Errorf("%q re-encodes to %q", in, r.Encode())
 		}
-		w := newWitness(t, witness.NewMem(), nil, log)
+		w := newWitness(t, witnesstest.NewMem(), nil, log)
 		mustCosign(t, w, log.request(t, 0, 10))
 		if a, err := w.Serve(t.Context(), in); (a.Status == 200) != (err == nil) {
 			t.Errorf("%q: %d, %v", in, a.Status, err)

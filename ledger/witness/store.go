@@ -2,9 +2,6 @@ package witness
 
 import (
 	"context"
-	"slices"
-	"strings"
-	"sync"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -48,50 +45,4 @@ type Store interface {
 	// Records returns up to limit records of the origins after the given one
 	// ("": from the first), in ascending order of their bytes.
 	Records(ctx context.Context, after string, limit int) ([]Latest, error)
-}
-
-// Mem is an in-memory Store. It is only for tests, because a witness must remember its cosignatures across restarts.
-type Mem struct {
-	mu      sync.Mutex
-	records map[string]Record
-}
-
-var _ Store = (*Mem)(nil)
-
-// NewMem returns an empty store.
-func NewMem() *Mem { return &Mem{records: map[string]Record{}} }
-
-// Record implements Store.
-func (m *Mem) Record(ctx context.Context, origin string) (Record, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.records[origin], ctx.Err()
-}
-
-// Swap implements Store.
-func (m *Mem) Swap(ctx context.Context, origin string, old, new Record) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if !m.records[origin].same(old) {
-		return ErrConflict
-	}
-	m.records[origin] = new
-	return nil
-}
-
-// Records implements Store.
-func (m *Mem) Records(ctx context.Context, after string, limit int) ([]Latest, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	var out []Latest
-	for origin, r := range m.records {
-		if origin > after {
-			out = append(out, Latest{origin, r})
-		}
-	}
-	slices.SortFunc(out, func(a, b Latest) int { return strings.Compare(a.Origin, b.Origin) })
-	return out[:min(max(limit, 0), len(out))], ctx.Err()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // TestGoChecksumDatabase cosigns a checkpoint of the Go checksum database, a
@@ -19,11 +20,11 @@ func TestGoChecksumDatabase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newWitness(t, witness.NewMem(), nil)
+	w := newWitness(t, witnesstest.NewMem(), nil)
 	if _, err := w.AddCheckpoint(t.Context(), witness.Request{Checkpoint: []byte(latest)}); !errors.Is(err, witness.ErrUnknownLog) {
 		t.Errorf("before it is known: %v", err)
 	}
-	w = newWitnessWith(t, witness.Config{Store: witness.NewMem(), Logs: witness.Keys{"go.sum database tree": {key}}})
+	w = newWitnessWith(t, witness.Config{Store: witnesstest.NewMem(), Logs: witnesstest.Keys{"go.sum database tree": {key}}})
 	mustCosign(t, w, witness.Request{Checkpoint: []byte(latest)})
 	changed := strings.Replace(latest, "71769961", "71769962", 1)
 	if _, err := w.AddCheckpoint(t.Context(), witness.Request{Old: 71769961, Checkpoint: []byte(changed)}); !errors.Is(err, witness.ErrUntrusted) {

@@ -25,7 +25,7 @@ import (
 
 func TestMem(t *testing.T) {
 	t.Parallel()
-	witnesstest.TestStore(t, ledgertest.Harness[witness.Store]{Open: func(*testing.T) witness.Store { return witness.NewMem() }})
+	witnesstest.TestStore(t, ledgertest.Harness[witness.Store]{Open: func(*testing.T) witness.Store { return witnesstest.NewMem() }})
 }
 
 // TestAnswers goes through the statuses of the specification over HTTP.
@@ -81,7 +81,7 @@ func TestAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWitness(t, witness.NewMem(), nil, log)
+			w := newWitness(t, witnesstest.NewMem(), nil, log)
 			if tc.cosigned > 0 {
 				mustCosign(t, w, log.request(t, 0, tc.cosigned))
 			}
@@ -131,7 +131,7 @@ func othersVerify(t *testing.T, k note.Key, request, answer []byte) {
 
 func TestHandlerBounds(t *testing.T) {
 	t.Parallel()
-	w := newWitness(t, witness.NewMem(), nil)
+	w := newWitness(t, witnesstest.NewMem(), nil)
 	for name, tc := range map[string]struct {
 		method, path string
 		size, status int
@@ -153,7 +153,7 @@ func TestForkIsReported(t *testing.T) {
 	t.Parallel()
 	log, fork := newLog(t, "example.com/log", "a", 10), newLog(t, "example.com/log", "b", 10)
 	var got [][]byte
-	w := newWitnessWith(t, witness.Config{Store: witness.NewMem(), Fork: func(origin string, ours, theirs []byte) {
+	w := newWitnessWith(t, witness.Config{Store: witnesstest.NewMem(), Fork: func(origin string, ours, theirs []byte) {
 		got = append(got, []byte(origin), ours, theirs)
 	}}, log)
 	mustCosign(t, w, log.request(t, 0, 10))
@@ -185,7 +185,7 @@ func TestThreatClock(t *testing.T) {
 			t.Parallel()
 			log := newLog(t, "example.com/log", "a", 30)
 			var now time.Time
-			w := newWitness(t, witness.NewMem(), func() time.Time { return now }, log)
+			w := newWitness(t, witnesstest.NewMem(), func() time.Time { return now }, log)
 			last, size := int64(0), int64(0)
 			for i, tick := range clock {
 				now = tick
@@ -207,7 +207,7 @@ func TestUnconfirmedClock(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 30)
 	var now time.Time
-	store := witness.NewMem()
+	store := witnesstest.NewMem()
 	w := newWitnessWith(t, witness.Config{
 		Store: store, Now: func() time.Time { return now }, Reached: func() time.Time { return start },
 	}, log)
@@ -235,7 +235,7 @@ func TestUnconfirmedClock(t *testing.T) {
 func TestNoRollbackUnderRaces(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 64)
-	store := witness.NewMem()
+	store := witnesstest.NewMem()
 	w, twin := newWitness(t, store, nil, log), newWitness(t, store, nil, log) // two processes, one store
 	var all sync.WaitGroup
 	for i := range 8 {
@@ -274,7 +274,7 @@ func TestCrashSweep(t *testing.T) {
 	for crashAt := range 6 {
 		for _, applied := range []bool{false, true} {
 			log, fork := newLog(t, "example.com/log", "a", 60), newLog(t, "example.com/log", "b", 60)
-			disk := witness.NewMem()
+			disk := witnesstest.NewMem()
 			writes := 0
 			faulty := &witnesstest.Faulty{Store: disk, OnSwap: func(string, witness.Record) (bool, error) {
 				if writes++; writes-1 == crashAt {
@@ -317,7 +317,7 @@ func TestStoreFails(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 10)
 	errDisk := errors.New("disk is full of secrets")
-	faulty := &witnesstest.Faulty{Store: witness.NewMem(), OnSwap: func(string, witness.Record) (bool, error) { return false, errDisk }}
+	faulty := &witnesstest.Faulty{Store: witnesstest.NewMem(), OnSwap: func(string, witness.Record) (bool, error) { return false, errDisk }}
 	w := newWitness(t, faulty, nil, log)
 	var reported error
 	rec := httptest.NewRecorder()
@@ -339,7 +339,7 @@ func TestAuthors(t *testing.T) {
 	l := ledger.New(ledger.NewMem(), "public")
 	key := ledgertest.Key(1)
 	author := ledgertest.Author(t, l, key)
-	w, err := witness.New(witness.Config{Name: "w", Key: ledgertest.Key(2), Logs: witness.Authors(l), Store: witness.NewMem()})
+	w, err := witness.New(witness.Config{Name: "w", Key: ledgertest.Key(2), Logs: witness.Authors(l), Store: witnesstest.NewMem()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -390,7 +390,7 @@ func BenchmarkAddCheckpoint(b *testing.B) {
 	i := 0
 	for b.Loop() {
 		if i%size == 0 {
-			w = newWitness(b, witness.NewMem(), nil, log)
+			w = newWitness(b, witnesstest.NewMem(), nil, log)
 		}
 		if a, err := w.Serve(b.Context(), bodies[i%size]); err != nil {
 			b.Fatal(a.Status, err)
@@ -401,7 +401,7 @@ func BenchmarkAddCheckpoint(b *testing.B) {
 
 func TestNewRefuses(t *testing.T) {
 	t.Parallel()
-	good := witness.Config{Name: "w", Key: ledgertest.Key(1), Logs: witness.Keys{}, Store: witness.NewMem()}
+	good := witness.Config{Name: "w", Key: ledgertest.Key(1), Logs: witnesstest.Keys{}, Store: witnesstest.NewMem()}
 	for name, change := range map[string]func(*witness.Config){
 		"no name":  func(c *witness.Config) { c.Name = "" },
 		"bad name": func(c *witness.Config) { c.Name = "a+b" },
@@ -422,7 +422,7 @@ func TestNewRefuses(t *testing.T) {
 		"small order": {Name: "a", Alg: note.Ed25519},
 		"cosigner":    {Name: "a", Alg: note.CosignatureV1, Public: ledgertest.Key(1).Public()},
 	} {
-		if _, err := witness.NewKeys(k); err == nil {
+		if _, err := witnesstest.NewKeys(k); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}

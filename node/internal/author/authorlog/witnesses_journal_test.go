@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
 )
 
 // oneEntry is a journal that never grows.
@@ -77,7 +78,7 @@ func TestJournalOfOldWitness(t *testing.T) {
 	var said buffer
 	c.log = slog.New(slog.NewTextHandler(&said, nil))
 	newer := c.net.witness
-	old, err := witness.New(witness.Config{Name: newer.Key().Name, Key: ledgertest.Key(2), Store: witness.NewMem(), Logs: witness.LogsFunc(
+	old, err := witness.New(witness.Config{Name: newer.Key().Name, Key: ledgertest.Key(2), Store: witnesstest.NewMem(), Logs: witness.LogsFunc(
 		func(context.Context, ledger.Checkpoint, note.Note) error { return witness.ErrUnknownLog },
 	)})
 	if err != nil {

@@ -148,3 +148,9 @@ func TestLookups(t *testing.T) {
 		}
 	})
 }
+
+// ByInfohash returns the releases whose image torrent has this infohash, ordered
+// by ref, at most 1,000; none is no error.
+func (index *Index) ByInfohash(infohash string) ([]Record, error) {
+	return index.list(exact(fieldInfohash, infohash))
+}

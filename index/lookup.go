@@ -41,12 +41,6 @@ func (index *Index) record(ref string) (Record, error) {
 	return r, err
 }
 
-// ByInfohash returns the releases whose image torrent has this infohash, ordered
-// by ref, at most 1,000; none is no error.
-func (index *Index) ByInfohash(infohash string) ([]Record, error) {
-	return index.list(exact(fieldInfohash, infohash))
-}
-
 // ByDigest returns the releases of the image with this root digest, ordered by
 // ref, at most 1,000; none is no error.
 func (index *Index) ByDigest(d digest.Digest) ([]Record, error) {

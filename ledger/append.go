@@ -72,11 +72,6 @@ type appendJob struct {
 	err    error
 }
 
-// AppendRelease is [Ledger.Append] for a release that is signed by a single key.
-func (l *Ledger) AppendRelease(ctx context.Context, author AuthorID, key Key, r Release) (*Proved, error) {
-	return l.Append(ctx, author, []Key{key}, &r)
-}
-
 // Rotate appends an entry that replaces the author's signing keys with the set given as to. keys signs that entry, and
 // must hold enough of the new private keys to meet the new set's threshold.
 func (l *Ledger) Rotate(ctx context.Context, author AuthorID, keys []Key, to KeySet) (*Proved, error) {

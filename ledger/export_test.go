@@ -1,6 +1,10 @@
 package ledger
 
-import "github.com/dockchains/dockchain/ledger/statemap"
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/ledger/statemap"
+)
 
 // NextState is the state that a log has after a statement that follows these
 // leaves. Leaves that are no entries count for nothing.
@@ -31,4 +35,9 @@ func NextState(author AuthorID, leaves [][]byte, s Statement) statemap.Hash {
 		panic(err)
 	}
 	return f.tree.Root()
+}
+
+// AppendRelease is [Ledger.Append] for a release that is signed by a single key.
+func (l *Ledger) AppendRelease(ctx context.Context, author AuthorID, key Key, r Release) (*Proved, error) {
+	return l.Append(ctx, author, []Key{key}, &r)
 }

@@ -117,42 +117,6 @@ func (p *Latest) Verify() (*Entry, Checkpoint, error) {
 	return e, c, nil
 }
 
-// CheckLatest verifies p and, like [Ledger.Check], compares it with the local copy of the log. It returns ErrShrunk if
-// the local log shows that the release has since been replaced or revoked.
-func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
-	e, c, err := p.Verify()
-	if err != nil {
-		return nil, err
-	}
-	if err := l.checkNetwork(c, e.Author); err != nil {
-		return nil, err
-	}
-	last, _, err := p.Last.Verify()
-	if err != nil {
-		return nil, err
-	}
-	err = l.checkConsistent(p.Last, last, c)
-	var behind *Behind
-	if errors.As(err, &behind) {
-		return e, err // the proof is newer than the local log
-	}
-	if err != nil {
-		return nil, err
-	}
-	now, err := l.Standing(e)
-	if err != nil {
-		return nil, err
-	}
-	moved, err := l.movedReason(e)
-	if err != nil {
-		return nil, err
-	}
-	if now.Revoked != "" || moved != "" || now.Latest != e.Index {
-		return nil, fmt.Errorf("checking the latest %s of %s: %w: it was the latest of %d entries", e.Release.Tag, e.Author, ErrShrunk, c.Size)
-	}
-	return e, nil
-}
-
 // release verifies p's release entry and returns it with the author's keys at its index. v and c are the verified
 // content and checkpoint of p.Last, the proof of the log's last entry.
 func (p *Latest) release(v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {

@@ -112,53 +112,6 @@ func TestTagRollback(t *testing.T) {
 	}
 }
 
-// An outdated proof of the latest release is rejected. (Threat table.)
-func TestRollback(t *testing.T) {
-	t.Parallel()
-	l, author := latestHistory(t)
-	old := latest(t, l, author, "1")
-	if e, err := l.CheckLatest(old); err != nil || e.Index != 2 {
-		t.Errorf("%+v, %v", e, err)
-	}
-	stranger := ledger.New(ledger.NewMem(), "public")
-	var behind *ledger.Behind
-	if e, err := stranger.CheckLatest(old); !errors.As(err, &behind) || e == nil {
-		t.Errorf("on a node that knows nothing: %+v, %v", e, err)
-	}
-	catchUp(t, l, stranger, author)
-	before, err := l.Head(author)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ledgertest.Append(t, l, author, ledgertest.Key(2), "other", "1", 0)
-	if _, err := l.CheckLatest(old); err != nil {
-		t.Errorf("it still is, in a longer log: %v", err)
-	}
-	ledgertest.Append(t, l, author, ledgertest.Key(2), "app", "1", 9)
-	if _, err := l.CheckLatest(old); !errors.Is(err, ledger.ErrShrunk) {
-		t.Errorf("what was superseded: %v, want ErrShrunk", err)
-	}
-	if e, err := stranger.CheckLatest(latest(t, l, author, "1")); !errors.As(err, &behind) || e.Index != 8 {
-		t.Errorf("on a node that is behind: %+v, %v", e, err)
-	}
-	catchUp(t, l, stranger, author)
-	for _, node := range []*ledger.Ledger{l, stranger} {
-		if _, err := node.CheckLatest(old); !errors.Is(err, ledger.ErrShrunk) {
-			t.Errorf("what was superseded: %v, want ErrShrunk", err)
-		}
-		if _, err := node.Extend(t.Context(), author, before.Size, nil, before.Checkpoint); !errors.Is(err, ledger.ErrShrunk) {
-			t.Errorf("an old checkpoint: %v, want ErrShrunk", err)
-		}
-	}
-	mustAppend(t, l, author, ledgertest.Key(2), &ledger.Revoke{Repo: "app", Tag: "1"})
-	if _, err := l.CheckLatest(old); !errors.Is(err, ledger.ErrShrunk) {
-		t.Errorf("what was revoked: %v, want ErrShrunk", err)
-	}
-	if _, err := ledger.New(ledger.NewMem(), "test").CheckLatest(old); !errors.Is(err, ledger.ErrWrongNetwork) {
-		t.Errorf("in another network: %v", err)
-	}
-}
-
 // Accuse accepts only real evidence of a wrong state root.
 func TestAccuse(t *testing.T) {
 	t.Parallel()

@@ -1,7 +1,5 @@
 package ledger
 
-import "github.com/opencontainers/go-digest"
-
 // ReadmePredicate is the predicate type of an Attest by which an image's author attaches a README. The entry refers by
 // digest to a Markdown document of at most MaxReadme bytes. The latest entry wins. Programs that do not know the type
 // treat it as a generic attestation.
@@ -11,14 +9,6 @@ const ReadmePredicate = "https://github.com/dockchains/dockchain/readme/v1"
 const MaxReadme = 64 << 10
 
 const readmeType = "text/markdown"
-
-// NewReadme returns the statement that attaches document to image as its README. name is the image's display name.
-func NewReadme(image digest.Digest, name string, document []byte) *Attest {
-	return &Attest{
-		Name: name[max(len(name)-MaxTitle, 0):], Subject: image, PredicateType: ReadmePredicate,
-		Content: &Descriptor{MediaType: readmeType, Digest: digest.FromBytes(document), Size: int64(len(document))},
-	}
-}
 
 // Readme returns the descriptor of the README that s attaches, or false if s is not a valid README attestation.
 func (s *Attest) Readme() (document Descriptor, ok bool) {

@@ -7,13 +7,14 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	image := digest.FromString("image")
 	for name, document := range map[string]string{"library/app:1": "# App\n", strings.Repeat("a", 2*ledger.MaxTitle): strings.Repeat("b", ledger.MaxReadme)} {
-		a := ledger.NewReadme(image, name, []byte(document))
+		a := ledgertest.NewReadme(image, name, []byte(document))
 		if err := a.Check(); err != nil {
 			t.Errorf("%.20s: no log takes it: %v", name, err)
 		}
@@ -29,7 +30,7 @@ func TestReadme(t *testing.T) {
 		"a document too large":  func(a *ledger.Attest) { a.Content.Size = ledger.MaxReadme + 1 },
 		"a document of no size": func(a *ledger.Attest) { a.Content.Size = -1 },
 	} {
-		a := ledger.NewReadme(image, "app:1", []byte("a"))
+		a := ledgertest.NewReadme(image, "app:1", []byte("a"))
 		change(a)
 		if d, ok := a.Readme(); ok {
 			t.Errorf("%s: %+v is taken for a README", name, d)

@@ -56,7 +56,7 @@ func Release(repo, tag string, n int) ledger.Release {
 // Append adds Release(repo, tag, n) to a log.
 func Append(t testing.TB, l *ledger.Ledger, author ledger.AuthorID, k ledger.Key, repo, tag string, n int) *ledger.Proved {
 	t.Helper()
-	p, err := l.AppendRelease(t.Context(), author, k, Release(repo, tag, n))
+	p, err := AppendRelease(t.Context(), l, author, k, Release(repo, tag, n))
 	if err != nil {
 		t.Fatalf("appending release: %v", err)
 	}

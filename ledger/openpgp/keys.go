@@ -208,9 +208,6 @@ func (k *Key) Fingerprints() []string {
 // Names returns the key's user IDs, such as "Alice <alice@example.org>".
 func (k *Key) Names() []string { return slices.Clone(k.names) }
 
-// Packets returns the key in binary form, without third-party certifications.
-func (k *Key) Packets() []byte { return k.packets }
-
 // Armor returns the key in ASCII armor, without third-party certifications.
 func (k *Key) Armor() string {
 	var b strings.Builder

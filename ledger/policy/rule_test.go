@@ -293,7 +293,7 @@ func TestThreatBackdatingEntries(t *testing.T) {
 	for i, created := range []time.Time{now.AddDate(-50, 0, 0), now, now.AddDate(50, 0, 0)} {
 		r := ledgertest.Release("app", fmt.Sprint(i), i)
 		r.Created = created
-		p, err := author.AppendRelease(t.Context(), author.author, ledgertest.Key(1), r)
+		p, err := ledgertest.AppendRelease(t.Context(), author.Ledger, author.author, ledgertest.Key(1), r)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ func BenchmarkBackup(b *testing.B) {
 			}
 			id, err := l.Incept(b.Context(), ledger.Inception{Network: "public", Keys: []ledger.PublicKey{key.Public()}, Threshold: 1, Next: []string{key.Public().Fingerprint()}, NextThreshold: 1}, key)
 			for k := i * ofEach; k < (i+1)*ofEach && err == nil; k++ {
-				_, err = l.AppendRelease(b.Context(), id, key, ledgertest.Release("app", fmt.Sprint("1.", k), k))
+				_, err = ledgertest.AppendRelease(b.Context(), l, id, key, ledgertest.Release("app", fmt.Sprint("1.", k), k))
 			}
 			return err
 		})

@@ -31,7 +31,7 @@ func BenchmarkAppend(b *testing.B) {
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
 					i := int(next.Add(1)) % logs
-					if _, err := l.AppendRelease(b.Context(), authors[i], keys[i], release); err != nil {
+					if _, err := ledgertest.AppendRelease(b.Context(), l, authors[i], keys[i], release); err != nil {
 						b.Error(err)
 						return
 					}

@@ -30,7 +30,7 @@ func TestForgettingGoesOnAfterACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 5 {
-		if _, err := l.AppendRelease(t.Context(), id, key, ledgertest.Release("app", fmt.Sprint(i), i)); err != nil {
+		if _, err := ledgertest.AppendRelease(t.Context(), l, id, key, ledgertest.Release("app", fmt.Sprint(i), i)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,7 +51,7 @@ func TestForgettingGoesOnAfterACrash(t *testing.T) {
 	if again, err := l.Incept(t.Context(), in, key); err != nil || again != id {
 		t.Fatalf("beginning again: %s, %v", again, err)
 	}
-	if _, err := l.AppendRelease(t.Context(), id, key, ledgertest.Release("app", "1", 1)); err != nil {
+	if _, err := ledgertest.AppendRelease(t.Context(), l, id, key, ledgertest.Release("app", "1", 1)); err != nil {
 		t.Errorf("going on: %v", err)
 	}
 }

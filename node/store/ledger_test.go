@@ -187,7 +187,7 @@ func writeUntilKilled(dir string) {
 			author, err := l.Incept(context.Background(), in, key)
 			must(err)
 			for n := 0; ; n++ {
-				p, err := l.AppendRelease(context.Background(), author, key, ledgertest.Release("app", "latest", n))
+				p, err := ledgertest.AppendRelease(context.Background(), l, author, key, ledgertest.Release("app", "latest", n))
 				must(err)
 				out.Lock()
 				fmt.Printf("%s %d\n", author, p.Index+1)

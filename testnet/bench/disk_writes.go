@@ -204,7 +204,7 @@ func holdImages(ctx context.Context, st *store.Store, n int) error {
 	g.SetLimit(maxConcurrency)
 	for i := range n {
 		g.Go(func() error {
-			p, err := l.AppendRelease(ctx, me[0].id, me[0].key, ledgertest.Release("app", fmt.Sprintf("1.%d", i), i))
+			p, err := ledgertest.AppendRelease(ctx, l, me[0].id, me[0].key, ledgertest.Release("app", fmt.Sprintf("1.%d", i), i))
 			if err != nil {
 				return err
 			}

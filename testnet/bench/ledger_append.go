@@ -48,7 +48,7 @@ func appendTo(ctx context.Context, dir string, logs int) (_ series, err error) {
 	}
 	perSecond, err := throughput(ctx, appendWriters, appendWarm, appendDuration, func(ctx context.Context, n int64) error {
 		a := authors[n%int64(len(authors))]
-		_, err := l.AppendRelease(ctx, a.id, a.key, releases[n%appendWriters])
+		_, err := ledgertest.AppendRelease(ctx, l, a.id, a.key, releases[n%appendWriters])
 		return err
 	})
 	return series{"rate": {perSecond}}, err

@@ -102,7 +102,7 @@ func cosign(ctx context.Context, dir string) (_ series, err error) {
 		var took []float64
 		for i := range cosignEach {
 			start := time.Now()
-			p, err := l.AppendRelease(ctx, a.id, a.key, ledgertest.Release("app", "1.0", run*cosignEach+i))
+			p, err := ledgertest.AppendRelease(ctx, l, a.id, a.key, ledgertest.Release("app", "1.0", run*cosignEach+i))
 			if err != nil {
 				return nil, err
 			}

@@ -37,7 +37,7 @@ func holdLogs(ctx context.Context, dir string) (_ series, err error) {
 	g.SetLimit(maxConcurrency)
 	for i, a := range authors {
 		g.Go(func() error {
-			if _, err := l.AppendRelease(grouped, a.id, a.key, ledgertest.Release("app", "1.0", i)); err != nil {
+			if _, err := ledgertest.AppendRelease(grouped, l, a.id, a.key, ledgertest.Release("app", "1.0", i)); err != nil {
 				return err
 			}
 			h, err := l.Head(a.id)

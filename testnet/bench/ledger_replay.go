@@ -62,7 +62,7 @@ func makeChain(ctx context.Context, l *ledger.Ledger, n uint64) (chain, error) {
 	c := chain{author: author}
 	for i := range perAuthor - 1 {
 		release := ledgertest.Release(fmt.Sprintf("app%d", i), "1.0", int(n)*perAuthor+i)
-		p, err := l.AppendRelease(ctx, author, key, release)
+		p, err := ledgertest.AppendRelease(ctx, l, author, key, release)
 		if err != nil {
 			return chain{}, err
 		}

@@ -61,7 +61,7 @@ func (r *rig) startNamed(ctx context.Context, name string, web *netns.Web, autho
 		return nil, err
 	}
 	err := writeLogs(r.network, filepath.Join(cfg.Home, "db"), strconv.Itoa(authors), 1, func(ctx context.Context, l *ledger.Ledger, a signer, k int) error {
-		if _, err := l.AppendRelease(ctx, a.id, a.key, ledgertest.Release("app", "1.0", k)); err != nil || domain == nil {
+		if _, err := ledgertest.AppendRelease(ctx, l, a.id, a.key, ledgertest.Release("app", "1.0", k)); err != nil || domain == nil {
 			return err
 		}
 		claim, err := (&ledger.NameClaim{By: a.id, Name: domain(k, a.id)}).Attest()

@@ -95,7 +95,7 @@ func (r *rig) prefill(ctx context.Context, home, what string) error {
 // runReleases fills the node database at dir with the given number of releases, as if they had been synced from peers.
 func runReleases(network, dir, entries string) error {
 	return writeLogs(network, dir, entries, releasesOfEach, func(ctx context.Context, l *ledger.Ledger, a signer, k int) error {
-		_, err := l.AppendRelease(ctx, a.id, a.key, ledgertest.Release("app", fmt.Sprintf("1.%d", k), k))
+		_, err := ledgertest.AppendRelease(ctx, l, a.id, a.key, ledgertest.Release("app", fmt.Sprintf("1.%d", k), k))
 		return err
 	})
 }

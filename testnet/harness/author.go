@@ -13,6 +13,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -94,7 +95,7 @@ func (a *Author) History() *History {
 func (h *History) Release(r ledger.Release) *ledger.Proved {
 	t := h.author.t
 	t.Helper()
-	p, err := h.AppendRelease(t.Context(), h.author.ID, h.key, r)
+	p, err := ledgertest.AppendRelease(t.Context(), h.Ledger, h.author.ID, h.key, r)
 	if err != nil {
 		t.Fatalf("signing a release: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
 // Author is a test publisher with its own in-memory log.
@@ -39,7 +40,7 @@ func NewAuthor(t testing.TB) *Author {
 // Release signs a release of app:TAG.
 func (a *Author) Release(t testing.TB, tag, infohash string) *ledger.Proved {
 	t.Helper()
-	p, err := a.Ledger.AppendRelease(context.Background(), a.ID, a.Key, ledger.Release{
+	p, err := ledgertest.AppendRelease(context.Background(), a.Ledger, a.ID, a.Key, ledger.Release{
 		Repo: "app", Tag: tag, Infohash: infohash, Size: 1000, Layers: 1, Created: time.Unix(1_700_000_000, 0),
 		Image:    ledger.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: digest.FromString("root"), Size: 100},
 		Torrents: ledger.Descriptor{MediaType: "application/vnd.dockchain.torrents.v1+json", Digest: digest.FromString("map"), Size: 100},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -74,7 +75,7 @@ func releaseAsNewAuthor(t *sim.T, n *testnet.Node, seed uint64) string {
 	inception := ledger.Inception{Network: l.Network(), Keys: []ledger.PublicKey{key.Public()}, Threshold: 1}
 	author, err := l.Incept(ctx, inception, key)
 	must(err)
-	_, err = l.AppendRelease(ctx, author, key, testnet.NewOffer(t, layout, "app:1", nil).Release)
+	_, err = ledgertest.AppendRelease(ctx, l, author, key, testnet.NewOffer(t, layout, "app:1", nil).Release)
 	must(err)
 	_, err = fixture.Services(n.Exchange()).Catalog.IndexLog(ctx, author, 0, 2)
 	must(err)

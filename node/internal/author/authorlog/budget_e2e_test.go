@@ -31,7 +31,7 @@ func TestDiskEstimateCoversFiles(t *testing.T) {
 				r := ledgertest.Release(fmt.Sprint("app", i, "-", n/20), fmt.Sprint(n), n)
 				r.Image.Digest = digest.FromString(fmt.Sprint(i, n))
 				r.Infohash = digest.FromString(string(r.Image.Digest)).Encoded()[:40]
-				_, err := a.Ledger.AppendRelease(t.Context(), a.ID, a.Key, r)
+				_, err := ledgertest.AppendRelease(t.Context(), a.Ledger, a.ID, a.Key, r)
 				must(t, err)
 			}
 			nodetest.ImportLog(t, stores.Ledger, a)

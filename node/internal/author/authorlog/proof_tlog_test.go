@@ -19,6 +19,7 @@ import (
 	xnote "golang.org/x/mod/sumdb/note"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -238,7 +239,7 @@ func TestTlogProofAfterRotation(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := ledger.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: digest.FromString("image"), Size: 5}
-	if _, err := l.AppendRelease(t.Context(), author, keys[0], ledger.Release{
+	if _, err := ledgertest.AppendRelease(t.Context(), l, author, keys[0], ledger.Release{
 		Repo: "app", Tag: "1", Image: d, Size: 9, Infohash: strings.Repeat("ab", 20), Torrents: d, Layers: 1,
 		Created: time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC),
 	}); err != nil {

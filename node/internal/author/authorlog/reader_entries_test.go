@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/author/identity"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
@@ -30,7 +31,7 @@ func provenRelease(t testing.TB) (author ledger.AuthorID, latest, entry []byte) 
 		t.Fatal(err)
 	}
 	d := ledger.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: digest.FromString("image"), Size: 5}
-	p, err := l.AppendRelease(t.Context(), author, key, ledger.Release{
+	p, err := ledgertest.AppendRelease(t.Context(), l, author, key, ledger.Release{
 		Repo: "app", Tag: "1", Image: d, Size: 9, Infohash: strings.Repeat("ab", 20), Torrents: d, Layers: 1,
 		Created: time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC),
 	})

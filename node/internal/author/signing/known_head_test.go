@@ -77,7 +77,7 @@ func TestKnownHead(t *testing.T) {
 			isNew := func() (uint64, bool, error) { return 0, false, nil }
 			released := signer.AppendAll(t.Context(), nil, []*signing.Pending{{Statement: &r, FindExisting: isNew}})
 			_, proposed := signer.ProposeRelease(t.Context(), r)
-			_, direct := stores.Ledger.AppendRelease(t.Context(), me.ID, me.Key, r)
+			_, direct := ledgertest.AppendRelease(t.Context(), stores.Ledger, me.ID, me.Key, r)
 			for what, err := range map[string]error{"release": released, "proposal": proposed, "direct append": direct} {
 				if !errors.Is(err, tt.want) {
 					t.Errorf("%s: got %v, want %v", what, err, tt.want)

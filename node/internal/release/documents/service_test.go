@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/network/peers"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
@@ -67,10 +68,10 @@ func TestLatestReadme(t *testing.T) {
 		}
 	}
 	is("")
-	x.say(t, ledger.NewReadme(anImage, "app:1", []byte("one")))
-	x.say(t, ledger.NewReadme(digest.FromString("another"), "app:2", []byte("of another")))
+	x.say(t, ledgertest.NewReadme(anImage, "app:1", []byte("one")))
+	x.say(t, ledgertest.NewReadme(digest.FromString("another"), "app:2", []byte("of another")))
 	is("one")
-	x.say(t, ledger.NewReadme(anImage, "app:1", []byte("two")))
+	x.say(t, ledgertest.NewReadme(anImage, "app:1", []byte("two")))
 	for range 20 {
 		x.say(t, &ledger.Attest{Name: "app:1", Subject: anImage, PredicateType: "https://example.test/scan/v1", Predicate: []byte("{}")})
 	}
@@ -99,7 +100,7 @@ func TestValidateReadme(t *testing.T) {
 func TestReferencedDocuments(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
-	said := Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
+	said := Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *ledgertest.NewReadme(anImage, "app:1", []byte("text")).Content}
 	if err := x.save(t.Context(), said, []byte("text")); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func TestReferencedDocuments(t *testing.T) {
 // HandleDocument serves READMEs, and no other local blob.
 func FuzzAnswer(f *testing.F) {
 	x := newTestDocuments(f)
-	document := *ledger.NewReadme(anImage, "app:1", []byte("text")).Content
+	document := *ledgertest.NewReadme(anImage, "app:1", []byte("text")).Content
 	if err := x.save(f.Context(), Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
 		f.Fatal(err)
 	}
@@ -159,7 +160,7 @@ func TestOwnReadmeIsRestored(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
 	const text = "# App\n"
-	st := ledger.NewReadme(anImage, "app:1", []byte(text))
+	st := ledgertest.NewReadme(anImage, "app:1", []byte(text))
 	s := Signed{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *st.Content}
 	if err := x.save(t.Context(), s, []byte(text)); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/access"
@@ -213,7 +214,7 @@ func (n *testNode) releaseLayer(name string, layer []byte) *fakeImage {
 		img.Author, img.Repo, img.Tag = t.Author, t.Ref.Repo, t.Ref.Tag
 	}
 	if img.Author == n.alice.ID {
-		_, err := n.alice.Ledger.AppendRelease(n.t.Context(), img.Author, n.alice.Key, ledger.Release{
+		_, err := ledgertest.AppendRelease(n.t.Context(), n.alice.Ledger, img.Author, n.alice.Key, ledger.Release{
 			Repo: img.Repo, Tag: img.Tag, Infohash: img.Infohash, Size: img.Size, Layers: 1, Created: time.Now(),
 			Image:    ledger.Descriptor{MediaType: manifestType, Digest: img.Digest, Size: 100},
 			Torrents: ledger.Descriptor{MediaType: "application/vnd.dockchain.torrents.v1+json", Digest: img.Digest, Size: 100},

@@ -16,7 +16,7 @@ func TestRevokedDigestNeedsNoFullRead(t *testing.T) {
 	for i, tag := range []string{"spared", "revoked", "other"} {
 		r := ledgertest.Release("app", "1", i/2)
 		r.Tag = tag
-		if _, err := l.AppendRelease(t.Context(), author, key, r); err != nil {
+		if _, err := ledgertest.AppendRelease(t.Context(), l, author, key, r); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -97,7 +97,7 @@ func (w *standingWorld) hears(a *nodetest.Author) {
 // releases has an author release the n-th image as REPO:TAG.
 func (w *standingWorld) releases(a *nodetest.Author, repo, tag string, n int) ledger.Release {
 	w.t.Helper()
-	p, err := a.Ledger.AppendRelease(w.t.Context(), a.ID, a.Key, ledgertest.Release(repo, tag, n))
+	p, err := ledgertest.AppendRelease(w.t.Context(), a.Ledger, a.ID, a.Key, ledgertest.Release(repo, tag, n))
 	if err != nil {
 		w.t.Fatal(err)
 	}

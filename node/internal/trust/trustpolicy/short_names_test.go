@@ -73,7 +73,7 @@ func TestFullImagesListsOwnReleaseFirst(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
 	me := w.deps.Me
-	if _, err := w.deps.Ledger.AppendRelease(t.Context(), me.ID, me.Key, ledgertest.Release("postgres", "17", 1)); err != nil {
+	if _, err := ledgertest.AppendRelease(t.Context(), w.deps.Ledger, me.ID, me.Key, ledgertest.Release("postgres", "17", 1)); err != nil {
 		t.Fatal(err)
 	}
 	strangers := authors(t, maxFullNames+1)

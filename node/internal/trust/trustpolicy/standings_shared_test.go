@@ -134,7 +134,7 @@ func TestThreatBorrowedDigestElsewhere(t *testing.T) {
 	w.standsElsewhere("a lookalike", lookalike, "-")
 	w.says(a[1], shares(postgres, 1))
 	r := ledgertest.Release("postgres", "17", 1)
-	if _, err := thief.Ledger.AppendRelease(t.Context(), thief.ID, thief.Key, r); err != nil {
+	if _, err := ledgertest.AppendRelease(t.Context(), thief.Ledger, thief.ID, thief.Key, r); err != nil {
 		t.Fatal(err)
 	}
 	w.hears(thief)
@@ -150,7 +150,7 @@ func TestThreatSelfPraiseElsewhere(t *testing.T) {
 	a := authors(t, 3)
 	ann, puppet, bob := a[0], a[1], a[2]
 	w.trusts(named{"ann": {ann}, "bob": {bob}})
-	if _, err := ann.Ledger.AppendRelease(t.Context(), ann.ID, ann.Key, ledgertest.Release("postgres", "17", 1)); err != nil {
+	if _, err := ledgertest.AppendRelease(t.Context(), ann.Ledger, ann.ID, ann.Key, ledgertest.Release("postgres", "17", 1)); err != nil {
 		t.Fatal(err)
 	}
 	w.says(ann, shares(postgres, 1), signs(postgres, 1), ranOf(postgres, 1, 0, 28, 0), vouch(puppet, 30))

@@ -117,6 +117,3 @@ func Restore(
 // MarkRestored records that the keys in home come from a backup. Call it before moving them into place, so that a
 // crash cannot leave them unmarked.
 func MarkRestored(home string) error { return authorkeys.In(home).MarkRestored() }
-
-// IsRestored reports whether the keys in home are marked as restored.
-func IsRestored(home string) (bool, error) { return authorkeys.In(home).IsRestored() }

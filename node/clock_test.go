@@ -26,7 +26,7 @@ func TestClockAtTheNextStart(t *testing.T) {
 	if err := open().Close(); err != nil {
 		t.Fatal(err)
 	}
-	s, err := store.Open(cfg.dbDir(), slog.New(slog.DiscardHandler))
+	s, err := store.OpenSmall(cfg.dbDir(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func (t topImages) Top(_ context.Context, req api.TopRequest) (api.TopImages, er
 // openTally opens the per-image statistics that are computed from the node's journal of events.
 func (n *Node) openTally() {
 	file := filepath.Join(n.cfg.Home, "tally")
-	n.tally = tally.OpenKnown(n.journal, file, n.loadedManifest, n.safeNow, n.log.With("component", "journal"))
+	n.tally = tally.Open(n.journal, file, n.loadedManifest, n.safeNow, n.log.With("component", "journal"))
 }
 
 // loadedManifest returns the manifest digest of the image that this node loaded into Docker with the given name and

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"log/slog"
 	"math/big"
 	"net/http"
 	"net/http/httptest"
@@ -81,11 +82,11 @@ func TestFileEncodings(t *testing.T) {
 		{"users", "alice:$2y$04$dv9.joiXpQgHSZjgLJ6E2ObFJRhVseOYiGkEdXEFSSCm248vsCHRe\n", usersIn},
 		{"token", "s3cret\n", func(f string) (any, error) { return typed.ReadToken(f) }},
 		{"certificate", cert, func(f string) (any, error) {
-			_, err := api.LoadCertificate(f, filepath.Join(dir, "key"))
+			_, err := api.NewCertificate(f, filepath.Join(dir, "key"), slog.New(slog.DiscardHandler))
 			return nil, err
 		}},
 		{"key of a certificate", key, func(f string) (any, error) {
-			_, err := api.LoadCertificate(filepath.Join(dir, "cert"), f)
+			_, err := api.NewCertificate(filepath.Join(dir, "cert"), f, slog.New(slog.DiscardHandler))
 			return nil, err
 		}},
 		{"files of an endpoint", cert, func(f string) (any, error) {
@@ -172,8 +173,11 @@ func proofIn(file string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	checked, err := api.CheckProof(b)
-	return checked.Root, err
+	checked, err := api.CheckSignatures(b, api.Checking{})
+	if err != nil {
+		return nil, err
+	}
+	return checked.Release.Root, nil
 }
 
 // usersIn tells how alice is answered.

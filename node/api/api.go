@@ -6,7 +6,7 @@
 // comments link to the types that have their fields.
 //
 // The API is served on a unix socket (<home>/api.sock, mode 0600, no token needed) and on a loopback TCP address. Over
-// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [GuardTCP]) need the token in
+// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [Door.API]) need the token in
 // <home>/api.token:
 //
 //	curl --unix-socket ~/.local/share/dockchain/api.sock 'http://localhost/api/v1/search?q=debian'

@@ -34,7 +34,7 @@ func TestBackupRefusedOverTCP(t *testing.T) {
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 2)
-	for ln, h := range map[net.Listener]http.Handler{socket: GuardSocket(h), tcp: GuardTCP(h, "token")} {
+	for ln, h := range map[net.Listener]http.Handler{socket: GuardSocket(h), tcp: guardTCP(h, "token")} {
 		go func() { done <- Serve(ctx, ln, h) }()
 	}
 	defer func() {

@@ -27,11 +27,6 @@ type Certificate struct {
 	failure  string       // why the last reload failed; each reason is logged once
 }
 
-// LoadCertificate loads a certificate chain and its key from PEM files. Unlike [NewCertificate], it logs nothing.
-func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
-	return NewCertificate(certFile, keyFile, slog.New(slog.DiscardHandler))
-}
-
 // NewCertificate loads a certificate chain, in any order, and its key from PEM files. It logs renewals and their
 // failures to log.
 func NewCertificate(certFile, keyFile string, log *slog.Logger) (*Certificate, error) {

@@ -47,8 +47,12 @@ func TestCertificateWithAuthorityFirst(t *testing.T) {
 	if err := errors.Join(authorityErr, leafErr, os.WriteFile(certFile, append(authority, leaf...), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	cert, err := LoadCertificate(certFile, filepath.Join(dir, "key.pem"))
+	cert, err := loadCertificate(certFile, filepath.Join(dir, "key.pem"))
 	if err != nil || !cert.coversHost("hub.example") {
 		t.Errorf("the leaf is not in use: %v", err)
 	}
+}
+
+func loadCertificate(certFile, keyFile string) (*Certificate, error) {
+	return NewCertificate(certFile, keyFile, slog.New(slog.DiscardHandler))
 }

@@ -50,7 +50,7 @@ func TestLending(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	tcp := httptest.NewServer(GuardTCP(h, "secret"))
+	tcp := httptest.NewServer(guardTCP(h, "secret"))
 	defer tcp.Close()
 	addr := tcp.Listener.Addr().String()
 	for name, c := range map[string]*Client{"socket": NewSocketClient(socket), "tcp": NewTCPClient(addr, "secret"), "in process": NewLocalClient(h)} {

@@ -127,7 +127,7 @@ func (f *fake) Revoke(ctx context.Context, r RevokeRequest) (Revoked, error) {
 func roads(t *testing.T, b *fake) map[string]*Client {
 	t.Helper()
 	h := Handler(b, Options{Version: "v1.2.3", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
-	tcp := httptest.NewServer(GuardTCP(h, "secret"))
+	tcp := httptest.NewServer(guardTCP(h, "secret"))
 	t.Cleanup(tcp.Close)
 	path := t.TempDir() + "/api.sock"
 	serveSocket(t, path, GuardSocket(h))

@@ -14,20 +14,6 @@ import (
 	"time"
 )
 
-// GuardTCP wraps next with the access checks for a TCP listener. A loopback connection is not authentication, because
-// web pages and other users can reach loopback too. The checks are:
-//
-//   - Against DNS rebinding, the Host header must name this machine: localhost, a loopback address, the connection's
-//     local address, a name that containers and virtual machines use for their host, or one of hosts.
-//   - The request must not be cross-origin (Origin, Sec-Fetch-Site).
-//   - The request must carry token, or a web session token, as a bearer token. Exempt are /healthz, /readyz, /metrics,
-//     the web page's files, the public logs below /ledger/ and /witness/, and released images below /webseed/.
-//
-// If token is empty, only the exempt paths are served.
-func GuardTCP(next http.Handler, token string, hosts ...string) http.Handler {
-	return Door{Hosts: hosts}.API(next, token)
-}
-
 // GuardSocket wraps next with the Host, Origin and body size checks for a unix socket. No token is needed: the
 // socket's file mode controls access.
 func GuardSocket(next http.Handler) http.Handler {

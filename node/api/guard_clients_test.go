@@ -8,7 +8,7 @@ import (
 
 func TestGuardClients(t *testing.T) {
 	t.Parallel()
-	srv := httptest.NewServer(GuardClients(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	srv := httptest.NewServer(guardClients(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 	})))
 	t.Cleanup(srv.Close)
@@ -45,4 +45,8 @@ func TestGuardClients(t *testing.T) {
 			}
 		})
 	}
+}
+
+func guardClients(next http.Handler, hosts ...string) http.Handler {
+	return Door{Hosts: hosts}.Clients(next)
 }

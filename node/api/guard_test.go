@@ -83,7 +83,7 @@ func TestGuardTCP(t *testing.T) {
 		}
 	})
 	handler := Handler(&fake{}, Options{Metrics: metrics, Logs: ledger.NewMem(), Witness: witness})
-	guarded := GuardTCP(handler, "secret", "node.example")
+	guarded := guardTCP(handler, "secret", "node.example")
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -131,7 +131,7 @@ func TestNoTokenServesNothing(t *testing.T) {
 		r.Host = "localhost"
 		r.Header.Set("Authorization", header)
 		w := httptest.NewRecorder()
-		GuardTCP(Handler(&fake{}, Options{}), "").ServeHTTP(w, r)
+		guardTCP(Handler(&fake{}, Options{}), "").ServeHTTP(w, r)
 		if w.Code != http.StatusUnauthorized {
 			t.Errorf("%q: status %d", header, w.Code)
 		}
@@ -213,4 +213,8 @@ func TestSearchParameters(t *testing.T) {
 			t.Errorf("%s: got %s", query, got)
 		}
 	}
+}
+
+func guardTCP(next http.Handler, token string, hosts ...string) http.Handler {
+	return Door{Hosts: hosts}.API(next, token)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Handler returns the API handler for b, without access checks. Wrap it in GuardTCP or GuardSocket before serving it
+// Handler returns the API handler for b, without access checks. Wrap it in Door.API or GuardSocket before serving it
 // on a listener.
 func Handler(b Backend, o Options) http.Handler {
 	if o.Log == nil {

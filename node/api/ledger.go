@@ -37,9 +37,6 @@ const MaxProofFile = authorlog.MaxProofFile
 // ErrNoProof means that a file does not hold a proof of a log entry, or is truncated.
 var ErrNoProof = authorlog.ErrNoProof
 
-// CheckProof verifies a ledger proof offline, and returns the proven statement.
-func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProof(proof) }
-
 // isPublic reports whether p needs no token. Unclean paths, such as those with "..", are never public.
 func isPublic(p string) bool {
 	switch p {

@@ -29,7 +29,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := httptest.NewServer(GuardTCP(Handler(&fake{}, Options{Logs: l}), "secret"))
+	srv := httptest.NewServer(guardTCP(Handler(&fake{}, Options{Logs: l}), "secret"))
 	t.Cleanup(srv.Close)
 	prefix, err := url.Parse(srv.URL + "/ledger/" + string(author))
 	if err != nil {
@@ -64,7 +64,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 // The log and witness routes are absent unless they are configured.
 func TestNothingPublic(t *testing.T) {
 	t.Parallel()
-	h := GuardTCP(Handler(&fake{}, Options{}), "secret")
+	h := guardTCP(Handler(&fake{}, Options{}), "secret")
 	for method, path := range map[string]string{"GET": "/ledger/" + stranger + "/checkpoint", "POST": "/witness/add-checkpoint"} {
 		r := httptest.NewRequest(method, path, nil)
 		r.Host = "localhost"

@@ -68,7 +68,16 @@ func (d Door) Clients(next http.Handler) http.Handler {
 	}), d.isKnownHost, refuseClient), refuseClient)
 }
 
-// API wraps the JSON API with the checks described at [GuardTCP].
+// API wraps the JSON API with the access checks for a TCP listener. A loopback connection is not authentication,
+// because web pages and other users can reach loopback too. The checks are:
+//
+//   - Against DNS rebinding, the Host header must name this machine: localhost, a loopback address, the connection's
+//     local address, a name that containers and virtual machines use for their host, or one of d.Hosts.
+//   - The request must not be cross-origin (Origin, Sec-Fetch-Site).
+//   - The request must carry token, or a web session token, as a bearer token. Exempt are /healthz, /readyz, /metrics,
+//     the web page's files, the public logs below /ledger/ and /witness/, and released images below /webseed/.
+//
+// If token is empty, only the exempt paths are served.
 func (d Door) API(next http.Handler, token string) http.Handler {
 	return d.guardClient(guardHost(guardOrigin(guardToken(limitBody(next), token, d.Private)), d.isKnownHost, writeError), writeError)
 }

@@ -59,7 +59,7 @@ func TestDoorWithCertificate(t *testing.T) {
 	t.Parallel()
 	dir, began := t.TempDir(), time.Now().Add(-time.Hour)
 	pool := writeCertificate(t, dir, "hub.example", began)
-	cert, err := LoadCertificate(filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"))
+	cert, err := loadCertificate(filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestDoorWithCertificate(t *testing.T) {
 func TestBadCertificate(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if _, err := LoadCertificate(filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")); !errors.Is(err, ErrBadCertificate) {
+	if _, err := loadCertificate(filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")); !errors.Is(err, ErrBadCertificate) {
 		t.Errorf("no files: %v", err)
 	}
 }

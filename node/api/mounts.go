@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
@@ -66,9 +64,6 @@ const (
 	MountFailed   = lazypull.Failed
 	MountReleased = lazypull.Released
 )
-
-// LayerID returns podman's id for the layer diffID on top of parent. parent is empty for a base layer.
-func LayerID(parent string, diffID digest.Digest) string { return lazypull.LayerID(parent, diffID) }
 
 // Mounts is the node's interface to the service that mounts layers for lazy pulls. [Client] implements it.
 type Mounts interface {

@@ -146,7 +146,7 @@ func TestStatisticsInDRECFormat(t *testing.T) {
 func TestEventsBehindTheGuards(t *testing.T) {
 	t.Parallel()
 	took := 0
-	h := GuardTCP(Handler(&fake{}, Options{Events: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h := guardTCP(Handler(&fake{}, Options{Events: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			t.Error(err)
 		}

@@ -24,7 +24,7 @@ func TestStopRequiresNodeOwner(t *testing.T) {
 	}
 	ctx, end := context.WithCancel(t.Context())
 	done := make(chan error, 2)
-	for ln, h := range map[net.Listener]http.Handler{socket: GuardSocket(h), tcp: GuardTCP(h, "token")} {
+	for ln, h := range map[net.Listener]http.Handler{socket: GuardSocket(h), tcp: guardTCP(h, "token")} {
 		go func() { done <- Serve(ctx, ln, h) }()
 	}
 	program := NewTCPClient(tcp.Addr().String(), "token")

@@ -43,7 +43,7 @@ func (oneFile) TorrentFile(_ context.Context, name string) ([]byte, error) {
 // The web seed is public and read-only, and serves its backend's files.
 func TestWebSeed(t *testing.T) {
 	t.Parallel()
-	h := GuardTCP(Handler(nil, Options{WebSeed: oneFile{}}), "secret")
+	h := guardTCP(Handler(nil, Options{WebSeed: oneFile{}}), "secret")
 	ask := func(method, path, byteRange string) (int, string) {
 		req := httptest.NewRequest(method, "http://localhost"+path, nil)
 		if byteRange != "" {
@@ -125,7 +125,7 @@ func TestTorrentFileNamesItsWebSeed(t *testing.T) {
 func TestWebSeedIsBounded(t *testing.T) {
 	t.Parallel()
 	block := make(chan struct{})
-	srv := httptest.NewServer(GuardTCP(Handler(nil, Options{WebSeed: oneFile{block}}), "secret"))
+	srv := httptest.NewServer(guardTCP(Handler(nil, Options{WebSeed: oneFile{block}}), "secret"))
 	t.Cleanup(srv.Close)
 	statuses := make(chan int, 2*maxWebSeedTransfers)
 	for range 2 * maxWebSeedTransfers {
@@ -164,7 +164,7 @@ func TestWebSeedIsRateLimited(t *testing.T) {
 		asked <- n
 		return <-turns
 	}
-	srv := httptest.NewServer(GuardTCP(Handler(nil, Options{WebSeed: oneFile{}, Turn: turn}), "secret"))
+	srv := httptest.NewServer(guardTCP(Handler(nil, Options{WebSeed: oneFile{}, Turn: turn}), "secret"))
 	t.Cleanup(srv.Close)
 	type answer struct {
 		status int

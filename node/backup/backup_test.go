@@ -35,7 +35,7 @@ func sample(t testing.TB) Source {
 			t.Fatal(err)
 		}
 	}
-	s, err := store.Open(filepath.Join(home, "db"), quiet())
+	s, err := store.OpenSmall(filepath.Join(home, "db"), quiet())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -268,4 +268,12 @@ func FuzzRecords(f *testing.F) {
 			t.Errorf("read %q, and wrote %q", b, again.Bytes())
 		}
 	})
+}
+
+// ReadRecords lets use read the database records of a backup archive, until next returns io.EOF. It skips all else. It
+// refuses the backup of any other author than the given one.
+func ReadRecords(
+	r io.Reader, author string, use func(next func() (key string, value []byte, err error)) error,
+) (Summary, error) {
+	return ReadContent(r, author, use, func(digest.Digest, int64, io.Reader) error { return nil })
 }

@@ -52,7 +52,7 @@ func BenchmarkBackup(b *testing.B) {
 		b.Run(fmt.Sprintf("write/files=%v", withFiles), func(b *testing.B) {
 			for b.Loop() {
 				file.Reset()
-				w, err := Seal(&file, "a passphrase")
+				w, err := SealWith(&file, "a passphrase", Work)
 				if err == nil {
 					err = errors.Join(Write(b.Context(), w, s), w.Close())
 				}

@@ -28,13 +28,8 @@ var (
 // Work is the scrypt work factor (log2 of N). One passphrase guess takes about a second.
 const Work = 18
 
-// Seal returns a writer that encrypts to w with the passphrase, ignoring white space around the passphrase. Close
-// finishes the stream and leaves w open.
-func Seal(w io.Writer, passphrase string) (io.WriteCloser, error) {
-	return SealWith(w, passphrase, Work)
-}
-
-// SealWith is like Seal with a custom scrypt work factor, for faster tests.
+// SealWith returns a writer that encrypts to w with the passphrase, ignoring white space around the passphrase. work is
+// the scrypt work factor, normally [Work]. Close finishes the stream and leaves w open.
 func SealWith(w io.Writer, passphrase string, work int) (io.WriteCloser, error) {
 	to, err := age.NewScryptRecipient(secret.Normalize(passphrase))
 	if err != nil {

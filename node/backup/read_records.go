@@ -9,16 +9,9 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// ReadRecords lets use read the database records of a backup archive, until next returns io.EOF. It skips all else. It
-// refuses the backup of any other author than the given one.
-func ReadRecords(
-	r io.Reader, author string, use func(next func() (key string, value []byte, err error)) error,
-) (Summary, error) {
-	return ReadContent(r, author, use, func(digest.Digest, int64, io.Reader) error { return nil })
-}
-
-// ReadContent is like [ReadRecords], and then calls useBlob with each blob, unverified. It skips the records if use
-// is nil.
+// ReadContent lets use read the database records of a backup archive, until next returns io.EOF. It then calls useBlob
+// with each blob, unverified. It skips the records if use is nil. It refuses the backup of any other author than the
+// given one.
 func ReadContent(
 	r io.Reader, author string, use func(next func() (key string, value []byte, err error)) error,
 	useBlob func(d digest.Digest, size int64, content io.Reader) error,

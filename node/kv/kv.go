@@ -26,7 +26,7 @@ var ErrNotFound = errors.New("no such key")
 type Txn interface {
 	// Get returns the value of a key, or ErrNotFound.
 	Get(key string) ([]byte, error)
-	// Set and Delete are allowed only in Update. A transaction holds about 2 MB, or 1 MB with store.OpenSmall.
+	// Set and Delete are allowed only in Update. A transaction holds about 1 MB.
 	Set(key string, value []byte) error
 	Delete(key string) error
 	// Each iterates in byte order over the keys with the given prefix, starting at prefix+from. It yields keys without

@@ -12,7 +12,7 @@ import (
 
 // BenchmarkReceive measures concurrent single-event envelopes, each durable before its response.
 func BenchmarkReceive(b *testing.B) {
-	st, err := store.Open(b.TempDir(), slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(b.TempDir(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		b.Fatal(err)
 	}

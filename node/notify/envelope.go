@@ -33,13 +33,6 @@ func odd(raw []byte, err error) Odd {
 	return Odd{Raw: bytes.Clone(raw[:min(len(raw), maxRaw)]), Reason: sanitizeLine(err.Error(), maxText)}
 }
 
-// DecodeEnvelope parses a Distribution envelope or another registry's webhook. Malformed parts are returned as Odd
-// values, and do not affect the valid events.
-func DecodeEnvelope(body []byte) ([]Event, []Odd) {
-	p := parsePayload(body)
-	return p.events, p.odds
-}
-
 // payload is the parsed body of a notification request.
 type payload struct {
 	events []Event
@@ -143,15 +136,4 @@ func expect(d *json.Decoder, want json.Delim) error {
 		return fmt.Errorf("%v where %v is wanted", got, want)
 	}
 	return nil
-}
-
-// EncodeEnvelope returns events as a Distribution notification envelope.
-func EncodeEnvelope(events ...Event) ([]byte, error) {
-	b, err := json.Marshal(struct {
-		Events []Event `json:"events"`
-	}{append([]Event{}, events...)})
-	if err != nil {
-		return nil, fmt.Errorf("writing an envelope: %w", err)
-	}
-	return b, nil
 }

@@ -3,6 +3,7 @@ package notify
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -162,4 +163,22 @@ func post(t testing.TB, url, token string, body []byte) (status int) {
 		t.Error(err)
 	}
 	return res.StatusCode
+}
+
+// DecodeEnvelope parses a Distribution envelope or another registry's webhook. Malformed parts are returned as Odd
+// values, and do not affect the valid events.
+func DecodeEnvelope(body []byte) ([]Event, []Odd) {
+	p := parsePayload(body)
+	return p.events, p.odds
+}
+
+// EncodeEnvelope returns events as a Distribution notification envelope.
+func EncodeEnvelope(events ...Event) ([]byte, error) {
+	b, err := json.Marshal(struct {
+		Events []Event `json:"events"`
+	}{append([]Event{}, events...)})
+	if err != nil {
+		return nil, fmt.Errorf("writing an envelope: %w", err)
+	}
+	return b, nil
 }

@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 // where it takes events, and then each push of its own that is durable.
 func child(dir, url string) error {
 	log := slog.New(slog.DiscardHandler)
-	st, err := store.Open(dir, log)
+	st, err := store.OpenSmall(dir, log)
 	if err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func TestKill(t *testing.T) {
 // checkKilled opens what the killed ones left.
 func checkKilled(t *testing.T, dir string, k *sink, sent int, durable []string, rounds int) {
 	t.Helper()
-	st, err := store.Open(dir, logger(t))
+	st, err := store.OpenSmall(dir, logger(t))
 	if err != nil {
 		t.Fatal(err)
 	}

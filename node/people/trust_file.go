@@ -203,9 +203,6 @@ func (t *Trust) PeopleOf(r Rule) (all []Person) {
 	return all
 }
 
-// RuleFor returns the most specific rule without a role for a canonical repository name; see [Names.Repository].
-func (t *Trust) RuleFor(repository string) (r Rule, ok bool) { return t.ruleAs(repository, "") }
-
 func (t *Trust) ruleAs(repository, role string) (r Rule, ok bool) {
 	var best pattern
 	for _, other := range t.Rules {

@@ -40,7 +40,7 @@ const (
 // recordsVersion is the version of Badger's file format that this program reads.
 const recordsVersion = 8
 
-// VersionError is returned by [Open] if the data has a newer format than this program supports.
+// VersionError is returned by [OpenSmall] if the data has a newer format than this program supports.
 type VersionError struct {
 	Dir          string // database directory
 	Found, Known int    // the data's format, and the newest supported one

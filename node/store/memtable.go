@@ -9,7 +9,7 @@ const (
 	// smallMemTable sets most of an idle node's heap, because Badger allocates 1.3 times as much at once. It also limits
 	// a transaction to 15% of it: 1.2 MB, or 13,000 records.
 	smallMemTable = 8 << 20
-	// largeMemTable is the size that [Open] and earlier releases use.
+	// largeMemTable is the size for restoring a backup, and for write-ahead logs that are too large for smallMemTable.
 	largeMemTable = 16 << 20
 )
 

@@ -38,7 +38,7 @@ func (s *Store) readMarker() error {
 	return s.UnmarkPureCache()
 }
 
-// IsPureCache reports whether [Open] would repair this database if it were damaged.
+// IsPureCache reports whether [OpenSmall] would repair this database if it were damaged.
 func (s *Store) IsPureCache() bool {
 	s.marker.mu.Lock()
 	defer s.marker.mu.Unlock()

@@ -72,7 +72,7 @@ func (s *Store) Run(ctx context.Context) error {
 		case <-next.C:
 		}
 		next.Reset(compactInterval)
-		if err := s.reclaim(ctx); err != nil {
+		if err := s.Reclaim(ctx); err != nil {
 			s.log.Warn("cannot compact the database", "err", err)
 			backlog.Reset(compactInterval)
 			if s.db.IsClosed() {
@@ -89,13 +89,10 @@ func (s *Store) refillReserve() {
 	}
 }
 
-// Reclaim compacts the database if it has grown substantially since the last compaction. Run does this every ten
+// Reclaim compacts the database if, since the last compaction, it has grown by both compactMinGrowth bytes and
+// 1/compactGrowthDivisor of its size, many logs were deleted, or new tables have piled up. Run calls it every ten
 // minutes.
-func (s *Store) Reclaim(ctx context.Context) error { return s.reclaim(ctx) }
-
-// reclaim compacts the database if, since the last compaction, it has grown by both compactMinGrowth bytes and
-// 1/compactGrowthDivisor of its size, many logs were deleted, or new tables have piled up.
-func (s *Store) reclaim(ctx context.Context) error {
+func (s *Store) Reclaim(ctx context.Context) error {
 	if s.db.IsClosed() { // the previous reopen failed
 		if err := s.reopen(ctx); err != nil {
 			return err

@@ -58,7 +58,7 @@ func TestReopenUnderReadersAndWriters(t *testing.T) {
 	if err := s.db.Close(); err != nil { // as when it could not be opened again
 		t.Fatal(err)
 	}
-	if err := s.reclaim(t.Context()); err != nil {
+	if err := s.Reclaim(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Storage().View(func(tx kv.Txn) error { _, err := tx.Get("0/0"); return err }); err != nil {

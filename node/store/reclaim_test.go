@@ -69,7 +69,7 @@ func TestStaleRecordsTakeNoRoom(t *testing.T) {
 			for written := int64(0); written < 24<<20; written += held {
 				last = rewrite(t, s, size)
 				if written%(1<<20) < held {
-					if err := s.reclaim(t.Context()); err != nil {
+					if err := s.Reclaim(t.Context()); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -115,7 +115,7 @@ func TestGrownDatabaseGetsSmall(t *testing.T) {
 	}
 	defer s.Close()
 	grown := sizeOf(t, s)
-	if err := s.reclaim(t.Context()); err != nil {
+	if err := s.Reclaim(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if n := sizeOf(t, s); grown < 40<<20 || n > 2<<20 {

@@ -19,7 +19,7 @@
 // Writes are synced before they return, so they survive a crash of the machine. Only those of kv.UpdateUnsynced wait in
 // the file unsynced-records until [Store.Sync]. Methods documented as atomic use a single Badger transaction.
 //
-// [Open] verifies all checksums. It repairs the damaged database of a pure cache, and returns [ErrCorrupt] for any
+// [OpenSmall] verifies all checksums. It repairs the damaged database of a pure cache, and returns [ErrCorrupt] for any
 // other, which needs [Repair]. [Store.Verify] finds later damage.
 //
 // New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
@@ -64,7 +64,7 @@ var (
 	ErrClosed = errors.New("store is closed")
 )
 
-// LockedError is the error of [Open] when another process has the directory.
+// LockedError is the error of [OpenSmall] when another process has the directory.
 type LockedError struct {
 	Dir string
 	PID int // process that holds the lock; 0 if unknown
@@ -115,13 +115,8 @@ type Store struct {
 	writeMu sync.Mutex // serializes read-modify-write operations
 }
 
-// Open opens or creates the database in dir, and migrates older formats. If the format is too new, it returns a
-// [*VersionError] and changes nothing.
-func Open(dir string, log *slog.Logger) (*Store, error) {
-	return openAs(dir, profile{memTable: largeMemTable}, log, currentSchema())
-}
-
-// OpenSmall is like [Open], but needs about 10 MB less memory. In return, a transaction holds only about 1 MB.
+// OpenSmall opens or creates the database in dir, and migrates older formats. If the format is too new, it returns a
+// [*VersionError] and changes nothing. To save memory, a transaction holds only about 1 MB.
 func OpenSmall(dir string, log *slog.Logger) (*Store, error) {
 	return openAs(dir, profile{memTable: smallMemTable}, log, currentSchema())
 }
@@ -132,7 +127,7 @@ func OpenQuiet(dir string, log *slog.Logger) (*Store, error) {
 	return openAs(dir, profile{memTable: smallMemTable, isQuiet: true}, log, currentSchema())
 }
 
-// openAs is Open with an explicit profile and schema.
+// openAs is OpenSmall with an explicit profile and schema.
 func openAs(dir string, p profile, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkFiles(dir, l.newest()); err != nil {
 		return nil, err

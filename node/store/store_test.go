@@ -130,7 +130,7 @@ func TestCorruptRecords(t *testing.T) {
 
 func TestReclaim(t *testing.T) {
 	t.Parallel()
-	if err := open(t).reclaim(t.Context()); err != nil {
+	if err := open(t).Reclaim(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
@@ -175,4 +175,9 @@ func TestWritesAreSynced(t *testing.T) {
 	if o := s.db.Opts(); !o.SyncWrites || o.InMemory || o.ReadOnly {
 		t.Errorf("the database does not sync its writes: %+v", o)
 	}
+}
+
+// Open opens the database in dir with large memtables, as a restore does.
+func Open(dir string, log *slog.Logger) (*Store, error) {
+	return openAs(dir, profile{memTable: largeMemTable}, log, currentSchema())
 }

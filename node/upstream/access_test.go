@@ -43,7 +43,6 @@ func TestClientLoginReachesOnlyItsRepository(t *testing.T) {
 		}
 	}
 	wantDenied(c.CheckManifest(t.Context(), ref))
-	wantDenied(c.As(id, nil).CheckManifest(Anonymously(ctx), ref))
 	wantDenied(c.As(id, nil).CheckManifest(ctx, other))
 	wantDenied(c.As(id, nil).CheckManifest(ctx, Ref{Host: ref.Host, Repo: "another"}))
 	if got := c.Challenge(ref); got != challenge {

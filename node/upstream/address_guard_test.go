@@ -123,7 +123,7 @@ func TestMovedRegistryIsInner(t *testing.T) {
 	nothingNear := func(netip.Addr) bool { return false }
 	for name, notices := range map[string]func(*Client) bool{
 		"by connecting": func(c *Client) bool {
-			_, err := c.Head(Anonymously(t.Context()), ref)
+			_, err := c.As(c.identity.Anonymous(), nil).Head(t.Context(), ref)
 			return err == nil
 		},
 		"before serving another machine": func(c *Client) bool { return !c.IsFor(t.Context(), ref, nothingNear) },

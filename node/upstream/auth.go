@@ -12,22 +12,6 @@ import (
 // a registry (host[:port]) and repository.
 func Logins() func(host, repo string) ([]login.Secret, error) { return new(login.Reader).Lookup }
 
-// DockerCredentials returns the user and password that docker login saved for a registry, in config.json or a
-// credential helper. For an identity token, the user is "<token>".
-func DockerCredentials(host string) (user, password string) {
-	if host == "" {
-		return "", "" // do not default to Docker Hub
-	}
-	left, _ := Logins()(host, "")
-	switch {
-	case len(left) == 0:
-		return "", ""
-	case left[0].Identity != "":
-		return "<token>", left[0].Identity
-	}
-	return left[0].User, left[0].Password
-}
-
 // tokenError converts a token server's error to the equivalent registry error. Only a refusal means ErrDenied.
 // Other failures, including 404, mean that the server is unavailable.
 func (s *hostClient) tokenError(err error) error {

@@ -70,7 +70,7 @@ func (c *Client) BlobRange(
 		return nil, false, err
 	}
 	call, began := &rangeCall{Download: d, kind: d.nextKind()}, time.Now()
-	res, err := c.sender(ctx).requestRange(ctx, call, from, to)
+	res, err := c.sender().requestRange(ctx, call, from, to)
 	if err != nil {
 		release()
 		return nil, false, err

@@ -42,7 +42,7 @@ func errorFromAnswer(e response.Error, status string) error {
 // Ping returns nil if /v2/ at ref's host answers as a registry does: with success, or with a challenge. It sends no
 // login.
 func (c *Client) Ping(ctx context.Context, ref Ref) error {
-	c = c.sender(ctx)
+	c = c.sender()
 	r, err := c.routeOf(ref)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)

@@ -113,15 +113,15 @@ func (c *Client) do(
 }
 
 // sender returns c, or its anonymous variant if the request may carry no credentials.
-func (c *Client) sender(ctx context.Context) *Client {
-	if (!c.identity.Node || ctx.Value(anonymousKey{}) != nil) && !c.anonymous {
+func (c *Client) sender() *Client {
+	if !c.identity.Node && !c.anonymous {
 		return c.anonymousClient().As(c.identity.Anonymous(), c.trace)
 	}
 	return c
 }
 
 func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Response, error) {
-	c = c.sender(ctx)
+	c = c.sender()
 	r, err := c.markedRouteOf(ctx, ref)
 	switch {
 	case errors.Is(err, machine.ErrUnknownKey), errors.Is(err, machine.ErrOutdated):

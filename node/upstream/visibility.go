@@ -26,13 +26,6 @@ const (
 	maxVisibilityEntries = 4000
 )
 
-type anonymousKey struct{}
-
-// Anonymously returns a context whose requests use no logins or client certificates.
-func Anonymously(ctx context.Context) context.Context {
-	return context.WithValue(ctx, anonymousKey{}, true)
-}
-
 // visibilityCache caches which repositories are public. Normal requests send credentials even for public images, so
 // finding out takes a separate anonymous request.
 type visibilityCache struct {

@@ -55,7 +55,7 @@ func (c *oldCache) pull(images ...*world.Image) {
 func (c *oldCache) upgrade(settings ...world.Setting) {
 	c.t.Helper()
 	c.node.Stop()
-	s, err := store.Open(filepath.Join(c.node.Config.Home, "db"), slog.New(slog.DiscardHandler))
+	s, err := store.OpenSmall(filepath.Join(c.node.Config.Home, "db"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -200,7 +200,7 @@ func countImages(ctx context.Context, dir string, images int, s series) (err err
 		}
 	}
 	today := func() time.Time { return sampleEvent(images, images).At }
-	t := tally.Open(j, filepath.Join(dir, "tally"), today, slog.New(slog.DiscardHandler))
+	t := tally.Open(j, filepath.Join(dir, "tally"), nil, today, slog.New(slog.DiscardHandler))
 	counting, stop := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() { defer close(done); t.Run(counting) }()

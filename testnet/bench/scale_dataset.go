@@ -104,7 +104,7 @@ func createStrangersDB(ctx context.Context, dir string, n int) error {
 		return err
 	}
 	part := dir + ".part"
-	st, err := store.Open(part, slog.New(slog.DiscardHandler))
+	st, err := store.OpenSmall(part, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}

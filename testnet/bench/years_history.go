@@ -99,7 +99,7 @@ func (h history) generate(ctx context.Context) (err error) {
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	db, err := store.Open(filepath.Join(h.dataDir(), "db"), slog.New(slog.DiscardHandler))
+	db, err := store.OpenSmall(filepath.Join(h.dataDir(), "db"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (h history) copyTo(ctx context.Context, home string) error {
 
 // postponeScrub records that the weekly check of all blobs has just ended. It would otherwise begin during a round.
 func postponeScrub(dataDir string) error {
-	db, err := store.Open(filepath.Join(dataDir, "db"), slog.New(slog.DiscardHandler))
+	db, err := store.OpenSmall(filepath.Join(dataDir, "db"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}

@@ -78,7 +78,7 @@ func start(t *testing.T, home string, configure ...func(*node.Config)) *running 
 // listens at their ports now has nothing to do with this test.
 func forgetPorts(t testing.TB, home string) {
 	t.Helper()
-	s, err := store.Open(filepath.Join(home, "db"), slog.New(slog.DiscardHandler))
+	s, err := store.OpenSmall(filepath.Join(home, "db"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

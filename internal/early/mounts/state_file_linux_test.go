@@ -11,12 +11,11 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/early/snapshotter"
-	"github.com/dockchains/dockchain/node/api"
 )
 
 func FuzzDecodeState(f *testing.F) {
 	d := digest.FromString("")
-	record := fmt.Sprintf(`{"id":%q,"digest":%q,"size":512}`, api.LayerID("", d), d)
+	record := fmt.Sprintf(`{"id":%q,"digest":%q,"size":512}`, d.Encoded(), d)
 	f.Add("["+record+"]", `{"a":null}`+"\n{")
 	f.Add("[]", `{"..":`+record+"}\n")
 	f.Add(`[null,{"id":".."}]`, "")

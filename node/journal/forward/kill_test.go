@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 // machine opens the data of a machine, with an endpoint.
 func machine(dir, url string) (*store.Store, *journal.Journal, *Service, error) {
 	log := slog.New(slog.DiscardHandler)
-	st, err := store.Open(filepath.Join(dir, "db"), log)
+	st, err := store.OpenSmall(filepath.Join(dir, "db"), log)
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -72,13 +72,9 @@ type running struct {
 }
 
 // Open loads the statistics saved in file. If they are unreadable or belong to another journal, Run recomputes them.
-// now must return a lower bound on the true time, and is used to count running days.
-func Open(j Journal, file string, now func() time.Time, log *slog.Logger) *Tally {
-	return OpenKnown(j, file, nil, now, log)
-}
-
-// OpenKnown is like Open, and sets [Tally.Known].
-func OpenKnown(
+// now must return a lower bound on the true time, and is used to count running days. known sets [Tally.Known], and may be
+// nil.
+func Open(
 	j Journal, file string, known func(name, config string) string, now func() time.Time, log *slog.Logger,
 ) *Tally {
 	t := &Tally{Known: known, journal: j, file: file, now: now, log: log}

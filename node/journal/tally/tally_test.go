@@ -57,7 +57,7 @@ func (m *machine) now(after time.Duration) {
 
 // run counts until it is stopped, as a node does.
 func (m *machine) run() {
-	m.Tally = Open(m.journal, m.file, func() time.Time { return *m.clock.Load() }, slog.New(slog.DiscardHandler))
+	m.Tally = Open(m.journal, m.file, nil, func() time.Time { return *m.clock.Load() }, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); m.Run(ctx) }()

@@ -84,7 +84,7 @@ func begin[T any](ctx context.Context, c foreignClient, ref upstream.Ref) (conte
 	case !ok:
 		return ctx, u, upstream.ErrNotFound
 	case !c.HasLogin(ref):
-		return upstream.Anonymously(ctx), u, nil
+		return ctx, u, nil
 	case !c.id.Node:
 		return ctx, u, upstream.ErrDenied
 	}

@@ -21,7 +21,7 @@ import (
 func TestDiskEstimateCoversFiles(t *testing.T) {
 	for _, c := range []struct{ logs, releases int }{{60, 100}, {1500, 1}} {
 		dir, stores := t.TempDir(), nodetest.OpenStores(t)
-		db, err := store.Open(dir, nodetest.DiscardLogger)
+		db, err := store.OpenSmall(dir, nodetest.DiscardLogger)
 		must(t, err)
 		t.Cleanup(func() { must(t, db.Close()) })
 		stores.Store, stores.Ledger = db, ledger.New(db.Ledgers(), "public")

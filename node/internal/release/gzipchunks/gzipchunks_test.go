@@ -185,3 +185,8 @@ func FuzzList(f *testing.F) {
 		}
 	})
 }
+
+// MakeSketch reads a gzip file, and returns its sketch.
+func MakeSketch(file *io.SectionReader) (Sketch, error) {
+	return MakeSketchUnless(file, func(Sketch, float64) bool { return false })
+}

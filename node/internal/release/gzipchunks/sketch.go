@@ -15,15 +15,11 @@ const MaxSample = sampleSize * hashBytes
 // A Sketch is a random sample of a file's chunks, chosen so that similar files have similar sketches.
 type Sketch []uint64
 
-// MakeSketch reads a gzip file, and returns its sketch.
-func MakeSketch(file *io.SectionReader) (Sketch, error) {
-	return MakeSketchUnless(file, func(Sketch, float64) bool { return false })
-}
-
 // ErrEnough means that the caller of [MakeSketchUnless] has ended it.
 var ErrEnough = errors.New("the beginning of the sketch is enough")
 
-// MakeSketchUnless is MakeSketch, but ends with ErrEnough as soon as isEnough is true. That gets the sketch so far, and
+// MakeSketchUnless reads a gzip file, and returns its sketch. It ends with ErrEnough as soon as isEnough is true.
+// That gets the sketch so far, and
 // the share of the file that it covers.
 func MakeSketchUnless(file *io.SectionReader, isEnough func(begun Sketch, share float64) bool) (s Sketch, _ error) {
 	const checks = 16

@@ -21,7 +21,7 @@ func TestOwnRegistryInRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, repository := range []string{string(alice.ID) + "/app", "quay.io/org/app"} {
-		if _, ok := w.People().RuleFor(repository); !ok {
+		if len(w.People().RulesFor(repository)) == 0 {
 			t.Errorf("no rule covers %s", repository)
 		}
 	}

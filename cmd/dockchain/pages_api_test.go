@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/routedoc"
 )
 
 // apiPage is docs/http-api.md: every route, and the fields of what it reads and answers.
@@ -28,14 +29,14 @@ func apiPage(t *testing.T) string {
 		t.Fatal(err)
 	}
 	var codes [][]string
-	for _, c := range api.ErrorCodes() {
+	for _, c := range routedoc.ErrorCodes() {
 		codes = append(codes, []string{code(c.Code), fmt.Sprintf("%d %s", c.Status, http.StatusText(c.Status)), p.marked(c.Means)})
 	}
 	p.add(string(text))
 	p.table([]string{"Code", "HTTP status", "Meaning"}, codes)
 	p.kind(reflect.TypeFor[api.Progress]())
 	p.describeNext()
-	for _, g := range api.Routes() {
+	for _, g := range routedoc.Routes() {
 		p.add("## " + g.Name)
 		var rows [][]string
 		for _, r := range g.Routes {
@@ -62,7 +63,7 @@ type typeComments struct {
 	fields map[string]string
 }
 
-func (p *typesPage) route(r api.Route) []string {
+func (p *typesPage) route(r routedoc.Route) []string {
 	var takes []string
 	for _, q := range strings.Fields(r.Query) {
 		takes = append(takes, code(q))

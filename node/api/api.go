@@ -12,7 +12,7 @@
 //	curl --unix-socket ~/.local/share/dockchain/api.sock 'http://localhost/api/v1/search?q=debian'
 //	curl -H "Authorization: Bearer $(cat ~/.local/share/dockchain/api.token)" http://127.0.0.1:4780/api/v1/status
 //
-// [Routes] lists all routes; docs/http-api.md also describes their JSON fields. Statistics use the field names of the
+// docs/http-api.md lists all routes, and describes their JSON fields. Statistics use the field names of the
 // docker registry event collector if the request has ?format=drec or accepts
 // application/vnd.dockchain.stats.drec+json. Registries post their notifications to /events (package notify), with the
 // token. No token is needed to read logs below /ledger/ (C2SP tlog-tiles, package tiles) or to request a cosignature

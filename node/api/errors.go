@@ -101,7 +101,8 @@ var (
 	ErrBroken = errdefs.ErrBroken
 )
 
-const codeInternal = "internal"
+// CodeInternal is the code of an error that has no code of its own.
+const CodeInternal = "internal"
 
 // Advice returns the exit code for err and a hint for the user, if there is one. ok reports whether err is a known
 // error.
@@ -150,7 +151,7 @@ func (e *Error) Unwrap() error {
 
 // wireError maps an error to its code and HTTP status.
 func wireError(err error) (*Error, int) {
-	e := &Error{Code: codeInternal, Message: err.Error()}
+	e := &Error{Code: CodeInternal, Message: err.Error()}
 	status := http.StatusInternalServerError
 	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {
 		e.Code, status = p.Code, p.Status

@@ -1,20 +1,20 @@
-package api
+package api_test
 
 import (
-	"context"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/routedoc"
 )
 
-// Routes documents exactly the registered routes.
+// Package routedoc documents exactly the registered routes.
 func TestRoutesAreDocumented(t *testing.T) {
 	t.Parallel()
 	var told []string
-	for _, g := range Routes() {
+	for _, g := range routedoc.Routes() {
 		for _, r := range g.Routes {
 			if r.Does == "" || slices.Contains(told, r.Pattern) {
 				t.Errorf("%s: told twice, or without a word", r.Pattern)
@@ -25,34 +25,13 @@ func TestRoutesAreDocumented(t *testing.T) {
 			told = append(told, r.Pattern)
 		}
 	}
-	found := http.NotFoundHandler()
-	s := &server{backend: &fake{}, codes: newPageCodes(), Options: Options{
-		Journal:      &Client{},
-		Loads:        &Client{},
-		Mounts:       &Client{},
-		Judgements:   &Client{},
-		Claims:       &Client{},
-		Comparer:     &Client{},
-		Sticks:       struct{ sticks }{},
-		Talk:         &Client{},
-		Blocks:       &Client{},
-		Sealer:       &Client{},
-		MemberImages: &Client{},
-		Locator:      &Client{},
-		Networks:     &Client{},
-		CacheDetails: (&Client{}).CacheDetails,
-		Forecast:     func(context.Context, ForecastRequest) (Forecast, error) { return Forecast{}, nil },
-		Overview:     func(context.Context, bool) (Overview, error) { return Overview{}, nil },
-		Shelf:        &Client{}, Trust: &Client{}, Statistics: &Client{}, Savings: &Client{}, Readmes: &Client{}, Fetches: &Client{}, Shares: &Client{}, News: &Client{}, Top: &Client{}, Stock: &Client{}, Remover: &Client{}, FullNames: &Client{}, Backups: noBackups{}, LostBlobs: (&Client{}).LostBlobs, Audience: (&Client{}).CheckAudience, Stop: func() {}, Metrics: found, Events: found, Witness: found, Logs: ledger.NewMem(), WebSeed: oneFile{}, Looker: noLooker{}, Page: &Page{Files: found},
-	}}
-	s.OpenPushListener = func() ([]byte, error) { return nil, nil }
-	for _, p := range s.router().patterns {
+	for _, p := range api.AllPatterns() {
 		if p == "/api/" { // what is no route
 			continue
 		}
 		i := slices.Index(told, p)
 		if i < 0 {
-			t.Errorf("%s is not told of: give it a row in Routes, and run go generate ./cmd/dockchain", p)
+			t.Errorf("%s is not told of: give it a row in routedoc.Routes, and run go generate ./cmd/dockchain", p)
 			continue
 		}
 		told = slices.Delete(told, i, i+1)
@@ -61,5 +40,3 @@ func TestRoutesAreDocumented(t *testing.T) {
 		t.Errorf("there are no such routes: %s", strings.Join(told, ", "))
 	}
 }
-
-type noLooker struct{ Looker }

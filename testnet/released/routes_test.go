@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/routedoc"
 	"github.com/dockchains/dockchain/testnet/released"
 )
 
@@ -56,7 +56,7 @@ var (
 
 // withRoutes adds those that the API tells people of.
 func withRoutes(routes []string) []string {
-	for _, g := range api.Routes() {
+	for _, g := range routedoc.Routes() {
 		for _, r := range g.Routes {
 			if strings.Contains(r.Pattern, " ") { // otherwise it is a directory, or takes any method
 				routes = append(routes, r.Pattern)

@@ -1,6 +1,9 @@
-package api
+package routedoc
 
-import "github.com/dockchains/dockchain/internal/audiencerule"
+import (
+	"github.com/dockchains/dockchain/internal/audiencerule"
+	"github.com/dockchains/dockchain/node/api"
+)
 
 func imageRouteDocs() []Route {
 	return []Route{
@@ -16,14 +19,14 @@ func imageRouteDocs() []Route {
 				"members of the site see the query, and add the images that only they have.",
 			Query: "q=WORDS platform=OS/ARCH author=AUTHOR signer=trusted local=true group=true remote=true " +
 				"cached=true site=true line=true limit=25 offset=0",
-			Answer: SearchPage{},
+			Answer: api.SearchPage{},
 		},
 		{
 			Pattern: "GET /api/v1/show",
 			Does: "Describes one published, shared or cached image: its files and who has it. With `look=true`, " +
 				"the node queries its peers for an unknown image, such as one from a pasted link.",
 			Query:  "ref=TARGET look=true",
-			Answer: Shown{},
+			Answer: api.Shown{},
 		},
 		{
 			Pattern: "GET /api/v1/names",
@@ -33,7 +36,7 @@ func imageRouteDocs() []Route {
 				"accepts short names. Even a single match may come from an untrusted author, so let the user " +
 				"choose.",
 			Query:  "ref=NAME look=true author=SHORT-ID",
-			Answer: fullNamesResponse{},
+			Answer: api.Bodies.FullNamesResponse,
 		},
 		{
 			Pattern: "GET /api/v1/contents",
@@ -41,7 +44,7 @@ func imageRouteDocs() []Route {
 				"is missing, the node fetches them from peers and verifies them: at most 8 MiB, within 5 " +
 				"seconds.",
 			Query:  "ref=TARGET platform=OS/ARCH",
-			Answer: Contents{},
+			Answer: api.Contents{},
 		},
 		{
 			Pattern: "GET /api/v1/readme",
@@ -49,13 +52,13 @@ func imageRouteDocs() []Route {
 				"parsed Markdown tree. `digest` is the digest of the text, and `entry` signs it. Links in " +
 				"the tree are absolute, with `http`, `https`, `mailto` or `magnet`.",
 			Query:  "ref=TARGET",
-			Answer: readmeResponse{},
+			Answer: api.Bodies.ReadmeResponse,
 		},
 		{
 			Pattern: "POST /api/v1/publish",
 			Does:    "Signs, announces and seeds an image.",
-			Body:    PublishRequest{},
-			Answer:  Published{},
+			Body:    api.PublishRequest{},
+			Answer:  api.Published{},
 			Stream:  true,
 		},
 		{
@@ -68,21 +71,21 @@ func imageRouteDocs() []Route {
 		{
 			Pattern: "POST /api/v1/fetch",
 			Does:    "Fetches and verifies an image.",
-			Body:    FetchRequest{},
-			Answer:  Fetched{},
+			Body:    api.FetchRequest{},
+			Answer:  api.Fetched{},
 			Stream:  true,
 		},
 		{
 			Pattern: "POST /api/v1/fetches",
 			Does: "Fetches an image in the background, and answers at once. The fetch continues after a " +
 				"restart, and is retried until it succeeds. Asking twice for the same image starts one fetch.",
-			Body:   FetchAsked{},
-			Answer: FetchRecord{},
+			Body:   api.FetchAsked{},
+			Answer: api.FetchRecord{},
 		},
 		{
 			Pattern: "GET /api/v1/fetches",
 			Does:    "Lists the background fetches, newest first, including those that ended in the last day.",
-			Answer:  fetchesResponse{},
+			Answer:  api.Bodies.FetchesResponse,
 		},
 		{
 			Pattern: "DELETE /api/v1/fetches/{id}",
@@ -108,31 +111,31 @@ func imageRouteDocs() []Route {
 			Pattern: "POST /api/v1/verify",
 			Does: "Checks whether an image is accepted, and lists the reasons. The target is a release, or any " +
 				"source that `publish` accepts. A refusal is a normal result, not an error.",
-			Body:   VerifyRequest{},
-			Answer: Verified{},
+			Body:   api.VerifyRequest{},
+			Answer: api.Verified{},
 			Stream: true,
 		},
 		{
 			Pattern: "POST /api/v1/diff",
 			Does: "Compares two images, file by file. It fetches the layers that it needs. A difference is a " +
 				"normal result, not an error.",
-			Body:   DiffRequest{},
-			Answer: Diff{},
+			Body:   api.DiffRequest{},
+			Answer: api.Diff{},
 			Stream: true,
 		},
 		{
 			Pattern: "POST /api/v1/rebuild",
 			Does:    "Writes a script that builds an image again from its source. It runs nothing.",
-			Body:    RebuildRequest{},
-			Answer:  Rebuild{},
+			Body:    api.RebuildRequest{},
+			Answer:  api.Rebuild{},
 			Stream:  true,
 		},
 		{
 			Pattern: "POST /api/v1/verify/all",
 			Does: "Checks every image in the Docker Engine: `trusted`, `refused`, `unknown`, `altered`, or " +
 				"`unread` if its bytes could not be read.",
-			Body:   emptyRequest{},
-			Answer: CheckedAll{},
+			Body:   api.Bodies.EmptyRequest,
+			Answer: api.CheckedAll{},
 			Stream: true,
 		},
 	}
@@ -143,14 +146,14 @@ func shareRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/shares",
 			Does:    "Lists the images of other registries that the node shares.",
-			Answer:  sharesResponse{},
+			Answer:  api.Bodies.SharesResponse,
 		},
 		{
 			Pattern: "POST /api/v1/shares",
 			Does: "Signs the digest that a tag in another registry points to, and shares the image with " +
 				"everyone. This is public and permanent.",
-			Body:   ShareRequest{},
-			Answer: SharedImage{},
+			Body:   api.ShareRequest{},
+			Answer: api.SharedImage{},
 			Stream: true,
 		},
 		{
@@ -168,26 +171,26 @@ func talkRouteDocs() []Route {
 			Does: "Lists a repository's threads, one thread or, by default, your inbox. To wait for a change, " +
 				"set `after` to the `version` of an earlier response.",
 			Query:  "repo=AUTHOR/REPO&thread=ID&nodes=true&after=VERSION&wait=30s",
-			Answer: threadsResponse{},
+			Answer: api.Bodies.ThreadsResponse,
 		},
 		{
 			Pattern: "POST /api/v1/talk",
 			Does: "Starts a thread, sends a private message, sets where a repository accepts questions, or " +
 				"mutes an author.",
-			Body:   SayRequest{},
-			Answer: TalkDone{},
+			Body:   api.SayRequest{},
+			Answer: api.TalkDone{},
 		},
 		{
 			Pattern: "POST /api/v1/talk/{thread}",
 			Does:    "Writes in a thread, marks it as read, closes it or hides it.",
-			Body:    ReplyRequest{},
-			Answer:  TalkDone{},
+			Body:    api.ReplyRequest{},
+			Answer:  api.TalkDone{},
 		},
 		{
 			Pattern: "DELETE /api/v1/talk/{thread}",
 			Does:    "Retracts your messages in a thread.",
 			Query:   "propose=true&keeper=ADDRESS",
-			Answer:  TalkDone{},
+			Answer:  api.TalkDone{},
 		},
 	}
 }
@@ -201,7 +204,7 @@ func newsRouteDocs() []Route {
 				"`from` to the `next` of an earlier response. With `wait`, the request waits for something " +
 				"new.",
 			Query:  "since=TIME from=NEXT wait=20s",
-			Answer: NewsList{},
+			Answer: api.NewsList{},
 		},
 		{Pattern: "DELETE /api/v1/news/{id}", Does: "Marks an item as read."},
 		{Pattern: "PUT /api/v1/news/muted/{name...}", Does: "Leaves a repository out of the news."},

@@ -1,28 +1,14 @@
-package api
+// Package routedoc describes the routes and error codes of the HTTP API. go generate ./cmd/dockchain makes
+// docs/http-api.md from it. No program imports it.
+package routedoc
 
 import (
 	"net/http"
 	"slices"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
-
-// router is an http.ServeMux that remembers its patterns.
-type router struct {
-	*http.ServeMux
-	patterns []string
-}
-
-// Handle registers h and records the pattern.
-func (r *router) Handle(pattern string, h http.Handler) {
-	r.patterns = append(r.patterns, pattern)
-	r.ServeMux.Handle(pattern, h)
-}
-
-// HandleFunc registers h and records the pattern.
-func (r *router) HandleFunc(pattern string, h func(http.ResponseWriter, *http.Request)) {
-	r.Handle(pattern, http.HandlerFunc(h))
-}
 
 // Route documents one route for the API reference.
 type Route struct {
@@ -51,7 +37,7 @@ type ErrorCode struct {
 
 // ErrorCodes returns all error codes, for the API reference.
 func ErrorCodes() []ErrorCode {
-	codes := []ErrorCode{{codeInternal, http.StatusInternalServerError, "any other error; see the message"}}
+	codes := []ErrorCode{{api.CodeInternal, http.StatusInternalServerError, "any other error; see the message"}}
 	for _, p := range errdefs.Problems() {
 		if p.Code != "" && !slices.ContainsFunc(codes, func(c ErrorCode) bool { return c.Code == p.Code }) {
 			codes = append(codes, ErrorCode{p.Code, p.Status, p.Err.Error()})

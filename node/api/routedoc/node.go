@@ -1,4 +1,8 @@
-package api
+package routedoc
+
+import (
+	"github.com/dockchains/dockchain/node/api"
+)
 
 func networkRouteDocs() []Route {
 	return []Route{
@@ -8,48 +12,48 @@ func networkRouteDocs() []Route {
 				"primary network, unless the header `Dockchain-Network` names another. Without the header, a " +
 				"statement about a digest or an author's id goes to the network that has it. Blocks apply to " +
 				"all networks.",
-			Answer: networksResponse{},
+			Answer: api.Bodies.NetworksResponse,
 		},
 		{
 			Pattern: "GET /api/v1/networks/locate",
 			Does: "Finds the network of a digest, a link or an id. " +
 				"The purpose is `read`, `sign`, `revoke`, `remove` or `talk`.",
 			Query:  "target=TARGET purpose=PURPOSE default=NETWORK",
-			Answer: Location{},
+			Answer: api.Location{},
 		},
 		{
 			Pattern: "POST /api/v1/networks",
 			Does:    "Joins a private network with an invitation, or creates one.",
-			Body:    NetworkRequest{},
-			Answer:  Joined{},
+			Body:    api.NetworkRequest{},
+			Answer:  api.Joined{},
 		},
 		{
 			Pattern: "DELETE /api/v1/networks/{name}",
 			Does:    "Leaves a private network. remove also deletes its images, and force lets the founder leave.",
 			Query:   "remove=true force=true",
-			Answer:  Left{},
+			Answer:  api.Left{},
 		},
 		{
 			Pattern: "GET /api/v1/networks/{name}/members",
 			Does:    "Lists everyone who was invited to the network.",
-			Answer:  networkMembersResponse{},
+			Answer:  api.Bodies.NetworkMembersResponse,
 		},
 		{
 			Pattern: "POST /api/v1/networks/{name}/members",
 			Does:    "Invites a member. Only the founder's node can do this.",
-			Body:    InviteRequest{},
-			Answer:  Invited{},
+			Body:    api.InviteRequest{},
+			Answer:  api.Invited{},
 		},
 		{
-			Pattern: missingImagesRoute,
+			Pattern: "GET /api/v1/networks/{name}/members/{member}/missing",
 			Does:    "Lists a member's images that the founder's node lacks. Pin them before you remove the member.",
-			Answer:  missingImagesResponse{},
+			Answer:  api.Bodies.MissingImagesResponse,
 		},
 		{
 			Pattern: "DELETE /api/v1/networks/{name}/members/{member}",
 			Does:    "Removes a member. Only the founder's node can do this.",
 			Query:   "propose=true&keeper=ADDRESS",
-			Answer:  Said{},
+			Answer:  api.Said{},
 		},
 	}
 }
@@ -62,7 +66,7 @@ func journalRouteDocs() []Route {
 				"`from`, the first entries from that number on. With `wait`, the request waits for a new " +
 				"entry. `next` is the `from` of the next request.",
 			Query:  "image=IMAGE container=CONTAINER since=TIME until=TIME limit=100 before=ENTRY from=ENTRY wait=20s",
-			Answer: JournalPage{},
+			Answer: api.JournalPage{},
 		},
 		{
 			Pattern: "GET /api/v1/journal/all",
@@ -70,27 +74,27 @@ func journalRouteDocs() []Route {
 				"time. To get only later events, set `from` to the `next` of an earlier response. With " +
 				"`wait`, the request waits for a new event.",
 			Query:  "image=IMAGE container=CONTAINER since=TIME until=TIME limit=100 from=NEXT wait=20s",
-			Answer: HostEntries{},
+			Answer: api.HostEntries{},
 		},
 		{
 			Pattern: "GET /api/v1/journal/stretch",
 			Does: "Returns a proof of all entries in a time range, from this machine's journal or a copy of " +
 				"another's, and lists any gaps.",
 			Query:  "since=TIME&until=TIME&host=AUTHOR",
-			Answer: Stretch{},
+			Answer: api.Stretch{},
 		},
 		{
 			Pattern: "GET /api/v1/journal/proof",
 			Does: "Returns a proof of one entry (a C2SP tlog-proof). It can be checked without a node, and " +
 				"reveals no other entry.",
 			Query:  "entry=ENTRY",
-			Answer: JournalProof{},
+			Answer: api.JournalProof{},
 		},
 		{
 			Pattern: "GET /api/v1/journal/verify",
 			Does: "Checks the whole journal, and asks the witnesses what they saw. Tampering is reported in " +
 				"the result, not as an error.",
-			Answer: JournalCheck{},
+			Answer: api.JournalCheck{},
 		},
 	}
 }
@@ -103,7 +107,7 @@ func nodeRouteDocs() []Route {
 				"those that do not answer within two seconds are `silent`. " +
 				"With `brief=true`, only the network, addresses, reach, peers, start time and index are filled in.",
 			Query:  "site=true",
-			Answer: Status{},
+			Answer: api.Status{},
 		},
 		{
 			Pattern: "GET /api/v1/overview",
@@ -112,25 +116,25 @@ func nodeRouteDocs() []Route {
 				"It also describes your releases, and those that the node keeps. " +
 				"With `site=true`, it covers the caches of all members instead.",
 			Query:  "site=true",
-			Answer: Overview{},
+			Answer: api.Overview{},
 		},
 		{
 			Pattern: "POST /api/v1/outage",
 			Does:    "Says which images all members could pull while their registries are down, and why not the others.",
-			Body:    ForecastRequest{},
-			Answer:  Forecast{},
+			Body:    api.ForecastRequest{},
+			Answer:  api.Forecast{},
 		},
 		{
 			Pattern: "GET /api/v1/journal/reports",
 			Does: "Shows exactly what would become public about the images that ran on the node's machine in " +
 				"the last four complete weeks. It signs nothing.",
-			Answer: Reports{},
+			Answer: api.Reports{},
 		},
 		{
 			Pattern: "POST /api/v1/journal/reports",
 			Does:    "Publishes reports about the images that ran, now and every four weeks, or stops doing so.",
-			Body:    ReportsRequest{},
-			Answer:  Reports{},
+			Body:    api.ReportsRequest{},
+			Answer:  api.Reports{},
 		},
 		{
 			Pattern: "GET /api/v1/top",
@@ -138,35 +142,35 @@ func nodeRouteDocs() []Route {
 				"clean and bad days, how containers ended, and how many are running. `image` is part of a " +
 				"name, or a digest.",
 			Query:  "order=worst image=IMAGE limit=20",
-			Answer: TopImages{},
+			Answer: api.TopImages{},
 		},
-		{Pattern: "GET /api/v1/version", Does: "Returns the version of the program.", Answer: versionResponse{}},
-		{Pattern: "GET /api/v1/activity", Does: "Shows what the node is doing now.", Answer: Activity{}},
+		{Pattern: "GET /api/v1/version", Does: "Returns the version of the program.", Answer: api.Bodies.VersionResponse},
+		{Pattern: "GET /api/v1/activity", Does: "Shows what the node is doing now.", Answer: api.Activity{}},
 		{
 			Pattern: "GET /api/v1/clock",
 			Does:    "Compares the node's clock with those of its peers.",
-			Answer:  ClockStatus{},
+			Answer:  api.ClockStatus{},
 		},
 		{
 			Pattern: "GET /api/v1/peers",
 			Does:    "Lists the peers that the node knows, and their reputation.",
-			Answer:  peersResponse{},
+			Answer:  api.Bodies.PeersResponse,
 		},
 		{
 			Pattern: "POST /api/v1/connect",
 			Does:    "Connects to a node by its multiaddr, which ends in `/p2p/ID`.",
-			Body:    connectRequest{},
+			Body:    api.Bodies.ConnectRequest,
 		},
 		{
 			Pattern: "GET /api/v1/limits",
 			Does:    "Returns the current limits for the traffic with peers, and the current traffic.",
-			Answer:  LimitsStatus{},
+			Answer:  api.LimitsStatus{},
 		},
 		{
 			Pattern: "POST /api/v1/limits",
 			Does:    "Changes the limits at once, or pauses the traffic.",
-			Body:    LimitsRequest{},
-			Answer:  LimitsStatus{},
+			Body:    api.LimitsRequest{},
+			Answer:  api.LimitsStatus{},
 		},
 		{
 			Pattern: "GET /api/v1/backup",
@@ -180,7 +184,7 @@ func nodeRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/lost-blobs",
 			Does:    "Lists the missing files of own, kept and pushed images.",
-			Answer:  LostBlobs{},
+			Answer:  api.LostBlobs{},
 		},
 		{
 			Pattern: "POST /api/v1/stop",
@@ -192,13 +196,13 @@ func nodeRouteDocs() []Route {
 			Pattern: "POST /api/v1/push-listener",
 			Does: "Opens the loopback listener that redirects pushes over TLS for `dockchain setup --strict`, and " +
 				"returns its certificate. The listener stays open, also after a restart.",
-			Answer: pushListenerResponse{},
+			Answer: api.Bodies.PushListenerResponse,
 		},
 		{
 			Pattern: "POST /api/v1/index/rebuild",
 			Does:    "Rebuilds the search index from the logs.",
-			Body:    rebuildRequest{},
-			Answer:  rebuildResponse{},
+			Body:    api.Bodies.RebuildRequest,
+			Answer:  api.Bodies.RebuildResponse,
 			Stream:  true,
 		},
 	}
@@ -214,20 +218,20 @@ func pageRouteDocs() []Route {
 			Pattern: "POST /api/v1/page/link",
 			Does: "Returns a login link for the page. It works once, within a minute. Only the unix socket has " +
 				"this route.",
-			Answer: PageLink{},
+			Answer: api.PageLink{},
 		},
 		{
 			Pattern: "POST /api/v1/page/opened",
 			Does:    "Waits until a login link was opened or has expired. Only the unix socket has this route.",
-			Body:    pageCode{},
-			Answer:  pageOpened{},
+			Body:    api.Bodies.PageCode,
+			Answer:  api.Bodies.PageOpened,
 		},
 		{
-			Pattern: "POST " + sessionPath,
+			Pattern: "POST /api/v1/page/session",
 			Does: "Exchanges the code of a login link for a token that is valid for 30 days. This route needs " +
 				"no token.",
-			Body:   pageCode{},
-			Answer: pageSession{},
+			Body:   api.Bodies.PageCode,
+			Answer: api.Bodies.PageSession,
 		},
 	}
 }

@@ -276,6 +276,7 @@ require (
 tool (
 	github.com/dockchains/dockchain/testnet/bench
 	github.com/dockchains/dockchain/testnet/herdsim
+	golang.org/x/tools/cmd/deadcode
 	honnef.co/go/tools/cmd/staticcheck
 )
 

@@ -6,13 +6,13 @@
 // comments link to the types that have their fields.
 //
 // The API is served on a unix socket (<home>/api.sock, mode 0600, no token needed) and on a loopback TCP address. Over
-// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [GuardTCP]) need the token in
+// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [Door.API]) need the token in
 // <home>/api.token:
 //
 //	curl --unix-socket ~/.local/share/dockchain/api.sock 'http://localhost/api/v1/search?q=debian'
 //	curl -H "Authorization: Bearer $(cat ~/.local/share/dockchain/api.token)" http://127.0.0.1:4780/api/v1/status
 //
-// [Routes] lists all routes; docs/http-api.md also describes their JSON fields. Statistics use the field names of the
+// docs/http-api.md lists all routes, and describes their JSON fields. Statistics use the field names of the
 // docker registry event collector if the request has ?format=drec or accepts
 // application/vnd.dockchain.stats.drec+json. Registries post their notifications to /events (package notify), with the
 // token. No token is needed to read logs below /ledger/ (C2SP tlog-tiles, package tiles) or to request a cosignature
@@ -310,6 +310,7 @@ type Backend interface {
 	Log(context.Context, LogRequest) (Log, error)
 	LogEntry(ctx context.Context, author string, index uint64) (LogEntry, error)
 	ProveRelease(ctx context.Context, target string) (LedgerProof, error)
+	ProveSignatures(ctx context.Context, target string) (LedgerProof, error)
 	ExportLog(ctx context.Context, author, dir string) (ExportedLog, error)
 	Author(ctx context.Context, name string) (AuthorStatus, error)
 	RotateKeys(context.Context) (AuthorStatus, error)
@@ -317,7 +318,6 @@ type Backend interface {
 	RetireAuthor(context.Context) (AuthorStatus, error)
 	Revoke(context.Context, RevokeRequest) (Revoked, error)
 	ProposeKeys(context.Context, KeyChange) (Said, error)
-	AppendProposal(ctx context.Context, proposal string) (Said, error)
 	Endorse(context.Context, EndorseRequest) (Said, error)
 	Attest(context.Context, AttestRequest) (Said, error)
 	Vouch(context.Context, VouchRequest) (Said, error)

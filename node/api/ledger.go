@@ -37,9 +37,6 @@ const MaxProofFile = authorlog.MaxProofFile
 // ErrNoProof means that a file does not hold a proof of a log entry, or is truncated.
 var ErrNoProof = authorlog.ErrNoProof
 
-// CheckProof verifies a ledger proof offline, and returns the proven statement.
-func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProof(proof) }
-
 // isPublic reports whether p needs no token. Unclean paths, such as those with "..", are never public.
 func isPublic(p string) bool {
 	switch p {
@@ -130,8 +127,8 @@ func (s *server) prove(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (LedgerProof, error) {
 		q := r.URL.Query()
 		prove := s.backend.ProveRelease
-		if x, ok := s.backend.(signaturesProver); ok && q.Get("signatures") == "true" {
-			prove = x.ProveSignatures
+		if q.Get("signatures") == "true" {
+			prove = s.backend.ProveSignatures
 		}
 		p, err := prove(ctx, q.Get("ref"))
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/ledger/tiles/tilestest"
 )
 
 // Any tlog-tiles client can follow a growing log without a token.
@@ -28,14 +29,14 @@ func TestLogsNeedNoToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := httptest.NewServer(GuardTCP(Handler(&fake{}, Options{Logs: l}), "secret"))
+	srv := httptest.NewServer(guardTCP(Handler(&fake{}, Options{Logs: l}), "secret"))
 	t.Cleanup(srv.Close)
 	prefix, err := url.Parse(srv.URL + "/ledger/" + string(author))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for size := uint64(1); size < 4; size++ {
-		r, err := tiles.OpenAuthor(t.Context(), tiles.HTTP{Prefix: prefix, Client: srv.Client()}, author)
+		r, err := tiles.OpenAuthor(t.Context(), tilestest.HTTP{Prefix: prefix, Client: srv.Client()}, author)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,7 +64,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 // The log and witness routes are absent unless they are configured.
 func TestNothingPublic(t *testing.T) {
 	t.Parallel()
-	h := GuardTCP(Handler(&fake{}, Options{}), "secret")
+	h := guardTCP(Handler(&fake{}, Options{}), "secret")
 	for method, path := range map[string]string{"GET": "/ledger/" + stranger + "/checkpoint", "POST": "/witness/add-checkpoint"} {
 		r := httptest.NewRequest(method, path, nil)
 		r.Host = "localhost"

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
@@ -67,19 +65,12 @@ const (
 	MountReleased = lazypull.Released
 )
 
-// LayerID returns podman's id for the layer diffID on top of parent. parent is empty for a base layer.
-func LayerID(parent string, diffID digest.Digest) string { return lazypull.LayerID(parent, diffID) }
-
 // Mounts is the node's interface to the service that mounts layers for lazy pulls. [Client] implements it.
 type Mounts interface {
 	Mounts(context.Context) (MountsStatus, error)
 	SyncMounts(context.Context, MountsReport) (MountsPlan, error)
 	MountSource(ctx context.Context, id string) (MountSource, error)
 	ReadPiece(context.Context, PieceRequest) error
-}
-
-// chainMounter is an optional interface of [Mounts], for containerd's snapshotter.
-type chainMounter interface {
 	MountChain(context.Context, ChainRequest) (Mount, error)
 }
 
@@ -97,9 +88,9 @@ func (s *server) mountsRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/mounts/{id}", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (MountSource, error) { return s.Mounts.MountSource(ctx, r.PathValue("id")) })
 	})
-	if m, ok := s.Mounts.(chainMounter); ok {
-		mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, m.MountChain) })
-	}
+	mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) {
+		handleJSON(w, r, s.Mounts.MountChain)
+	})
 	mux.HandleFunc("POST /api/v1/mounts/read", func(w http.ResponseWriter, r *http.Request) {
 		var req PieceRequest
 		err := readJSON(r, &req)

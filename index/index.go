@@ -3,10 +3,6 @@
 // The index is derived entirely from ledger entries, so it can be deleted and rebuilt at any time with the same
 // results. For each author/repo:tag it holds the latest release in the author's log, and whether that is revoked.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Documents
 //
 // The index is a Bleve v2 scorch index (https://blevesearch.com) with four kinds of documents. A release's ID is its

@@ -1,10 +1,6 @@
 // Package ledger implements one signed, append-only RFC 6962 Merkle log per author. It defines the
 // entries, checkpoints and proofs, and decides whether published content may be accepted.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # Author
 //
 // An author is the hash of the first entry of its log: a CIDv1 in lower-case

@@ -2,10 +2,6 @@
 // protocol and the raw streams that carry BitTorrent. It knows nothing about images: callers supply the functions that
 // validate records and messages.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # Transports
 //
 // The transports are TCP (TLS 1.3 or Noise, with yamux) and QUIC (RFC 9000). TLS carries the libp2p identity

@@ -4,10 +4,6 @@
 // It does no I/O and takes its clock from [Config]. It uses no reports from other nodes, so a peer can change its
 // score only by what it delivers to this node.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Score
 //
 // Every observation adds to a sum that halves each [Config.HalfLife]. A subject's sums give two values between 0 and

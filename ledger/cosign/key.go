@@ -1,9 +1,5 @@
 // Package cosign parses and verifies key-based cosign signatures (https://github.com/sigstore/cosign). It does not
 // support certificates and contacts no servers.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package cosign
 
 import (

@@ -29,8 +29,4 @@
 // In a proof file, each timestamp is a line "dated: <base64>" after the JSON. See [Proof].
 //
 // The package does no file or network I/O.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package dated

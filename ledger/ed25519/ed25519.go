@@ -9,10 +9,6 @@
 // cancel out in the sum, and checking each signature for one costs as much as batching saves.
 //
 // Signatures are deterministic and identical to the standard library's. Signing time does not depend on the key.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package ed25519
 
 import (

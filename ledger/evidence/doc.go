@@ -35,10 +35,6 @@
 //
 // The pre-committed next keys resolve a fork: the history that rotates to them wins, and the others are void from
 // where they diverge (Fork.Superseded). Two conflicting rotations are a permanent fault (Fork.Final).
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package evidence
 
 import "errors"

@@ -1,8 +1,5 @@
 // Package ledgertest provides the conformance suite for ledger.Store, a fault-injecting store, and test fixtures for
 // keys, authors and releases.
-//
-// New programs should not use this package. It serves dockchain's own tests, and stays public so that existing programs
-// keep compiling. To test against a node, run one with [github.com/dockchains/dockchain/node].
 package ledgertest
 
 import (

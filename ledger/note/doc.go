@@ -20,10 +20,6 @@
 //	— witness.example.com/w1 jWbPPwAAAABkGFDLEZMHwSRaJNiIDoe9DYn/zXcrtPHeolMI…
 //
 // Parsing is strict and bounded, and Encode(Parse(x)) == x.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package note
 
 import "errors"

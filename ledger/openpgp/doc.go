@@ -9,10 +9,6 @@
 //
 // Key validity is evaluated at the time of the check, not at the time that a signature claims,
 // because anyone with a stolen key can backdate a signature.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package openpgp
 
 import "errors"

@@ -21,10 +21,6 @@
 // Log keys have type 0x01, 0x04 or 0x06 (post-quantum), and witness keys 0x04 or 0x06. A policy may
 // mix types. A key of any other type is an error, because ignoring it would change the policy.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Time
 //
 // A checkpoint's time is the lower median of the cosignature times of the quorum's witnesses. If

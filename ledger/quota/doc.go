@@ -2,10 +2,6 @@
 // entries. It only makes decisions, which the caller enforces. It does no I/O, takes its clock from [Config], and
 // imports no other package of this module, so that package ledger may import it.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # What is limited
 //
 //	peer rate       entries and bytes sent         [Quota.Hear], before verification

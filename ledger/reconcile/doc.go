@@ -7,10 +7,6 @@
 // state and learns the responder's heads. The responder is stateless, and replies to each frame
 // with one frame.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Items and ranges
 //
 // An item is the head of a log: the author, the size, the root. Authors are

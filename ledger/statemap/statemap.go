@@ -20,10 +20,6 @@
 //	leaf of a  SHA-256(0x02 || SHA-256("a") || SHA-256("1"))
 //	leaf of b  SHA-256(0x02 || SHA-256("b") || SHA-256("2"))
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Proof
 //
 // A proof lists the sibling hashes along a key's path from the root. The path ends at the key

@@ -2,10 +2,6 @@
 // (https://c2sp.org/tlog-tiles), over HTTP or as static files. It also implements C2SP tlog-proof
 // (https://c2sp.org/tlog-proof) for single entries.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # Resources
 //
 //	checkpoint                      the newest signed note

@@ -2,10 +2,6 @@
 // (https://c2sp.org/tlog-witness). A witness cosigns checkpoints that are consistent with those it
 // saw before. Both sides interoperate with third-party logs and witnesses.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Request
 //
 // The body of POST <prefix>/add-checkpoint: the size that the witness cosigned

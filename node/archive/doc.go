@@ -10,10 +10,6 @@
 // sent only after the signatures are verified.
 //
 // [CheckProof] judges an archive by the signatures in a proof from authors' logs instead.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package archive
 
 import (

@@ -16,8 +16,4 @@
 //
 // Records use cdbmake's input format: "+4,5:name->value" and a newline. The numbers are the lengths of the name and
 // the value in bytes.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package backup

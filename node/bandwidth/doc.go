@@ -14,8 +14,4 @@
 // until "dockchain limits --reset".
 //
 // Package swarm enforces the limits. A [Governor] passes them on and measures the traffic.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package bandwidth

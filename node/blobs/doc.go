@@ -29,10 +29,6 @@
 //
 // Only sha256 and sha512 digests in lower-case hex are accepted. Anything else returns [ErrBadDigest] before it can
 // become a path (CVE-2024-3727).
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package blobs
 
 import (

@@ -6,10 +6,6 @@
 // of 4 to 128 KiB, about 32 KiB on average. Data that is not a valid tar is split by the hash alone. A change thus
 // moves only nearby boundaries, and a file's timestamps are not in the same chunk as its content.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Lists
 //
 // An encoded list is the format byte 2, followed by each chunk's length as an unsigned varint (encoding/binary) and

@@ -4,10 +4,6 @@
 // Before version 29, the Engine stores images unpacked and without manifests, and exports them as tars of uncompressed
 // layers (GET /images/get). Package node/transport converts these to images with a reproducible digest, and writes the
 // hybrid tar for POST /images/load.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package engine
 
 import (

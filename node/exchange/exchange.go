@@ -1,9 +1,6 @@
 // Package exchange is the stable Go API of a node's services: publish, fetch, pull, search and verify. It only
 // forwards to the packages below node/internal, and gets no new features.
 //
-// New programs should not use this package. It stays public so that existing programs keep compiling. Use
-// [github.com/dockchains/dockchain/node/api] to control a node, or [github.com/dockchains/dockchain/node] to run one.
-//
 // Nothing from a peer is trusted. A release must pass the ledger's validation. A manifest or config must match its
 // digest, and a layer its piece hashes and its digest. The torrents derived from an image's bytes must match the ones
 // that its author signed.

@@ -5,10 +5,6 @@
 //	fault := signed.Check(text, time.Now())
 //
 // Results are parsed from gpg's status lines (doc/DETAILS in its source), which do not depend on the locale.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package gpg
 
 import (

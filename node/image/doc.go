@@ -2,10 +2,6 @@
 // platforms, and defines the order of an image's bytes in its torrents.
 // It does no I/O of its own; documents come through a [Getter].
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # References
 //
 // A reference names a release: author/repo[:tag][@digest].

@@ -2,10 +2,6 @@
 // events. Not even root can alter it undetected. It is separate from the author's log, uses the
 // same C2SP formats, and is cosigned by the same witnesses. It is never gossiped.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # Log
 //
 // A journal's origin consists of the origin of the author's log and a fixed random number:

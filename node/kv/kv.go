@@ -7,10 +7,6 @@
 //	})
 //
 // Package node/store implements it on Badger, and [Mem] in memory for tests.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package kv
 
 import (

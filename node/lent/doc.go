@@ -24,8 +24,4 @@
 //	{}
 //
 // A written file is removed unless "end" commits it, even if the node dies.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package lent

@@ -14,10 +14,6 @@
 //
 // The tree has no HTML, no images, and only links with one of [Schemes]. Its size and the parsing time are bounded for
 // any input.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package markdown
 
 import (

@@ -1,10 +1,6 @@
 // Package notify receives webhook notifications from container registries, derives push and pull statistics from them,
 // and sends notifications of the local registry's events.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # Envelopes
 //
 // Registries post envelopes in the format of CNCF Distribution

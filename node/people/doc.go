@@ -17,10 +17,6 @@
 // A key is an author id, or a complete OpenPGP or cosign public key. A rule covers one repository or, if it ends in
 // /*, all repositories below a prefix. The longest match wins. Without "of", anyone in the file may sign. Each person
 // counts once.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package people
 
 import "errors"

@@ -5,10 +5,6 @@
 //	docker push localhost:5000/me/app:1.0
 //	docker pull localhost:5000/alice/app:1.0
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # Names
 //
 // The first component of a name determines its owner:

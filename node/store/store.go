@@ -21,10 +21,6 @@
 //
 // [OpenSmall] verifies all checksums. It repairs the damaged database of a pure cache, and returns [ErrCorrupt] for any
 // other, which needs [Repair]. [Store.Verify] finds later damage.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package store
 
 import (

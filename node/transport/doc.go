@@ -2,10 +2,6 @@
 // registries. The name follows skopeo's use of the word. The Docker Engine is handled by node/engine, which uses this
 // package's archives.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Input formats
 //
 // An OCI image layout, as a directory or inside a tar

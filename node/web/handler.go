@@ -2,10 +2,6 @@
 //
 // Untrusted content (names, descriptions, READMEs, build steps) is inserted with textContent. The Content Security
 // Policy stops the page from parsing strings as HTML, running other scripts, and contacting other hosts.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package web
 
 import (

@@ -3,10 +3,6 @@
 // A LAN address is a private or link-local address in a subnet that this machine is directly attached to; private
 // networks beyond a router do not count. Inside a container, the host's address and the container's own address do not
 // count either, because any client of a published port can appear under them.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package lan
 
 import (

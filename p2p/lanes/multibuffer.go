@@ -4,10 +4,6 @@
 // Hashing one message is sequential and leaves most of the CPU idle. AVX-512 registers hold sixteen messages side by
 // side, and the SHA extensions hash two messages in 1.5 times the time of one. Without either feature, messages are
 // hashed one by one.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package lanes
 
 import (

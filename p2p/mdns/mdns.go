@@ -10,10 +10,6 @@
 // announces itself twice and is dialled by the others. A second later it sends a query that lists its connected peers
 // as known answers. Queries back off, simultaneous queries share one response, and a link sends at most one response
 // per second.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package mdns
 
 import (

@@ -1,9 +1,5 @@
 // Package press implements adaptive compression: it compresses outgoing blocks only when that speeds up a transfer,
 // and uses at most one core.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package press
 
 import (

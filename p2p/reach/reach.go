@@ -3,10 +3,6 @@
 //
 // An IPv6 address that embeds an IPv4 address has the scope of the IPv4 address. This covers IPv4-mapped addresses
 // (RFC 4291), NAT64 (RFC 6052, RFC 8215) and 6to4 (RFC 3056).
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package reach
 
 import (

@@ -1,10 +1,6 @@
 // Package swarm seeds and fetches content over BitTorrent. It knows nothing about images, names or signatures: the
 // caller supplies an infohash and the digest that the content must have.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Torrents
 //
 // Package metainfo defines torrents, magnet links and .torrent files, and this package re-exports its names. A layer

@@ -1,9 +1,5 @@
 // Package runs defines container events and exit classes, and scores images by how reliably they ran. It does no I/O:
 // other packages watch the Docker Engine, store events and collect reports.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package runs
 
 import "time"

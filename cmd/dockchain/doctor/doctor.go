@@ -1,9 +1,5 @@
 // Package doctor diagnoses problems with a node and its environment. Each result states the problem, its cause and a
 // suggested fix. The checks leave nothing changed.
-//
-// New programs should not use this package. It is part of the dockchain command, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package doctor
 
 import (

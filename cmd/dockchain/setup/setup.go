@@ -25,10 +25,6 @@
 // An undo record in /etc/dockchain/setup/CLIENT holds the original files and the list of created directories. It is
 // saved before the first change, and files are replaced atomically, so [UndoAt] works after a crash at any point.
 // A pod cannot keep such a record, and uses [HostsDir].
-//
-// New programs should not use this package. It is part of the dockchain command, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package setup
 
 import (

@@ -1,8 +1,5 @@
 // Package datedtest provides timestamp services for tests: an RFC 3161 authority backed by the openssl command, and an
 // OpenTimestamps calendar with a low-difficulty blockchain.
-//
-// New programs should not use this package. It serves dockchain's own tests, and stays public so that existing programs
-// keep compiling. To test against a node, run one with [github.com/dockchains/dockchain/node].
 package datedtest
 
 import (

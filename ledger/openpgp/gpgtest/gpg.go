@@ -1,7 +1,4 @@
 // Package gpgtest runs GnuPG in temporary home directories to create keys and signatures for tests.
-//
-// New programs should not use this package. It serves dockchain's own tests, and stays public so that existing programs
-// keep compiling. To test against a node, run one with [github.com/dockchains/dockchain/node].
 package gpgtest
 
 import (

@@ -1,8 +1,5 @@
 // Package witnesstest is the conformance suite for witness.Store. It also has a store in memory, one that fails on
 // demand, and logs with fixed keys.
-//
-// New programs should not use this package. It serves dockchain's own tests, and stays public so that existing programs
-// keep compiling. To test against a node, run one with [github.com/dockchains/dockchain/node].
 package witnesstest
 
 import (

@@ -16,10 +16,6 @@
 // A bounded queue connects two goroutines. The reader never blocks, because a stalled listener slows the Engine for
 // all clients. The recorder inspects containers, classifies exits and writes to the journal.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Gaps
 //
 // The first start imports the events of the past hour. Docker remembers only 256 events, and none across a restart. If

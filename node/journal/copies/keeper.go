@@ -5,10 +5,6 @@
 // copies if its machine started a new journal after a restore, or pruned entries before they were copied. In the latter
 // case, copying resumes after the gap in a new directory. Copied entries are never rewritten, whatever the author signs
 // later.
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package copies
 
 import (

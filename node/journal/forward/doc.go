@@ -5,10 +5,6 @@
 // gets a 2xx response. A slow or unreachable endpoint therefore blocks nothing and uses no memory,
 // and is retried indefinitely. Entries that are pruned before delivery are reported as a gap.
 //
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
-//
 // # CloudEvents
 //
 // A batch (CloudEvents 1.0, JSON batch format) has up to 256 entries:

@@ -7,10 +7,6 @@
 //	{"version":1,"journal":5577006791947779410,"next":5210,"today":20808}
 //	{"image":"sha256:…","config":"sha256:…","digest":"sha256:…","name":"nginx:1.27","ran":[…],"bad":[…],"ends":{"clean":4},"last":20808}
 //	{"container":"4f1c…","of":"sha256:…","since":20801}
-//
-// New programs should use this package only where [github.com/dockchains/dockchain/node/api] or
-// [github.com/dockchains/dockchain/node] takes or returns one of its types. The rest is part of dockchain's
-// implementation, and stays public so that existing programs keep compiling.
 package tally
 
 import (

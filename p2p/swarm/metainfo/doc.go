@@ -18,8 +18,4 @@
 // Hashing a piece from the state before it must yield the state after it, or the digest for the last piece. A layer is
 // therefore hashed only once, in any order and on all cores, and verifying all pieces verifies the digest
 // ([Layout.Verify]). With forged states, some piece never verifies.
-//
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package metainfo

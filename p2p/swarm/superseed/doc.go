@@ -1,10 +1,6 @@
 // Package superseed implements super-seeding (BEP 16): it decides which pieces a seeder reveals to each downloader
 // ([Visitor]). It has no I/O, clock or locks, so the swarm and simulations run the same code.
 //
-// New programs should not use this package. It is part of dockchain's implementation, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
-//
 // # Why
 //
 // When many nodes fetch an image from one seeder at once, plain BitTorrent has them all request the same pieces, and

@@ -1,9 +1,5 @@
 // Package started discovers the command-line flags of dockerd and containerd without contacting them. It reads systemd
 // units, distribution files such as /etc/default/docker, and /proc.
-//
-// New programs should not use this package. It is part of the dockchain command, and stays public so that existing
-// programs keep compiling. Use [github.com/dockchains/dockchain/node/api] to control a node, or
-// [github.com/dockchains/dockchain/node] to run one.
 package started
 
 import (

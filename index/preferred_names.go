@@ -7,8 +7,8 @@ import (
 
 	"github.com/blevesearch/bleve/v2/index/scorch"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // markPreferred adds the terms of a searchable image that a preferred author publishes or shares.

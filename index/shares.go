@@ -13,8 +13,8 @@ import (
 	"github.com/blevesearch/bleve/v2"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // Claim is an author's statement of the digest that a tag in another registry had, with the torrent that provides the

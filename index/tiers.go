@@ -3,7 +3,7 @@ package index
 import (
 	"slices"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // tier is one ranking level of search results; see Index.Search.

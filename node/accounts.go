@@ -7,9 +7,9 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/engine"
-	"github.com/dockchains/dockchain/node/internal/serve/accounts"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/serve/accounts"
+	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 

@@ -1,6 +1,6 @@
 package node
 
-import "github.com/dockchains/dockchain/node/internal/serve/views"
+import "github.com/dockchains/dockchain/node/query/views"
 
 // Addresses returns the addresses that the node is listening on.
 func (n *Node) Addresses() views.Addresses {

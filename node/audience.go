@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 // unchosenNetworkFile exists if an author has joined an open network only because of Config.EmptySetting. It is beside

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 var (

@@ -3,10 +3,10 @@ package node
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/query/imagesearch"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // backend implements [api.Backend]. It adds the methods that only the HTTP API has. It overrides none, so that the Go

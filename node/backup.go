@@ -13,11 +13,11 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/backup"
-	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/store/loss"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // Backup writes a backup to w, in the format of package backup. The node may be running.

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/dockchains/dockchain/node/internal/trust/claims"
+	"github.com/dockchains/dockchain/node/trust/claims"
 )
 
 // NamesConfig controls the verification of names, such as domains, that authors claim.

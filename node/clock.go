@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/internal/clock"
 )
 
 // openClock starts tracking clock skew. last is the time of the latest database write, which is assumed to be correct.

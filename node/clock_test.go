@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
 

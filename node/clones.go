@@ -8,8 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/author/keeperstate"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/keeperstate"
 )
 
 // A node that meets its clone waits as long as it has been running, within these limits, and then looks again. So the

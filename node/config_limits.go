@@ -2,7 +2,7 @@ package node
 
 import (
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // These aliases let callers fill in [Config.Quota] without importing package quota.

@@ -3,8 +3,8 @@ package node
 import (
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // These methods return paths in the data directory. Package blobs manages blobs/ and staging/.

@@ -3,8 +3,8 @@ package node
 import (
 	"os"
 
-	"github.com/dockchains/dockchain/node/internal/serve/listeners"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/serve/listeners"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/p2p"
 )
 

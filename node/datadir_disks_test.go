@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // withDataDir calls use with an offline node.

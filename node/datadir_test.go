@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 func TestNetworkIsRemembered(t *testing.T) {

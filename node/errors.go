@@ -1,8 +1,8 @@
 package node
 
 import (
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // Errors from opening or restoring a data directory.

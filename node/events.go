@@ -6,10 +6,10 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/serve/listeners"
-	"github.com/dockchains/dockchain/node/notify"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/serve/listeners"
+	"github.com/dockchains/dockchain/node/serve/notify"
 )
 
 // These aliases let callers fill in [Config.Notify] without importing package notify.

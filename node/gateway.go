@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/gateway"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/release/gateway"
 )
 
 // gateway returns the patterns of PublishPushes.

@@ -9,10 +9,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
-	"github.com/dockchains/dockchain/node/internal/storage/healing"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
-	"github.com/dockchains/dockchain/node/registry"
+	"github.com/dockchains/dockchain/node/serve/registry"
+	"github.com/dockchains/dockchain/node/store/loss"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/healing"
 )
 
 // ErrRestart means that [Node.Run] has ended because the node must be closed and opened again. It has found damage in

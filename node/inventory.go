@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // Images lists the local images. The disk usage totals include unfinished downloads and the database.

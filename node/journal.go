@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
 // JournalConfig holds the retention limits of this machine's event journal.

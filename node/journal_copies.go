@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/audit/journalcopies"
 	journals "github.com/dockchains/dockchain/node/journal/copies"
 )
 

@@ -4,8 +4,8 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
-	"github.com/dockchains/dockchain/node/journal/forward"
+	"github.com/dockchains/dockchain/node/audit/forward"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // JournalEndpoint is a destination that this machine's journal entries are forwarded to.

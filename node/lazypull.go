@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/lazypull"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
-	"github.com/dockchains/dockchain/node/internal/trust/claims"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/early/lazypull"
+	"github.com/dockchains/dockchain/node/trust/claims"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // EarlyConfig configures lazy pulls, in which a container starts before its layers are downloaded.

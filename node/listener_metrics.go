@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/internal/sockets"
-	"github.com/dockchains/dockchain/node/internal/serve/listeners"
+	"github.com/dockchains/dockchain/node/serve/listeners"
 )
 
 // metricsServer serves only metrics, without authentication. They name registries, endpoints, authors and peers, but

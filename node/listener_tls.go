@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/serve/listeners"
+	"github.com/dockchains/dockchain/node/serve/listeners"
 )
 
 // validateRegistryCA rejects the settings that conflict with RegistryCA. A request has only one Authorization header,

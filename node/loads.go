@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/dockchains/dockchain/internal/loader"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport/engine"
+	"github.com/dockchains/dockchain/node/upkeep/loader"
 )
 
 // loadsAPI hands out jobs for loading images into Docker, and adds the local registry's password to each.

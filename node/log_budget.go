@@ -3,7 +3,7 @@ package node
 import (
 	"errors"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 func TestWhichLogBudgetApplies(t *testing.T) {

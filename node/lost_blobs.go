@@ -8,13 +8,13 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/storage/healing"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
-	"github.com/dockchains/dockchain/node/registry"
+	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/serve/registry"
+	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/upkeep/healing"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 const (

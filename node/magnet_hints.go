@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/network/linkhints"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/release/seed"
+	"github.com/dockchains/dockchain/node/traffic/linkhints"
 )
 
 // peerHints returns this node's addresses for magnet links.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/meeting"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/p2p"
+	"github.com/dockchains/dockchain/p2p/meeting"
 )
 
 // meetingOff names what keeps this node out of meetings in BitTorrent's DHT (package meeting), or returns "".

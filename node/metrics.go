@@ -3,7 +3,7 @@ package node
 import (
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/serve/metrics"
+	"github.com/dockchains/dockchain/node/serve/metrics"
 )
 
 // metrics returns the handler of /metrics. The services that it reads must already be open.

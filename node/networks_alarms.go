@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/internal/events/news"
+	"github.com/dockchains/dockchain/node/audit/news"
 )
 
 // newsCounts counts this network's alerts about updated and revoked images. On the primary network's node, it adds the

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/private/multinet"
+	"github.com/dockchains/dockchain/node/private/multinet"
 )
 
 // syncBlocks merges the blocklist of a secondary network that is being opened with the lists of the open networks.

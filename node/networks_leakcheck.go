@@ -7,9 +7,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/private/leakcheck"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/private/leakcheck"
+	"github.com/dockchains/dockchain/node/release/seed"
 )
 
 // layerList locates the file that lists the layer digests seen in this network. It returns the directory, which all

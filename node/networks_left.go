@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/node/internal/private/members"
+	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // leftInvitationsFile has the key IDs of invitations to networks that the user has left, one on each line. It is in the

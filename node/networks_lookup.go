@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/private/multinet"
+	"github.com/dockchains/dockchain/node/private/multinet"
 )
 
 // first returns the node of the primary network, which may be n.

@@ -13,13 +13,13 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/iolock"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/events/news"
-	"github.com/dockchains/dockchain/node/internal/private/members"
-	"github.com/dockchains/dockchain/node/internal/serve/listeners"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/audit/news"
+	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/serve/listeners"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // Each secondary network is a separate Node in this process, with its data in networks/NAME. The nodes share no store,

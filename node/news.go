@@ -5,9 +5,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/engine"
-	"github.com/dockchains/dockchain/node/internal/events/news"
-	"github.com/dockchains/dockchain/node/internal/release/imageio"
+	"github.com/dockchains/dockchain/node/audit/news"
+	"github.com/dockchains/dockchain/node/serve/imageio"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 // NewsConfig selects the images to check for updates and revocations, and the endpoints to notify.

@@ -5,9 +5,9 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/release/imageio"
-	"github.com/dockchains/dockchain/node/registry"
-	"github.com/dockchains/dockchain/node/web"
+	"github.com/dockchains/dockchain/node/serve/imageio"
+	"github.com/dockchains/dockchain/node/serve/registry"
+	"github.com/dockchains/dockchain/node/serve/web"
 )
 
 // openRegistry builds the OCI registry.

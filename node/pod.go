@@ -3,8 +3,8 @@ package node
 import (
 	"net/http"
 
-	"github.com/dockchains/dockchain/internal/podcheck"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/api/podcheck"
+	"github.com/dockchains/dockchain/node/upstream/machine"
 )
 
 // withPod adds to the registry's handler what a node in a pod serves.

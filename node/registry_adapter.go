@@ -7,11 +7,11 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/internal/release/publish"
-	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // registryAdapter implements registry.Exchange.

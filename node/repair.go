@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/internal/dirtree"
-	"github.com/dockchains/dockchain/node/backup"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
-	"github.com/dockchains/dockchain/node/internal/storage/healing"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/store/loss"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/healing"
 )
 
 // A RepairReport describes the database of one network after [Repair].

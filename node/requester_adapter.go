@@ -3,9 +3,9 @@ package node
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
+	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
 // requesterAdapter connects the registry to the services that must know who asks.

@@ -9,12 +9,12 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/ports"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/serve/listeners"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/serve/listeners"
+	"github.com/dockchains/dockchain/node/serve/ports"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/p2p"
 )
 

@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/services"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // Run serves until ctx ends or an essential component fails. It returns nil if the node is stopped through its API.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/trust/sealing"
+	"github.com/dockchains/dockchain/node/audit/sealing"
 )
 
 func (c Config) journalTrustees() sealing.Trustees {

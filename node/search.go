@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/private/multinet"
+	"github.com/dockchains/dockchain/node/private/multinet"
 )
 
 // namesPrivate reports whether a search term may refer to a private network other than n's.

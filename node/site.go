@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/internal/cache/site"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // siteConfig returns Config.Site, with the host name as the default machine name shown to other site members.

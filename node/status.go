@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/private/members"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // statusWithProblems returns the node's problems, and the part of its status from which they follow.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/meeting"
-	"github.com/dockchains/dockchain/node/bandwidth"
-	"github.com/dockchains/dockchain/node/internal/lazypull"
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/early/lazypull"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/release/seed"
+	"github.com/dockchains/dockchain/node/traffic/bandwidth"
+	"github.com/dockchains/dockchain/p2p/meeting"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/journal/tally"
+	"github.com/dockchains/dockchain/node/audit/tally"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
 // topImages reports statistics on the images that ran, and adds the name under which each image was released.

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"github.com/dockchains/dockchain/node/internal/trust/timestamps"
+	"github.com/dockchains/dockchain/node/audit/timestamps"
 )
 
 // DatesConfig selects the timestamp services to use and to trust.

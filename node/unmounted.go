@@ -9,8 +9,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/storage/datadir"
+	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // A folder whose disk is not mounted looks empty. A node that started with it would take pushes that vanish once the

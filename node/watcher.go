@@ -1,6 +1,6 @@
 package node
 
-import "github.com/dockchains/dockchain/node/engine/watch"
+import "github.com/dockchains/dockchain/node/audit/watch"
 
 // openWatcher creates the watcher of Docker Engine events, if Config.WatchDocker is set.
 func (n *Node) openWatcher() {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/author/authorkeys"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // openWitness sets up the witness, which cosigns the logs stored on this node. Its dedicated key is created on first

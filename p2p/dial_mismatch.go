@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/sec"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 
-	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // connectGiven is like connect, but fails with the error of the given addresses. The routed host dials again if it

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 func TestMismatchBehindAName(t *testing.T) {

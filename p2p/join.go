@@ -16,7 +16,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	madns "github.com/multiformats/go-multiaddr-dns"
 
-	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 const (

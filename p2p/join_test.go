@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // at is where a host listens, without its id.

@@ -14,8 +14,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peerstore"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"github.com/dockchains/dockchain/internal/meeting"
-	"github.com/dockchains/dockchain/internal/peeraddr"
+	"github.com/dockchains/dockchain/p2p/meeting"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/quic-go/quic-go"
 
-	"github.com/dockchains/dockchain/internal/meeting"
+	"github.com/dockchains/dockchain/p2p/meeting"
 )
 
 // meetingSocket makes libp2p's IPv4 listener for QUIC a [meeting.Socket].

@@ -139,8 +139,8 @@ import (
 	"fmt"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/internal/sentinel"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // Message size limits, in bytes.

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/internal/damage/damagetest"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/store/damage/damagetest"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )

@@ -93,7 +93,7 @@ func TestJournalIsCosigned(t *testing.T) {
 	})
 }
 
-// records are those of a journal's only file, as node/journal describes them.
+// records are those of a journal's only file, as node/audit/journal describes them.
 func records(t testing.TB, file string) (out [][]byte) {
 	t.Helper()
 	b, err := os.ReadFile(file)

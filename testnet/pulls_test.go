@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api/podcheck"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"

@@ -21,8 +21,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/node/people"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/lent"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/transport/lent"
 )
 
 // checkArgs rejects arguments that cannot name an image. It runs before the node or Docker is asked, so that a typo is

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // Commands that remove an image, a pin or a fetch expand a short name among the things that they can remove. Other

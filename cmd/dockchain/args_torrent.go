@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // readTorrents replaces each .torrent file or magnet link file in targets with its magnet link.

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/dockchains/dockchain/internal/filetype"
-	"github.com/dockchains/dockchain/internal/intoto"
+	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger/intoto"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 const (

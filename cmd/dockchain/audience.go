@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 const publicNetwork = "public"

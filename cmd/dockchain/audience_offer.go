@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 // announceOffer is announceAudience for a command that gives the images of req to its audience. In an open network, it

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 // This file collects the signs from which package audiencerule decides whether an image may go to an open network.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/lent"
+	"github.com/dockchains/dockchain/node/transport/lent"
 )
 
 // withFiles calls do with a client that lets the node read a local file or directory, or write it if write is true.

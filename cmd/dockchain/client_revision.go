@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/revision"
 )
 
 // errOlderNode means that the program was replaced, and the node was not restarted.

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/api/revision"
 )
 
 // A revisionNode is a fake node that fails every request to change something.

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/keepers"
-	"github.com/dockchains/dockchain/internal/keyadvice"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/api/keyadvice"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/nameproof"
-	"github.com/dockchains/dockchain/internal/nameproof/push"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/nameproof"
+	"github.com/dockchains/dockchain/node/author/nameproof/push"
 	"github.com/dockchains/dockchain/node/transport"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/keyadvice"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/api/keyadvice"
 )
 
 // signAgainFlag is the flag --sign-again, which selects among the protective entries that a change of keys voids.

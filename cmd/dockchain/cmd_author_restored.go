@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/internal/keepers"
-	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/keyadvice"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // backupReminder is printed after a key change.

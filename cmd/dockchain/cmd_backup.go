@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 // errExists means that the output file exists and --force was not given.

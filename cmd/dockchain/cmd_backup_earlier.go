@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 // keptTimeFormat is the format of the time in the name of a kept backup.

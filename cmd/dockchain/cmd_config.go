@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/ports"
+	"github.com/dockchains/dockchain/node/serve/ports"
 )
 
 func newConfigCommand(g *global) command {

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dockchains/dockchain/internal/tomlfile"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 func newConfigSetCommand(g *global) command {

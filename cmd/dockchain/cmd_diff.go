@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/lent"
+	"github.com/dockchains/dockchain/node/transport/lent"
 )
 
 // Results of the diff command that map to nonzero exit codes.

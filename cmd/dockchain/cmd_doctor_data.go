@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // checkLostBlobs names the missing blobs of own, kept and pushed images, in one network or else in all.

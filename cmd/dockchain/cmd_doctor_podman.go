@@ -6,7 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
 // checkPodmanEarly warns if podman is among the clients that start images early, and its setup must be repeated.

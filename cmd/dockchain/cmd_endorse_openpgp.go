@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/gpg"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/gpg"
+	"github.com/dockchains/dockchain/node/author/people"
 )
 
 // errNotCounted rejects an OpenPGP signature that verifiers would ignore, before it is logged.

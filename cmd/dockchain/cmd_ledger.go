@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/lent"
+	"github.com/dockchains/dockchain/node/transport/lent"
 )
 
 func newLedgerCommand(g *global) command {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/trust/archive"
 )
 
 // errBadProof means that a proof failed verification.

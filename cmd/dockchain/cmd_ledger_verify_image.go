@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/trust/archive"
 )
 
 // errNoAttachedProof means that a layout or archive contains no proof for its image.

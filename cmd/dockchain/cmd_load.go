@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/engine"
-	"github.com/dockchains/dockchain/node/people"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/transport/engine"
+	"github.com/dockchains/dockchain/node/trust/archive"
 )
 
 // Errors of "dockchain load". Each selects a different hint for the user.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/trust/archive"
 )
 
 // loaded runs dockchain load as somebody with these variables.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 // warnPublic warns that publishing name is public and permanent. It is shown before the first public release.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 // onlyFromEngine returns source in a form for which the node does not fall back to the release of a tag.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 // quickstartTimeout limits the whole demo, so that a hanging step cannot block it forever.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 // errMustStop means that a command needs the database for itself.

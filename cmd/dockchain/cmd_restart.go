@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 // errCannotRestart means that the running node has no control socket, so its flags are unknown.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 func newRestoreCommand(g *global) command {

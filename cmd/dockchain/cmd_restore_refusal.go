@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 // explainRefusal adds to refusal why a backup gave nothing to a directory with data. cause is nil if the backup was read

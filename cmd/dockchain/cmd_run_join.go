@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
-	"github.com/dockchains/dockchain/internal/revision"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/api/revision"
 )
 
 // adoptRunningNode gives a node that is already running the signs of cfg, and has it join the invitation of cfg. The

@@ -17,10 +17,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // runRun runs the node until it is stopped. On a restart, it replaces the process and does not return.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/keepers"
-	"github.com/dockchains/dockchain/internal/ports"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/serve/ports"
 )
 
 // maxPortRaces limits how often a node chooses its ports again, because one that starts at the same time took them.

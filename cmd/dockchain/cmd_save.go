@@ -15,9 +15,9 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/transport/engine"
+	"github.com/dockchains/dockchain/node/trust/archive"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 

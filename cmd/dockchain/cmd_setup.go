@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 type setupOptions struct {

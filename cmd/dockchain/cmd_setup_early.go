@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mounts"
 )
 
 const mountsRunning = "nothing: the service dockchain-mounts is running"

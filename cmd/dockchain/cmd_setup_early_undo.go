@@ -11,8 +11,8 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/internal/early/mounts"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mounts"
 )
 
 // undoEarly turns off early starts for client, and returns what has changed. It fails if the client still needs the

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/ports"
+	"github.com/dockchains/dockchain/node/serve/ports"
 )
 
 // provideMirror turns on the node's mirror if the plan p needs it, and replaces the note that asks the user to do so.

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/revision"
+	"github.com/dockchains/dockchain/cmd/internal/probe"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/revision"
 )
 
 // nodeStatusTimeout limits the status request with which setup learns the node's addresses.

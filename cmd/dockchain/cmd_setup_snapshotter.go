@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/runtimes"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
 const earlySiteNote = "images of other registries start early only in a site with a secret or in a private network, " +

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/typed"
 )
 
 type shareOptions struct {

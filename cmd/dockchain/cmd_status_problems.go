@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // statusWithProblems returns the status with all known problems, also from a stopped or an older node.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/podcheck"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/podcheck"
 )
 
 // runMembers implements "status --site".

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/lent"
+	"github.com/dockchains/dockchain/node/transport/lent"
 )
 
 // stickFile is the file that makes an OCI layout a stick.

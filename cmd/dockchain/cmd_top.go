@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 func newTopCommand(g *global) command {

@@ -13,9 +13,9 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/people"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/author/people"
 )
 
 func newTrustCommand(g *global) command {

@@ -3,7 +3,7 @@ package main
 import (
 	"time"
 
-	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // settingFiles returns the paths that the node's settings name, by flag name.

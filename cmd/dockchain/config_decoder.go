@@ -14,7 +14,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/dockchains/dockchain/internal/tomlfile"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // configDecoder decodes the configuration file leniently. It normalizes key spellings, and converts values to the

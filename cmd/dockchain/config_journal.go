@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // journalConfig is the table [journal] of the configuration file.

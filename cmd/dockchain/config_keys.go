@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // flagKey is a setting that is available both as a flag (global or of "dockchain run") and as a configuration key.

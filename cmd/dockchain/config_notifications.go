@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // notificationsConfig is the table [notifications] of the configuration file.

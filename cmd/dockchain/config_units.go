@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // A unitRule finds sizes and rates whose unit was probably forgotten. The zero value finds none.

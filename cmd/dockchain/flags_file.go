@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/imagelist"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // maxImageFile limits a file of --file, in bytes. Charts with CRDs reach tens of megabytes.

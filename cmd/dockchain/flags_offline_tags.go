@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // offlineTags is the value of --offline-tags. If it is true and a registry is unreachable, the node may resolve a tag

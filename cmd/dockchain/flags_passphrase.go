@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dockchains/dockchain/internal/passphrase"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 var (

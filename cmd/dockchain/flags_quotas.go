@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // quotaFlag describes one --limit-* flag, which limits the log data that the node accepts from others.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // relayBudget is a size flag like spaceLimit, whose zero value means the default.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // parseTime parses a --since or --until value: a date with an optional time, a time of day, "today", "yesterday", Unix

@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 func main() {

@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/backup"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 func TestExitCodes(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // maxReadmeSize bounds a README, in bytes of UTF-8.

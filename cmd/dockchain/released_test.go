@@ -20,8 +20,8 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/trust/archive"
 	"github.com/dockchains/dockchain/testnet/released"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/keepers"
-	"github.com/dockchains/dockchain/internal/peeraddr"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 

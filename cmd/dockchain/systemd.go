@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
 )
 
 // notifySocketEnv is the variable in which systemd passes the readiness socket to Type=notify services. See

@@ -7,14 +7,14 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/internal/early/mounts"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/archive"
-	"github.com/dockchains/dockchain/node/backup"
-	"github.com/dockchains/dockchain/node/gpg"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/author/gpg"
+	"github.com/dockchains/dockchain/node/early/mounts"
+	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 // hint returns the suggested next step for err, or "" if there is none.

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // suggestUsage returns a suggestion for a command line that did not parse: a similar command or flag, or the usage

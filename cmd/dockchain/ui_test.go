@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")

@@ -67,15 +67,15 @@ func TestWhatCannotBeSynced(t *testing.T) {
 
 // losable are files that may be gone after a power cut, or as they were before.
 var losable = []string{
-	"cmd/dockchain/cmd_quickstart_image.go",           // an image that is made for each try
-	"cmd/dockchain/cmd_run_node.go",                   // the ready file, which every start rewrites
-	"internal/dirtree/mount_unix.go",                  // a probe that renames nothing
-	"node/blobs/damage.go",                            // the damage is found again
-	"node/blobs/unsynced.go",                          // cached blobs, which Sync makes durable later
-	"node/internal/release/delta/chunk_list_store.go", // lists that are made again
-	"node/journal/tally/persistence.go",               // counted again from the journal
-	"node/transport/scratch.go",                       // what a command needs while it runs
-	"p2p/swarm/dht_nodes.go",                          // addresses to begin with, found again
+	"cmd/dockchain/cmd_quickstart_image.go",  // an image that is made for each try
+	"cmd/dockchain/cmd_run_node.go",          // the ready file, which every start rewrites
+	"internal/dirtree/mount_unix.go",         // a probe that renames nothing
+	"node/store/blobs/damage.go",             // the damage is found again
+	"node/store/blobs/unsynced.go",           // cached blobs, which Sync makes durable later
+	"node/release/delta/chunk_list_store.go", // lists that are made again
+	"node/audit/tally/persistence.go",        // counted again from the journal
+	"node/transport/scratch.go",              // what a command needs while it runs
+	"p2p/swarm/dht_nodes.go",                 // addresses to begin with, found again
 }
 
 var (

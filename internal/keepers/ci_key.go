@@ -8,8 +8,8 @@ import (
 	"hash/crc32"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // KeyPrefix begins a key for CI. The rest is its JSON and a CRC-32, in unpadded URL-safe base64. GitLab can mask that.

@@ -9,7 +9,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // None in place of an address means to sign without a keeper.

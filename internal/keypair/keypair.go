@@ -12,7 +12,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // Load is like [tls.LoadX509KeyPair], but accepts the certificates in any order, and PEM as [typed.PEM] does.

@@ -36,17 +36,17 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/cache/site"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/internal/release/publish"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
-	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // PublishRequest asks [Client.Publish] to release an image under a name of the node's author. Set Source to the image,

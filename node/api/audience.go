@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
-	"github.com/dockchains/dockchain/node/internal/private/members"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // guardAudience returns an error if the images of offer, which r asks for, must not go to the network. It puts a

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 func TestPublishChecksAudience(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
-// Backups writes a backup of the node, in the format that package node/backup reads.
+// Backups writes a backup of the node, in the format that package node/upkeep/backup reads.
 type Backups interface {
 	Backup(ctx context.Context, w io.Writer, images BackupImages) error
 }

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/query/imagesearch"
 )
 
 // CacheDetails describes a cached image of another registry: how many signatures the node has stored for it, and which

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/trust/claims"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/trust/claims"
 )
 
 // ClaimRequest names the claim that [Client.Claim] makes or [Client.EndClaim] withdraws. Set Name to a domain,

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/release/imagediff"
+	"github.com/dockchains/dockchain/node/query/imagediff"
 )
 
 // DiffRequest names the two images that [Client.Diff] compares. Most callers set only From and To.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // FetchRecord describes a background fetch and its progress, as [Client.Fetches] lists it.

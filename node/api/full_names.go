@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // FullName is an image or author that matches an abbreviated name. [Client.FullImages] and [Client.FullAuthors] return

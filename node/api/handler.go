@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
-	"github.com/dockchains/dockchain/internal/revision"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api/revision"
 )
 
 // Handler returns the API handler for b, without access checks. Wrap it in Door.API or GuardSocket before serving it

@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/serve/views"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // ImagesHere is the result of [Client.Images]: a page of the images on the node's disk, largest first, with the disk

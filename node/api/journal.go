@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // Types for the journal, the tamper-evident log of events on the node's machine.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/audit/journalcopies"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // HostEntries is the result of [Client.AllJournals]: journal entries of several machines, sorted by time, and the

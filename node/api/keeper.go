@@ -9,8 +9,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/publish"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/release/publish"
 )
 
 // SyncRequest asks [Client.Sync] whether another node has the entries that you signed. A keeper, the node that stores

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dockchains/dockchain/node/bandwidth"
+	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 )
 
 // LimitsStatus holds the node's current bandwidth limits and traffic. [Client.LimitsStatus] and [Client.SetLimits]

@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/swarmdefs"
-	"github.com/dockchains/dockchain/node/bandwidth"
+	"github.com/dockchains/dockchain/node/traffic/bandwidth"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // fakeLimits remembers what was asked of it.

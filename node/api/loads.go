@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // Loader describes a program that calls [Client.NextLoad] to get images to load into Docker. Set Registry to the

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/private/multinet"
+	"github.com/dockchains/dockchain/node/private/multinet"
 )
 
 // LocateRequest asks [Client.Locate] which of the node's networks an image, author or discussion thread belongs to.

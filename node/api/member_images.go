@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/private/members"
+	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // MissingImage is an image that a member of a private network has validly released, but that this node has not fully

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/events/news"
+	"github.com/dockchains/dockchain/node/audit/news"
 )
 
 // NewsList is the result of [Client.News]: the current news about local images, most urgent first.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/serve/overview"
+	"github.com/dockchains/dockchain/node/query/overview"
 )
 
 // Overview describes one node, or the cache of its site.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
 // Anyone with access to the node's socket can log in to its web page:

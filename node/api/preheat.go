@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/storage/preheat"
+	"github.com/dockchains/dockchain/node/upkeep/preheat"
 )
 
 // PreheatRequest asks [Client.Preheat] to have nodes fetch images before clients pull them. Set Images, and either Site

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // PullRecord describes one pull by a client of the node's registry, and where its bytes came from. [Client.Pulls] and

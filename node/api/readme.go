@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/release/documents"
-	"github.com/dockchains/dockchain/node/markdown"
+	"github.com/dockchains/dockchain/internal/markdown"
+	"github.com/dockchains/dockchain/node/release/documents"
 )
 
 // Readme is an image's README, signed by the image's author. [Client.Readme] returns it.

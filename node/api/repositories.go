@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // Repository describes a repository of the node's local registry. [Client.Repo] returns it with its tags, and

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // RegistryFigures holds the pull statistics of one registry, for one day or for all requested days. [Client.Savings]

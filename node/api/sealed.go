@@ -4,11 +4,11 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/trust/sealing"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/audit/journalcopies"
+	"github.com/dockchains/dockchain/node/audit/sealing"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // ReaderKeyRequest asks [Client.ReaderKey] to announce the key with which you read sealed (encrypted) documents. Most

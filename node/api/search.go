@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/search/imagesearch"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/query/imagesearch"
 )
 
 // SearchPage is the result of [Client.SearchPage]: one page of matching images, the total number of matches, and

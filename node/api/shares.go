@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/internal/audiencerule"
-	"github.com/dockchains/dockchain/node/internal/cache/share"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/cache/share"
 )
 
 // ShareRequest asks [Client.Share] to seed an image of another registry to the network. Set Name to the image, such as

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/cache/site"
+	"github.com/dockchains/dockchain/node/cache/site"
 )
 
 // SiteMember identifies one node of a site. [Client.SitePulls] and [Client.SiteFigures] use it to list the nodes that

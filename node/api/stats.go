@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // StatsRequest selects the page of statistics that [Client.Repositories] returns. The zero value selects the 100

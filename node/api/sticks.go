@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/release/stick"
+	"github.com/dockchains/dockchain/node/upkeep/stick"
 )
 
 // StickExportRequest asks [Client.ExportStick] to write images to a stick: an OCI layout that also has their

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // PinRequest asks [Client.Pin] to keep an image, regardless of the disk quota. Set Target to a name, a magnet link or

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/serve/views"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // KeptEventsRequest selects the stored registry notifications that [Client.KeptEvents] returns. Set Kind to [OddEvents]

@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/events/talk"
-	"github.com/dockchains/dockchain/node/markdown"
+	"github.com/dockchains/dockchain/internal/markdown"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/talk"
 )
 
 // TalkRequest selects the discussion threads that [Client.Threads] returns. Set Repo for the threads of a repository,

@@ -1,9 +1,9 @@
 package api
 
 import (
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/serve/views"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // Types for trusted timestamps and the services that issue them.

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/journal/tally"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/node/audit/tally"
 )
 
 // TopRequest filters and orders the ranking that [Client.Top] returns. By default, the images with the most days

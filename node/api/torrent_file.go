@@ -1,7 +1,7 @@
 package api
 
 import (
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // TrustStatus lists the people whom you trust, and the signatures that images need. [Client.Trusted] returns it, and so

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // VerifyRequest asks [Client.VerifyImage] to verify one image. Set Target to a name, a magnet link, or a source as in a

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 

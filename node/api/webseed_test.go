@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/release/seed"
 )
 
 type oneFile struct{ block chan struct{} }

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 func (s *server) witness(w http.ResponseWriter, r *http.Request) {

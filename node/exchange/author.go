@@ -3,9 +3,9 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/author/signing"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
 // The identity of a node and its view of the network.

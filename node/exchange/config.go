@@ -4,16 +4,16 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
-	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
-	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/release/seed"
+	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/reputation"
 )
 

@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
+	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
 // Request and result types for describing an image's layers and configuration.

@@ -1,6 +1,6 @@
 package exchange
 
-import "github.com/dockchains/dockchain/node/internal/errdefs"
+import "github.com/dockchains/dockchain/node/api/errdefs"
 
 // RejectedError holds the details of [ErrRejected].
 type RejectedError = errdefs.RejectedError

@@ -15,8 +15,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
-	"github.com/dockchains/dockchain/node/internal/services"
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/services"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // Exchange forwards to the services of one node. It is safe for concurrent use.

@@ -3,9 +3,9 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/release/publish"
+	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // withLeases adapts importers that write to store directly. Their blobs are known only once they return, so until then

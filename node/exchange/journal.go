@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // Types for cosigning a node's journal and for checking it against its witnesses.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/audit/journalcopies"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
-	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
-	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/swarmdefs"
-	"github.com/dockchains/dockchain/node/internal/cache/site"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
+	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // Types for sharing cached registry images within a group of nodes, called a site.

@@ -6,11 +6,11 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/access"
-	"github.com/dockchains/dockchain/node/internal/cache/mirror"
-	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // Types that describe image pulls through the node's registry, and their progress.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/access"
+	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
 // Tags lists up to limit tags of the repository name (AUTHOR/REPO) in byte order, starting after the tag after ("" for

@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // Statistics of pulls through the registry, and of the upstream traffic that the node saved.

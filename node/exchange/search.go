@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // Search returns a page of matching images from the local index, and the total number of matches. It never waits for

@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/cache/share"
+	"github.com/dockchains/dockchain/node/cache/share"
 )
 
 // Types for the images from other registries that this node seeds to peers.

@@ -3,8 +3,8 @@ package exchange
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/author/authorlog"
 )
 
 // ProofSignatures is the kind of a proof of who signed an image.

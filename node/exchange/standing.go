@@ -3,8 +3,8 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 

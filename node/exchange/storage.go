@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/storage/retention"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // Types for storage limits and for pins, which protect images from garbage collection.

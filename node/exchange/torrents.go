@@ -6,8 +6,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/release/fetch"
-	"github.com/dockchains/dockchain/node/internal/release/seed"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 

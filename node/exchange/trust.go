@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // Types for the user's trust policy: who is trusted, and which signatures images need.

@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // Request and result types for verifying images.

@@ -1,6 +1,6 @@
 package exchange
 
-import "github.com/dockchains/dockchain/node/internal/serve/views"
+import "github.com/dockchains/dockchain/node/query/views"
 
 // Types for the node's status, repository statistics and registry notifications.
 type (

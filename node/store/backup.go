@@ -11,7 +11,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
+	"github.com/dockchains/dockchain/node/store/recordkind"
 )
 
 // Badger's size limits for keys and values.

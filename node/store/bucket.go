@@ -8,7 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 // Packages that store their own records each get a bucket (a key prefix), and document its contents:
@@ -18,8 +18,8 @@ import (
 //	upstream/…   cached responses of upstream registries, pulls
 //	bandwidth/…  bandwidth limits set at run time
 //	storage/…    retention: pins, followed repositories, times of last use
-//	sharing/…    node/internal/cache/mirror: shared images from other registries
-//	standing/…   node/internal/trust/trustpolicy: authors of the images that ran locally
+//	sharing/…    node/cache/mirror: shared images from other registries
+//	standing/…   node/trust/trustpolicy: authors of the images that ran locally
 const (
 	registryPrefix = "registry/"
 	notifyPrefix   = "notify/"

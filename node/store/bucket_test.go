@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 // The Badger and in-memory buckets behave alike.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 // verifyRate limits the periodic check of a large database, in bytes per second on average.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/store/recordkind"
 )
 
 // The scenarios in testnet fail on this message.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
+	"github.com/dockchains/dockchain/node/store/recordkind"
 )
 
 // isDisposable reports whether a pure cache may have the record.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // One format version covers the whole data directory, except the search index, which is rebuilt from the ledgers when

@@ -15,10 +15,10 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/damage/damagetest"
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store/damage/damagetest"
 )
 
 // smallDisk mounts a file system of a few MiB.

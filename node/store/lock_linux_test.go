@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/damage/damagetest"
+	"github.com/dockchains/dockchain/node/store/damage/damagetest"
 )
 
 func TestWasCopiedOpen(t *testing.T) {

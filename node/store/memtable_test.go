@@ -9,7 +9,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 func TestReplaysTheLargerLogOfAnEarlierRelease(t *testing.T) {

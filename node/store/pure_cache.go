@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
+	"github.com/dockchains/dockchain/node/store/recordkind"
 )
 
 // pureCacheFile is an empty file. It says that all records are disposable, so that damage is repaired at once.

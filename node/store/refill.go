@@ -10,8 +10,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
-	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
+	"github.com/dockchains/dockchain/node/store/loss"
+	"github.com/dockchains/dockchain/node/store/recordkind"
 )
 
 // Refill adds those records of a backup whose keys [Repair] could not read, and that have not been written since. It

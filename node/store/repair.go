@@ -10,11 +10,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 // A repair writes a new database beside the damaged one, and then exchanges their files. All of that happens inside

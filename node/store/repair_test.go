@@ -14,9 +14,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/damage/damagetest"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/store/damage/damagetest"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 // randomHistory returns a crashed database with tables on several levels, and what it holds.

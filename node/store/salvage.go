@@ -8,10 +8,10 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/salvaged"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
-	"github.com/dockchains/dockchain/node/internal/storage/recordkind"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
+	"github.com/dockchains/dockchain/node/store/loss"
+	"github.com/dockchains/dockchain/node/store/recordkind"
+	"github.com/dockchains/dockchain/node/store/salvaged"
 )
 
 // salvage writes the readable records to a new database in dir.

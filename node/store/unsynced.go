@@ -7,7 +7,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 // Badger syncs either all writes or none. So unsynced writes stay in memory and in the unsyncedFile, and each

@@ -1,5 +1,5 @@
 // Package transport imports and exports images between the blob store and OCI layout directories, tar archives and
-// registries. The name follows skopeo's use of the word. The Docker Engine is handled by node/engine, which uses this
+// registries. The name follows skopeo's use of the word. The Docker Engine is handled by node/transport/engine, which uses this
 // package's archives.
 //
 // # Input formats

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/keypair"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/node/upstream/machine"
 )
 
 // certDirs returns the directories in which docker, podman and containerd keep certificates for registries.

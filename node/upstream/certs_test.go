@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
-	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
+	"github.com/dockchains/dockchain/node/upstream/machine"
+	"github.com/dockchains/dockchain/node/upstream/machine/machinetest"
 )
 
 // serveTLS is serve with a certificate that nobody vouches for.

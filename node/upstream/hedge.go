@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
 const (

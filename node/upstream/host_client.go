@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/machine"
 )
 
 const dialTimeout = 10 * time.Second

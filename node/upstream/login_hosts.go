@@ -1,6 +1,6 @@
 package upstream
 
-import "github.com/dockchains/dockchain/node/internal/cache/login"
+import "github.com/dockchains/dockchain/node/upstream/login"
 
 // LoginHosts returns the registries that the user with the environment env has logged in to, with docker or podman.
 func LoginHosts(env func(string) string) (hosts []string) {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
 // forwardedHeader marks a node's requests to the mirrors in its machine's hosts.toml.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // markedRouteOf is routeOf, and marks the mirrors that "dockchain setup" has passed on. Such a mirror may hold a login,

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // privateHosts are the entries of Config.PrivateHosts for one registry.

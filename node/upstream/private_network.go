@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
 // PrivateHeader is set on every response from the registry of a private dockchain network, and on those that a node gives

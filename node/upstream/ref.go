@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
 // ErrBadReference means that a string is not a valid reference to an image in a registry.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
 const deniedBody = `{"errors":[{"code":"DENIED","message":"it is disabled"}]}`

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
 // errorFromResponse converts an error status to one of this package's errors. It returns nil for success.

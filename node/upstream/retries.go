@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
 // doWithRetry sends the request, waiting out short rate limits and retrying transient errors, unless the context comes

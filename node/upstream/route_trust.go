@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/machine"
 )
 
 // locationTTL is how long the client caches whether a host name means this machine.

@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
-	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
-	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/machine"
+	"github.com/dockchains/dockchain/node/upstream/machine/machinetest"
+	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
 // afterSetup returns a Client that has got hosts for registry, and can look up only myreg and real.example.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/machine"
-	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/machine"
+	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
 const (

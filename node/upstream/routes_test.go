@@ -16,7 +16,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/cache/machine/machinetest"
+	"github.com/dockchains/dockchain/node/upstream/machine/machinetest"
 )
 
 const defaultHosts = "certs.d/_default/hosts.toml"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/node/internal/cache/login"
-	"github.com/dockchains/dockchain/node/internal/cache/response"
+	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
 const (

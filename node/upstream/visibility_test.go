@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/cache/login"
+	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
 // hub is a registry with public and private repositories. Like Docker Hub it lets everybody in

@@ -1,6 +1,6 @@
 package swarm
 
-import "github.com/dockchains/dockchain/internal/swarmdefs"
+import "github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 
 // The values that a Swarm takes and returns.
 type (

@@ -12,7 +12,7 @@ import (
 	"github.com/anacrolix/dht/v2"
 	"github.com/anacrolix/dht/v2/krpc"
 
-	"github.com/dockchains/dockchain/internal/meeting"
+	"github.com/dockchains/dockchain/p2p/meeting"
 )
 
 // meetingAlpha is how many queries a meeting's lookup has in flight. A user waits for it, and each silent node holds up

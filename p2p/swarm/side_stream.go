@@ -8,7 +8,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/swarmdefs"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // sideStreamMagic replaces the preamble on a side stream, a stream between nodes that carries no torrent. The opener

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 
-	"github.com/dockchains/dockchain/internal/swarmdefs"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // The BitTorrent port also acts as an HTTP tracker (BEP 3) for local torrents. Magnet links list it, because many

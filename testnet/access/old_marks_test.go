@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"

@@ -57,7 +57,7 @@
 //
 //	go run ./testnet/bench -run whole-fetch/link -rounds 9 -binary PROGRAM
 //	go test -tags e2e -v testnet/e2e/network/idle_traffic_test.go
-//	go test -run '^$' -bench ScanTar ./node/internal/release/seed
+//	go test -run '^$' -bench ScanTar ./node/release/seed
 //
 // # Methods
 //
@@ -166,5 +166,5 @@
 //
 // The copies of a text that its writer uploads to simulated readers, without its short refusals to the others:
 //
-//	go test -v -run ReadersServeAttachments ./node/internal/release/attachments
+//	go test -v -run ReadersServeAttachments ./node/author/attachments
 package main

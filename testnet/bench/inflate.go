@@ -11,8 +11,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/dockchains/dockchain/internal/early/layerindex"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/journal"
-	"github.com/dockchains/dockchain/node/journal/tally"
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/audit/tally"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 

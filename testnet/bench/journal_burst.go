@@ -16,7 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/engine/watch"
+	"github.com/dockchains/dockchain/node/audit/watch"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/mounts"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 

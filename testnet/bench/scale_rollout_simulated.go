@@ -41,7 +41,7 @@ func simulatedSeries(members int, of string) string {
 func (r *rig) simulatedRollouts(ctx context.Context, s series) error {
 	attribute := regexp.MustCompile(`=== ATTR +TestSimulatedRollout/(\w+) figures (.*)`)
 	for _, members := range []int{smallSite, largeSite} {
-		out, err := exec.CommandContext(ctx, "go", "test", "github.com/dockchains/dockchain/node/internal/cache/site",
+		out, err := exec.CommandContext(ctx, "go", "test", "github.com/dockchains/dockchain/node/cache/site",
 			"-v", "-timeout=0", "-run=^TestSimulatedRollout$", fmt.Sprint("-count=", r.rounds),
 			fmt.Sprint("-members=", members)).CombinedOutput()
 		if err != nil {

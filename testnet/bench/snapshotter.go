@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 	"github.com/dockchains/dockchain/testnet/netns"
 )

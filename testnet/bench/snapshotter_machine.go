@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 	"github.com/dockchains/dockchain/testnet/netns"
 )

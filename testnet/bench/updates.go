@@ -78,7 +78,7 @@ func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 // baselinePatches are the source edits that turn off wire compression and delta transfers in the baseline build.
 var baselinePatches = []struct{ file, is, instead string }{
 	{"p2p/swarm/wire_compression.go", `a.n < minCompressSize`, `a.n > 0`},
-	{"node/internal/release/delta/chunk_lists.go", "const minChunkedLayerSize = 1 << 20", "const minChunkedLayerSize = 1 << 60"},
+	{"node/release/delta/chunk_lists.go", "const minChunkedLayerSize = 1 << 20", "const minChunkedLayerSize = 1 << 60"},
 }
 
 // buildPlain builds a baseline dockchain without wire compression and delta transfers, and returns its path.

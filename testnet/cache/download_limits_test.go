@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/swarmdefs"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/damage/damagetest"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/store/damage/damagetest"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 var update = flag.Bool("update", false, "add what is new to the promises")

@@ -15,18 +15,18 @@ import (
 // trusted are functions that look like decoders and take nothing apart
 // themselves: what they hand on to is fuzzed.
 var trusted = map[string]string{
-	"cmd/release.parseChoices":                     "compares a developer's flag with a fixed list",
-	"node/exchange.Judge":                          "forwards to ValidateGossip",
-	"node/exchange.JudgeEvidence":                  "forwards to ValidateEvidence",
-	"node/internal/private/members.readNewerEntry": "hands on to ledger.DecodeProved",
-	"node/internal/search/imagesearch.Readme":      "finds the release of a name",
-	"cmd/dockchain.readProof":                      "reads a file",
-	"node/internal/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",
-	"node/internal/cache/listing.HandleCached":     "hands on to decodeCachedRequest",
-	"node/internal/cache/copies.HandleCopies":      "hands on to peers.DecodeMessage",
-	"index.DecodeValue":                            "gives it back as it is",
-	"node/exchange.Readme":                         "finds the release of a name",
-	"p2p/swarm.ParseMagnet":                        "hands on to metainfo",
+	"cmd/release.parseChoices":            "compares a developer's flag with a fixed list",
+	"node/exchange.Judge":                 "forwards to ValidateGossip",
+	"node/exchange.JudgeEvidence":         "forwards to ValidateEvidence",
+	"node/private/members.readNewerEntry": "hands on to ledger.DecodeProved",
+	"node/query/imagesearch.Readme":       "finds the release of a name",
+	"cmd/dockchain.readProof":             "reads a file",
+	"node/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",
+	"node/cache/listing.HandleCached":     "hands on to decodeCachedRequest",
+	"node/cache/copies.HandleCopies":      "hands on to peers.DecodeMessage",
+	"index.DecodeValue":                   "gives it back as it is",
+	"node/exchange.Readme":                "finds the release of a name",
+	"p2p/swarm.ParseMagnet":               "hands on to metainfo",
 }
 
 // TestEveryDecoderIsFuzzed checks that every parser of bytes, text or streams is reachable from a fuzz target.

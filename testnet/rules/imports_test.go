@@ -52,17 +52,17 @@ var confined = []struct {
 	{"github.com/libp2p/", []string{"p2p"}, []string{
 		"github.com/libp2p/go-libp2p/core/peer", "github.com/libp2p/go-libp2p/core/crypto",
 	}},
-	{"github.com/multiformats/go-multiaddr", []string{"p2p", "internal/peeraddr"}, nil},
+	{"github.com/multiformats/go-multiaddr", []string{"p2p", "p2p/peeraddr"}, nil},
 	// The bench has clients of the library as it comes, to compare with.
 	{"github.com/anacrolix/", []string{"p2p/swarm", "testnet/bench"}, nil},
-	{"github.com/dgraph-io/badger", []string{"node/store", "node/internal/storage/loss"}, nil},
-	{"github.com/moby/", []string{"node/engine"}, []string{"github.com/moby/sys/mountinfo"}},
-	{"github.com/docker/", []string{"node/engine"}, nil},
-	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal", "testnet/bench"}, nil},
+	{"github.com/dgraph-io/badger", []string{"node/store", "node/store/loss"}, nil},
+	{"github.com/moby/", []string{"node/transport/engine"}, []string{"github.com/moby/sys/mountinfo"}},
+	{"github.com/docker/", []string{"node/transport/engine"}, nil},
+	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "node/author/nameproof", "cmd/release", "testnet/internal", "testnet/bench"}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},
 	{"github.com/vbauerster/mpb", []string{"cmd"}, nil},
 	{"github.com/blevesearch/", []string{"index", "testnet/internal/sim"}, nil},
-	{"github.com/yuin/goldmark", []string{"node/markdown"}, nil},
+	{"github.com/yuin/goldmark", []string{"internal/markdown"}, nil},
 }
 
 // oracles are what tests may use beyond the table: other people's programs to

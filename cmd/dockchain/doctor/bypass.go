@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
 )
 
 // CanBypass reports whether a container runtime could evade trust rule r by pulling directly from an upstream

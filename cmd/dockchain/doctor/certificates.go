@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
-	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // checkListeners checks that the node's listeners answer, and that their certificates are valid.

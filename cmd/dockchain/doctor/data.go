@@ -18,13 +18,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/filemode"
-	"github.com/dockchains/dockchain/internal/health"
-	"github.com/dockchains/dockchain/internal/keyadvice"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/api/keyadvice"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // ReadOnlyFix is the suggested fix for a data directory on a read-only file system.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 // decompressorTip suggests installing igzip as unpigz, which Docker uses to decompress layers if it finds it. It

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // checkGuests checks the listener, DNS name and certificate of the public guest registry (--guests).

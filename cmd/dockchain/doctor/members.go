@@ -3,8 +3,8 @@ package doctor
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // Membership describes the node's membership status in the private network n.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
-	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // probeTimeout limits each request to a local service.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/health"
-	"github.com/dockchains/dockchain/internal/podcheck"
+	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/api/podcheck"
 )
 
 // podReport returns the sidecar's report, or nil unless the node runs in the chart's pod.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/podcheck"
+	"github.com/dockchains/dockchain/node/api/podcheck"
 )
 
 func TestInPod(t *testing.T) {

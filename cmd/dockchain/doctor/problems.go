@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
-	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // knownProblems returns the problems that the node's status and page show too.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/health"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // checkRateLimits warns when an upstream registry's pull quota is nearly used up.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/dockchains/dockchain/internal/health"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // storageOf returns the node's usage and limits, which are zero if they are unknown.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/diagnosis"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // checkDates lists the working services that timestamp the author's log and the journal of container events.

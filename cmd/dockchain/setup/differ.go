@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
 const (

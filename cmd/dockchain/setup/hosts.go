@@ -13,7 +13,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 const hostsTOML = "hosts.toml"

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
+	"github.com/dockchains/dockchain/cmd/internal/probe"
+	"github.com/dockchains/dockchain/cmd/internal/rootfs"
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // HostsDir makes a node the mirror of every registry in containerd's directory of hosts.toml files. It is for pods,

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
+	"github.com/dockchains/dockchain/cmd/internal/rootfs"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 

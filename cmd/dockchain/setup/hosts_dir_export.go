@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
+	"github.com/dockchains/dockchain/cmd/internal/rootfs"
 )
 
 // Export returns the machine's own settings as the files of a self-contained directory, by relative path. Each

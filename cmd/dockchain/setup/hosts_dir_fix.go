@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 const restartContainerd = "restart containerd"

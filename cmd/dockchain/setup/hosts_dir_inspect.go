@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
-	"github.com/dockchains/dockchain/internal/podcheck"
+	"github.com/dockchains/dockchain/node/api/podcheck"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // Inspect reads containerd's files for the pod's sidecar. It skips those that it cannot read.

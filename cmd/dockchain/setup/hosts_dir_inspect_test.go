@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/podcheck/podchecktest"
+	"github.com/dockchains/dockchain/node/api/podcheck/podchecktest"
 )
 
 const (

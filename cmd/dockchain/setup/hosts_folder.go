@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
+	"github.com/dockchains/dockchain/cmd/internal/rootfs"
 	"github.com/dockchains/dockchain/internal/durable"
 )
 

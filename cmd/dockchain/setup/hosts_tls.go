@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
+	"github.com/dockchains/dockchain/cmd/internal/probe"
 )
 
 // nodeCAFile is the copy of the node's certificate, beside the registries' folders. containerd fails every pull whose

@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup/started"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
 // MountsDir returns the directory of the mount service on the machine at root. An existing installation keeps its own.

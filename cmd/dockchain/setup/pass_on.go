@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/rootfs"
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/cmd/internal/rootfs"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // passedKeys are the settings that the node gets unchanged. Everybody can read its copy, so none may hold a secret.

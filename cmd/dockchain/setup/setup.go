@@ -39,7 +39,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // Errors that are reported to the user.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // ErrNotHeld is returned for --strict with Docker's classic image store, whose fallback to the upstream registry

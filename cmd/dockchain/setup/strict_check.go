@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/pushredirect"
+	"github.com/dockchains/dockchain/node/api/pushredirect"
 )
 
 // checkStrict rereads the files that "setup --strict" wrote. It returns an error if they now let the container runtime

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
-	"github.com/dockchains/dockchain/internal/hoststoml"
-	"github.com/dockchains/dockchain/internal/pushredirect"
+	"github.com/dockchains/dockchain/cmd/internal/probe"
+	"github.com/dockchains/dockchain/node/api/pushredirect"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // pushCAFile is the copy of the push listener's certificate, beside nodeCAFile.

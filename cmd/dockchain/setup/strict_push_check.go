@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
-	"github.com/dockchains/dockchain/internal/pushredirect"
+	"github.com/dockchains/dockchain/node/api/pushredirect"
 )
 
 // Pushes describes how a client pushes after "setup --strict". It names registries by their folders.

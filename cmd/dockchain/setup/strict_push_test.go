@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/pushredirect"
+	"github.com/dockchains/dockchain/node/api/pushredirect"
 )
 
 const (

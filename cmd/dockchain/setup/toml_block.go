@@ -11,7 +11,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // Marker comments around the lines that setup adds to a file.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/internal/probe"
+	"github.com/dockchains/dockchain/cmd/internal/probe"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 

@@ -1,8 +1,8 @@
 package routedoc
 
 import (
-	"github.com/dockchains/dockchain/internal/audiencerule"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
 func imageRouteDocs() []Route {

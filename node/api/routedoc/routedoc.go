@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/api/errdefs"
 )
 
 // Route documents one route for the API reference.

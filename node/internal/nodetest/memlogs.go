@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/store"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/author/identity"
+	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/reputation"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
 // Machine is a readable journal, either local or a copy, with the author ID of the machine that wrote it.

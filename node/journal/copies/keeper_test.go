@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/journal"
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 

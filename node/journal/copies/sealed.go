@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
 // Held is a journal copy with a snapshot of its latest checkpoint.

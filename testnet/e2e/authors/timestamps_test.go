@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"

@@ -22,8 +22,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
-	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/transport/engine"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"

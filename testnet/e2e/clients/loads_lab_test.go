@@ -24,7 +24,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	dockerengine "github.com/dockchains/dockchain/node/engine"
+	dockerengine "github.com/dockchains/dockchain/node/transport/engine"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/podcheck"
-	"github.com/dockchains/dockchain/internal/podcheck/podchecktest"
+	"github.com/dockchains/dockchain/node/api/podcheck"
+	"github.com/dockchains/dockchain/node/api/podcheck/podchecktest"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 )
 

@@ -30,10 +30,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/dockchains/dockchain/internal/early/layerindex"
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mounts"
+	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 

@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 

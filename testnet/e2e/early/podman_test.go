@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/internal/early/mounts"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mounts"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"

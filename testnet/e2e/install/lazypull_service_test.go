@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/early/mounts"
+	"github.com/dockchains/dockchain/node/early/mounts"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/early/mounts"
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/early/mounts"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"

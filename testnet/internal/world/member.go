@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/testnet/internal/simnet"
 )
 

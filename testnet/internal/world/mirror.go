@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/hoststoml"
 	"github.com/dockchains/dockchain/internal/testenv/testcert"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // Docker Hub has one name in images, and another in DNS.

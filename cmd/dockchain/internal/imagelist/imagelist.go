@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
-	"github.com/dockchains/dockchain/typed"
 )
 
 // A Position is a line of a file. Line is 0 for the file as a whole.

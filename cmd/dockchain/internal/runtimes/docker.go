@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
 // dockerSocket belongs to the system's Docker, which setup configures. The user's context may name another one.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
 const (

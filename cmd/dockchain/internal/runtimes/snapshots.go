@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/dockchains/dockchain/internal/early/mountpaths"
-	"github.com/dockchains/dockchain/internal/early/mounts"
+	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/early/mounts"
 )
 
 // listTimeout ends the wait for a snapshotter that does not start.

@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/author/identity"
-	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/events/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/network/peers"
-	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/audit/journalcopies"
+	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
 

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/image/chunks"
 )
 
 // PackRuns encodes the distances between all starts and ends as uvarints. A gzip layer can lack 100,000 ranges.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/internal/kv"
 )
 
 const recordsPerTransaction = 500

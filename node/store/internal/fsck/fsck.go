@@ -17,8 +17,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/internal/damage"
 	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // ErrBehind means that a database is intact, but lacks its newest transactions. A copy of a running node can be so.

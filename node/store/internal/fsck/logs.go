@@ -15,7 +15,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/internal/damage"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 // Write-ahead logs (*.mem) and value logs (*.vlog) have one format, for which Badger exports no reader. See its

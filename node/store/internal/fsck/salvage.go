@@ -12,8 +12,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 // logLevel is the level of write-ahead logs. Of two versions of a key, the one on the smaller level is the newer.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 const sectorSize = 512

@@ -11,8 +11,8 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/internal/damage"
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 // An extent is the position of a block in its table.

@@ -13,7 +13,7 @@ import (
 	"github.com/dgraph-io/badger/v4/y"
 	"github.com/klauspost/compress/s2"
 
-	"github.com/dockchains/dockchain/node/internal/storage/loss"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
 const testKeys = 30

@@ -14,7 +14,7 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/internal/damage"
+	"github.com/dockchains/dockchain/node/store/damage"
 )
 
 var errChecksum = errors.New("a checksum does not match")

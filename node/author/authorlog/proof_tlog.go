@@ -1,0 +1,164 @@
+package authorlog
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/tiles"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+)
+
+// Formats of a proof.
+const (
+	formatOwn  = "dockchain" // dockchain's own JSON proof format, as package ledger encodes it
+	formatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof)
+)
+
+// In converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles, which
+// hold only the signatures. "tlog" returns a C2SP tlog-proof, which proves that the release is in the log but not that
+// it is the latest.
+//
+// The extra data of a tlog-proof is a ledger.Proved without checkpoint and hashes. So [CheckProof] needs only the
+// file, and other tools find the bytes of the logged entry in the JSON field "entry".
+func (p LedgerProof) In(format string) (LedgerProof, error) {
+	switch format {
+	case "", formatOwn:
+		return p, nil
+	case formatSigstore:
+		p.Dates, p.Manifests = "", ""
+		return p.sigstore()
+	case formatTlog:
+		p.Dates, p.Manifests = "", ""
+		if p.Kind == ProofSignatures {
+			return LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", errdefs.ErrBadRequest)
+		}
+	default:
+		return LedgerProof{}, fmt.Errorf("%w: the format of a proof must be %s, %s or %s, not %.40q",
+			errdefs.ErrBadRequest, formatOwn, formatTlog, formatSigstore, format)
+	}
+	proved, err := provedIn([]byte(p.Proof))
+	if err != nil {
+		return LedgerProof{}, err
+	}
+	t := tiles.Proof{Index: proved.Index, Hashes: proved.Proof, Checkpoint: proved.Checkpoint}
+	proved.Checkpoint, proved.Proof = nil, nil
+	if t.Extra = proved.Encode(); len(t.Extra) > tiles.MaxExtra {
+		return LedgerProof{}, fmt.Errorf("%w: the keys of the log changed too often for a tlog-proof; use the format %s", ledger.ErrTooLarge, formatOwn)
+	}
+	p.Kind, p.Proof = ProofEntry, string(t.Encode())
+	return p, nil
+}
+
+// provedIn decodes a release proof in dockchain's format and returns the inclusion proof of the release.
+func provedIn(proof []byte) (*ledger.Proved, error) {
+	if !isLatest(proof) {
+		return ledger.DecodeProved(proof)
+	}
+	p, err := ledger.DecodeLatest(proof)
+	if err != nil {
+		return nil, err
+	}
+	return p.Proved()
+}
+
+func isLatest(proof []byte) bool { return bytes.HasPrefix(proof, []byte(`{"last":`)) }
+
+const tlogHeader = "c2sp.org/tlog-proof@"
+
+// decodeTlog parses a C2SP tlog-proof as written by [LedgerProof.In].
+func decodeTlog(b []byte) (*ledger.Proved, error) {
+	t, err := tiles.ParseProof(b)
+	if err != nil {
+		return nil, err
+	}
+	if len(t.Extra) == 0 {
+		return nil, fmt.Errorf("%w: it lacks the entry and the keys of its author (the line extra), which other tools leave out", ledger.ErrBadProof)
+	}
+	p, err := ledger.DecodeProved(t.Extra)
+	if err != nil {
+		return nil, fmt.Errorf("reading the extra data: %w", err)
+	}
+	if len(p.Checkpoint) > 0 || len(p.Proof) > 0 || p.Index != t.Index {
+		return nil, fmt.Errorf("%w: its extra data belongs to another entry", ledger.ErrBadProof)
+	}
+	p.Checkpoint, p.Proof = t.Checkpoint, t.Hashes
+	return p, nil
+}
+
+// ErrNoProof means that the input is not a proof, or is truncated.
+var ErrNoProof = errors.New("this is not a complete proof")
+
+// CheckProof verifies the output of ProveRelease, or any proved entry, offline. It accepts the dockchain and tlog
+// formats, and repairs damage by mail clients and editors. It cannot tell whether the log has grown since. Truncated
+// input yields ErrNoProof.
+func CheckProof(proof []byte) (CheckedProof, error) {
+	if len(proof) > MaxProofFile {
+		return CheckedProof{}, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxLatest)
+	}
+	text := proofText(proof)
+	if isSigned(text) {
+		return releaseIn(text)
+	}
+	if !isCompleteProof(text) {
+		return CheckedProof{}, ErrNoProof
+	}
+	p, err := decodeProof(text)
+	if err != nil {
+		if !errors.Is(err, ledger.ErrBadProof) { // malformed input is no sign of forgery
+			err = fmt.Errorf("%w: %w", ErrNoProof, err)
+		}
+		return CheckedProof{}, err
+	}
+	e, c, err := p.Verify()
+	if err != nil {
+		return CheckedProof{}, err
+	}
+	return checkedProof(kindOf(isLatest(text)), e, c)
+}
+
+func kindOf(latest bool) string {
+	if latest {
+		return ProofLatest
+	}
+	return ProofEntry
+}
+
+// proofText recovers the original text of a proof that was re-encoded, reformatted or wrapped in JSON output.
+func proofText(proof []byte) []byte {
+	text := repairProofText(proof)
+	var answer LedgerProof
+	if err := json.Unmarshal(text, &answer); err == nil && answer.Proof != "" { // printed with -o json
+		text = repairProofText([]byte(answer.Proof))
+	}
+	if plain, err := typed.JSON(text); err == nil { // undo JSON reformatting
+		text = typed.Members(plain, ledger.Members())
+	}
+	return text
+}
+
+// isCompleteProof reports whether a text has the beginning and the end of a proof.
+func isCompleteProof(text []byte) bool {
+	if bytes.HasPrefix(text, []byte(tlogHeader)) {
+		return bytes.Contains(text, []byte("\n\n— "))
+	}
+	return (isLatest(text) || bytes.HasPrefix(text, []byte(`{"inception":`))) && json.Valid(text)
+}
+
+// verifier is a decoded proof about a log entry, of any kind, that can verify itself.
+type verifier interface {
+	Verify() (*ledger.Entry, ledger.Checkpoint, error)
+}
+
+func decodeProof(text []byte) (verifier, error) {
+	switch {
+	case isLatest(text):
+		return ledger.DecodeLatest(text)
+	case bytes.HasPrefix(text, []byte(tlogHeader)):
+		return decodeTlog(text)
+	}
+	return ledger.DecodeProved(text)
+}

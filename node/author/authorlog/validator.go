@@ -1,0 +1,52 @@
+package authorlog
+
+import (
+	"log/slog"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/author/notices"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// ValidatorDeps are the dependencies of [Validator].
+type ValidatorDeps struct {
+	Me     *identity.Author
+	Store  *store.Store
+	Ledger *ledger.Ledger
+	Clock  clock.Source
+}
+
+// Validator decides whether a release is valid and not blocked, and caches its verdicts.
+type Validator struct {
+	deps ValidatorDeps
+	log  *slog.Logger
+	// Rule lists the witnesses whose cosignatures are stored, and says whether releases need them. The Ledger must be
+	// configured with the same rule.
+	Rule       policy.Rule
+	Verdicts   *VerdictCache
+	Blocks     *Blocks // the blocklist; nil blocks nothing
+	rejected   *rejectedHeads
+	newer      newerHeads
+	incomplete *incompleteLogs
+	notices    *notices.Store
+}
+
+// NewValidator returns a Validator with the blocks saved in deps.Store.
+func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Validator, err error) {
+	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
+	v.newer.byAuthor = cache.New[ledger.AuthorID, newerHead](maxNewerHeads)
+	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate); err != nil {
+		return nil, err
+	}
+	if v.rejected, err = openRejectedHeads(deps.Store.Storage(), deps.Ledger); err != nil {
+		return nil, err
+	}
+	if v.incomplete, err = openIncompleteLogs(deps.Store.Storage()); err != nil {
+		return nil, err
+	}
+	return v, v.openNotices()
+}

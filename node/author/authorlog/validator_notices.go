@@ -1,0 +1,75 @@
+package authorlog
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/notices"
+)
+
+// openNotices opens the saved notices, and has the ledger apply them.
+func (j *Validator) openNotices() (err error) {
+	deps := notices.StoreDeps{
+		Self:     j.deps.Me.ID,
+		Records:  j.deps.Store.Storage(),
+		Ledger:   j.deps.Ledger,
+		Concerns: j.concernsLog,
+	}
+	j.notices, err = notices.OpenStore(deps, j.log)
+	return err
+}
+
+// concernsLog reports whether r may revoke a release in the local copy of author's log.
+func (j *Validator) concernsLog(author ledger.AuthorID, r *ledger.Revoke) bool {
+	switch {
+	case r.Digest != "":
+		releases, err := j.deps.Store.ReleasesOfDigestBy(r.Digest, author)
+		return len(releases) > 0 || err != nil
+	case r.Tag != "":
+		_, err := j.deps.Ledger.Tagged(author, r.Repo, r.Tag)
+		return !errdefs.IsNotFound(err)
+	}
+	return true
+}
+
+// addAsOf adds to v as of when a release of author is known to be unrevoked. The node knows that of its own releases.
+func (j *Validator) addAsOf(v ledger.Verdict, author ledger.AuthorID) ledger.Verdict {
+	i := slices.IndexFunc(v.Reasons, func(r ledger.Reason) bool { return r.Rule == ledger.RuleUnrevoked && r.OK })
+	if i < 0 || author == j.deps.Me.ID {
+		return v
+	}
+	st := j.notices.Status(author)
+	switch file := j.describeFile(author, st); {
+	case file != "":
+		v.Reasons[i].Text += fmt.Sprintf(" That is as of entry %d, from %s.", st.Log.Rank-1, file)
+	case st.OnlyNeighbours:
+		v.Reasons[i].Text += " Only neighbours answered. They knew of no revocation as of " +
+			st.LookedUp.UTC().Format(time.RFC3339) + "."
+	case !st.LookedUp.IsZero():
+		v.Reasons[i].Text += " The DHT had no revocation as of " + st.LookedUp.UTC().Format(time.RFC3339) + "."
+	case st.Log.Rank > 0:
+		v.Reasons[i].Text += fmt.Sprintf(" That is as of entry %d; the DHT has not confirmed it.", st.Log.Rank-1)
+	}
+	return v
+}
+
+// describeFile names the file that dates the knowledge of author's log. It returns "" if the last lookup dates it.
+func (j *Validator) describeFile(author ledger.AuthorID, st notices.Status) string {
+	if st.HasOutside || st.Log.Rank == 0 {
+		return ""
+	}
+	date, isImported := j.notices.FileDate(author)
+	file := "a file dated " + date.Written.UTC().Format(time.RFC3339)
+	switch {
+	case isImported: // no neighbour's claim overrules it
+		return file
+	case date.Size == 0, st.HasAuthor:
+		return ""
+	case !st.LookedUp.IsZero() && date.Written.After(st.LookedUp): // a peer's date must not make a verdict look fresher
+		return ""
+	}
+	return file + " that another node imported"
+}

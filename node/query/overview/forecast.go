@@ -1,0 +1,176 @@
+package overview
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/cache/listing"
+	"github.com/dockchains/dockchain/node/cache/tags"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// ForecastRequest selects the images of a [Forecast].
+type ForecastRequest struct {
+	Images   []string `json:"images,omitempty"`   // 500 at most; default: those that the site used in the last week
+	Platform string   `json:"platform,omitempty"` // that Images must have; default: this node's
+}
+
+// Forecast says which images all members could pull while their registries are down.
+type Forecast struct {
+	Safe       []string      `json:"safe"`
+	AtRisk     []ImageAtRisk `json:"at_risk"`
+	Missed     int           `json:"missed"`                // members that did not answer, or are too old
+	MoreImages bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
+	// SkipMetadata names the images that would not fail, but lack other platforms' manifests or configs. ctr reads
+	// those, except in `ctr images pull --skip-metadata`.
+	SkipMetadata []string `json:"skip_metadata,omitempty"`
+}
+
+// Forecast returns the forecast for this node and its site.
+func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, error) {
+	platform, err := image.ParsePlatform(cmp.Or(req.Platform, ownPlatform))
+	if err != nil {
+		return Forecast{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if len(req.Images) > listing.MaxHolderQuery {
+		return Forecast{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, listing.MaxHolderQuery)
+	}
+	sum, _, err := r.summarize(ctx, r.deps.Site.HasSecret())
+	if err != nil {
+		return Forecast{}, err
+	}
+	if len(req.Images) == 0 {
+		return r.forecast(ctx, sum.used)
+	}
+	var named []usedImage
+	for _, text := range req.Images {
+		name, ok := r.namer().canonical(text)
+		if !ok {
+			return Forecast{}, fmt.Errorf("%w: %.200q names no registry and no known author", errdefs.ErrBadRequest, text)
+		}
+		u := usedImage{Name: name}
+		if i := slices.IndexFunc(sum.used, func(u usedImage) bool { return u.Name == name }); i >= 0 {
+			u = sum.used[i]
+		}
+		u.PulledOn = union(u.PulledOn, []string{image.FormatPlatform(platform)})
+		if req.Platform != "" {
+			u.Required = &platform
+		}
+		named = append(named, u)
+	}
+	return r.forecast(ctx, named)
+}
+
+func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, error) {
+	f := Forecast{Safe: []string{}, AtRisk: []ImageAtRisk{}, MoreImages: len(used) > listing.MaxHolderQuery}
+	var local, shared []usedImage
+	isLocal := r.localNames(ctx)
+	for _, u := range firstN(used, listing.MaxHolderQuery) {
+		if isLocal(u) {
+			local = append(local, u)
+		} else {
+			shared = append(shared, u)
+		}
+	}
+	err := errors.Join(r.judgeAll(ctx, &f, shared, r.deps.Site.HasSecret()), r.judgeAll(ctx, &f, local, false))
+	slices.SortStableFunc(f.AtRisk, func(a, b ImageAtRisk) int { return cmp.Compare(a.rank(), b.rank()) })
+	return f, err
+}
+
+// judgeAll adds the used names to f. Other members count only if withSite is set.
+func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, withSite bool) error {
+	if len(used) == 0 {
+		return nil
+	}
+	questions, offers, err := r.resolve(ctx, used, withSite)
+	if err != nil {
+		return err
+	}
+	var ids []listing.ImageID
+	var platforms []string
+	for i, q := range questions {
+		used[i].Digest = q.Digest
+		ids, platforms = append(ids, used[i].id()), union(platforms, used[i].PulledOn)
+	}
+	var holders listing.Holders
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		holders, err = r.deps.Cache.Holders(ctx, ids, platforms...)
+		return err
+	})
+	outlooks, missed, err := r.askOutlooks(ctx, questions, withSite)
+	if err := cmp.Or(g.Wait(), err); err != nil {
+		return fmt.Errorf("looking for the holders of images: %w", err)
+	}
+	served, err := r.askForServed(ctx, questions, offers, outlooks, withSite)
+	if err != nil {
+		return fmt.Errorf("looking for the images of served machines: %w", err)
+	}
+	f.Missed = max(f.Missed, missed)
+	for i, u := range used {
+		held := slices.DeleteFunc(holders.Of[i], func(h listing.Holder) bool { return !withSite && !h.Self })
+		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
+		img := e.judge()
+		if u.id().Repository == "" && r.deps.IsRevoked(ctx, u.Name) {
+			img.Fails, img.Reason = true, "its author has revoked it"
+			img.Fix = "use another release, and run dockchain rm " + u.Name
+		}
+		if !img.Fails && e.failsForServed(served[i]) {
+			img.Fails, img.Reason = true, "served machines would not get it, because its registry has not shown that it is public"
+			img.Fix = "pull it on one of those machines while the registry answers"
+		}
+		if member := e.onlyOneWithTag(offers[i]); img.Reason == "" && missed == 0 && member != "" {
+			img.Reason, img.Fix = "only "+member+" knows the tag", copyFix+u.Name
+		}
+		if !img.Fails && e.lacksMetadata() {
+			f.SkipMetadata = append(f.SkipMetadata, img.Name)
+		}
+		if img.Pinned = r.deps.IsPinned(img.Digest); img.Reason == "" {
+			f.Safe = append(f.Safe, img.Name)
+		} else {
+			f.AtRisk = append(f.AtRisk, img)
+		}
+	}
+	return nil
+}
+
+// resolve returns the question about each image, with the digest that its name would mean in an outage, and the
+// offers for that name.
+func (r *Reader) resolve(ctx context.Context, used []usedImage, withSite bool) ([]question, [][]outlook, error) {
+	questions := make([]question, len(used))
+	for i, u := range used {
+		questions[i].Name = u.Name
+	}
+	offers, _, err := r.askOutlooks(ctx, questions, withSite)
+	for i, u := range used {
+		switch ref, err := upstream.ParseRef(u.Name); {
+		case err != nil:
+			questions[i].Digest = cmp.Or(r.deps.Released(ctx, u.Name), u.Digest)
+		case ref.Digest != "":
+			questions[i].Digest = ref.Digest
+		default:
+			questions[i].Offer = newestOffer(offers[i])
+			questions[i].Digest = cmp.Or(questions[i].Offer.Digest, u.Digest, r.deps.Forecaster.Newest(ref))
+		}
+	}
+	return questions, offers, err
+}
+
+// newestOffer prefers offers under a waiver to refusals, which may only show that a member has no login.
+func newestOffer(all []outlook) (newest tags.Offer) {
+	hasWaived := slices.ContainsFunc(all, func(o outlook) bool { return o.Offer.Waived })
+	for _, o := range all {
+		counts := o.Offer.Digest != "" || (o.Offer.Refusal != "" && o.Offer.Waived == hasWaived)
+		if counts && (newest == tags.Offer{} || o.Offer.Age < newest.Age) {
+			newest = o.Offer
+		}
+	}
+	return newest
+}

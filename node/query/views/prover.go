@@ -1,0 +1,103 @@
+package views
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/cache/mirror"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// ProverDeps are the dependencies of a [Prover].
+type ProverDeps struct {
+	Catalog  *authorlog.Catalog
+	Reader   *authorlog.Reader
+	Puller   *mirror.Puller
+	Approver *trustpolicy.Approver
+}
+
+// A Prover builds proofs of who signed an image, which can be verified without a node.
+type Prover struct {
+	deps ProverDeps
+}
+
+// NewProver returns a Prover.
+func NewProver(deps ProverDeps) *Prover { return &Prover{deps} }
+
+// ProveSignatures returns a proof of all known signatures of the image that text names, and of its release if it has
+// one. An image of another registry must be named by digest, or by a tag that was pulled through this node.
+func (p *Prover) ProveSignatures(ctx context.Context, text string) (authorlog.LedgerProof, error) {
+	if p.deps.Puller.IsThirdParty(text) {
+		return p.proveThirdParty(ctx, text)
+	}
+	proof, err := p.deps.Reader.ProveRelease(ctx, text)
+	if err != nil {
+		return proof, err
+	}
+	at := store.EntryAt{Author: ledger.AuthorID(proof.Author), Index: proof.Entry}
+	e, revoked, err := p.deps.Catalog.EntryAt(at)
+	if err != nil {
+		return proof, err
+	}
+	signs, err := ledger.SignatureOf(e)
+	if err != nil {
+		return proof, err
+	}
+	proof, err = p.addSignatures(ctx, proof, signs.Repository, signs.Digest, &at)
+	if err == nil && revoked != "" && showsAsValid(proof, at) { // the author's state does not have every revocation
+		return authorlog.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, revoked)
+	}
+	return proof, err
+}
+
+// showsAsValid reports whether a reader of proof would take the entry at for unrevoked.
+func showsAsValid(proof authorlog.LedgerProof, at store.EntryAt) bool {
+	signed, err := ledger.DecodeSigned([]byte(proof.Proof))
+	if err != nil {
+		return false
+	}
+	all, _ := signed.Verify() // none after an error
+	return slices.ContainsFunc(all, func(s ledger.Signature) bool {
+		return s.Entry.Author == at.Author && s.Entry.Index == at.Index && s.Revoked == ""
+	})
+}
+
+func (p *Prover) proveThirdParty(ctx context.Context, text string) (authorlog.LedgerProof, error) {
+	ref, err := upstream.ParseRef(text)
+	if err != nil {
+		return authorlog.LedgerProof{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	d := ref.Digest
+	if d == "" {
+		last, ok := p.deps.Puller.CachedTag(ref)
+		if !ok {
+			return authorlog.LedgerProof{}, fmt.Errorf("%w: this node does not know yet which image %s is: "+
+				"pull it through this node, or name its digest: %s@sha256:…", errdefs.ErrNotFound, ref, ref.Repository())
+		}
+		d = last.Root.Digest
+	}
+	proof := authorlog.LedgerProof{Ref: ref.Repository() + "@" + d.String()}
+	return p.addSignatures(ctx, proof, ref.Repository(), d, nil)
+}
+
+func (p *Prover) addSignatures(
+	ctx context.Context, proof authorlog.LedgerProof, repository string, d digest.Digest, release *store.EntryAt,
+) (authorlog.LedgerProof, error) {
+	signed, err := p.deps.Approver.ProveSigned(ctx, repository, d, release)
+	if err != nil {
+		return proof, err
+	}
+	if _, err := signed.Verify(); err != nil {
+		return proof, err
+	}
+	proof.Kind, proof.Proof = authorlog.ProofSignatures, string(signed.Encode())
+	return proof, nil
+}

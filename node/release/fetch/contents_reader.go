@@ -1,0 +1,249 @@
+package fetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// MaxContentsBytes limits the bytes fetched to describe an image. It allows one manifest and one config of the
+	// maximum size.
+	MaxContentsBytes = 2 * image.MaxManifest
+	// discoverTimeout is how long ContentsReader.Discover asks peers about an image that no local log mentions.
+	discoverTimeout = 10 * time.Second
+)
+
+// ContentsReaderDeps are the dependencies of [ContentsReader].
+type ContentsReaderDeps struct {
+	Blobs   *blobs.Store
+	Ledger  *ledger.Ledger
+	Net     peers.Network // the peer-to-peer network; nil if the node is offline
+	Peers   *peers.Peers
+	Catalog *authorlog.Catalog
+	Syncer  *authorlog.Syncer
+	Content contentsReaderContent
+	Gates   contentsReaderGates
+	Fetcher *Fetcher
+}
+
+// A ContentsReader describes an image's layers and configuration without downloading the layers.
+type ContentsReader struct {
+	deps ContentsReaderDeps
+	log  *slog.Logger
+}
+
+// NewContentsReader returns a ContentsReader.
+func NewContentsReader(deps ContentsReaderDeps, log *slog.Logger) *ContentsReader {
+	return &ContentsReader{deps, log}
+}
+
+// ContentsRequest selects the image and platform to describe. An empty Platform means this machine's platform, or the
+// image's first platform if it lacks this machine's.
+type ContentsRequest struct {
+	Target   string
+	Platform string
+}
+
+// Contents describes the layers and runtime settings of one platform of an image.
+type Contents struct {
+	Digest    string     `json:"digest"`              // digest of the manifest
+	Platform  string     `json:"platform,omitempty"`  // the platform described here
+	Platforms []Platform `json:"platforms,omitempty"` // all platforms of the image, if there are several
+	Size      int64      `json:"size"`                // total size of the layers, in bytes
+	Layers    []Layer    `json:"layers"`
+	Run
+}
+
+// Platform names one platform of a multi-platform image, and the digest of its manifest.
+type Platform struct {
+	Platform string `json:"platform"`
+	Digest   string `json:"digest"`
+}
+
+// Layer describes an image layer, with the build step that created it if the image's history has one.
+type Layer struct {
+	Digest string `json:"digest"`
+	Size   int64  `json:"size"`
+	Step   string `json:"step,omitempty"`
+	Local  bool   `json:"local"`
+}
+
+// Read describes the contents of an image. It fetches the missing log, manifests and configs from peers.
+func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
+	r.deps.Syncer.RequireImage(ctx, req.Target)
+	release, err := r.find(ctx, req.Target)
+	if err != nil {
+		return Contents{}, err
+	}
+	ih, err := infohashOf(release)
+	if err != nil {
+		return Contents{}, err
+	}
+	root := image.Descriptor{MediaType: release.Image.MediaType, Digest: release.Image.Digest, Size: release.Image.Size}
+	docs := r.documentsOf(release, ih)
+	m, err := ChoosePlatform(ctx, root, req.Platform, docs.get)
+	if err != nil {
+		return Contents{}, err
+	}
+	return ContentsOf(ctx, root, m, docs.get, func(l image.Descriptor) bool {
+		_, err := r.deps.Blobs.Stat(l.Digest)
+		return err == nil
+	})
+}
+
+// documentsOf returns a getter of the manifests and configs of release, whose infohash is ih.
+func (r *ContentsReader) documentsOf(release *ledger.Release, ih metainfo.Infohash) *documentGetter {
+	stored := r.deps.Content.DocumentsBehind(r.deps.Gates.GateOf(release))
+	return &documentGetter{stored: stored, peers: r.deps.Peers, net: r.deps.Net, ih: ih, budget: MaxContentsBytes}
+}
+
+// ChoosePlatform returns the manifest of image root for platform. An empty platform means this machine's platform, or
+// the image's first platform if it lacks this machine's.
+func ChoosePlatform(
+	ctx context.Context, root image.Descriptor, platform string, get image.Getter,
+) (image.Descriptor, error) {
+	if platform = typed.Word(platform); platform != "" {
+		p, err := image.ParsePlatform(platform)
+		if err != nil {
+			return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		}
+		return image.Select(ctx, root, p, get)
+	}
+	d, err := image.Select(ctx, root, ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH}, get)
+	if errors.Is(err, image.ErrNoPlatform) {
+		return image.Select(ctx, root, ocispec.Platform{}, get)
+	}
+	return d, err
+}
+
+// ContentsOf describes m, a manifest of the image root. isHere reports whether a layer is on this node.
+func ContentsOf(
+	ctx context.Context, root, m image.Descriptor, get image.Getter, isHere func(image.Descriptor) bool,
+) (out Contents, err error) {
+	if image.IsIndex(root.MediaType) {
+		if out.Platforms, err = listedPlatforms(ctx, root, get); err != nil {
+			return out, err
+		}
+	}
+	b, err := get(ctx, m)
+	if err != nil {
+		return out, err
+	}
+	doc, err := image.Parse(m.MediaType, b)
+	if err != nil {
+		return out, err
+	}
+	out.Digest, out.Layers = m.Digest.String(), make([]Layer, len(doc.Layers))
+	for i, l := range doc.Layers {
+		out.Layers[i] = Layer{Digest: l.Digest.String(), Size: l.Size, Local: isHere(l)}
+		out.Size += l.Size
+	}
+	config, err := get(ctx, *doc.Config)
+	if err != nil {
+		return out, err
+	}
+	c := readConfig(config)
+	out.Run, out.Platform = c.Run, c.platform
+	if len(c.steps) == len(out.Layers) {
+		for i, s := range c.steps {
+			out.Layers[i].Step = s
+		}
+	}
+	return out, nil
+}
+
+// find looks up target in the local logs. target names a release, or is the magnet link of a shared upstream image.
+func (r *ContentsReader) find(ctx context.Context, target string) (*ledger.Release, error) {
+	t, err := r.deps.Catalog.MovedTarget(target)
+	if err != nil {
+		return nil, err
+	}
+	records, err := r.deps.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	if len(records) > 0 {
+		return r.releaseOf(ctx, records[0])
+	}
+	if t.Magnet != nil {
+		sharers, _, err := r.deps.Catalog.Shares.Of(t.Infohash())
+		if err != nil {
+			return nil, err
+		}
+		if len(sharers) > 0 {
+			return &sharers[0].Release, nil
+		}
+	}
+	return nil, r.deps.Catalog.NotFoundError(t)
+}
+
+// releaseOf reads the release that rec summarizes from the log.
+func (r *ContentsReader) releaseOf(ctx context.Context, rec index.Record) (*ledger.Release, error) {
+	p, err := r.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
+	if err != nil {
+		return nil, err
+	}
+	e, _, err := p.Verify()
+	if err != nil {
+		return nil, err
+	}
+	if e.Release == nil {
+		return nil, fmt.Errorf("entry %d of %s is not a release", rec.Index, rec.Author)
+	}
+	return e.Release, nil
+}
+
+// Discover queries peers for an unknown image, such as a pasted magnet link. It syncs the author's log, which adds the
+// image to the local catalog.
+func (r *ContentsReader) Discover(ctx context.Context, target string) error {
+	if r.deps.Net == nil {
+		return errdefs.ErrOffline
+	}
+	t, err := r.deps.Catalog.MovedTarget(target)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := r.deps.Syncer.WithIdleTimeout(ctx, t, discoverTimeout, errdefs.ErrTimeout)
+	defer cancel()
+	c, err := r.deps.Fetcher.Find(ctx, t)
+	if err != nil {
+		return t.WrapNotFound(err)
+	}
+	for ctx.Err() == nil {
+		if _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
+			return err
+		}
+		hedge := peers.Hedge{Candidates: slices.Values(r.deps.Net.Connected()), Delay: peers.HedgeDelay}
+		_, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (struct{}, error) {
+			if err := r.deps.Syncer.CatchUpOnDemand(ctx, c.Author, p); err != nil {
+				r.log.Debug("cannot sync the log of an image's author", "peer", p, "err", err)
+			}
+			_, err := r.find(ctx, target)
+			return struct{}{}, err
+		})
+		if err == nil {
+			return nil
+		}
+		retry.Sleep(ctx, peers.LookupInterval)
+	}
+	return t.WrapNotFound(context.Cause(ctx))
+}

@@ -1,0 +1,94 @@
+package seed
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+)
+
+// SeederDeps are the dependencies of [Seeder].
+type SeederDeps struct {
+	Me          *identity.Author
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm       Swarm         // the BitTorrent client; nil if the node is offline
+	Pause       peers.Pause
+	Validator   *authorlog.Validator
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Syncer      *authorlog.Syncer
+	Inventory   *Inventory
+	Content     *Content
+	Gates       *Gates
+	LocalImages *LocalImages
+	OnUpload    func(to peer.ID, d digest.Digest) // see Seeder.RecordUpload; may be nil
+	// LeakCheck returns an error if publishing image root would expose a layer from a private network. allowed lists
+	// the digests of exempt layers, separated by commas. LeakCheck may be nil.
+	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
+}
+
+// A Seeder announces the stored images, and serves them to peers.
+type Seeder struct {
+	deps          SeederDeps
+	log           *slog.Logger
+	links         Links
+	announceQueue chan *LocalImage // fetched images to be announced
+	dhtRecords    dhtRecords
+	logs          *logAnnouncer
+}
+
+// Links holds the peer, tracker and web seed addresses for magnet links.
+type Links struct {
+	// Peers returns this node's libp2p multiaddrs and BitTorrent host:port addresses. It may be nil.
+	Peers func() (libp2p, bittorrent []string)
+	// Trackers are announce URLs. WebSeeds are base URLs that serve this node's images over HTTP.
+	Trackers, WebSeeds []string
+}
+
+// maxAnnounceQueue bounds the fetched images that wait to be announced.
+const maxAnnounceQueue = 1024
+
+// NewSeeder returns a Seeder that puts the given addresses into magnet links.
+func NewSeeder(links Links, deps SeederDeps, log *slog.Logger) *Seeder {
+	return &Seeder{
+		deps:          deps,
+		log:           log,
+		links:         links,
+		announceQueue: make(chan *LocalImage, maxAnnounceQueue),
+		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
+		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),
+	}
+}
+
+// Run seeds and announces the local images that have a valid release, until ctx ends.
+func (s *Seeder) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { s.announceAll(ctx) })
+	wg.Go(func() { s.announceLoop(ctx) })
+	wg.Go(func() { s.reviewLoop(ctx) })
+	wg.Go(func() { s.putRecordsLoop(ctx) })
+	wg.Go(func() { s.logs.run(ctx) })
+	wg.Wait()
+}
+
+// CheckLeak returns an error if publishing the image root would expose layers of a private network. layers is a
+// comma-separated list of digests that the user allows anyway. The check is skipped if allowAll is true and layers is
+// empty.
+func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error {
+	if (allowAll && layers == "") || s.deps.LeakCheck == nil {
+		return nil
+	}
+	return s.deps.LeakCheck(ctx, root, layers)
+}

@@ -1,0 +1,46 @@
+// Package actions implements the user's requests that take steps in several services, such as publishing an image
+// and making it visible in the registry. The Go API forwards to it, and the HTTP API calls the Go API.
+package actions
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/query/views"
+)
+
+// Node gives access to the parts of a node that are not services: its registry, peer ID and other networks.
+type Node interface {
+	// Undelete clears the registry's deletion markers for the author's image name (repository:tag) and its digest.
+	Undelete(name string, d digest.Digest) error
+	// CheckAlias returns an error if the alias would hide a network, a registry or pushed images.
+	CheckAlias(ctx context.Context, a authorlog.Alias) error
+	// SharesPeerID reports whether another running node has this node's peer ID.
+	SharesPeerID() bool
+	// ResetPeerID gives the node a new peer ID at its next start.
+	ResetPeerID() error
+	// ExportLog writes an author's log to the caller's directory dir.
+	ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (authorlog.ExportedLog, error)
+	// Status returns the status from r, together with that of the node's other parts.
+	Status(ctx context.Context, r *views.StatusReader) (views.Status, error)
+}
+
+// Standalone is the Node of services that run without package node. It has no registry and owns no peer ID.
+type Standalone struct{}
+
+func (Standalone) Undelete(string, digest.Digest) error              { return nil }
+func (Standalone) CheckAlias(context.Context, authorlog.Alias) error { return nil }
+func (Standalone) SharesPeerID() bool                                { return false }
+func (Standalone) ResetPeerID() error                                { return nil }
+
+func (Standalone) ExportLog(
+	ctx context.Context, logs *authorlog.Reader, name, dir string,
+) (authorlog.ExportedLog, error) {
+	return logs.ExportLog(ctx, name, dir)
+}
+
+func (Standalone) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+	return r.Status(ctx)
+}

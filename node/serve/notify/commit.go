@@ -1,0 +1,133 @@
+package notify
+
+import (
+	"fmt"
+	"runtime"
+
+	"github.com/dockchains/dockchain/internal/kv"
+)
+
+// job holds the registry events that one caller of commit is waiting to have written to the database.
+type job struct {
+	items []item
+	odds  []Odd
+	err   error
+	wake  chan bool // receives true once the write is done, or false if the waiter must write the queued jobs
+}
+
+// maxGroup is the maximum number of concurrent commit calls whose registry events are written to the database
+// together.
+const maxGroup = 1024
+
+// commit writes j and returns once it is durable. Because syncs are slow, it uses group commit: the first caller
+// writes, and those who arrive meanwhile form the next group, which one of them writes. Buffered local pulls are
+// written ahead of each group.
+func (s *Service) commit(j *job) error {
+	j.wake = make(chan bool, 1)
+	s.mu.Lock()
+	s.waiting = append(s.waiting, j)
+	lead := !s.busy
+	s.busy = true
+	s.mu.Unlock()
+	if lead || !<-j.wake {
+		s.lead(j)
+	}
+	return j.err
+}
+
+// lead performs one group commit: it writes j together with the jobs queued behind it. It then wakes the goroutine
+// that must write the next group.
+func (s *Service) lead(j *job) {
+	runtime.Gosched() // let the callers woken by the last group join this one
+	s.mu.Lock()
+	n := min(len(s.waiting), maxGroup)
+	group := append([]*job(nil), s.waiting[:n]...)
+	s.waiting = append([]*job(nil), s.waiting[n:]...)
+	pulls := s.pulls.drain()
+	s.mu.Unlock()
+
+	s.write(group, pulls)
+	for _, other := range group {
+		if other != j {
+			other.wake <- true
+		}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.waiting) > 0 {
+		s.waiting[0].wake <- false
+		return
+	}
+	s.busy = false
+}
+
+// write saves the buffered pull events in pulls to the database, followed by the events of each job in group. It sets
+// each job's err. Events written before a failure remain, and are deduplicated on retry.
+func (s *Service) write(group []*job, pulls []item) {
+	early := &job{items: pulls}
+	queue := append([]*job{early}, group...)
+	var failed error
+	w := writer{s: s, jobs: queue}
+	for failed == nil && !w.done() {
+		failed = w.transaction()
+	}
+	if failed == nil {
+		s.wakeEndpoints()
+		return
+	}
+	if w.job == 0 {
+		s.requeuePulls(pulls[w.item:])
+	}
+	for _, j := range queue[w.job:] {
+		j.err = fmt.Errorf("counting events: %w", failed)
+	}
+	if w.job == 0 && len(group) > 0 && len(group[0].items)+len(group[0].odds) == 0 {
+		group[0].err = early.err
+	}
+}
+
+// writer saves the registry events of several commit calls to the database, using as many transactions as needed.
+type writer struct {
+	s         *Service
+	jobs      []*job
+	job, item int // position of the next event to write: an index into jobs, and an index within that job
+}
+
+func (w *writer) done() bool {
+	for w.job < len(w.jobs) && w.item == len(w.jobs[w.job].items)+len(w.jobs[w.job].odds) {
+		w.job, w.item = w.job+1, 0
+	}
+	return w.job == len(w.jobs)
+}
+
+// transaction writes as many of the remaining events as fit into one transaction.
+func (w *writer) transaction() error {
+	next := *w
+	var b *batch
+	err := w.s.bucket.Update(func(tx kv.Txn) (err error) {
+		if b, err = w.s.newBatch(tx); err != nil {
+			return err
+		}
+		for !next.done() && b.size < flushBytes {
+			j := next.jobs[next.job]
+			if i := next.item; i < len(j.items) {
+				err = b.add(j.items[i])
+			} else {
+				err = b.addOdd(j.odds[i-len(j.items)], w.s.cfg.Now())
+			}
+			if err != nil {
+				return err
+			}
+			next.item++
+		}
+		return b.finish()
+	})
+	if err != nil {
+		return err
+	}
+	w.job, w.item = next.job, next.item
+	w.s.counts.duplicates.Add(int64(b.duplicates))
+	w.s.counts.odd.Add(int64(b.odds))
+	return nil
+}

@@ -1,0 +1,29 @@
+package registry
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/node/query/views"
+)
+
+func TestPublishedPushNamesAudience(t *testing.T) {
+	t.Parallel()
+	for prefix, want := range map[string]string{
+		"":     `299 - "this push will be published to everybody"`,
+		"acme": `299 - "this push will be published to all members of the private network acme"`,
+	} {
+		f := newFixture(t)
+		f.restart(func(c *Config) { c.Prefix = prefix })
+		settings := views.RepositorySettings{PublishOnPush: new(true)}
+		if _, err := f.registry.SetRepo(t.Context(), "me/app", settings); err != nil {
+			t.Fatal(err)
+		}
+		img := makeImage(t, "layer")
+		if got := f.push("me/app", "1", img).header.Get("Warning"); got != want {
+			t.Errorf("Warning = %s, want %s", got, want)
+		}
+		if got := f.push("me/other", "1", img).header.Get("Warning"); got != "" {
+			t.Errorf("a push that stays local has the warning %s", got)
+		}
+	}
+}

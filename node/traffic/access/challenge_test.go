@@ -1,0 +1,43 @@
+package access
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/node/upstream/login"
+)
+
+const alice, challenge = "Basic alice", `Bearer realm="https://auth.example"`
+
+var byTag = upstream.Ref{Host: "docker.io", Repo: "team/app", Tag: "1"}
+
+type fakeRegistry struct{ Registries }
+
+func (*fakeRegistry) Challenge(upstream.Ref) string { return challenge }
+
+func as(authorization string) Requester {
+	return Requester{Role: Local, Login: login.NewClient(byTag.Repository(), authorization)}
+}
+
+func TestChallenge(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		who  Requester
+		err  error
+		want string
+	}{
+		"plain HTTP":     {As(Local), upstream.ErrDenied, ""},
+		"limited":        {as(""), upstream.ErrRateLimited, challenge},
+		"limited login":  {as(alice), upstream.ErrRateLimited, ""},
+		"no login":       {as(""), upstream.ErrDenied, challenge},
+		"hidden image":   {as(""), upstream.ErrNotFound, challenge},
+		"outage":         {as(""), upstream.ErrUnreachable, ""},
+		"wrong password": {as(alice), upstream.ErrDenied, ""},
+		"expired token":  {as("Bearer x"), upstream.ErrDenied, challenge + `,error="invalid_token"`},
+		"missing image":  {as("Bearer x"), upstream.ErrNotFound, ""},
+	} {
+		if got := Challenge(new(fakeRegistry), tt.who, tt.err); got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,38 @@
+// Package peers sends requests to other nodes and records their reputation. wire.go defines the requests and their
+// encoding. Responses are untrusted: this package parses them strictly, and the caller must verify them.
+package peers
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// Deps are the dependencies of [Peers].
+type Deps struct {
+	Reputation *reputation.Book
+	Clock      clock.Source
+	Net        Network // the peer-to-peer network; nil if the node is offline
+}
+
+// Peers sends requests to other nodes, and updates their reputation scores according to how they respond.
+type Peers struct {
+	deps     Deps
+	log      *slog.Logger
+	Started  time.Time
+	baseline clockBaseline
+	sent     *sentBytes
+}
+
+// New returns a Peers. It records the current time as the baseline for comparing clocks.
+func New(deps Deps, log *slog.Logger) *Peers {
+	return &Peers{
+		deps:     deps,
+		log:      log,
+		Started:  time.Now(),
+		baseline: newClockBaseline(deps.Clock.Now),
+		sent:     newSentBytes(),
+	}
+}

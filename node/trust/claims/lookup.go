@@ -1,0 +1,196 @@
+package claims
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/nameproof"
+	"github.com/dockchains/dockchain/node/cache/pulled"
+)
+
+const (
+	// logSyncTimeout limits fetching the log of the author listed in a name's ownership proof.
+	logSyncTimeout = 5 * time.Second
+	// negativeTTL is the minimum time between two lookups of a domain's owner that image pulls trigger. registryTTL
+	// applies instead if the domain runs a registry.
+	negativeTTL, registryTTL = 5 * time.Second, day
+	maxNegativeEntries       = 1000
+)
+
+var errDisabled = fmt.Errorf("%w: %s", errdefs.ErrUnproven, disabledText)
+
+const disabledText = "this node does not check names; " +
+	"to turn on --check-names: dockchain config set check_names true && dockchain restart"
+
+// Lookup fetches the ownership proof of the name text, such as a domain, and returns the author whose claim it
+// confirms. If the owner has changed, it returns the new owner together with ErrChangedHands.
+func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error) {
+	r := n.deps.Resolver
+	text, err := nameproof.Parse(text)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if !r.cfg.Check {
+		if author, _ := r.resolve(text); author != "" {
+			return author, nil
+		}
+		return "", errDisabled
+	}
+	r.check(ctx, text)
+	if name := r.snapshot(text); name.HostAuthor != "" && !name.isConfirmed() {
+		n.syncLog(ctx, name.HostAuthor)
+	}
+	if ctx.Err() != nil {
+		return "", context.Cause(ctx)
+	}
+	switch name := r.snapshot(text); {
+	case name.ownerChanged() && name.isConfirmed():
+		return name.HostAuthor, name.checkOwner("", n.deps.Clock.SafeNow())
+	case name.isValid(n.deps.Clock.SafeNow()):
+		return name.Owner, nil
+	default:
+		return "", fmt.Errorf("%w: %s", errdefs.ErrUnproven, name.invalidReason(""))
+	}
+}
+
+// snapshot returns a copy of the state of the claimed name text. The copy's claimants map has only the author listed
+// in the name's ownership proof.
+func (r *Resolver) snapshot(text string) nameState {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	is := r.names[text]
+	if is == nil {
+		return nameState{text: text}
+	}
+	return nameState{record: is.record, text: text, claimants: map[ledger.AuthorID]bool{is.HostAuthor: is.isConfirmed()}}
+}
+
+// syncLog asks peers for an author's log, or for what is new in it.
+func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
+	if n.deps.Net == nil || author == n.deps.Me.ID {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, logSyncTimeout)
+	defer cancel()
+	if _, err := n.deps.Ledger.Head(author); err != nil {
+		n.deps.Syncer.FetchLog(ctx, author)
+	} else if _, err := n.deps.Syncer.Refresh(ctx, author); err != nil {
+		n.log.Debug("log not refreshed", "author", author, "err", err)
+	}
+}
+
+// WithDomainLookup calls use, which fetches or pulls the image target. If target starts with a domain that runs no
+// registry and has no verified owner yet, it also looks up the owner. If some author claims the domain, the lookup
+// comes first. Otherwise it runs only after use has failed, and use is then retried.
+func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() error) error {
+	domain, _, several := strings.Cut(n.deps.Catalog.Normalize(target), "/")
+	if !n.deps.Resolver.cfg.Check || !several || !strings.Contains(domain, ".") {
+		return use()
+	}
+	author, claimed := n.deps.Resolver.resolve(domain)
+	if author != "" {
+		err := use()
+		if name := n.deps.Resolver.snapshot(domain); name.hidesRegistry() && errors.Is(err, errdefs.ErrNotFound) {
+			return withRegistryHint(err, domain)
+		}
+		return err
+	}
+	if claimed {
+		asked, why := n.lookupUnlessRegistry(ctx, domain)
+		err := use()
+		if asked && why != nil && isNoRegistry(err) {
+			return why
+		}
+		return err
+	}
+	err := use()
+	if !isNoRegistry(err) || ctx.Err() != nil {
+		return err
+	}
+	if asked, why := n.lookupUnlessRegistry(ctx, domain); !asked || why != nil {
+		return err
+	}
+	return use()
+}
+
+// isNoRegistry reports whether a pull that failed with err may have addressed a host that runs no registry.
+func isNoRegistry(err error) bool {
+	return errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrOtherRegistry)
+}
+
+// lookupUnlessRegistry verifies which author owns domain, unless the domain runs a registry. Concurrent pulls share
+// one lookup. asked reports whether this call or a very recent one made the lookup; if so, the error is its outcome.
+func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked bool, _ error) {
+	r := n.deps.Resolver
+	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || r.isKnownRegistry(domain) {
+		return false, nil
+	}
+	unlock, err := r.checkLocks.Lock(ctx, "for "+domain)
+	if err != nil {
+		return false, nil
+	}
+	defer unlock()
+	if !r.allowLookup(domain) {
+		name := r.snapshot(domain)
+		return n.deps.Clock.Now().Sub(name.Checked).Abs() < negativeTTL+requestTimeout, name.checkOwner("", n.deps.Clock.SafeNow())
+	}
+	if has, err := r.hosts.hasRegistry(ctx, domain, ""); has || err != nil {
+		if has {
+			r.suppressLookups(domain, registryTTL)
+		}
+		return false, nil
+	}
+	_, err = n.Lookup(ctx, domain)
+	return true, err
+}
+
+// isKnownRegistry reports whether domain is known to be a registry from an earlier check, the settings or past pulls.
+// It sends no request.
+func (r *Resolver) isKnownRegistry(domain string) (is bool) {
+	name := r.snapshot(domain)
+	if name.meansRegistry() || r.isRegistry(domain) {
+		return true
+	}
+	_ = r.deps.Store.Upstream().View(func(tx kv.Txn) error { // on error, the caller probes the host
+		for range kv.Keys(tx, pulled.ImageKey+domain+"/", "") {
+			is = true
+			break
+		}
+		return nil
+	})
+	return is
+}
+
+// allowLookup reports whether an image pull may look up the owner of the domain text now. If so, it suppresses further
+// lookups of that domain for negativeTTL.
+func (r *Resolver) allowLookup(text string) bool {
+	until, _ := r.negative.Get(text)
+	if wait := until.Sub(r.deps.Clock.Now()); wait > 0 && wait <= registryTTL {
+		return false
+	}
+	r.suppressLookups(text, negativeTTL)
+	return true
+}
+
+func (r *Resolver) suppressLookups(text string, d time.Duration) {
+	r.negative.Set(text, r.deps.Clock.Now().Add(d))
+}
+
+// CheckSoon schedules an immediate ownership check of the names that author claims, unless they have been checked
+// before.
+func (r *Resolver) CheckSoon(author ledger.AuthorID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.claims[author] {
+		if name := r.names[c.Name]; name.Checked.IsZero() {
+			name.due = r.deps.Clock.Now()
+			r.updateNextDue(name)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package retention
+
+import (
+	"io"
+	"os"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// WalkBlobs calls visit with the digest and size of manifest or index root, and of each blob that it references,
+// stored or not. It does not descend into a missing or invalid manifest. A read error fails the walk, so that the
+// manifest's blobs are not garbage collected. For a manifest that was quarantined as damaged, it visits the stored
+// blobs whose digests are still legible in the file.
+func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size int64)) error {
+	seen := map[digest.Digest]bool{}
+	var walk func(d digest.Digest, size int64, depth int) error
+	walk = func(d digest.Digest, size int64, depth int) error {
+		if seen[d] || depth > image.MaxDepth {
+			return nil
+		}
+		seen[d] = true
+		have, err := pn.deps.Blobs.Stat(d)
+		if errdefs.IsNotFound(err) {
+			visit(d, size)
+			for _, ref := range pn.salvageReferences(d) {
+				if err := walk(ref, 0, depth+1); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		visit(d, have)
+		if have > image.MaxManifest {
+			return nil
+		}
+		b, err := pn.deps.Content.ReadBlob(d, image.MaxManifest)
+		if err != nil {
+			return err
+		}
+		doc, err := image.Parse("", b)
+		if err != nil {
+			return nil //nolint:nilerr // a blob that does not parse is a layer or a config, and references nothing
+		}
+		for _, m := range doc.Manifests {
+			if err := walk(m.Digest, m.Size, depth+1); err != nil {
+				return err
+			}
+		}
+		leaf := func(l image.Descriptor) {
+			if !seen[l.Digest] && !image.IsForeign(l.MediaType) {
+				seen[l.Digest] = true
+				visit(l.Digest, l.Size)
+			}
+		}
+		if doc.Config != nil {
+			leaf(*doc.Config)
+		}
+		for _, l := range doc.Layers {
+			leaf(l)
+		}
+		return nil
+	}
+	return walk(root, 0, 0)
+}
+
+var digestPattern = lazyregexp.New(`sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}`)
+
+// salvageReferences scans the quarantined, damaged copy of manifest d for digests, and returns those of stored blobs.
+// They must be kept, because no other node may have them.
+func (pn *Pinner) salvageReferences(d digest.Digest) (stored []digest.Digest) {
+	f, err := os.Open(pn.deps.Blobs.Partial(d))
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	b, _ := io.ReadAll(io.LimitReader(f, image.MaxManifest)) // whatever is still readable
+	for _, match := range digestPattern().FindAll(b, -1) {
+		if _, err := pn.deps.Blobs.Stat(digest.Digest(match)); err == nil {
+			stored = append(stored, digest.Digest(match))
+		}
+	}
+	if len(stored) > 0 {
+		now := time.Now()
+		// Touch the quarantined file, so that it is not deleted as an abandoned download while blobs depend on it.
+		_ = os.Chtimes(f.Name(), now, now)
+	}
+	return stored
+}

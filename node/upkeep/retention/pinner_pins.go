@@ -1,0 +1,361 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/cache/listing"
+	"github.com/dockchains/dockchain/node/cache/pulled"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// maxPins limits the number of pinned images, and separately the number of followed repositories and tags.
+const maxPins = 10_000
+
+// PinRequest asks to keep an image, regardless of the quota.
+type PinRequest struct {
+	// Target is a magnet link, a reference, or the digest of a local image.
+	Target string `json:"target"`
+	// Follow keeps the newest image pinned. The target is a repository ("alice/app"), one of its tags ("alice/app:1"),
+	// or a tag in another registry ("quay.io/org/app:1"). A pattern ("alice/*" or "alice/app:*") keeps every tag, and
+	// fetches them in the background.
+	Follow bool `json:"follow,omitempty"`
+	// Load makes Docker pull each new release of the followed name.
+	Load    bool          `json:"load,omitempty"`
+	NoFetch bool          `json:"no_fetch,omitempty"` // pins the image only if all of it is on this node
+	Timeout time.Duration `json:"timeout,omitempty"`  // as in a FetchRequest
+	// Platform pins only this platform, as os/arch[/variant]. The default is all platforms of an author's image, and the
+	// node's platform of another registry's. Pins for several platforms accumulate.
+	Platform string `json:"platform,omitempty"`
+	// Keep limits a followed pattern to latest and this many other tags of each repository, those released last.
+	Keep int `json:"keep,omitempty"`
+}
+
+// Pin is a pinned image.
+type Pin struct {
+	Digest   string    `json:"digest"` // digest of the manifest or index
+	Ref      string    `json:"ref,omitempty"`
+	Infohash string    `json:"infohash,omitempty"` // the image's torrent infohash; "" if nobody released the image
+	Magnet   string    `json:"magnet,omitempty"`
+	Size     int64     `json:"size"`
+	Added    time.Time `json:"added"`
+	Follows  string    `json:"follows,omitempty"` // the followed name that created this pin
+	Whole    bool      `json:"whole"`             // all pinned platforms are complete on this node
+	// Names are all names under which the image was pinned, if there are several.
+	Names string `json:"names,omitempty"` // separated by commas
+	// Platforms are the pinned platforms, if not all of them are: "linux/amd64,linux/arm64".
+	Platforms string `json:"platforms,omitempty"`
+	// Holders is the number of nodes that had the image at the last count, including this node. It is absent before
+	// the first count.
+	Holders *int      `json:"holders,omitempty"`
+	Counted time.Time `json:"counted,omitzero"`
+	// Cached is set in the list of pins, if the image was pulled from another registry.
+	Cached *authorlog.Cached `json:"cached,omitempty"`
+	// Docker is the load status, if the image is followed and loaded into Docker.
+	Docker *InDocker `json:"docker,omitempty"`
+	// Loader explains why the image cannot be loaded. It is set only in the response to a request with load.
+	Loader *LoadProblem `json:"loader,omitempty"`
+}
+
+// Followed is a repository whose newest release is kept pinned, or a pattern whose tags are kept.
+type Followed struct {
+	Name   string    `json:"name"` // AUTHOR/REPO[:TAG], HOST/REPO:TAG or a pattern
+	Added  time.Time `json:"added"`
+	Digest string    `json:"digest,omitempty"` // the currently pinned image
+	Error  string    `json:"error,omitempty"`  // why the newest release is not pinned
+	// Checked is when the tag was last resolved. It is set only for tags in other registries.
+	Checked time.Time `json:"checked,omitzero"`
+	Docker  *InDocker `json:"docker,omitempty"` // if its releases are loaded into Docker
+
+	Keep    int `json:"keep,omitempty"`    // a pattern's limit, as in the request
+	Images  int `json:"images,omitempty"`  // number of images that a pattern keeps, including signatures and SBOMs
+	Missing int `json:"missing,omitempty"` // how many of those are not here yet
+}
+
+// Pins is everything that is pinned or followed.
+type Pins struct {
+	Pins    []Pin      `json:"pins"`
+	Follows []Followed `json:"follows"`
+	// Loader is why followed images cannot be loaded into Docker now.
+	Loader *LoadProblem `json:"loader,omitempty"`
+}
+
+// Pin protects an image from eviction, fetching it first if necessary. The pin is durable when Pin returns.
+func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+	if req.Keep < 0 || (req.Keep > 0 && !isPattern(req.Target)) {
+		return Pin{}, fmt.Errorf("%w: keep needs a positive number, and a pattern such as alice/*", errdefs.ErrBadRequest)
+	}
+	if isPattern(req.Target) && !req.Follow {
+		return Pin{}, fmt.Errorf("%w: a pattern can only be followed; add --follow", errdefs.ErrBadRequest)
+	}
+	if req.Follow {
+		return pn.pinFollowed(ctx, req, report)
+	}
+	if req.Load {
+		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it",
+			errdefs.ErrBadRequest)
+	}
+	rec, err := pn.findPin(ctx, req, report)
+	if err != nil {
+		return Pin{}, err
+	}
+	defer pn.deps.Blobs.NewLease().AddImage(rec.Digest).Release() // until the pin is saved
+	if rec.Infohash == "" {
+		err = pn.restoreLayers(ctx, rec.Digest)
+	}
+	if err == nil {
+		rec, err = pn.putPin(rec)
+	}
+	if err != nil {
+		return Pin{}, err
+	}
+	pn.deps.PinState.Pins.wake()
+	return pn.describePin(rec), nil
+}
+
+// findPin resolves req to a pin record, and fetches the image if needed.
+func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	rec := pinRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
+	wanted, err := parsePlatforms(req.Platform)
+	if err != nil {
+		return rec, err
+	}
+	rec.platforms = wanted
+	if d, ok := image.MeantDigest(req.Target); ok {
+		return pn.pinDigest(ctx, rec, d, req, report)
+	}
+	req.Target = pn.NormalizeName(req.Target)
+	if pn.deps.Puller.IsThirdParty(req.Target) {
+		return pn.pinThirdParty(ctx, rec, req, report)
+	}
+	t, err := pn.deps.Catalog.ParseTarget(req.Target)
+	if err != nil {
+		return rec, err
+	}
+	if req.NoFetch {
+		rec, err = pn.pinLocal(ctx, rec, t)
+	} else {
+		rec, err = pn.pinFetched(ctx, rec, req, report)
+	}
+	rec.nameAsRelease(t)
+	return rec, err
+}
+
+// pinFetched fetches the image req.Target, and returns the pin rec with that image's digest, name, size and platforms
+// filled in. It does not save the pin.
+func (pn *Pinner) pinFetched(
+	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
+	fetchReq := fetch.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
+	got, err := pn.deps.Pulls.Fetch(ctx, fetchReq, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
+	if err != nil {
+		return rec, err
+	}
+	m, err := metainfo.ParseMagnet(got.Magnet)
+	if err != nil {
+		return rec, err
+	}
+	rec.Digest, rec.Infohash, rec.Author = digest.Digest(got.Digest), m.Infohash.String(), ledger.AuthorID(got.Author)
+	rec.Name, rec.Size = m.Name, got.Size
+	rec.platforms, err = parsePlatforms(got.Platform)
+	return rec, err
+}
+
+// pinLocal fills in rec from a locally stored release of t, without fetching anything.
+func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target) (pinRecord, error) {
+	t, err := pn.deps.Catalog.FollowMoves(t)
+	if err != nil {
+		return rec, err
+	}
+	records, err := pn.deps.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return rec, err
+	}
+	for _, r := range records {
+		ih, err := metainfo.ParseInfohash(r.Infohash)
+		if err != nil {
+			return rec, err
+		}
+		pn.deps.LocalImages.UseLocal(ih)
+		if hold, ok := pn.deps.Inventory.Get(ih); ok && pn.hasPlatforms(ctx, ih, rec.platforms) {
+			rec.Digest, rec.Infohash, rec.Author = r.Digest, r.Infohash, r.Author
+			rec.Name, rec.Size = r.Repo+":"+r.Tag, hold.Map.Size
+			return rec, nil
+		}
+	}
+	return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, t.Text)
+}
+
+// pinDigest fills in rec for digest d. It prefers a released image, which it may fetch, and otherwise uses a local
+// image that was pushed or pulled from another registry.
+func (pn *Pinner) pinDigest(
+	ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
+	releases, err := pn.deps.Catalog.Releases(ctx, authorlog.Target{Ref: image.Ref{Digest: d}})
+	if err != nil {
+		return rec, err
+	}
+	for _, r := range releases {
+		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
+		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
+		if got, err := pn.findPin(ctx, byLink, report); err == nil {
+			got.nameAsRelease(authorlog.Target{Ref: image.Ref{Repo: r.Repo, Digest: d}})
+			return got, nil
+		}
+	}
+	if ref, ok := pn.cachedAs(d, pulled.ImageKey); ok {
+		req.Target = ref.String()
+		return pn.pinThirdParty(ctx, rec, req, report)
+	}
+	if rec.platforms != nil {
+		return rec, errAllPlatforms
+	}
+	if _, err := pn.deps.Blobs.Use(d); err != nil {
+		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
+	}
+	b, err := pn.deps.Content.ReadBlob(d, image.MaxManifest)
+	if err != nil {
+		return rec, err
+	}
+	if _, err := image.Parse("", b); err != nil {
+		return rec, fmt.Errorf("%w: %s is not an image: %w", errdefs.ErrBadRequest, d, err)
+	}
+	rec.Digest = d
+	missing := digest.Digest("")
+	err = pn.WalkBlobs(d, func(of digest.Digest, size int64) {
+		rec.Size += size
+		if _, err := pn.deps.Blobs.Use(of); err != nil {
+			missing = of
+		}
+	})
+	if err == nil && missing != "" {
+		err = fmt.Errorf("%w: %s, which %s needs, is not here", errdefs.ErrNotFound, missing, d)
+	}
+	return rec, err
+}
+
+// Pins lists the pins, the oldest first.
+func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
+	wanted, err := pn.updateWanted(ctx)
+	if err != nil {
+		return Pins{}, err
+	}
+	return pn.listPins(ctx, wanted)
+}
+
+// listPins returns the pins and the followed names. It uses wanted only to count the images of each pattern, so wanted
+// may be nil if those counts are not needed.
+func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, error) {
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
+	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+	for _, key := range slices.Sorted(maps.Keys(follows)) {
+		f := follows[key]
+		d := pn.deps.Loads.describe(key, f.Digest)
+		if d != nil {
+			inDocker[f.Digest] = d
+		}
+		var sum ruleSum
+		if isPattern(key) {
+			sum = pn.sumRule(ctx, wanted, key)
+			if sum.missing == 0 {
+				f.failed = ""
+			}
+		}
+		all.Follows = append(all.Follows, Followed{
+			Name:    followName(pn.deps.Catalog, key),
+			Added:   f.Added,
+			Digest:  f.Digest.String(),
+			Error:   cmp.Or(f.failed, f.Failed),
+			Checked: f.Checked,
+			Docker:  d,
+			Keep:    f.Keep,
+			Images:  sum.images,
+			Missing: sum.missing,
+		})
+	}
+	cached, err := pn.deps.Cache.ByDigest()
+	if err != nil {
+		return Pins{}, err
+	}
+	for _, rec := range pn.deps.PinState.Pins.List() {
+		p := pn.describePin(rec)
+		if copies := cached[rec.Digest]; len(copies) > 0 {
+			isNamed := func(img listing.CachedImage) bool { return slices.Contains(img.Names(), p.Ref) }
+			img := copies[max(0, slices.IndexFunc(copies, isNamed))]
+			p.Cached, _ = pn.deps.Cache.Describe(img)
+			p.Ref = cmp.Or(p.Ref, img.Ref()) // earlier versions of dockchain saved no name in the pin
+		}
+		p.Docker = inDocker[rec.Digest]
+		all.Pins = append(all.Pins, p)
+	}
+	return all, nil
+}
+
+func (pn *Pinner) describePin(rec pinRecord) Pin {
+	p := Pin{
+		Digest:    rec.Digest.String(),
+		Infohash:  rec.Infohash,
+		Size:      rec.Size,
+		Added:     rec.Added,
+		Platforms: rec.platforms.String(),
+	}
+	if names := pn.displayNames(rec); len(names) > 1 {
+		p.Names = strings.Join(names, ",")
+	}
+	if rec.Follows != "" {
+		p.Follows = followName(pn.deps.Catalog, rec.Follows)
+	}
+	ih, err := metainfo.ParseInfohash(rec.Infohash)
+	if err != nil {
+		p.Ref = rec.Name
+		if size, whole := pn.measure(context.Background(), rec); whole {
+			p.Size, p.Whole = size, true
+		}
+		return p
+	}
+	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {
+		p.Ref = rec.Name // a shared upstream image
+	} else if ok {
+		p.Ref = pn.deps.Catalog.RefOf(rec.Author, repo, tag)
+	}
+	p.Whole = pn.hasPlatforms(context.Background(), ih, rec.platforms)
+	size := rec.Size
+	if rec.platforms != nil {
+		size = 0 // the full image's size is unknown
+	}
+	p.Magnet = pn.deps.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
+	c, known := pn.deps.PinState.counts.Get(ih)
+	if known {
+		n := c.others
+		if _, whole := pn.deps.Inventory.Complete(ih); whole {
+			n++
+		}
+		p.Holders, p.Counted = &n, c.At
+	}
+	return p
+}
+
+// PinStats returns the number of pinned images, and how many of them are stored on too few nodes.
+func (pn *Pinner) PinStats() (pinned, scarce int) {
+	for _, rec := range pn.deps.PinState.Pins.List() {
+		pinned++
+		if pn.isUnderReplicated(rec) {
+			scarce++
+		}
+	}
+	return pinned, scarce
+}

@@ -1,0 +1,288 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/cache/pulled"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// RemoveRequest asks to delete an image from this node.
+type RemoveRequest struct {
+	Image string // a name, digest or magnet link
+	// Yes confirms the removal of an image that the user published, shares or pinned.
+	Yes bool
+	// DryRun only returns the names that the image would lose and keep.
+	DryRun bool
+}
+
+// Removed is the result of a removal.
+type Removed struct {
+	Ref    string   `json:"ref"`             // its name, or its digest
+	Names  []string `json:"names,omitempty"` // other names that were removed with it
+	Digest string   `json:"digest"`          // digest of the manifest or index
+	Freed  int64    `json:"freed"`           // bytes of files that nothing else needs
+	Left   []string `json:"left,omitempty"`  // names that the image still has on this node
+	Notes  []string `json:"notes,omitempty"` // side effects that the user should know about
+}
+
+// Remove deletes an image and stops seeding it. Files that are still in use stay. After a crash, the same request or a
+// collection finishes the work.
+func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
+	if req.Image == "" {
+		return Removed{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
+	}
+	done, err := gc.disk.lock(ctx)
+	if err != nil {
+		return Removed{}, err
+	}
+	defer done()
+	c, err := gc.selectImage(ctx, req.Image)
+	if err == nil && c.isEmpty() {
+		return gc.removeAbsent(ctx, req)
+	}
+	if err != nil {
+		return Removed{}, err
+	}
+	r, err := gc.newRemoval(ctx, c)
+	if err != nil {
+		return Removed{}, err
+	}
+	if req.DryRun {
+		return r.describe(newLiveSet()), nil
+	}
+	if why := r.keepReason(); why != "" && !req.Yes {
+		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)
+	}
+	out, err := r.run(context.WithoutCancel(ctx)) // do not stop halfway
+	if err == nil {
+		roots := r.removedRoots()
+		for _, p := range r.attachments {
+			roots = append(roots, p.root)
+		}
+		gc.endUses(gc.usesOf(req.Image, roots...))
+	}
+	gc.disk.listed.invalidate()
+	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
+	return out, errdefs.SpaceError(err)
+}
+
+// run removes the image. It unshares and unpins the image first, so that nothing fetches it again meanwhile.
+func (r *removal) run(ctx context.Context) (out Removed, err error) {
+	before := r.gc.deps.Blobs.Cutoff(time.Now())
+	had, err := r.buildLiveSet(ctx)
+	if err != nil {
+		return out, err
+	}
+	steps := []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return out, err
+		}
+	}
+	has, err := r.buildLiveSet(ctx)
+	if err != nil {
+		return out, err
+	}
+	out = r.describe(has)
+	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
+	hasMounts := func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }
+	if slices.ContainsFunc(had.images, hasMounts) {
+		out.Notes = append(out.Notes,
+			"Its layers stay, because images of podman use them. They are collected after podman rmi.")
+	}
+	freed, later, err := r.free(before, had.needed(), has.needed(), has.leased)
+	if out.Freed = freed; later > 0 {
+		out.Notes = append(out.Notes, "A transfer may still need some of its files. They are removed automatically.")
+	}
+	return out, err
+}
+
+// buildLiveSet marks the files in use, without changing anything.
+func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
+	s := newLiveSet()
+	s.brief = true
+	if err := r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+		return s, err
+	}
+	return s, r.gc.confirm(s)
+}
+
+func (r *removal) unshare(ctx context.Context) error {
+	for _, name := range compacted(r.shared) {
+		if err := r.gc.deps.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordRemoved records that the user removed the image. It must run before unpin: otherwise the sync of a followed
+// repository could find the pin missing and fetch the image again.
+func (r *removal) recordRemoved(context.Context) error {
+	for _, rec := range r.removed {
+		if err := r.gc.deps.LocalImages.MarkRemoved(rec.Infohash); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unpin removes the image's pins. A removal calls it twice, because the sync of a followed repository may be pinning
+// the image concurrently.
+func (r *removal) unpin(context.Context) error {
+	r.findPins()
+	for _, root := range r.pinned {
+		if err := r.gc.deps.Pinner.dropPin(root); err != nil {
+			return err
+		}
+	}
+	return r.unpinNames()
+}
+
+// unpinNames removes the names that an image loses from its pin, if the image stays. A pin keeps its last name,
+// because the removal of one name asks for no confirmation.
+func (r *removal) unpinNames() error {
+	pins := &r.gc.deps.PinState.Pins
+	for _, name := range r.names {
+		s, _ := r.gc.deps.Pinner.parseSelector(name) // a name that does not parse selects nothing
+		rec, _ := pins.pin(r.digest)
+		names := s.named(rec)
+		if len(names) == 0 || len(names) == len(rec.names) {
+			continue
+		}
+		if err := r.gc.deps.Pinner.dropNames(r.digest, names...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stopSeeding unregisters the image and deletes its records.
+func (r *removal) stopSeeding(ctx context.Context) error {
+	for _, rec := range r.removed {
+		ih, err := metainfo.ParseInfohash(rec.Infohash)
+		if err == nil {
+			err = r.gc.deps.Seeder.Unregister(ctx, ih)
+		}
+		if err == nil {
+			err = r.gc.deps.Store.DeleteHeld(rec.Infohash) // also covers incomplete images
+		}
+		if err != nil {
+			return err
+		}
+		r.gc.deps.Pinner.ForgetReplica(ih)
+		r.gc.deps.Donor.Forget(ih)
+	}
+	for _, root := range r.removedRoots() {
+		r.gc.deps.LocalImages.DeleteAccessTime(root)
+	}
+	return r.gc.deps.LocalImages.RemoveNames(r.seederNames...)
+}
+
+// untag deletes the cached upstream tags that are being removed, so that the next pull resolves them again. It also
+// deletes the records of images that have no other tag.
+func (r *removal) untag(context.Context) error {
+	if len(r.pulled) == 0 {
+		return nil
+	}
+	err := kv.MakeRoom(r.gc.deps.Upstream, func(tx kv.Txn) error {
+		var errs []error
+		for _, p := range slices.Concat(r.pulled, r.children, r.attachments) {
+			for _, tag := range p.tags {
+				errs = append(errs, tx.Delete(pulled.TagKey+tag))
+			}
+			if len(p.otherTags) == 0 {
+				errs = append(errs, pulled.DeleteImageRecord(tx, p.name, p.root))
+			}
+		}
+		return errors.Join(errs...)
+	})
+	if err != nil {
+		return fmt.Errorf("forgetting an image of another registry: %w", err)
+	}
+	for _, p := range slices.Concat(r.pulled, r.children, r.attachments) {
+		r.gc.deps.Pulled.Forget(p.name, p.root)
+	}
+	return nil
+}
+
+// free deletes the files that were in use before the removal (had) but no longer are (has). Files that are leased,
+// or were accessed after the time before, are left for a later garbage collection. freed is the number of bytes
+// deleted, and later the number of bytes left for that collection.
+func (r *removal) free(before time.Time, had, has, leased map[digest.Digest]bool) (freed, later int64, err error) {
+	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
+		if !had[d] || has[d] {
+			return true
+		}
+		size, _ := r.gc.deps.Blobs.Stat(d) // 0 if the blob is gone
+		later += size
+		return leased[d]
+	}, func(_ digest.Digest, size int64) {
+		freed += size
+		later -= size
+	})
+	return freed, later, errors.Join(err, r.gc.deps.Layers.Prune(has), r.gc.pruneTorrents(has, time.Now()))
+}
+
+// describe builds the result that the user sees: the removed names, the remaining names, and notes on side effects.
+// has is the set of files still in use after the removal.
+func (r *removal) describe(has *liveSet) Removed {
+	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
+	if slices.Contains(r.names, r.name) {
+		out.Ref = r.name
+	}
+	out.Names = slices.DeleteFunc(compacted(r.names), func(name string) bool { return name == out.Ref })
+	if has.registry[r.digest] && len(r.otherNames) == 0 {
+		out.Notes = append(out.Notes,
+			"Its files stay, because it was also pushed to the local registry. "+
+				"dockchain repo rm REPOSITORY removes that.")
+	}
+	for _, name := range compacted(r.followed) {
+		if isPattern(name) {
+			name = "'" + name + "'" // for the shell
+		}
+		out.Notes = append(out.Notes,
+			"You follow "+name+", so the node fetches its next release. To stop that: dockchain unpin "+name)
+	}
+	return out
+}
+
+// namesOf returns the names under which a seeded image is listed.
+func (gc *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
+	releases := gc.releasesOf(ctx, rec.Infohash)
+	hasTag := slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent })
+	for _, rel := range releases {
+		// List a tag that has moved to another image only if this image has no current tag.
+		if rel.IsCurrent || !hasTag {
+			names = append(names, gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+		}
+	}
+	if len(names) > 0 {
+		return names
+	}
+	sharers, _, _ := gc.deps.Shares.Of(rec.Infohash) // on error, fall back to the digest
+	for _, s := range sharers {
+		names = append(names, s.Name())
+	}
+	if len(names) == 0 {
+		names = append(names, rec.Root.Digest.String())
+	}
+	return names
+}
+
+func compacted(names []string) []string {
+	names = slices.Clone(names)
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -16,7 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -185,7 +185,7 @@ func (r Record) document(x *Index) (map[string]any, error) {
 		fieldTag:       r.Tag,
 		fieldWords:     joinTerms(nameTerm(r.Repo), nameTerm(base)),
 		fieldShortened: joinTerms(withoutEndings(nameTerm(base))...),
-		fieldLine:      joinTerms(tags.Lines(r.Tag)...),
+		fieldLine:      joinTerms(versions.Lines(r.Tag)...),
 		fieldDigest:    r.Digest.String(),
 		fieldInfohash:  r.Infohash,
 		fieldPlatform:  platformTerms(r.Platforms),

@@ -9,7 +9,7 @@ import (
 
 	"github.com/blevesearch/bleve/v2"
 
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 )
 
 // sharedNameOf is the inverse of nameID. It reports false for the ID of another kind of document.
@@ -47,9 +47,9 @@ func (index *Index) pickSharedTags(ctx context.Context, page []*result, platform
 		_, tagB := splitName(b)
 		byAge := strings.Compare(since[a], since[b])
 		if since[a] == "" || since[b] == "" { // one lacks the platform, or only an index node knows it
-			return cmp.Or(byAge, tags.Compare(tagA, tagB), strings.Compare(a, b))
+			return cmp.Or(byAge, versions.Compare(tagA, tagB), strings.Compare(a, b))
 		}
-		return cmp.Or(tags.Compare(tagA, tagB), byAge, strings.Compare(a, b))
+		return cmp.Or(versions.Compare(tagA, tagB), byAge, strings.Compare(a, b))
 	}
 	for _, res := range page {
 		if len(res.sharedNames) > 1 {

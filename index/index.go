@@ -48,8 +48,7 @@ import (
 	"github.com/blevesearch/bleve/v2"
 	"github.com/blevesearch/bleve/v2/index/scorch"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 )
@@ -102,7 +101,7 @@ func Open(dir string, log *slog.Logger) (*Index, error) {
 	if dir == "" {
 		return Create("", log)
 	}
-	if names, err := dirtree.List(dir); err == nil && len(names) == 0 {
+	if names, err := filesys.ListDir(dir); err == nil && len(names) == 0 {
 		return Create(dir, log)
 	} else if err != nil {
 		return nil, fmt.Errorf("opening index: %w", err)
@@ -160,10 +159,10 @@ var pauseCallback = sync.OnceValue(func() string {
 // own files inside.
 func removeIndex(dir string) error {
 	info, err := os.Stat(dir)
-	if err != nil || !info.IsDir() || (!dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(filepath.Dir(dir), dir)) {
-		return dirtree.Remove(dir)
+	if err != nil || !info.IsDir() || (!filesys.IsLink(dir) && !filesys.OnDifferentMounts(filepath.Dir(dir), dir)) {
+		return filesys.RemoveTree(dir)
 	}
-	return errors.Join(os.RemoveAll(filepath.Join(dir, "index_meta.json")), dirtree.Remove(filepath.Join(dir, "store")))
+	return errors.Join(os.RemoveAll(filepath.Join(dir, "index_meta.json")), filesys.RemoveTree(filepath.Join(dir, "store")))
 }
 
 func (index *Index) create() error {
@@ -283,7 +282,7 @@ func (index *Index) flush() error {
 	if index.dir == "" {
 		return nil
 	}
-	if space, err := diskspace.Of(index.dir); err == nil && space.Free < minFlushSpace {
+	if space, err := filesys.SpaceOf(index.dir); err == nil && space.Free < minFlushSpace {
 		return syscall.ENOSPC
 	}
 	batch, done := index.idx.NewBatch(), make(chan error, 1)

@@ -3,7 +3,7 @@ package index
 import (
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/refhost"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -60,7 +60,7 @@ func nameTier(q query, score float64) tier {
 
 // withoutHost removes a registry's host from the start of text, and Docker Hub's "library/" after it.
 func withoutHost(text string) string {
-	host, rest, ok := refhost.Cut(text)
+	host, rest, ok := typed.CutHost(text)
 	rest = strings.TrimPrefix(rest, "library/")
 	if !ok || strings.Contains(host, " ") || len(splitWords(rest)) == 0 {
 		return text

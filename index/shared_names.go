@@ -10,7 +10,7 @@ import (
 
 	"github.com/blevesearch/bleve/v2"
 
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -56,7 +56,7 @@ func (n *sharedName) document(x *Index) (map[string]any, error) {
 		fieldTag:         tag,
 		fieldWords:       joinTerms(nameTerm(repo), nameTerm(known), nameTerm(base)),
 		fieldShortened:   joinTerms(withoutEndings(nameTerm(base))...),
-		fieldLine:        joinTerms(tags.Lines(tag)...),
+		fieldLine:        joinTerms(versions.Lines(tag)...),
 		fieldPrefixes:    joinTerms(append(prefixTerms(known, base), partTerms(base, "")...)...),
 		fieldName:        wordForms(known),
 		fieldRawName:     distinctWords(known),

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 )
 
 // A tagKey orders a document among the tags of its repository. It is cached, because a search compares all of them.
 type tagKey struct {
-	version  string // see tags.AppendKey
+	version  string // see versions.AppendKey
 	isShared bool
 	logIndex atomic.Uint64 // 0 until a tie needs it
 }
@@ -27,7 +27,7 @@ func (d docAddress) tagKey() (*tagKey, error) {
 		return nil, err
 	}
 	var buffer [32]byte
-	key := &tagKey{version: string(tags.AppendKey(buffer[:0], tagOf(id)))}
+	key := &tagKey{version: string(versions.AppendKey(buffer[:0], tagOf(id)))}
 	_, key.isShared = sharedNameOf(id)
 	cached.Store(key)
 	return key, nil

@@ -6,13 +6,13 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2"
 
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 )
 
 // tagClause matches q.Tag, and the versions of its line if q asks for them.
 func (q Query) tagClause() query {
 	if q.Line {
-		return anyOf(exact(fieldTag, q.Tag), exact(fieldLine, tags.Line(q.Tag)))
+		return anyOf(exact(fieldTag, q.Tag), exact(fieldLine, versions.Line(q.Tag)))
 	}
 	return exact(fieldTag, q.Tag)
 }

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // Ledger manages this node's copies of the author logs of one network, including its own. It verifies everything
@@ -29,10 +29,10 @@ type Ledger struct {
 	items          int                    // number of key-value pairs cached for idle logs, to limit memory use
 	sweepScheduled bool                   // a call of evictIdle is pending
 
-	tails   *cache.LRU[tailKey, []*Entry] // see frozenTail
-	freezes atomic.Uint64                 // grows after a fault is saved, and before the state is rolled back
+	tails   *lru.LRU[tailKey, []*Entry] // see frozenTail
+	freezes atomic.Uint64               // grows after a fault is saved, and before the state is rolled back
 
-	histories *cache.LRU[AuthorID, *tagHistories]
+	histories *lru.LRU[AuthorID, *tagHistories]
 
 	proven    atomic.Pointer[func(AuthorID) []*Entry]
 	guard     atomic.Pointer[signGuard]
@@ -70,8 +70,8 @@ func New(s Store, network string) *Ledger {
 		store:     s,
 		network:   network,
 		states:    map[AuthorID]*logState{},
-		tails:     cache.New[tailKey, []*Entry](maxTails),
-		histories: cache.New[AuthorID, *tagHistories](maxTagHistories),
+		tails:     lru.New[tailKey, []*Entry](maxTails),
+		histories: lru.New[AuthorID, *tagHistories](maxTagHistories),
 	}
 }
 

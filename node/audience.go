@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 // unchosenNetworkFile exists if an author has joined an open network only because of Config.EmptySetting. It is beside
@@ -43,7 +43,7 @@ func (n *Node) checkAudience(ctx context.Context, req audiencerule.Offer) (audie
 
 // checkPushAudience is checkAudience for a push to the repository name. It asks no keeper, so that no push waits.
 func (n *Node) checkPushAudience(ctx context.Context, name string) (audiencerule.Ruling, error) {
-	req := audiencerule.Offer{Releases: []string{name}, Caller: audiencerule.Push, Keeper: keepers.None}
+	req := audiencerule.Offer{Releases: []string{name}, Caller: audiencerule.Push, Keeper: keeper.NoKeeper}
 	return n.checkAudience(ctx, req)
 }
 

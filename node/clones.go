@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
@@ -84,5 +84,5 @@ func (n *Node) needsPeerID(ctx context.Context) bool {
 	head, headErr := n.ledger.Head(n.me.ID)
 	cosigned, witnessErr := n.store.Witness().Records(ctx, "", 1)
 	return headErr != nil || witnessErr != nil || n.private != nil || head.Size > 1 || len(cosigned) > 0 ||
-		n.keeperState().IsKeeper() || !dirtree.IsEmpty(filepath.Join(n.cfg.Home, "journal-copies"))
+		n.keeperState().IsKeeper() || !filesys.IsEmpty(filepath.Join(n.cfg.Home, "journal-copies"))
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
@@ -72,7 +72,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 		_, err := Restore(t.Context(), bytes.NewReader(b), home, true, slog.New(slog.DiscardHandler))
 		return err
 	}
-	if err := restore(archive.Bytes()[:archive.Len()-2048]); err == nil || !IsNew(home) || !dirtree.IsEmpty(home) {
+	if err := restore(archive.Bytes()[:archive.Len()-2048]); err == nil || !IsNew(home) || !filesys.IsEmpty(home) {
 		t.Fatalf("a truncated backup must fail and leave no files: %v", err)
 	}
 	if err := restore(archive.Bytes()); err != nil {
@@ -83,7 +83,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 	}
 	withDataDir(t, home, func(n *Node) error { return n.blobs.Verify(t.Context(), blob) })
 	for name, disk := range disks {
-		if dirtree.IsEmpty(disk) {
+		if filesys.IsEmpty(disk) {
 			t.Errorf("%s is not on its disk", name)
 		}
 	}
@@ -92,7 +92,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 	if err := errors.Join(os.WriteFile(foreign, nil, 0o600), datadir.Remove(home)); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(foreign); err != nil || !dirtree.IsEmpty(disks["blobs"]) {
+	if err := os.Remove(foreign); err != nil || !filesys.IsEmpty(disks["blobs"]) {
 		t.Errorf("Remove must delete the blobs and keep other files: %v", err)
 	}
 }

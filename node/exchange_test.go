@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // The Exchange of a node has its own copy of the author, which must follow key rotations.
 func TestMeFollowsKeyRotation(t *testing.T) {
 	t.Parallel()
-	n, err := node.OpenOffline(node.Config{Home: t.TempDir(), Network: "test", WorkBits: -1}, nodetest.DiscardLogger)
+	n, err := node.OpenOffline(node.Config{Home: t.TempDir(), Network: "test", WorkBits: -1}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/release/gateway"
 )
@@ -43,11 +43,11 @@ func (n *Node) prepareGateway() error {
 	if len(n.cfg.PublishPushes) == 0 || n.ciKey != nil || !n.online {
 		return nil
 	}
-	address, err := keepers.Normalize(cmp.Or(n.keeperConfig().Address, keepers.None))
+	address, err := keeper.NormalizeSetting(cmp.Or(n.keeperConfig().Address, keeper.NoKeeper))
 	if err != nil {
 		return err
 	}
-	if address != keepers.None {
+	if address != keeper.NoKeeper {
 		n.cfg.Bootstrap = slices.Concat(n.cfg.Bootstrap, []string{address})
 	}
 	given := n.cfg

@@ -14,7 +14,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
@@ -33,7 +33,7 @@ func IsNew(home string) bool {
 			return false
 		}
 	}
-	return dirtree.IsEmpty(filepath.Join(home, "db")) // it may be an empty volume
+	return filesys.IsEmpty(filepath.Join(home, "db")) // it may be an empty volume
 }
 
 // isInvitation reports whether s is an invitation, or a fragment of one with secrets, rather than a file name.

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
-	journals "github.com/dockchains/dockchain/node/journal/copies"
+	journals "github.com/dockchains/dockchain/node/audit/replicas"
 )
 
 // openJournalCopies opens the local replicas of other machines' journals.

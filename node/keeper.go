@@ -11,7 +11,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
@@ -53,7 +52,7 @@ func ExportCIKey(home string, confirmed api.Synced) (string, error) {
 
 // AcceptsCIKey reports whether c.Home is new, or belongs to an earlier job of the author of c.CIKey.
 func (c Config) AcceptsCIKey() bool {
-	k, err := keepers.ParseCIKey(c.CIKey)
+	k, err := keeper.ParseCIKey(c.CIKey)
 	return err == nil && c.authorDir().Accepts(k)
 }
 
@@ -66,7 +65,7 @@ func (n *Node) applyCIKey() error {
 	if c.CIKey == "" {
 		return nil
 	}
-	k, err := keepers.ParseCIKey(c.CIKey)
+	k, err := keeper.ParseCIKey(c.CIKey)
 	if err != nil {
 		return err
 	}
@@ -89,7 +88,7 @@ func (n *Node) applyCIKey() error {
 
 func (n *Node) keeperConfig() signing.KeeperConfig {
 	cfg := signing.KeeperConfig{
-		Address: keepers.For(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil),
+		Address: keeper.SettingFor(n.cfg.Keeper, cmp.Or(n.prefix(), n.cfg.Network), n.primary == nil),
 		IsJob:   n.ciKey != nil,
 		State:   n.keeperState(),
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -230,8 +230,8 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, localName 
 		return nil, err
 	}
 	home := FurtherHome(all.primary.cfg.Home, localName)
-	if !dirtree.IsEmpty(home) { // leftovers of an interrupted add or removal
-		if err := dirtree.Remove(home); err != nil {
+	if !filesys.IsEmpty(home) { // leftovers of an interrupted add or removal
+		if err := filesys.RemoveTree(home); err != nil {
 			return nil, err
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/audit/news"
@@ -60,7 +60,7 @@ func secondaryNames(home string) ([]string, error) {
 func holdsNetwork(dir string) bool {
 	_, noInvitation := os.Stat(filepath.Join(dir, invitationFile))
 	_, notPrivate := os.Stat(filepath.Join(dir, "db", "format"))
-	return noInvitation == nil || (notPrivate == nil && !dirtree.IsEmpty(filepath.Join(dir, "db", "records")))
+	return noInvitation == nil || (notPrivate == nil && !filesys.IsEmpty(filepath.Join(dir, "db", "records")))
 }
 
 // secondaries manages the networks that a node has joined in addition to its primary one.

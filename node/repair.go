@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/loss"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
@@ -103,7 +103,7 @@ func (n *Node) repairReport() (RepairReport, error) {
 		Fillable: lost.NeedsBackup(),
 		Doubts:   append([]string{}, lost.Doubts...),
 	}
-	if dir := filepath.Join(n.cfg.dbDir(), "records", lost.SetAside); lost.SetAside != "" && !dirtree.IsEmpty(dir) {
+	if dir := filepath.Join(n.cfg.dbDir(), "records", lost.SetAside); lost.SetAside != "" && !filesys.IsEmpty(dir) {
 		r.SetAside = dir
 	}
 	return r, err

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/multiformats/go-multihash"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // copyTracker tracks other nodes that run with this node's key.
@@ -20,7 +20,7 @@ type copyTracker struct {
 	toQuery  chan peer.ID // peers to ask whether another node runs with this node's key
 	// selfAddrs has the addresses at which this process has answered, as through NAT. Asking there again would never
 	// end, because each closed connection starts another join round.
-	selfAddrs *cache.LRU[string, bool]
+	selfAddrs *lru.LRU[string, bool]
 
 	mu      sync.Mutex
 	pending map[challenge]*copyQuery // pending requests that ask peers for other nodes with this node's key
@@ -42,7 +42,7 @@ func newCopyTracker() *copyTracker {
 	return &copyTracker{
 		instance: newInstanceID(), toQuery: make(chan peer.ID, 64),
 		pending: map[challenge]*copyQuery{}, seen: map[instanceID]Copy{},
-		lan: map[peer.ID]peer.AddrInfo{}, selfAddrs: cache.New[string, bool](maxNamed),
+		lan: map[peer.ID]peer.AddrInfo{}, selfAddrs: lru.New[string, bool](maxNamed),
 	}
 }
 

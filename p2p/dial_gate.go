@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
@@ -39,7 +39,7 @@ type topology interface {
 // the NAT.
 type dialGate struct {
 	net     topology
-	permits *cache.LRU[permit, time.Time] // expiry time of each permission to dial private addresses
+	permits *lru.LRU[permit, time.Time] // expiry time of each permission to dial private addresses
 }
 
 // A permit exempts one IP, or all addresses of one peer, from the restrictions on dialling private addresses.
@@ -49,7 +49,7 @@ type permit struct {
 }
 
 func newDialGate(net topology) *dialGate {
-	return &dialGate{net: net, permits: cache.New[permit, time.Time](maxPermits)}
+	return &dialGate{net: net, permits: lru.New[permit, time.Time](maxPermits)}
 }
 
 // permit allows dials to the addresses of info for at least d, even if they seem to be in someone else's private

@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 const maxKeyFile = 4096
@@ -43,7 +43,7 @@ func loadKey(path string) (crypto.PrivKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !filemode.IsPrivate(info.Mode()) && filemode.CanMakePrivate(path) {
+	if !filesys.IsPrivate(info.Mode()) && filesys.CanMakePrivate(path) {
 		return nil, fmt.Errorf("%w: mode is %o, want 600", ErrKeyMode, info.Mode().Perm())
 	}
 	if info.Size() > maxKeyFile {

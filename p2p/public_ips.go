@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // Nodes that meet through a relay ask each other for their public IPs, to learn whether they are behind the same NAT.
@@ -34,15 +34,15 @@ type publicIPs struct {
 
 	mu       sync.Mutex             // guards observed, and the check and update of request times
 	observed map[peer.ID]netip.Addr // this node's public IP, as seen by each connected peer
-	asked    *cache.LRU[peer.ID, time.Time]
-	answers  *cache.LRU[peer.ID, []netip.Addr]
+	asked    *lru.LRU[peer.ID, time.Time]
+	answers  *lru.LRU[peer.ID, []netip.Addr]
 }
 
 func newPublicIPs() *publicIPs {
 	return &publicIPs{
 		observed: map[peer.ID]netip.Addr{},
-		asked:    cache.New[peer.ID, time.Time](maxAskedPeers),
-		answers:  cache.New[peer.ID, []netip.Addr](maxAskedPeers),
+		asked:    lru.New[peer.ID, time.Time](maxAskedPeers),
+		answers:  lru.New[peer.ID, []netip.Addr](maxAskedPeers),
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/libp2p/go-netroute"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/p2p/lan"
 )
@@ -20,7 +20,7 @@ const (
 // A routeCache remembers, for each IP, whether this machine has a route to it other than the route to the internet.
 type routeCache struct {
 	stack   sockets.Stack
-	results *cache.LRU[netip.Addr, cachedRoute]
+	results *lru.LRU[netip.Addr, cachedRoute]
 }
 
 type cachedRoute struct {
@@ -29,7 +29,7 @@ type cachedRoute struct {
 }
 
 func newRouteCache(stack sockets.Stack) *routeCache {
-	return &routeCache{stack, cache.New[netip.Addr, cachedRoute](maxCachedRoutes)}
+	return &routeCache{stack, lru.New[netip.Addr, cachedRoute](maxCachedRoutes)}
 }
 
 func (c *routeCache) has(ip netip.Addr) bool {

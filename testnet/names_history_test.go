@@ -11,10 +11,10 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -55,7 +55,7 @@ func newNamesHistory(t *sim.T, seed uint64) *namesHistory {
 			forGuests(cfg, "me/*")
 		}
 		if h.ciKey != "" {
-			cfg.CIKey, cfg.PublishOnly = h.ciKey, &keepers.PublishOnly{MaxLog: 0}
+			cfg.CIKey, cfg.PublishOnly = h.ciKey, &keeper.PublishOnly{MaxLog: 0}
 		}
 	}).Start().Connect().AwaitPeers(2)
 	h.authors, h.follower = h.net.Nodes()[:2], h.net.Node(2)

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/keyadvice"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 const (
@@ -67,7 +67,7 @@ func runCIKey(ctx context.Context, g *global, c *api.Client) error {
 }
 
 // readCIKey sets g.ciKey and g.givenKey from the environment. No error quotes the value, which may be a part of a key.
-func (g *global) readCIKey() (k keepers.CIKey, _ error) {
+func (g *global) readCIKey() (k keeper.CIKey, _ error) {
 	text, isSet := g.env(ciKeyEnv)
 	if !isSet {
 		return k, nil
@@ -75,7 +75,7 @@ func (g *global) readCIKey() (k keepers.CIKey, _ error) {
 	if strings.TrimSpace(text) == "" {
 		return k, &usageError{err: errors.New(ciKeyEnv + " is empty; jobs for forks and unprotected branches get no secrets")}
 	}
-	if !strings.Contains(text, keepers.KeyPrefix) {
+	if !strings.Contains(text, keeper.KeyPrefix) {
 		b, err := typed.ReadFile(typed.Word(text), maxCIKey)
 		if err == nil {
 			text, err = typed.Document(b)
@@ -84,7 +84,7 @@ func (g *global) readCIKey() (k keepers.CIKey, _ error) {
 			return k, &usageError{err: errors.New(ciKeyEnv + " is neither a key for CI nor the name of a readable text file")}
 		}
 	}
-	k, err := keepers.ParseCIKey(text)
+	k, err := keeper.ParseCIKey(text)
 	if err != nil {
 		return k, &usageError{err: fmt.Errorf("%s: %w", ciKeyEnv, err)}
 	}

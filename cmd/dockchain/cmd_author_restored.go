@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/keyadvice"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
@@ -58,7 +58,7 @@ func confirmKeeper(ctx context.Context, g *global) error {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		synced, err := s.sync(ctx, c, api.SyncRequest{NobodyElse: true})
 		if err == nil && synced.Keeper != "" {
-			g.ui.note("%s continues your log after entry %d.", keepers.Host(synced.Keeper), synced.Size-1)
+			g.ui.note("%s continues your log after entry %d.", keeper.HostOf(synced.Keeper), synced.Size-1)
 		}
 		return err
 	})

@@ -15,10 +15,10 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 func newNetworkCreateCommand(g *global) command {
@@ -135,7 +135,7 @@ var errSecretInArgs = errors.New("an invitation is a secret, and other users of 
 // can echo the secret.
 func rejectSecretInArgs(args []string) error {
 	for _, arg := range args {
-		if strings.Contains(arg, keepers.KeyPrefix+"eyJ") { // the start of its JSON
+		if strings.Contains(arg, keeper.KeyPrefix+"eyJ") { // the start of its JSON
 			return &usageError{err: errors.New("a key for CI is a secret: put it into " + ciKeyEnv), command: "dockchain author ci-key"}
 		}
 		if strings.Contains(strings.ToLower(arg), "dockchain:") && strings.Contains(arg, "?member=") {

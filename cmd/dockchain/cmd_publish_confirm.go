@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
@@ -69,7 +69,7 @@ func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name s
 		return err
 	}
 	// Pushes lack this command's signs, so no flag here helps if the node refuses them.
-	offer := audiencerule.Offer{Releases: []string{name}, Keeper: keepers.None, Caller: audiencerule.Push}
+	offer := audiencerule.Offer{Releases: []string{name}, Keeper: keeper.NoKeeper, Caller: audiencerule.Push}
 	pushes, err := c.CheckAudience(ctx, offer)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
@@ -58,7 +58,7 @@ func (g *global) contentsOfHome(ctx context.Context) (own homeContents) {
 	return own
 }
 
-func hasRecords(home string) bool { return !dirtree.IsEmpty(filepath.Join(home, "db", "records")) }
+func hasRecords(home string) bool { return !filesys.IsEmpty(filepath.Join(home, "db", "records")) }
 
 // warnBeforeMove precedes the hint to move the data directory away.
 func (g *global) warnBeforeMove(own homeContents) {

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 // global is the state that all commands share: global flags, environment and output.
@@ -55,9 +55,9 @@ type global struct {
 	command  command // the one that runs
 
 	signing     signing
-	ciKey       string         // the key for CI, if the command uses one
-	givenKey    *keepers.CIKey // the key for CI, also if the command cannot use it; nil if it has read none
-	needsOwnLog bool           // with that key, the command names an image under me/
+	ciKey       string        // the key for CI, if the command uses one
+	givenKey    *keeper.CIKey // the key for CI, also if the command cannot use it; nil if it has read none
+	needsOwnLog bool          // with that key, the command names an image under me/
 	// isHomeTemporary and hasTempNode say what exists only for this command, until cleanups have run.
 	isHomeTemporary, hasTempNode bool
 	cleanups                     []func() error

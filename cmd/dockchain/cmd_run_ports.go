@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/serve/ports"
 )
 
@@ -75,7 +75,7 @@ func (p portPolicy) plan(ctx context.Context, c node.Config, file fileConfig, he
 // startsPrivate reports whether the first network of a node that starts with c is private.
 func startsPrivate(c node.Config) bool {
 	networks, _ := node.NetworksIn(c.Home) // the start reports these errors
-	key, _ := keepers.ParseCIKey(c.CIKey)
+	key, _ := keeper.ParseCIKey(c.CIKey)
 	isInvited := c.Invitation != "" || key.Invitation != ""
 	return (len(networks) > 0 && networks[0].Private) || (isInvited && node.IsNew(c.Home))
 }

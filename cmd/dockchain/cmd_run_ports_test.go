@@ -3,8 +3,8 @@ package main
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 func TestIsSecondNode(t *testing.T) {
@@ -45,7 +45,7 @@ func TestPullAddress(t *testing.T) {
 func TestStartsPrivate(t *testing.T) {
 	t.Parallel()
 	for invitation, want := range map[string]bool{"": false, "dockchain:acme?member=ci": true} {
-		cfg := node.Config{Home: t.TempDir(), CIKey: keepers.CIKey{Invitation: invitation}.Encode()}
+		cfg := node.Config{Home: t.TempDir(), CIKey: keeper.CIKey{Invitation: invitation}.Encode()}
 		if got := startsPrivate(cfg); got != want {
 			t.Errorf("with a key whose invitation is %q: %t, want %t", invitation, got, want)
 		}

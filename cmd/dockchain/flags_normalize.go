@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 // Flag values are parsed leniently and normalized, whether they come from the command line, the environment or the
@@ -79,7 +79,7 @@ func normalizerFor(f *pflag.Flag) normalizer {
 		case "peer":
 			return commaSeparated(typed.List, typed.PeerListen)
 		case "keeper":
-			return eachValue(keepers.Normalize)
+			return eachValue(keeper.NormalizeSetting)
 		case "bootstrap", "at":
 			return eachValue(typed.JoinAddress)
 		}

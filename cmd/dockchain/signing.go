@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/p2p/peeraddr"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -38,14 +38,14 @@ func addKeeperSetting(f *pflag.FlagSet, c *node.Config) {
 // signing is the state of a command that may append to the user's log. It is zero for other commands.
 type signing struct {
 	cmd       command
-	keeper    string // an address, keepers.None, or "" for the node's setting
+	keeper    string // an address, keeper.NoKeeper, or "" for the node's setting
 	needsNode bool   // a node must be started if none runs
 	from      uint64 // the log's size before the command signs; 0 until then
 	keptSize  uint64 // its size at the keeper then, which is larger if a job has not downloaded it
 }
 
 func (s signing) has(flag string) bool { return s.cmd.Flags().Changed(flag) }
-func (s signing) hasKeeper() bool      { return s.keeper != "" && s.keeper != keepers.None }
+func (s signing) hasKeeper() bool      { return s.keeper != "" && s.keeper != keeper.NoKeeper }
 
 func (s signing) leavesContent() bool { return s.cmd.leavesContent != nil && s.cmd.leavesContent() }
 
@@ -65,7 +65,7 @@ func (g *global) prepareSigning(cmd *cobra.Command) (err error) {
 	}
 	if s.has("keeper") {
 		value, _ := cmd.Flags().GetString("keeper")
-		if s.keeper, err = keepers.Normalize(value); err != nil {
+		if s.keeper, err = keeper.NormalizeSetting(value); err != nil {
 			return &usageError{err: fmt.Errorf("--keeper: %w", err), command: cmd.CommandPath()}
 		}
 	}
@@ -92,7 +92,7 @@ func (g *global) applyKeeperSetting(ctx context.Context, s *signing) error {
 	addKeeperSetting(settings.Flags(), &cfg)
 	bindAllSettings(settings.Flags())
 	normalizeFlags(settings)
-	if err := cmp.Or(g.applySettings(settings), keepers.Check(cfg.Keeper)); err != nil {
+	if err := cmp.Or(g.applySettings(settings), keeper.CheckSettings(cfg.Keeper)); err != nil {
 		return &usageError{err: err}
 	}
 	all, network, isFirst := g.networks(ctx), g.network, true
@@ -103,7 +103,7 @@ func (g *global) applyKeeperSetting(ctx context.Context, s *signing) error {
 	if s.cmd.scope == onWholeNode && g.network == "" && len(all) > 1 { // it picks a network later
 		s.needsNode = len(cfg.Keeper) > 0
 	} else {
-		s.keeper = cmp.Or(s.keeper, keepers.For(cfg.Keeper, network, isFirst))
+		s.keeper = cmp.Or(s.keeper, keeper.SettingFor(cfg.Keeper, network, isFirst))
 	}
 	s.needsNode = s.needsNode || s.hasKeeper()
 	return nil
@@ -130,13 +130,13 @@ func (g *global) ensureNode(ctx context.Context) error {
 	stop, err := g.startTempNode(ctx, func(cfg *node.Config) {
 		cfg.FindPeers, cfg.MDNS, cfg.PortMapping, cfg.MainlineDHT, cfg.MainlineByHome = false, false, false, false, false
 		if g.signing.hasKeeper() {
-			cfg.Keeper = []string{keepers.Join(g.network, g.signing.keeper)}
+			cfg.Keeper = []string{keeper.JoinSetting(g.network, g.signing.keeper)}
 		}
 		if g.ciKey != "" {
 			*cfg = withFreePorts(*cfg)
 			cfg.BitTorrent, cfg.Invitation, cfg.Guests = "", "", node.GuestsConfig{}
 			if g.mayOmitLog() {
-				cfg.PublishOnly = &keepers.PublishOnly{MaxLog: keepers.ShortLog}
+				cfg.PublishOnly = &keeper.PublishOnly{MaxLog: keeper.ShortLog}
 			}
 		}
 	})
@@ -202,9 +202,9 @@ func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
 	case !synced.Copied:
 		g.ui.note("No other node has confirmed this entry yet. Keep your node running (dockchain run), or use --keeper.")
 	case synced.Keeper != "" && s.leavesContent():
-		g.ui.note("%s has the entry. Only this node has its content, so keep it running.", keepers.Host(synced.Keeper))
+		g.ui.note("%s has the entry. Only this node has its content, so keep it running.", keeper.HostOf(synced.Keeper))
 	case synced.Keeper != "":
-		g.ui.note("Kept by %s.", keepers.Host(synced.Keeper))
+		g.ui.note("Kept by %s.", keeper.HostOf(synced.Keeper))
 	}
 	return nil
 }
@@ -222,13 +222,13 @@ func (s signing) sync(ctx context.Context, c *api.Client, req api.SyncRequest) (
 // noteCopies prints which nodes store a published image.
 func (g *global) noteCopies(ctx context.Context, c *api.Client, p api.Published) {
 	if p.Keeper != "" {
-		g.ui.note("Kept by %s.", keepers.Host(p.Keeper))
+		g.ui.note("Kept by %s.", keeper.HostOf(p.Keeper))
 		if p.Displaced != "" {
 			g.ui.note("It no longer keeps %s.", strings.ReplaceAll(p.Displaced, ",", ", "))
 		}
 		return
 	}
-	if synced, err := c.Sync(ctx, api.SyncRequest{Keeper: keepers.None, Image: p.Digest}); err == nil && !synced.Copied {
+	if synced, err := c.Sync(ctx, api.SyncRequest{Keeper: keeper.NoKeeper, Image: p.Digest}); err == nil && !synced.Copied {
 		g.ui.note("No other node has this image yet. Keep your node running, or publish with --keeper.")
 	}
 	g.warnOfClosedLink(ctx, c, p.Magnet)
@@ -263,9 +263,9 @@ func logSize(ctx context.Context, c *api.Client) uint64 {
 
 // withPeerID returns a value of the setting keeper with the keeper's peer id, if it confirms that it follows the user.
 func (g *global) withPeerID(ctx context.Context, value string) string {
-	normal, err := keepers.Normalize(value)
-	network, address := keepers.Split(normal)
-	if err != nil || address == keepers.None || strings.Contains(address, "/p2p/") {
+	normal, err := keeper.NormalizeSetting(value)
+	network, address := keeper.SplitSetting(normal)
+	if err != nil || address == keeper.NoKeeper || strings.Contains(address, "/p2p/") {
 		return value // saving reports the error
 	}
 	var synced api.Synced
@@ -278,5 +278,5 @@ func (g *global) withPeerID(ctx context.Context, value string) string {
 		g.warn("%s; until you set it again, any node at that address counts as your keeper", oneLine(err.Error()))
 		return value
 	}
-	return keepers.Join(network, synced.Keeper)
+	return keeper.JoinSetting(network, synced.Keeper)
 }

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // Write atomically creates or replaces the file at path, and syncs it to disk.
@@ -27,7 +27,7 @@ func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error
 	if err != nil {
 		return err
 	}
-	err = errors.Join(write(out), filemode.TrySet(out, mode), Sync(out), out.Close())
+	err = errors.Join(write(out), filesys.TrySetMode(out, mode), Sync(out), out.Close())
 	if err == nil {
 		err = os.Rename(out.Name(), path)
 	}

@@ -69,7 +69,7 @@ func TestWhatCannotBeSynced(t *testing.T) {
 var losable = []string{
 	"cmd/dockchain/cmd_quickstart_image.go",  // an image that is made for each try
 	"cmd/dockchain/cmd_run_node.go",          // the ready file, which every start rewrites
-	"internal/dirtree/mount_unix.go",         // a probe that renames nothing
+	"internal/filesys/mount_unix.go",         // a probe that renames nothing
 	"node/store/blobs/damage.go",             // the damage is found again
 	"node/store/blobs/unsynced.go",           // cached blobs, which Sync makes durable later
 	"node/release/delta/chunk_list_store.go", // lists that are made again

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 const (
@@ -21,7 +21,7 @@ func TempInMemory() {
 	if E2E || os.Getenv("TMPDIR") != "" {
 		return
 	}
-	if space, err := diskspace.Of(sharedMemory); err != nil || space.Free < minFreeMemory || !allowsExec(sharedMemory) {
+	if space, err := filesys.SpaceOf(sharedMemory); err != nil || space.Free < minFreeMemory || !allowsExec(sharedMemory) {
 		return
 	}
 	if err := os.Setenv("TMPDIR", sharedMemory); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 )
@@ -20,7 +20,7 @@ type Reader struct {
 	checkpoint ledger.Checkpoint
 	signed     []byte
 
-	tiles *cache.LRU[tlog.Tile, []byte] // cache of the Merkle tree tiles that have already been verified
+	tiles *lru.LRU[tlog.Tile, []byte] // cache of the Merkle tree tiles that have already been verified
 }
 
 // maxTiles limits the Merkle tree tiles that a Reader caches, 8 KiB each.
@@ -41,7 +41,7 @@ func OpenAt(f Fetcher, signed []byte, verify Verify) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening log: %w", err)
 	}
-	return &Reader{fetcher: f, checkpoint: c, signed: signed, tiles: cache.New[tlog.Tile, []byte](maxTiles)}, nil
+	return &Reader{fetcher: f, checkpoint: c, signed: signed, tiles: lru.New[tlog.Tile, []byte](maxTiles)}, nil
 }
 
 // Checkpoint returns the reader's checkpoint, both parsed and as a signed note.

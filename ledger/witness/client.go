@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 )
@@ -26,7 +26,7 @@ type Client struct {
 	transport Transport
 	key       note.Key
 
-	sizes *cache.LRU[string, uint64] // the size of each log that the witness last cosigned, by log name (origin)
+	sizes *lru.LRU[string, uint64] // the size of each log that the witness last cosigned, by log name (origin)
 }
 
 // maxSizes bounds the number of log sizes that a Client caches. A miss costs a round trip.
@@ -34,7 +34,7 @@ const maxSizes = 1 << 14
 
 // NewClient returns a client for the witness with this key.
 func NewClient(key note.Key, t Transport) *Client {
-	return &Client{transport: t, key: key, sizes: cache.New[string, uint64](maxSizes)}
+	return &Client{transport: t, key: key, sizes: lru.New[string, uint64](maxSizes)}
 }
 
 // Key returns the witness's verifier key.

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
@@ -81,11 +81,11 @@ type (
 // pageCodes holds the most recent one-time login codes of the page.
 type pageCodes struct {
 	mu     sync.Mutex // held while a login code is checked and used up, so that it works only once
-	byCode *cache.LRU[string, *pageCodeState]
+	byCode *lru.LRU[string, *pageCodeState]
 }
 
 func newPageCodes() *pageCodes {
-	return &pageCodes{byCode: cache.New[string, *pageCodeState](maxCodes)}
+	return &pageCodes{byCode: lru.New[string, *pageCodeState](maxCodes)}
 }
 
 type pageCodeState struct {

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/typed"
 )
 
@@ -49,7 +49,7 @@ type Users struct {
 	key   []byte        // HMAC key with which verified credentials are hashed for the login cache
 
 	// authCache maps the HMAC of a verified name, hash and password to its expiry.
-	authCache *cache.LRU[[sha256.Size]byte, time.Time]
+	authCache *lru.LRU[[sha256.Size]byte, time.Time]
 
 	mu        sync.Mutex
 	hashes    map[string][]byte
@@ -63,7 +63,7 @@ func LoadUsers(file string) (*Users, error) {
 		file:      file,
 		slots:     make(chan struct{}, 4),
 		key:       make([]byte, 32),
-		authCache: cache.New[[sha256.Size]byte, time.Time](maxAuthCache),
+		authCache: lru.New[[sha256.Size]byte, time.Time](maxAuthCache),
 	}
 	if _, err := rand.Read(u.key); err != nil {
 		return nil, err

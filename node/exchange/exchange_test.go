@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func storesConfig(t *testing.T) Config {
 	t.Helper()
-	d := nodetest.OpenStores(t)
+	d := authortest.OpenStores(t)
 	return Config{Me: *d.Me, Store: d.Store, Blobs: d.Blobs, Index: d.Index, Ledger: d.Ledger, Reputation: d.Reputation}
 }
 
@@ -40,7 +40,7 @@ func TestHandlersFromJoinReachFinalServices(t *testing.T) {
 		}
 		return Outside{Witness: w}, nil
 	}
-	x, err := New(t.Context(), cfg, nodetest.DiscardLogger)
+	x, err := New(t.Context(), cfg, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func TestNewReturnsJoinError(t *testing.T) {
 	t.Parallel()
 	cfg, want := storesConfig(t), errors.New("no network")
 	cfg.Join = func(*Exchange) (Outside, error) { return Outside{}, want }
-	if _, err := New(t.Context(), cfg, nodetest.DiscardLogger); !errors.Is(err, want) {
+	if _, err := New(t.Context(), cfg, authortest.DiscardLogger); !errors.Is(err, want) {
 		t.Errorf("got %v, want %v", err, want)
 	}
 }

@@ -8,15 +8,15 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // steadyAuthor is the same one in every process that a fuzz target runs in.
-func steadyAuthor(t testing.TB) *nodetest.Author {
+func steadyAuthor(t testing.TB) *authortest.Author {
 	t.Helper()
-	a := &nodetest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: ledgertest.Key(1)}
+	a := &authortest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: ledgertest.Key(1)}
 	a.ID = ledgertest.Author(t, a.Ledger, a.Key)
 	return a
 }
@@ -24,7 +24,7 @@ func steadyAuthor(t testing.TB) *nodetest.Author {
 // newListener is an exchange that hears and answers peers, and asks nobody.
 func newListener(t testing.TB) *Exchange {
 	t.Helper()
-	d := nodetest.OpenStores(t)
+	d := authortest.OpenStores(t)
 	w, err := witness.New(witness.Config{
 		Name:  "w",
 		Key:   d.Me.Key,
@@ -36,7 +36,7 @@ func newListener(t testing.TB) *Exchange {
 	}
 	x, err := New(t.Context(), Config{
 		Me: *d.Me, Store: d.Store, Blobs: d.Blobs, Index: d.Index, Ledger: d.Ledger, Reputation: d.Reputation, Witness: w,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func newListener(t testing.TB) *Exchange {
 func FuzzGossip(f *testing.F) {
 	x := newListener(f)
 	honest := steadyAuthor(f)
-	older, last := honest.Release(f, "1", nodetest.FakeInfohash), honest.Release(f, "2", nodetest.FakeInfohash)
+	older, last := honest.Release(f, "1", authortest.FakeInfohash), honest.Release(f, "2", authortest.FakeInfohash)
 	head, err := honest.Ledger.Head(honest.ID)
 	if err != nil {
 		f.Fatal(err)
@@ -82,14 +82,14 @@ func FuzzGossip(f *testing.F) {
 // A DHT record is accepted only under the key that its author may write.
 func FuzzRecord(f *testing.F) {
 	a := steadyAuthor(f)
-	p := a.Release(f, "1", nodetest.FakeInfohash)
-	ih, err := metainfo.ParseInfohash(nodetest.FakeInfohash)
+	p := a.Release(f, "1", authortest.FakeInfohash)
+	ih, err := metainfo.ParseInfohash(authortest.FakeInfohash)
 	if err != nil {
 		f.Fatal(err)
 	}
 	key := peers.RecordKey(ih, a.ID)
 	f.Add(key, p.Encode())
-	f.Add("/release/"+nodetest.FakeInfohash+"/", p.Encode())
+	f.Add("/release/"+authortest.FakeInfohash+"/", p.Encode())
 	f.Add("/release//"+string(a.ID), []byte("{}"))
 	f.Fuzz(func(t *testing.T, k string, value []byte) {
 		if (authorlog.Records{}).Validate(k, value) != nil {
@@ -104,7 +104,7 @@ func FuzzRecord(f *testing.F) {
 // An empty node serves no data for arbitrary peer requests, and does not panic.
 func FuzzQuestions(f *testing.F) {
 	x := newListener(f)
-	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + authortest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"` + string(x.Me.ID) + `","repo":"app","tag":"1"}`))
 	f.Add([]byte(`{"author":"","repo":"","tag":""}`))
 	f.Add([]byte(`{"id":"1","image":"quay.io/org/app:1","ref":"quay.io/org/app:1","age":1000}`))

@@ -6,8 +6,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
+	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
-	"github.com/dockchains/dockchain/node/journal/copies"
 )
 
 // JournalCopying configures the replication of journals between nodes.
@@ -53,7 +53,7 @@ type (
 // own, and its copies of other nodes' journals. If from holds the cursor of an earlier call, it returns the entries
 // added since, and blocks for at most wait if there are none yet.
 func (x *Exchange) AllJournals(
-	ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration,
+	ctx context.Context, own *journal.Journal, f journal.Filter, from replicas.Ends, limit int, wait time.Duration,
 ) (HostEntries, error) {
 	return x.services().Copier.All(ctx, own, f, from, limit, wait)
 }

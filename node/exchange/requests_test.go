@@ -7,15 +7,15 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func FuzzRequests(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + authortest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"app","tag":"1"}`))
 	f.Add(reconcile.New(reconcile.NewIndex()).First())
-	f.Add([]byte(`{"author":"` + string(nodetest.NewAuthor(f).ID) + `","from":1,"to":18446744073709551615}`))
-	if pull, err := (reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: nodetest.NewAuthor(f).ID}}}).Encode(); err == nil {
+	f.Add([]byte(`{"author":"` + string(authortest.NewAuthor(f).ID) + `","from":1,"to":18446744073709551615}`))
+	if pull, err := (reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: authortest.NewAuthor(f).ID}}}).Encode(); err == nil {
 		f.Add(pull)
 	}
 	f.Add([]byte(`{"digest":"sha256:../../peer.key"}`))

@@ -4,10 +4,10 @@ import (
 	"context"
 	"math"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -120,7 +120,7 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		Me:        deps.Me,
 		Net:       deps.Net,
 		Copies:    deps.Copies,
-		HasKeeper: cfg.Keeper.Address != "" && cfg.Keeper.Address != keepers.None,
+		HasKeeper: cfg.Keeper.Address != "" && cfg.Keeper.Address != keeper.NoKeeper,
 	}, s.Log)
 	s.Syncer = authorlog.NewSyncer(authorlog.SyncerDeps{
 		Me:         deps.Me,

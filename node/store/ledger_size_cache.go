@@ -1,7 +1,7 @@
 package store
 
 import (
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -11,10 +11,10 @@ const maxCachedSizes = 1 << 14
 // sizeCache caches the entry counts of authors' logs, so that the next commit to a log needs no database reads. A log
 // is cached only if its last commit left no uncommitted entries and no unapplied state changes.
 type sizeCache struct {
-	sizes *cache.LRU[ledger.AuthorID, uint64]
+	sizes *lru.LRU[ledger.AuthorID, uint64]
 }
 
-func newSizeCache() sizeCache { return sizeCache{cache.New[ledger.AuthorID, uint64](maxCachedSizes)} }
+func newSizeCache() sizeCache { return sizeCache{lru.New[ledger.AuthorID, uint64](maxCachedSizes)} }
 
 // matches reports whether the cache has the given size for author's log.
 func (s *sizeCache) matches(author ledger.AuthorID, size uint64) bool {

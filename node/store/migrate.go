@@ -10,8 +10,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // schema describes the data format that a program writes, and the migrations from older formats.
@@ -145,7 +145,7 @@ func (s *Store) backupDB(format int) error {
 
 // copyDatabase copies a database directory, except for the lock file and the file that reserves disk space.
 func copyDatabase(from, to string) error {
-	err := dirtree.Walk(from, func(path string, d fs.DirEntry, err error) error {
+	err := filesys.WalkTree(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

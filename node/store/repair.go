@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
 	"github.com/dockchains/dockchain/node/store/loss"
@@ -45,7 +45,7 @@ func Repair(dir string, log *slog.Logger) error {
 // verifyOrRepair verifies all files before Badger sees them. Only a pure cache is repaired without being asked.
 func (s *Store) verifyOrRepair() error {
 	records := s.disk.records()
-	if _, err := os.Stat(records); err != nil && dirtree.IsLink(records) {
+	if _, err := os.Stat(records); err != nil && filesys.IsLink(records) {
 		return fmt.Errorf("opening records, whose disk may not be mounted: %w", err)
 	}
 	if err := s.exchangeFiles(); err != nil {
@@ -169,7 +169,7 @@ func (s *Store) exchangeFiles() error {
 
 // moveFiles moves the files of a database, but no folders.
 func (s *Store) moveFiles(from, to string) error {
-	entries, err := dirtree.List(from)
+	entries, err := filesys.ListDir(from)
 	for _, e := range entries {
 		if path := filepath.Join(from, e.Name()); !e.IsDir() && path != s.disk.path() {
 			err = errors.Join(err, os.Rename(path, filepath.Join(to, e.Name())))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // diskReserve sets disk space aside, so that a node on a full disk can still open its database and delete data, both
@@ -57,7 +57,7 @@ func (d *diskReserve) records() string { return filepath.Join(d.dir, "records") 
 
 // freeBytes returns the free space of the file system, and whether it could be determined.
 func (d *diskReserve) freeBytes() (free int64, known bool) {
-	space, err := diskspace.Of(d.spaceDir())
+	space, err := filesys.SpaceOf(d.spaceDir())
 	return int64(space.Free), err == nil
 }
 
@@ -186,11 +186,11 @@ func (d *diskReserve) preallocManifest() {
 	}
 }
 
-func fullReserve(disk diskspace.Space) int64 { return min(int64(disk.Size)/16, maxReserve) }
+func fullReserve(disk filesys.Space) int64 { return min(int64(disk.Size)/16, maxReserve) }
 
 // grow extends the reserve file as far toward its full size as possible. The caller holds mu.
 func (d *diskReserve) grow() error {
-	space, err := diskspace.Of(d.spaceDir())
+	space, err := filesys.SpaceOf(d.spaceDir())
 	kept, want := d.size(), fullReserve(space)
 	if err != nil || kept >= want {
 		return nil

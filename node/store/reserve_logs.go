@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -23,7 +23,7 @@ func (d *diskReserve) admits(author ledger.AuthorID) bool {
 
 // ensureLogSpace is ensureSpace for n bytes of a log. It leaves enough to restart the node and to delete data.
 func (d *diskReserve) ensureLogSpace(n int64) (end func(), err error) {
-	space, err := diskspace.Of(d.spaceDir())
+	space, err := filesys.SpaceOf(d.spaceDir())
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
@@ -131,7 +131,7 @@ func openAs(dir string, p profile, log *slog.Logger, l schema) (_ *Store, err er
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("making data directory: %w", err)
 	}
-	split := dirtree.OnDifferentMounts(dir, filepath.Join(dir, "records"))
+	split := filesys.OnDifferentMounts(dir, filepath.Join(dir, "records"))
 	s := &Store{disk: diskReserve{dir: dir, logs: new(sync.Map), split: split}, log: log, profile: p}
 	s.checker, s.failed = fsck.New(s.disk.records()), make(chan struct{})
 	s.syncRequests = make(chan struct{}, 1)

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // Allowance is the remaining pull quota at a registry. Docker Hub reports it in the headers of each manifest response
@@ -29,7 +29,7 @@ type Allowance struct {
 // allowances tracks each registry's pull quota, separately for anonymous requests and those with this node's logins.
 type allowances struct {
 	mu    sync.Mutex
-	byKey *cache.LRU[allowanceKey, Allowance]
+	byKey *lru.LRU[allowanceKey, Allowance]
 }
 
 type allowanceKey struct {

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // A bodyKind says what a request downloads, and so which connection it needs.
@@ -23,10 +23,10 @@ const (
 // A connPool gives each range of a large blob its own TCP connection, because storage limits the speed of each one.
 // HTTP/2 would put them all on one connection, and make manifests wait behind them.
 type connPool struct {
-	shared     *http.Transport          // uses HTTP/2 where it can
-	separate   *http.Transport          // uses only HTTP/1.1
-	http1Hosts *cache.LRU[string, bool] // whether a host last answered shared with HTTP/1
-	isTaken    atomic.Bool              // a first range is using shared, to save a handshake
+	shared     *http.Transport        // uses HTTP/2 where it can
+	separate   *http.Transport        // uses only HTTP/1.1
+	http1Hosts *lru.LRU[string, bool] // whether a host last answered shared with HTTP/1
+	isTaken    atomic.Bool            // a first range is using shared, to save a handshake
 }
 
 func (s *hostClient) newPool(dial dialFunc, certs *tls.Config, handshakeTimeout time.Duration) *connPool {
@@ -44,7 +44,7 @@ func (s *hostClient) newPool(dial dialFunc, certs *tls.Config, handshakeTimeout 
 			DialContext:            dial.withReadAhead,
 		}
 	}
-	return &connPool{shared: transport(true), separate: transport(false), http1Hosts: cache.New[string, bool](maxHosts)}
+	return &connPool{shared: transport(true), separate: transport(false), http1Hosts: lru.New[string, bool](maxHosts)}
 }
 
 func (p *connPool) send(req *http.Request, kind bodyKind) (*http.Response, error) {

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
@@ -56,7 +56,7 @@ type limitKey struct{ kind, repo string }
 // rateLimits holds the rate limits that a registry has imposed. The zero value has none.
 type rateLimits struct {
 	mu    sync.Mutex
-	byKey *cache.LRU[limitKey, rateLimit] // nil until the first limit
+	byKey *lru.LRU[limitKey, rateLimit] // nil until the first limit
 }
 
 type rateLimit struct {
@@ -79,7 +79,7 @@ func (l *rateLimits) record(key limitKey, x rateLimit, sentAt time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byKey == nil {
-		l.byKey = cache.New[limitKey, rateLimit](maxLimits)
+		l.byKey = lru.New[limitKey, rateLimit](maxLimits)
 	}
 	if x.Until.IsZero() {
 		last, _ := l.byKey.Get(key)

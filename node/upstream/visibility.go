@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -29,7 +29,7 @@ const (
 // visibilityCache caches which repositories are public. Normal requests send credentials even for public images, so
 // finding out takes a separate anonymous request.
 type visibilityCache struct {
-	entries *cache.LRU[string, visibilityEntry]
+	entries *lru.LRU[string, visibilityEntry]
 
 	mu        sync.Mutex
 	anonymous *Client // a Client without credentials, created on first use

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -36,13 +36,13 @@ type author struct {
 	*Service
 	authorKey, callersKey Key
 	listings              []listing // the next one to poll comes first
-	greeted               *cache.LRU[netip.AddrPort, struct{}]
+	greeted               *lru.LRU[netip.AddrPort, struct{}]
 }
 
 // Listen lists the node with the peer ID self in the DHT, and opens its NAT for its callers. It returns when ctx is
 // done, or isNeeded returns false. It calls listed with the result of each announcement.
 func (s *Service) Listen(ctx context.Context, self string, isNeeded func() bool, listed func(bool)) {
-	a := &author{Service: s, greeted: cache.New[netip.AddrPort, struct{}](maxGreeted)}
+	a := &author{Service: s, greeted: lru.New[netip.AddrPort, struct{}](maxGreeted)}
 	a.authorKey, a.callersKey = KeysOf(s.cfg.Network, self)
 	backoff := retry.Backoff{Min: pollInterval, Max: maxListingBackoff}
 	var announced time.Time

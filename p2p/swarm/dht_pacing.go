@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -30,12 +30,12 @@ type pacedConn struct {
 	stop    context.CancelFunc
 
 	mu     sync.Mutex
-	byNode *cache.LRU[string, *rate.Limiter]
+	byNode *lru.LRU[string, *rate.Limiter]
 }
 
 func newPacedConn(c net.PacketConn) *pacedConn {
 	closed, stop := context.WithCancel(context.Background())
-	return &pacedConn{PacketConn: c, closed: closed, stop: stop, byNode: cache.New[string, *rate.Limiter](maxPacedNodes)}
+	return &pacedConn{PacketConn: c, closed: closed, stop: stop, byNode: lru.New[string, *rate.Limiter](maxPacedNodes)}
 }
 
 func (c *pacedConn) WriteTo(b []byte, to net.Addr) (int, error) {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // A new peer is on probation: it is asked for a single piece across all torrents, and for more only once that piece is
@@ -73,9 +73,9 @@ type peerTrust struct {
 	hasher *batchHasher
 
 	mu         sync.Mutex
-	proven     *cache.LRU[string, struct{}]  // peers that sent valid data
-	accounts   map[string]*peerAccount       // verified and unverified byte counts of each peer
-	banned     *cache.LRU[string, time.Time] // when each ban ends; use Peek, so that the oldest is evicted first
+	proven     *lru.LRU[string, struct{}]  // peers that sent valid data
+	accounts   map[string]*peerAccount     // verified and unverified byte counts of each peer
+	banned     *lru.LRU[string, time.Time] // when each ban ends; use Peek, so that the oldest is evicted first
 	probations map[string]*probation
 }
 
@@ -90,9 +90,9 @@ type probation struct {
 func newPeerTrust(h *batchHasher) *peerTrust {
 	return &peerTrust{
 		hasher:     h,
-		proven:     cache.New[string, struct{}](maxTrusted),
+		proven:     lru.New[string, struct{}](maxTrusted),
 		accounts:   map[string]*peerAccount{},
-		banned:     cache.New[string, time.Time](maxTrusted),
+		banned:     lru.New[string, time.Time](maxTrusted),
 		probations: map[string]*probation{},
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -94,7 +94,7 @@ func (l *yearsLab) setUpKeeper(ctx context.Context) error {
 // generate writes all commits but the first, and the logFile.
 func (h history) generate(ctx context.Context) (err error) {
 	text, err1 := os.ReadFile(h.keyFile())
-	ci, err2 := keepers.ParseCIKey(string(text))
+	ci, err2 := keeper.ParseCIKey(string(text))
 	key, err3 := ledger.ParsePrivate([]byte(ci.SigningKey))
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err

@@ -71,9 +71,9 @@ var groups = []struct {
 		{"node/upkeep/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
 			node/api node/transport/engine`},
 		{"node/early/mounts", 5, "the service that mounts layers for early starts, as root: FUSE, loop devices, EROFS", `
-			internal/early/piecehash node/early/snapshotter node/api p2p/swarm/metainfo`},
+			p2p/swarm/metainfo node/early/snapshotter node/api p2p/swarm/metainfo`},
 		{"node/early/snapshotter", 1, "a snapshotter and a differ for containerd, whose layers are mounted tars", ""},
-		{"internal/early/piecehash", 1, "compares a complete file with its piece hashes", "p2p/swarm/metainfo"},
+		{"p2p/swarm/metainfo", 1, "compares a complete file with its piece hashes", "p2p/swarm/metainfo"},
 		{"cmd/release", 6, "release files: programs, packages, checksums", "cmd/release/internal/licenses"},
 		{"cmd/release/image", 6, "writes the container image", "cmd/release/internal/licenses"},
 		{"cmd/release/internal/licenses", 0, "collects the licences of the linked modules", ""},
@@ -152,7 +152,7 @@ var groups = []struct {
 		{"node/traffic/access", 2, "who may read a blob: origins, requesters and the one check", `
 			node/store/blobs node/image internal/kv node/upstream ~login ~machine ~response`},
 		{"node/early/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
-			internal/early/piecehash ~authorlog ~blobfetch ~documents ~fetch ~pull ~seed`},
+			p2p/swarm/metainfo ~authorlog ~blobfetch ~documents ~fetch ~pull ~seed`},
 		{"node/traffic/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
 			node/store/blobs node/image internal/kv node/upstream ~access ~blobfetch ~clock ~errdefs ~login ~response`},
 		{"node/traffic/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
@@ -165,7 +165,7 @@ var groups = []struct {
 			typed ~response`},
 		{"node/image/gzipchunks", 0, "rebuilds a gzip layer from the chunks of an earlier one; pure", `
 			node/image/chunks`},
-		{"node/internal/release/gzipupdate", 0, "measures whether a link is slow enough for that, and encodes ranges", `
+		{"node/image/gzipchunks", 0, "measures whether a link is slow enough for that, and encodes ranges", `
 			ledger node/image/chunks`},
 		{"node/image/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},
 		{"node/image/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", ""},
@@ -202,7 +202,7 @@ var groups = []struct {
 		{"node/author/keeperstate", 1, "whether a node is a keeper, and which logs are confirmed after a restore", "ledger"},
 		{"node/api/audiencerule", 0, "decides from flags, variables, keys and invitations whether an image may go to an open network", ""},
 		{"node/api/keyadvice", 0, "what to do when a node cannot sign, by where its key came from", ""},
-		{"internal/keepers", 0, "the setting keeper, and the key for CI", "ledger typed"},
+		{"node/author/keeper", 0, "the setting keeper, and the key for CI", "ledger typed"},
 		{"node/author/descriptions", 3, "finds the title, description and README that a release inherits", base},
 		{"node/author/notices", 3, "keeps heads, revocations and evidence of forks in the DHT", base},
 		{"index", 1, "catalogue and full-text search; can be rebuilt", `
@@ -289,7 +289,7 @@ var groups = []struct {
 		{"node/store/recordkind", 0, "the declaration of each kind of record", ""},
 		{"node/store/loss", 1, "which keys a damaged database has lost", `
 			~recordkind`},
-		{"node/internal/storage/kvbatch", 1, "writes more records than one transaction holds", `
+		{"internal/kv", 1, "writes more records than one transaction holds", `
 			internal/kv`},
 		{"node/store/salvaged", 1, "the surviving parts of logs that have lost entries", `
 			ledger internal/kv ~kvbatch`},
@@ -318,7 +318,7 @@ var groups = []struct {
 		{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", ""},
 		{"internal/clock", 0, "the time and its possible skew, so that a jump expires nothing", `
 			internal/kv`},
-		{"internal/cache", 0, "a bounded LRU cache", ""},
+		{"internal/lru", 0, "a bounded LRU cache", ""},
 		{"node/api/revision", 0, "numbers the changes in a node's behaviour that commands rely on", ""},
 		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
 		{"internal/sockets", 0, "where a node gets its sockets: the operating system, or a simulation", ""},
@@ -329,12 +329,12 @@ var groups = []struct {
 		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
 		{"internal/sentinel", 0, "errors of `index`, `node/store` and `p2p`, for packages that only match them", ""},
 		{"node/store/damage", 0, "the error for a damaged file, with the way back", ""},
-		{"internal/dirtree", 0, "walks and clears directories whose folders may be on other disks", ""},
-		{"internal/filemode", 0, "file permissions, also on file systems that have none", ""},
-		{"internal/contentdir", 0, "finds files in containerd's content store", ""},
-		{"internal/diskspace", 0, "the size and free space of a file system", ""},
-		{"internal/refhost", 0, "finds the registry's host in an image name", ""},
-		{"internal/tags", 0, "orders image tags as versions", ""},
+		{"internal/filesys", 0, "walks and clears directories whose folders may be on other disks", ""},
+		{"internal/filesys", 0, "file permissions, also on file systems that have none", ""},
+		{"node/store/contentstore", 0, "finds files in containerd's content store", ""},
+		{"internal/filesys", 0, "the size and free space of a file system", ""},
+		{"internal/typed", 0, "finds the registry's host in an image name", ""},
+		{"internal/versions", 0, "orders image tags as versions", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},
 		{"node/early/mountpaths", 0, "the names and paths of the mount service", ""},
 		{"internal/filetype", 0, "recognizes saved error pages, Git LFS pointers and other wrong files", ""},
@@ -382,7 +382,7 @@ var groups = []struct {
 			testnet/internal/simnet`},
 		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
 		{"node/upstream/registrytest", 3, "a small upstream registry for unit tests", "node/image"},
-		{"node/internal/nodetest", 3, "real stores and authors for unit tests", base},
+		{"node/author/authortest", 3, "real stores and authors for unit tests", base},
 		{"node/author/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `
 			ledger ~authorlog ~clock ~nodetest ~notices ~peers ~signing ~transfers`},
 		{"node/release/seed/seedtest", 3, "the seeder of an offline node, for tests of other packages", base + `

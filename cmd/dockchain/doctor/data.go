@@ -18,8 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
@@ -96,7 +95,7 @@ func checkDisk(ctx context.Context, p *Patient) []Line {
 	folders, _ := fs.Glob(os.DirFS(p.Home), "*") // the pattern is well-formed
 	for _, name := range append(folders, "blobs/sha256", "db/records") {
 		folder := filepath.Join(p.Home, name)
-		sameDisk := func(other string) bool { return !dirtree.OnDifferentMounts(folder, other) }
+		sameDisk := func(other string) bool { return !filesys.OnDifferentMounts(folder, other) }
 		if info, err := os.Stat(folder); err == nil && info.IsDir() && !slices.ContainsFunc(checked, sameDisk) {
 			lines = append(lines, checkSpace(p, folder, storage.KeepFree, " for "+name+"/")...)
 			checked = append(checked, folder)
@@ -248,8 +247,8 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 			return err
 		}
 		switch {
-		case filemode.IsPrivate(info.Mode()):
-		case !filemode.CanMakePrivate(path):
+		case filesys.IsPrivate(info.Mode()):
+		case !filesys.CanMakePrivate(path):
 			unfixable = append(unfixable, path)
 		default:
 			lines = append(lines, fail("keys", "other users can read a secret",
@@ -258,7 +257,7 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 		return nil
 	}
 	for _, name := range []string{"author", "peer.key", "witness.key", "api.token"} {
-		err := dirtree.Walk(filepath.Join(p.Home, name), look)
+		err := filesys.WalkTree(filepath.Join(p.Home, name), look)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			lines = append(lines, fail("keys", "cannot read the keys", err.Error(), "ls -lR "+filepath.Join(p.Home, name))...)
 		}

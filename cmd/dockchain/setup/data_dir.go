@@ -6,7 +6,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // ErrOthersData means that a directory is not empty and belongs to another user. Nothing was changed.
@@ -31,7 +31,7 @@ func DataDirectory(dir string, user int) error {
 	if err != nil {
 		return err
 	}
-	if entries, err := dirtree.List(dir); err != nil {
+	if entries, err := filesys.ListDir(dir); err != nil {
 		return wrapPermission(err)
 	} else if len(entries) > 0 {
 		return fmt.Errorf("%s: %w: it has files and belongs to user %d, not to user %d", dir, ErrOthersData, ownerOf(info), user)

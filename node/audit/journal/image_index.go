@@ -7,7 +7,7 @@ import (
 	"math"
 	"sync"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -19,7 +19,7 @@ type imageIndex struct {
 	next   uint64              // number of the first entry that events does not cover
 	events map[runs.Event]bool // the distinct names, IDs and digests of entries about images
 	// searches lets a query by digest, which may be paged or followed, read each entry only once.
-	searches *cache.LRU[string, *containerSearch]
+	searches *lru.LRU[string, *containerSearch]
 }
 
 // maxSearches is the number of digests whose containers are remembered.
@@ -50,7 +50,7 @@ func (j *Journal) relatedTo(ctx context.Context, w matcher) (relatedIDs, error) 
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.events == nil {
-		x.events, x.searches = map[runs.Event]bool{}, cache.New[string, *containerSearch](maxSearches)
+		x.events, x.searches = map[runs.Event]bool{}, lru.New[string, *containerSearch](maxSearches)
 	}
 	v := j.view()
 	images, err := x.imageIDs(ctx, v, w)

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/typed"
 )
 
@@ -97,9 +97,9 @@ type view struct {
 }
 
 // subtreeCache caches the hashes of subtrees that span several blocks. They never change.
-type subtreeCache = cache.LRU[treePos, tlog.Hash]
+type subtreeCache = lru.LRU[treePos, tlog.Hash]
 
-func newSubtreeCache() *subtreeCache { return cache.New[treePos, tlog.Hash](maxSubtrees) }
+func newSubtreeCache() *subtreeCache { return lru.New[treePos, tlog.Hash](maxSubtrees) }
 
 // maxSubtrees is the capacity of a subtreeCache, more than a typical journal needs. Recomputing the hashes takes
 // milliseconds.

@@ -26,9 +26,9 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/journal/copies"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -82,7 +82,7 @@ type Copier struct {
 // Config selects the journals that a [Copier] stores, and the peers that it replicates to.
 type Config struct {
 	// Keeper stores the copies of other nodes' journals. If it is nil, none are accepted.
-	Keeper *copies.Keeper
+	Keeper *replicas.Keeper
 	// Of lists authors, by name or id, whose journals are accepted. Authors whom the user trusts or has given an alias
 	// are always accepted.
 	Of []string
@@ -111,12 +111,12 @@ func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	return copier.receive(ctx, from, r, func(copies.Signed) error { return nil })
+	return copier.receive(ctx, from, r, func(replicas.Signed) error { return nil })
 }
 
 // receive stores the entries in r if their author is accepted, the signature is valid and check succeeds. It returns
 // the encoded response.
-func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, check func(copies.Signed) error) ([]byte, error) {
+func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, check func(replicas.Signed) error) ([]byte, error) {
 	if copier.cfg.Keeper == nil {
 		return nil, errdefs.ErrNotFound
 	}
@@ -144,7 +144,7 @@ func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, chec
 
 // authenticate checks the author and signature of s, the checkpoint that a peer sent with journal entries. Only the
 // author's newest keys count. It returns the proof of those keys, or the reason for rejecting the entries.
-func (copier *Copier) authenticate(ctx context.Context, s copies.Signed) (_ *ledger.Proved, reason string, _ error) {
+func (copier *Copier) authenticate(ctx context.Context, s replicas.Signed) (_ *ledger.Proved, reason string, _ error) {
 	if wanted, err := copier.acceptsAuthor(s.Author); err != nil || !wanted {
 		return nil, reasonUntrusted, err
 	}
@@ -189,7 +189,7 @@ func decodeRequest(b []byte) (r request, err error) {
 }
 
 // part returns the checkpoint and the entries in r. It does not verify the signature.
-func (r request) part() (s copies.Signed, p journal.Part, err error) {
+func (r request) part() (s replicas.Signed, p journal.Part, err error) {
 	n, err := note.Parse([]byte(r.Checkpoint))
 	if err != nil {
 		return s, p, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
@@ -209,5 +209,5 @@ func (r request) part() (s copies.Signed, p journal.Part, err error) {
 		}
 		p.Gone = append(p.Gone, tlog.Hash(h))
 	}
-	return copies.Signed{Author: author, Journal: number, Size: c.Size, Root: c.Root, Checkpoint: []byte(r.Checkpoint)}, p, nil
+	return replicas.Signed{Author: author, Journal: number, Size: c.Size, Root: c.Root, Checkpoint: []byte(r.Checkpoint)}, p, nil
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/audit/journal"
-	"github.com/dockchains/dockchain/node/journal/copies"
+	"github.com/dockchains/dockchain/node/audit/replicas"
 )
 
 // HostEntry is a journal entry together with the machine that recorded it.
@@ -20,7 +20,7 @@ type HostEntries struct {
 	Entries []HostEntry `json:"entries"`
 	// Next is the cursor to pass as "from" in the next request. It holds the next entry number for each author and
 	// journal.
-	Next copies.Ends `json:"next"`
+	Next replicas.Ends `json:"next"`
 	// Sealed counts the encrypted entries in the time range that this node cannot read. It is omitted if the request
 	// has "from".
 	Sealed []SealedEntries `json:"sealed,omitempty"`
@@ -59,11 +59,11 @@ func (copier *Copier) Periods(
 
 // All returns entries from this node's journal and its copies of other journals, sorted by time. If from is nil, it
 // returns the latest entries. Otherwise it returns those after the cursor from, blocking up to wait if there are none.
-func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration) (HostEntries, error) {
+func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.Filter, from replicas.Ends, limit int, wait time.Duration) (HostEntries, error) {
 	end := time.NewTimer(wait)
 	defer end.Stop()
 	for {
-		grown, all := own.Grown(), []copies.Machine{{Author: copier.deps.Me.ID, Journal: own}}
+		grown, all := own.Grown(), []replicas.Machine{{Author: copier.deps.Me.ID, Journal: own}}
 		var brought <-chan struct{}
 		var sealed []SealedEntries
 		if k := copier.cfg.Keeper; k != nil {
@@ -74,10 +74,10 @@ func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.F
 			}
 		}
 		if from == nil {
-			list, ends, err := copies.Last(ctx, all, f, limit)
+			list, ends, err := replicas.Last(ctx, all, f, limit)
 			return HostEntries{Entries: copier.hostEntries(list), Next: ends, Sealed: sealed}, err
 		}
-		list, ends, err := copies.After(ctx, all, f, from, limit)
+		list, ends, err := replicas.After(ctx, all, f, from, limit)
 		if err != nil || len(list) > 0 {
 			return HostEntries{Entries: copier.hostEntries(list), Next: ends}, err
 		}
@@ -93,7 +93,7 @@ func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.F
 	}
 }
 
-func (copier *Copier) hostEntries(list []copies.Entry) []HostEntry {
+func (copier *Copier) hostEntries(list []replicas.Entry) []HostEntry {
 	out := make([]HostEntry, len(list))
 	for i, e := range list {
 		out[i] = HostEntry{Host: copier.deps.Catalog.NameOf(e.Author), Author: string(e.Author), Entry: e.Entry}

@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/audit/sealing"
-	"github.com/dockchains/dockchain/node/journal/copies"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -91,7 +91,7 @@ func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([
 	if err != nil {
 		return nil, err
 	}
-	return copier.receive(ctx, from, r, func(s copies.Signed) error {
+	return copier.receive(ctx, from, r, func(s replicas.Signed) error {
 		keys, err := copier.deps.Ledger.Keys(s.Author)
 		if err == nil {
 			origin, _, _ := bytes.Cut(s.Checkpoint, []byte("\n"))
@@ -116,7 +116,7 @@ type SealedEntries struct {
 // unlock gives h, an encrypted copy of another node's journal, the daily decryption keys available to this node's
 // author. If a key is missing and fresh is set, it asks peers for new log entries that reveal it. For each day that
 // stays encrypted, it returns the reason.
-func (copier *Copier) unlock(ctx context.Context, h copies.Held, fresh bool) map[journal.Day]string {
+func (copier *Copier) unlock(ctx context.Context, h replicas.Held, fresh bool) map[journal.Day]string {
 	days := h.Locked()
 	if len(days) == 0 {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/audit/journal"
-	"github.com/dockchains/dockchain/node/journal/copies"
+	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -223,9 +223,9 @@ func decodeResponse(b []byte) (has uint64, err error) {
 		return 0, errUntrusted
 	case reasonUnknownAuthor:
 		return 0, errUnknownAuthor
-	case copies.Changed:
+	case replicas.Changed:
 		return 0, errChanged
-	case copies.Shorter:
+	case replicas.Shorter:
 		return 0, errShorter
 	}
 	return 0, fmt.Errorf("%w: unknown reason for the rejection", errdefs.ErrMalformed)

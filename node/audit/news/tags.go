@@ -11,9 +11,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -32,7 +32,7 @@ const (
 // tagCache caches the digests of upstream tags, and tracks the daily request budget.
 type tagCache struct {
 	mu      sync.Mutex
-	results *cache.LRU[string, tagResult] // the last lookup of each tag, keyed by HOST/REPO:TAG
+	results *lru.LRU[string, tagResult] // the last lookup of each tag, keyed by HOST/REPO:TAG
 	budget  queryBudget
 	queryMu iolock.Lock // serializes registry lookups
 }
@@ -52,7 +52,7 @@ type queryBudget struct {
 }
 
 func newTagCache(n *News) *tagCache {
-	t := &tagCache{results: cache.New[string, tagResult](maxCachedTags)}
+	t := &tagCache{results: lru.New[string, tagResult](maxCachedTags)}
 	err := n.state.bucket.View(func(tx kv.Txn) error {
 		b, err := tx.Get(budgetKey)
 		if err == nil {

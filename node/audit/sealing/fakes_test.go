@@ -15,10 +15,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/sealed"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -26,7 +26,7 @@ import (
 
 // A world is a set of nodes that share their logs.
 type world struct {
-	*nodetest.MemLogs
+	*authortest.MemLogs
 	t       *testing.T
 	nodes   map[string]*testNode
 	trusted bool // whether the authors trust each other
@@ -36,7 +36,7 @@ type world struct {
 func run(t *testing.T, name string, f func(*testing.T, *world)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			f(t, &world{MemLogs: nodetest.NewMemLogs(t), t: t, nodes: map[string]*testNode{}})
+			f(t, &world{MemLogs: authortest.NewMemLogs(t), t: t, nodes: map[string]*testNode{}})
 		})
 	})
 }
@@ -103,11 +103,11 @@ func (w *world) node(name string) *testNode {
 		Store:   &kv.Mem{},
 		Ledger:  w.Ledger,
 		Net:     net,
-		Peers:   peers.New(peerDeps, nodetest.DiscardLogger),
+		Peers:   peers.New(peerDeps, authortest.DiscardLogger),
 		Catalog: w,
 		Syncer:  w,
 		Signer:  n,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	w.check(err)
 	_, err = n.ReaderKey(w.t.Context(), ReaderKeyRequest{})
 	w.check(err)

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -56,7 +56,7 @@ type Tally struct {
 	running map[string]*running // keyed by container ID
 	byRoot  map[string]map[*image]bool
 	// byName holds the image that last ran under each name. One image can have any number of names.
-	byName *cache.LRU[string, *image]
+	byName *lru.LRU[string, *image]
 }
 
 // running is the state of a running container.
@@ -85,7 +85,7 @@ func Open(
 func (t *Tally) reset() {
 	t.number, t.next, t.today, t.last = 0, 0, dayOf(t.now()), 0
 	t.images, t.list, t.running = map[string]*image{}, nil, map[string]*running{}
-	t.byRoot, t.byName = map[string]map[*image]bool{}, cache.New[string, *image](maxImages)
+	t.byRoot, t.byName = map[string]map[*image]bool{}, lru.New[string, *image](maxImages)
 }
 
 // Run follows the journal until ctx ends.

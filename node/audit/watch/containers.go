@@ -1,7 +1,7 @@
 package watch
 
 import (
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -72,11 +72,11 @@ func (c *container) describe(id string) runs.Event {
 
 // containerCache holds the state of the most recently seen containers.
 type containerCache struct {
-	byID *cache.LRU[string, *container]
+	byID *lru.LRU[string, *container]
 }
 
 func newContainerCache() containerCache {
-	return containerCache{byID: cache.New[string, *container](maxContainers)}
+	return containerCache{byID: lru.New[string, *container](maxContainers)}
 }
 
 // get returns the state of a container, adding it if it is new.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -33,13 +33,13 @@ type recorder struct {
 	grace      context.Context // ends cfg.Patience after the context of run
 	engine     *engineClient   // client for the Docker Engine; nil before the first connection
 	containers containerCache
-	imageInfos *cache.LRU[string, *imageInfo]
-	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
+	imageInfos *lru.LRU[string, *imageInfo]
+	execs      *lru.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
 	days       dayState
-	awaited    *listing                       // the latest list of containers, until it is compared
-	stored     storedImages                   // the images that podman has, to tell real pulls from no-op ones
-	unstarted  *cache.LRU[string, *startPoll] // containers that have never started, by ID
+	awaited    *listing                     // the latest list of containers, until it is compared
+	stored     storedImages                 // the images that podman has, to tell real pulls from no-op ones
+	unstarted  *lru.LRU[string, *startPoll] // containers that have never started, by ID
 
 	// lastRead is the time of the last event read from Docker, and lastRecorded that of the last one put in the
 	// journal. gapAt is when the last period of lost events ended. All are Unix nanoseconds by Docker's clock.
@@ -59,12 +59,12 @@ func newRecorder(w *Watcher) *recorder {
 	return &recorder{
 		Watcher:    w,
 		containers: newContainerCache(),
-		imageInfos: cache.New[string, *imageInfo](maxImageInfos),
-		execs:      cache.New[uint64, string](maxExecs),
+		imageInfos: lru.New[string, *imageInfo](maxImageInfos),
+		execs:      lru.New[uint64, string](maxExecs),
 		seen:       newDedupWindow(),
 		days:       dayState{running: map[string]runs.Event{}},
 		stored:     newStoredImages(),
-		unstarted:  cache.New[string, *startPoll](maxUnstarted),
+		unstarted:  lru.New[string, *startPoll](maxUnstarted),
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -13,14 +13,14 @@ const maxStoredNames = 16 << 10
 
 // storedImages tracks which images an Engine had at the time of the event that is being recorded.
 type storedImages struct {
-	ids *cache.LRU[string, string] // image IDs by image name; "" if the ID is unknown
+	ids *lru.LRU[string, string] // image IDs by image name; "" if the ID is unknown
 
 	listed   []*imageInfo // the Engine's image list, held back until the events before it are processed
 	listedAt int64        // when the held-back image list was fetched, in Unix nanoseconds; 0 if there is none
 }
 
 func newStoredImages() storedImages {
-	return storedImages{ids: cache.New[string, string](maxStoredNames)}
+	return storedImages{ids: lru.New[string, string](maxStoredNames)}
 }
 
 // advance replaces the tracked images with the image list in si.listed, if that was fetched before the event time at.

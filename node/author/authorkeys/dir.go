@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
@@ -50,7 +50,7 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 	if err := d.checkFiles(); err != nil {
 		return identity.Author{}, err
 	}
-	isNew := dirtree.IsEmpty(d.dir)
+	isNew := filesys.IsEmpty(d.dir)
 	id, err := d.id()
 	if errors.Is(err, fs.ErrNotExist) {
 		id, err = d.initLog(ctx, network, bits, l)

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
 
@@ -36,7 +36,7 @@ func (d Dir) saveFirstEntry(id ledger.AuthorID, l *ledger.Ledger) {
 }
 
 // CIKey returns the author's part of a key for CI.
-func (d Dir) CIKey() (k keepers.CIKey, _ error) {
+func (d Dir) CIKey() (k keeper.CIKey, _ error) {
 	id, err := d.id()
 	if err != nil {
 		return k, err
@@ -54,7 +54,7 @@ func (d Dir) CIKey() (k keepers.CIKey, _ error) {
 }
 
 // Accepts reports whether d has no author, or only what an earlier job with k's author has left.
-func (d Dir) Accepts(k keepers.CIKey) bool {
+func (d Dir) Accepts(k keeper.CIKey) bool {
 	id, _ := d.id()
 	_, err := os.Stat(d.path(signingKeyFile))
 	return errors.Is(err, fs.ErrNotExist) && (id == "" || id == ledger.AuthorIDOf(k.FirstEntry))
@@ -81,7 +81,7 @@ func (d Dir) has(name string) bool {
 }
 
 // OpenWith is [Dir.Open] for the author of k. The signing key is never written to the disk.
-func (d Dir) OpenWith(ctx context.Context, k keepers.CIKey, l *ledger.Ledger) (identity.Author, error) {
+func (d Dir) OpenWith(ctx context.Context, k keeper.CIKey, l *ledger.Ledger) (identity.Author, error) {
 	key, err := ledger.ParsePrivate([]byte(k.SigningKey))
 	if err != nil {
 		return identity.Author{}, err

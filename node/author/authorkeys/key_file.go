@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 )
@@ -40,7 +40,7 @@ func loadKey(path string) (key ledger.Key, found bool, err error) {
 	if err != nil {
 		return key, false, err
 	}
-	if !filemode.IsPrivate(info.Mode()) && filemode.CanMakePrivate(path) {
+	if !filesys.IsPrivate(info.Mode()) && filesys.CanMakePrivate(path) {
 		return key, false, exposedKeyError(path)
 	}
 	if key, err = readKey(b); err != nil {
@@ -79,7 +79,7 @@ func createKey(path string) (ledger.Key, error) {
 
 // loadExistingKey reads the private key at path. It fails if the file is missing or other users can access it.
 func loadExistingKey(path string) (ledger.Key, error) {
-	if info, err := os.Stat(path); err == nil && !info.IsDir() && !filemode.IsPrivate(info.Mode()) {
+	if info, err := os.Stat(path); err == nil && !info.IsDir() && !filesys.IsPrivate(info.Mode()) {
 		return ledger.Key{}, exposedKeyError(path)
 	}
 	key, found, err := loadKey(path)

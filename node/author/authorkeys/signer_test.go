@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 func TestRecoverEndsWithFreshKeys(t *testing.T) {
@@ -27,7 +27,7 @@ func TestRecoverEndsWithFreshKeys(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			stores := nodetest.OpenStores(t)
+			stores := authortest.OpenStores(t)
 			me, err := authorkeys.In(t.TempDir()).Open(t.Context(), "public", 0, stores.Ledger)
 			check(err)
 			stores.Me = &me

@@ -13,20 +13,20 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store"
 )
 
 // The estimate covers the files of long and of short logs, and eviction shrinks the files.
 func TestDiskEstimateCoversFiles(t *testing.T) {
 	for _, c := range []struct{ logs, releases int }{{60, 100}, {1500, 1}} {
-		dir, stores := t.TempDir(), nodetest.OpenStores(t)
-		db, err := store.OpenSmall(dir, nodetest.DiscardLogger)
+		dir, stores := t.TempDir(), authortest.OpenStores(t)
+		db, err := store.OpenSmall(dir, authortest.DiscardLogger)
 		must(t, err)
 		t.Cleanup(func() { must(t, db.Close()) })
 		stores.Store, stores.Ledger = db, ledger.New(db.Ledgers(), "public")
 		for i := range c.logs {
-			a := nodetest.NewAuthor(t)
+			a := authortest.NewAuthor(t)
 			for n := range c.releases {
 				r := ledgertest.Release(fmt.Sprint("app", i, "-", n/20), fmt.Sprint(n), n)
 				r.Image.Digest = digest.FromString(fmt.Sprint(i, n))
@@ -34,7 +34,7 @@ func TestDiskEstimateCoversFiles(t *testing.T) {
 				_, err := ledgertest.AppendRelease(t.Context(), a.Ledger, a.ID, a.Key, r)
 				must(t, err)
 			}
-			nodetest.ImportLog(t, stores.Ledger, a)
+			authortest.ImportLog(t, stores.Ledger, a)
 		}
 		x := start(t, stores, fixtureConfig{Budget: 1})
 		_, err = x.Catalog.CatchUp(t.Context(), nil)

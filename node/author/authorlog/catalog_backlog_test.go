@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // indexAhead puts the entries of author's log that the index lacks into the backlog.
@@ -74,9 +74,9 @@ func TestKnownLogSkipsBacklog(t *testing.T) {
 
 func TestBacklogSkipsEvictedLog(t *testing.T) {
 	t.Parallel()
-	x, alice := ofMany(t, 0), nodetest.NewAuthor(t)
-	alice.Release(t, "1", nodetest.FakeInfohash)
-	nodetest.ImportLog(t, x.deps.Ledger, alice)
+	x, alice := ofMany(t, 0), authortest.NewAuthor(t)
+	alice.Release(t, "1", authortest.FakeInfohash)
+	authortest.ImportLog(t, x.deps.Ledger, alice)
 	indexAhead(t, x, alice.ID)
 	must(t, x.deps.Ledger.Evict(t.Context(), alice.ID))
 	must(t, x.CompleteIndex(t.Context()))

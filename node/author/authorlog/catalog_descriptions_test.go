@@ -7,13 +7,13 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestRevokedDescriptionLeavesAllTags(t *testing.T) {
 	t.Parallel()
 	const tags = 1010
-	x, author := open(t, nodetest.OpenStores(t), fixtureConfig{}), nodetest.NewAuthor(t)
+	x, author := open(t, authortest.OpenStores(t), fixtureConfig{}), authortest.NewAuthor(t)
 	sign := func(s ledger.Statement) *ledger.Proved {
 		p, err := author.Ledger.Append(t.Context(), author.ID, []ledger.Key{author.Key}, s)
 		must(t, err)
@@ -34,7 +34,7 @@ func TestRevokedDescriptionLeavesAllTags(t *testing.T) {
 		}
 		sign(&r)
 	}
-	nodetest.ImportLog(t, x.Ledger, author)
+	authortest.ImportLog(t, x.Ledger, author)
 	want(0, tags+1, tags)
 	revoke := func(r ledger.Revoke, matches int) {
 		t.Helper()

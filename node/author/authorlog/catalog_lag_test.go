@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
@@ -17,7 +17,7 @@ import (
 // and whose index has none.
 func ofMany(t testing.TB, n int) *Catalog {
 	t.Helper()
-	d := nodetest.OpenStores(t)
+	d := authortest.OpenStores(t)
 	x := open(t, d, fixtureConfig{}).Catalog
 	for i := range n {
 		ledgertest.Append(t, d.Ledger, d.Me.ID, d.Me.Key, "app", fmt.Sprintf("1.%d", i), i)

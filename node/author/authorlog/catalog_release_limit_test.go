@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -40,20 +40,20 @@ func TestReleasesOfDigestBeyondLimit(t *testing.T) {
 // A link without an author means the release that it names, however many tags a stranger has given the image since.
 func TestLinkWithoutAuthorBeyondLimit(t *testing.T) {
 	t.Parallel()
-	stores, stranger := nodetest.OpenStores(t), nodetest.NewAuthor(t)
+	stores, stranger := authortest.OpenStores(t), authortest.NewAuthor(t)
 	c := open(t, stores, fixtureConfig{}).Catalog
-	stranger.Release(t, "first", nodetest.FakeInfohash)
+	stranger.Release(t, "first", authortest.FakeInfohash)
 	for range maxImageReleases {
-		stranger.Release(t, "latest", nodetest.FakeInfohash)
+		stranger.Release(t, "latest", authortest.FakeInfohash)
 	}
-	nodetest.ImportLog(t, stores.Ledger, stranger)
+	authortest.ImportLog(t, stores.Ledger, stranger)
 	err := stores.Ledger.EntriesOf(t.Context(), stranger.ID, 0, func(e *ledger.Entry) error {
 		return c.deps.Store.NoteReleases(e)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	target, err := c.ParseTarget("magnet:?xt=urn:btih:" + nodetest.FakeInfohash + "&dn=app:first")
+	target, err := c.ParseTarget("magnet:?xt=urn:btih:" + authortest.FakeInfohash + "&dn=app:first")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,17 +9,17 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 func TestScansHideNoProvenance(t *testing.T) {
 	t.Parallel()
 	const provenance, authors, scans = "https://slsa.dev/provenance/v1", 7, 17
-	logs := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	logs := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
 	rec := index.Record{Digest: digest.FromString("image")}
 	for range authors {
-		a, kind := nodetest.NewAuthor(t), provenance
+		a, kind := authortest.NewAuthor(t), provenance
 		for range 1 + scans {
 			st := &ledger.Attest{Name: "app", Subject: rec.Digest, PredicateType: kind, Predicate: []byte(`{"a":1}`)}
 			if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
@@ -27,7 +27,7 @@ func TestScansHideNoProvenance(t *testing.T) {
 			}
 			kind = "https://team.example/scan"
 		}
-		nodetest.ImportLog(t, logs.Ledger, a)
+		authortest.ImportLog(t, logs.Ledger, a)
 		if _, err := logs.Catalog.IndexLog(t.Context(), a.ID, 0, 2+scans); err != nil {
 			t.Fatal(err)
 		}

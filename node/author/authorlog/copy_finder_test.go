@@ -10,8 +10,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -63,10 +63,10 @@ func TestCopyFinderForgets(t *testing.T) {
 		{name: "unreachable", err: context.DeadlineExceeded},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			other := NewCopyFinder(CopyFinderDeps{Net: &copyNetwork{id: "other"}}, nodetest.DiscardLogger)
+			other := NewCopyFinder(CopyFinderDeps{Net: &copyNetwork{id: "other"}}, authortest.DiscardLogger)
 			other.SetKey(key, true)
 			net := &copyNetwork{id: "me", other: other}
-			f := NewCopyFinder(CopyFinderDeps{Net: net}, nodetest.DiscardLogger)
+			f := NewCopyFinder(CopyFinderDeps{Net: net}, authortest.DiscardLogger)
 			f.SetKey(key, true)
 			if f.Query(t.Context(), "other"); len(f.Copies()) != 1 {
 				t.Fatalf("found %+v, want one copy", f.Copies())
@@ -99,7 +99,7 @@ func TestCopyFinderSearchesAfterRemoteAppend(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		deps := CopyFinderDeps{Me: &identity.Author{}, Net: &copyNetwork{id: "me"}, Copies: &hiddenCopy{}}
-		f := NewCopyFinder(deps, nodetest.DiscardLogger)
+		f := NewCopyFinder(deps, authortest.DiscardLogger)
 		go f.Run(t.Context())
 		f.OnRemoteAppend()
 		synctest.Wait()

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/policy"
@@ -57,7 +57,7 @@ type Dates struct {
 	cfg  DatesConfig
 
 	mu   sync.Mutex // held while a log is added to the timestamp cache
-	logs *cache.LRU[ledger.AuthorID, *logStamps]
+	logs *lru.LRU[ledger.AuthorID, *logStamps]
 }
 
 // logStamps caches the timestamps in one log, up to head.
@@ -83,7 +83,7 @@ type stamp struct {
 
 // NewDates returns a Dates. It reads the timestamps of a log when they are first needed.
 func NewDates(cfg DatesConfig, deps DatesDeps, log *slog.Logger) *Dates {
-	return &Dates{cfg: cfg, deps: deps, log: log, logs: cache.New[ledger.AuthorID, *logStamps](maxDatedLogs)}
+	return &Dates{cfg: cfg, deps: deps, log: log, logs: lru.New[ledger.AuthorID, *logStamps](maxDatedLogs)}
 }
 
 // Checker returns the configured DateTrust, or the default.

@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 func TestRecords(t *testing.T) {
 	t.Parallel()
-	a, b := nodetest.NewAuthor(t), nodetest.NewAuthor(t)
-	ih, err := metainfo.ParseInfohash(nodetest.FakeInfohash)
+	a, b := authortest.NewAuthor(t), authortest.NewAuthor(t)
+	ih, err := metainfo.ParseInfohash(authortest.FakeInfohash)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,8 +23,8 @@ func TestRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := a.Release(t, "1", nodetest.FakeInfohash).Encode()
-	second := a.Release(t, "2", nodetest.FakeInfohash).Encode()
+	first := a.Release(t, "1", authortest.FakeInfohash).Encode()
+	second := a.Release(t, "2", authortest.FakeInfohash).Encode()
 	broken := bytes.Replace(first, []byte(`"index":1`), []byte(`"index":0`), 1)
 	for _, c := range []struct {
 		name  string
@@ -37,7 +37,7 @@ func TestRecords(t *testing.T) {
 		{"somebody else's name", peers.RecordKey(ih, b.ID), first, false},
 		{"broken", peers.RecordKey(ih, a.ID), broken, false},
 		{"garbage", peers.RecordKey(ih, a.ID), []byte("garbage"), false},
-		{"another namespace", "/pk/" + nodetest.FakeInfohash, first, false},
+		{"another namespace", "/pk/" + authortest.FakeInfohash, first, false},
 		{"no key", "", first, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

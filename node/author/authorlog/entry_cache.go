@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -21,7 +21,7 @@ type EntryCache[T any] struct {
 	valueOf func(e *ledger.Entry, isValid bool) T
 
 	mu   sync.Mutex // held while the values of a log are updated
-	logs *cache.LRU[ledger.AuthorID, cachedLog[T]]
+	logs *lru.LRU[ledger.AuthorID, cachedLog[T]]
 }
 
 // A cachedLog holds the values that an [EntryCache] computed from one log's entries, and the log's head at that time.
@@ -33,7 +33,7 @@ type cachedLog[T any] struct {
 // NewEntryCache returns a cache of the results of valueOf, which must depend only on its arguments. isValid is false
 // for an entry that was revoked or voided.
 func NewEntryCache[T any](l *ledger.Ledger, valueOf func(e *ledger.Entry, isValid bool) T) *EntryCache[T] {
-	return &EntryCache[T]{ledger: l, valueOf: valueOf, logs: cache.New[ledger.AuthorID, cachedLog[T]](maxCachedLogs)}
+	return &EntryCache[T]{ledger: l, valueOf: valueOf, logs: lru.New[ledger.AuthorID, cachedLog[T]](maxCachedLogs)}
 }
 
 // Values returns the values of the entries at indexes in author's log, and evicts the log's other values. It leaves

@@ -8,19 +8,19 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestEntryCache(t *testing.T) {
 	t.Parallel()
-	alice, reads := nodetest.NewAuthor(t), 0
-	fork := &nodetest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), ID: alice.ID, Key: alice.Key}
-	nodetest.ImportLog(t, fork.Ledger, alice)
+	alice, reads := authortest.NewAuthor(t), 0
+	fork := &authortest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), ID: alice.ID, Key: alice.Key}
+	authortest.ImportLog(t, fork.Ledger, alice)
 	c := NewEntryCache(alice.Ledger, func(e *ledger.Entry, isValid bool) string {
 		reads++
 		return fmt.Sprint(e.Statement.(*ledger.Attest).Name, " ", isValid)
 	})
-	sign := func(a *nodetest.Author, st ledger.Statement) {
+	sign := func(a *authortest.Author, st ledger.Statement) {
 		t.Helper()
 		if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 			t.Fatal(err)
@@ -58,6 +58,6 @@ func TestEntryCache(t *testing.T) {
 	for _, name := range []string{"c", "d", "e", "f"} {
 		sign(fork, about(name))
 	}
-	nodetest.ImportLog(t, alice.Ledger, fork)
+	authortest.ImportLog(t, alice.Ledger, fork)
 	check("replaced history", 2, "c true", "d true")
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/notices"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -30,7 +30,7 @@ type fixtureConfig struct {
 
 // fixture holds the services of package authorlog and the stores below them.
 type fixture struct {
-	*nodetest.Stores
+	*authortest.Stores
 	Peers      *peers.Peers
 	Transfers  *transfers.Transfers
 	Validator  *Validator
@@ -45,9 +45,9 @@ type fixture struct {
 }
 
 // open builds the services on stores.
-func open(t testing.TB, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
+func open(t testing.TB, stores *authortest.Stores, cfg fixtureConfig) *fixture {
 	t.Helper()
-	s, log := &fixture{Stores: stores}, nodetest.DiscardLogger
+	s, log := &fixture{Stores: stores}, authortest.DiscardLogger
 	var err error
 	s.Peers = peers.New(peers.Deps{
 		Reputation: s.Reputation,

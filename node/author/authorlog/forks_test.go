@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // rotated is an author who rotated once: the log goes on under other keys.
@@ -37,9 +37,9 @@ func newRotated(t *testing.T) *rotated {
 
 // history begins a log of the author with releases of these tags; "rotate" is
 // the rotation.
-func (r *rotated) history(tags ...string) *nodetest.Author {
+func (r *rotated) history(tags ...string) *authortest.Author {
 	r.t.Helper()
-	a := &nodetest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: r.old}
+	a := &authortest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: r.old}
 	var err error
 	if a.ID, err = a.Ledger.Incept(r.t.Context(), r.inception, r.old); err != nil {
 		r.t.Fatal(err)
@@ -47,7 +47,7 @@ func (r *rotated) history(tags ...string) *nodetest.Author {
 	r.id = a.ID
 	for _, tag := range tags {
 		if tag != "rotate" {
-			a.Release(r.t, tag, nodetest.FakeInfohash)
+			a.Release(r.t, tag, authortest.FakeInfohash)
 			continue
 		}
 		to := ledger.KeySet{Keys: []ledger.PublicKey{r.next.Public()}, Threshold: 1}
@@ -60,7 +60,7 @@ func (r *rotated) history(tags ...string) *nodetest.Author {
 }
 
 // against makes evidence of the last entry of one history against another.
-func against(t *testing.T, ours, theirs *nodetest.Author) []byte {
+func against(t *testing.T, ours, theirs *authortest.Author) []byte {
 	t.Helper()
 	head, err := theirs.Ledger.Head(theirs.ID)
 	if err != nil {
@@ -84,7 +84,7 @@ func against(t *testing.T, ours, theirs *nodetest.Author) []byte {
 // newForks judges evidence about the logs of a ledger.
 func newForks(t *testing.T, l *ledger.Ledger, cfg quota.Config) *Forks {
 	t.Helper()
-	d := nodetest.OpenStores(t)
+	d := authortest.OpenStores(t)
 	d.Ledger = l
 	return open(t, d, fixtureConfig{Quota: cfg}).Forks
 }

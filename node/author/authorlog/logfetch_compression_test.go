@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // plainNet has peers without compression, which take the offer for an unknown log.
@@ -26,7 +26,7 @@ func TestEntriesAreCompressedOnlyOnOffer(t *testing.T) {
 	net, authors := newLogNet(t, 1, 40)
 	q := reconcile.Pull{MaxBytes: reconcile.MaxPull, Wants: []reconcile.Want{{Author: authors[0].ID}}}
 	traffic := func(cfg fixtureConfig) (sent, entries int) {
-		parts, err := start(t, nodetest.OpenStores(t), cfg).Syncer.RequestParts(t.Context(), "index", q)
+		parts, err := start(t, authortest.OpenStores(t), cfg).Syncer.RequestParts(t.Context(), "index", q)
 		if err != nil || len(parts) != 1 || len(parts[0].Leaves) != 41 {
 			t.Fatalf("got %d parts, %v", len(parts), err)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -42,7 +42,7 @@ func TestFetchLogSkipsSilentPeer(t *testing.T) {
 		}
 		cancel()
 	}}
-	logs := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{Net: net})
+	logs := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{Net: net})
 	logs.Syncer.FetchLog(ctx, logs.Me.ID)
 	if ctx.Err() == nil {
 		t.Error("the peer was not tried")

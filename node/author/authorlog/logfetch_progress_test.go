@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestRateMeter(t *testing.T) {
@@ -35,7 +35,7 @@ func TestRateMeter(t *testing.T) {
 
 func TestOnlyNewEntriesOfTheNeededLogAreProgress(t *testing.T) {
 	t.Parallel()
-	s, calls := start(t, nodetest.OpenStores(t), fixtureConfig{}).Syncer, 0
+	s, calls := start(t, authortest.OpenStores(t), fixtureConfig{}).Syncer, 0
 	stop := s.OnLogProgress(Target{Author: "alice"}, func() { calls++ })
 	defer s.OnLogProgress(Target{}, func() { t.Error("a log that nobody requested counts for a link") })()
 	s.reportProgress("alice", 100)

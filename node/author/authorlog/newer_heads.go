@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/notices"
 )
@@ -20,7 +20,7 @@ const (
 // warnings.
 type newerHeads struct {
 	mu       sync.Mutex // serializes changes
-	byAuthor *cache.LRU[ledger.AuthorID, newerHead]
+	byAuthor *lru.LRU[ledger.AuthorID, newerHead]
 }
 
 type newerHead struct {

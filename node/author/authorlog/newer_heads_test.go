@@ -4,14 +4,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestOnlyALastingLagCausesAWarning(t *testing.T) {
 	t.Parallel()
-	x, author := open(t, nodetest.OpenStores(t), fixtureConfig{}), nodetest.NewAuthor(t)
-	nodetest.ImportLog(t, x.Ledger, author)
-	head := author.Release(t, "1", nodetest.FakeInfohash)
+	x, author := open(t, authortest.OpenStores(t), fixtureConfig{}), authortest.NewAuthor(t)
+	authortest.ImportLog(t, x.Ledger, author)
+	head := author.Release(t, "1", authortest.FakeInfohash)
 	want := func(when string, isBehind bool) {
 		if text := x.Catalog.Behind(author.ID); (text != "") != isBehind {
 			t.Errorf("%s: the warning is %q", when, text)

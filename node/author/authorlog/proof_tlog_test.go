@@ -22,7 +22,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func asTlog(t testing.TB, own []byte) string {
@@ -40,7 +40,7 @@ func asTlog(t testing.TB, own []byte) string {
 // Third-party tools can parse a tlog-proof and verify it with only the verifier key.
 func TestTlogProofInterop(t *testing.T) {
 	t.Parallel()
-	a := nodetest.NewAuthor(t)
+	a := authortest.NewAuthor(t)
 	var entries [][]byte
 	for _, tag := range []string{"1", "2", "3", "4", "5"} {
 		entries = append(entries, a.Release(t, tag, strings.Repeat("ab", 20)).Entry)

@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/api/errdefs"
@@ -36,11 +36,11 @@ type QuotaState struct {
 	inventory *quota.Stock
 	evicted   atomic.Uint64 // number of evicted logs
 	unsaved   sync.Map      // by author, the size at which a full disk stopped a stored log
-	refused   *cache.LRU[ledger.AuthorID, refusedLog]
-	oversized *cache.LRU[ledger.AuthorID, time.Time] // see Quotas.Oversized
+	refused   *lru.LRU[ledger.AuthorID, refusedLog]
+	oversized *lru.LRU[ledger.AuthorID, time.Time] // see Quotas.Oversized
 
-	requests         *cache.LRU[ledger.AuthorID, time.Time] // the user's last request for each log
-	peerInterests    *cache.LRU[ledger.AuthorID, struct{}]
+	requests         *lru.LRU[ledger.AuthorID, time.Time] // the user's last request for each log
+	peerInterests    *lru.LRU[ledger.AuthorID, struct{}]
 	peerInterestRate *rate.Limiter
 
 	mu      sync.Mutex
@@ -58,12 +58,12 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 		Quota: q, inventory: quota.NewStock(cfg),
 		vouches: map[ledger.AuthorID]map[ledger.AuthorID]time.Time{},
 		awaited: map[ledger.AuthorID]int{},
-		refused: cache.New[ledger.AuthorID, refusedLog](maxCachedRefusals),
+		refused: lru.New[ledger.AuthorID, refusedLog](maxCachedRefusals),
 		dirty:   map[ledger.AuthorID]bool{},
 
-		oversized:        cache.New[ledger.AuthorID, time.Time](maxOversized),
-		requests:         cache.New[ledger.AuthorID, time.Time](maxInterests),
-		peerInterests:    cache.New[ledger.AuthorID, struct{}](maxInterests),
+		oversized:        lru.New[ledger.AuthorID, time.Time](maxOversized),
+		requests:         lru.New[ledger.AuthorID, time.Time](maxInterests),
+		peerInterests:    lru.New[ledger.AuthorID, struct{}](maxInterests),
 		peerInterestRate: rate.NewLimiter(rate.Every(peerInterestInterval), peerInterestBurst),
 	}, nil
 }

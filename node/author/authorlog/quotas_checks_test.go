@@ -4,22 +4,22 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // newLimited decides on room with a new node's stores.
 func newLimited(t *testing.T, cfg quota.Config) *Quotas {
 	t.Helper()
-	return open(t, nodetest.OpenStores(t), fixtureConfig{Quota: cfg}).Quotas
+	return open(t, authortest.OpenStores(t), fixtureConfig{Quota: cfg}).Quotas
 }
 
 func TestUsageIsMeasuredIncrementally(t *testing.T) {
 	t.Parallel()
 	x := newLimited(t, quota.Config{})
-	a := nodetest.NewAuthor(t)
+	a := authortest.NewAuthor(t)
 	for range 3 {
-		a.Release(t, "1", nodetest.FakeInfohash)
-		nodetest.ImportLog(t, x.deps.Ledger, a)
+		a.Release(t, "1", authortest.FakeInfohash)
+		authortest.ImportLog(t, x.deps.Ledger, a)
 		head, err := a.Ledger.Head(a.ID)
 		if err != nil {
 			t.Fatal(err)

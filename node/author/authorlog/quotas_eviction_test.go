@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestEvictionKeepsEvidence(t *testing.T) {
@@ -13,7 +13,7 @@ func TestEvictionKeepsEvidence(t *testing.T) {
 	for _, releases := range []int{1, 100} { // one response, and several
 		net, authors := newLogNet(t, 2, releases)
 		forked, other := authors[0], authors[1]
-		x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net, Quota: quota.Config{Total: quota.Total{Authors: 1, Bytes: 1 << 30}}})
+		x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net, Quota: quota.Config{Total: quota.Total{Authors: 1, Bytes: 1 << 30}}})
 		must(t, x.Syncer.CatchUp(t.Context(), forked.ID, "index"))
 		_, err := x.Ledger.Freeze(t.Context(), forked.ID, ledger.Fault{Kind: ledger.FaultFork, Common: 1, Evidence: []byte("proof")})
 		must(t, err)
@@ -36,7 +36,7 @@ func TestTrimLimitsInterruptedDownloads(t *testing.T) {
 	t.Parallel()
 	net, authors := newLogNet(t, 4, 150)
 	net.hangUpAt = 1
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net})
+	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net})
 	for _, a := range authors {
 		net.logBytes.Store(0)
 		if err := x.Syncer.CatchUp(t.Context(), a.ID, "index"); err == nil {

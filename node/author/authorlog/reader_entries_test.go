@@ -14,8 +14,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // provenRelease makes a log with a release and proves that in both ways.
@@ -119,7 +119,7 @@ func (o *outdated) Head(author ledger.AuthorID) (ledger.Head, error) {
 // Reader.Log retries if a recovery replaces the log with a shorter one during the read.
 func TestLogIsReplacedMeanwhile(t *testing.T) {
 	t.Parallel()
-	a := nodetest.NewAuthor(t)
+	a := authortest.NewAuthor(t)
 	for _, tag := range []string{"1", "2", "3"} {
 		a.Release(t, tag, strings.Repeat("ab", 20))
 	}
@@ -127,7 +127,7 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	validator := open(t, nodetest.OpenStores(t), fixtureConfig{}).Validator
+	validator := open(t, authortest.OpenStores(t), fixtureConfig{}).Validator
 	for name, before := range map[string]ledger.Head{
 		"by a shorter one":        {Author: a.ID, Size: now.Size + 1, Root: now.Root},
 		"by a much shorter one":   {Author: a.ID, Size: now.Size + 5, Root: now.Root},
@@ -138,7 +138,7 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			mem := ledger.NewMem()
-			nodetest.ImportLog(t, ledger.New(mem, "public"), a)
+			authortest.ImportLog(t, ledger.New(mem, "public"), a)
 			me, l := &identity.Author{}, ledger.New(&outdated{Store: mem, before: before}, "public")
 			catalog := &Catalog{deps: CatalogDeps{Me: me, Ledger: l, Validator: validator}}
 			x := &Reader{deps: ReaderDeps{Me: me, Ledger: l, Catalog: catalog}}

@@ -6,26 +6,26 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestRejectedHeadFailsVerdict(t *testing.T) {
 	t.Parallel()
-	stores := nodetest.OpenStores(t)
+	stores := authortest.OpenStores(t)
 	cfg := fixtureConfig{Quota: quota.Config{WorkBits: -1, Base: quota.Room{Entries: 2, Bytes: 1 << 20}}}
-	x, author := open(t, stores, cfg), nodetest.NewAuthor(t)
-	claim := ledger.Claim{Proved: author.Release(t, "1", nodetest.FakeInfohash)}
-	nodetest.ImportLog(t, x.Ledger, author)
+	x, author := open(t, stores, cfg), authortest.NewAuthor(t)
+	claim := ledger.Claim{Proved: author.Release(t, "1", authortest.FakeInfohash)}
+	authortest.ImportLog(t, x.Ledger, author)
 	want := func(when string, accepted bool) {
 		t.Helper()
 		if v := x.Validator.Verdict(t.Context(), claim); v.Accepted != accepted {
 			t.Fatalf("%s: %+v", when, v)
 		}
 	}
-	head := author.Release(t, "2", nodetest.FakeInfohash)
+	head := author.Release(t, "2", authortest.FakeInfohash)
 
 	forged := *head
-	forged.Checkpoint = nodetest.NewAuthor(t).Release(t, "2", nodetest.FakeInfohash).Checkpoint
+	forged.Checkpoint = authortest.NewAuthor(t).Release(t, "2", authortest.FakeInfohash).Checkpoint
 	x.Validator.recordRejectedHead(&forged)
 	want("after a forged head", true)
 

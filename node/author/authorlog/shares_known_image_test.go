@@ -8,8 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // The digest reported by trusted sharers wins, or else the majority's. Other digests are listed too.
@@ -19,9 +19,9 @@ func TestKnown(t *testing.T) {
 	x.SetTrustedAuthors(nil)
 	now := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
 	digestOf := func(n int) string { return ledgertest.Release("library/postgres", "17", n).Image.Digest.String() }
-	var all []*nodetest.Author
+	var all []*authortest.Author
 	for _, said := range []struct{ n, day int }{{1, 3}, {1, 5}, {2, 9}, {2, 10}, {2, 11}} {
-		a := nodetest.NewAuthor(t)
+		a := authortest.NewAuthor(t)
 		shares(t, a, said.n, said.day)
 		keep(t, x, a)
 		all = append(all, a)
@@ -57,7 +57,7 @@ func TestKnown(t *testing.T) {
 	for text, found := range map[string]bool{
 		digestOf(1): true, "postgres@" + digestOf(2): true, "debian@" + digestOf(2): false, "postgres:16": false,
 		"magnet:?xt=urn:btih:" + ledgertest.Release("library/postgres", "17", 1).Infohash: true,
-		"magnet:?xt=urn:btih:" + nodetest.FakeInfohash:                                    false,
+		"magnet:?xt=urn:btih:" + authortest.FakeInfohash:                                  false,
 	} {
 		if name, _, err := x.Shares.Lookup(t.Context(), &people.Trust{}, text); (err == nil && name == postgres) != found {
 			t.Errorf("%s: %q, %v", text, name, err)

@@ -9,20 +9,20 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 const postgres = "docker.io/library/postgres:17"
 
 // shares has an author share the n-th image as that tag, on a day.
-func shares(t testing.TB, a *nodetest.Author, n, day int) {
+func shares(t testing.TB, a *authortest.Author, n, day int) {
 	t.Helper()
 	s := &ledger.Share{Registry: "docker.io", Release: ledgertest.Release("library/postgres", "17", n)}
 	s.Created = time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)
 	say(t, a, s)
 }
 
-func say(t testing.TB, a *nodetest.Author, s *ledger.Share) {
+func say(t testing.TB, a *authortest.Author, s *ledger.Share) {
 	t.Helper()
 	st, err := s.Attest()
 	if err != nil {
@@ -34,9 +34,9 @@ func say(t testing.TB, a *nodetest.Author, s *ledger.Share) {
 }
 
 // keep takes over what an author has said.
-func keep(t testing.TB, x *Catalog, a *nodetest.Author) {
+func keep(t testing.TB, x *Catalog, a *authortest.Author) {
 	t.Helper()
-	nodetest.ImportLog(t, x.deps.Ledger, a)
+	authortest.ImportLog(t, x.deps.Ledger, a)
 	head, err := x.deps.Ledger.Head(a.ID)
 	if err == nil {
 		_, err = x.IndexLog(t.Context(), a.ID, 0, head.Size)
@@ -50,7 +50,7 @@ func keep(t testing.TB, x *Catalog, a *nodetest.Author) {
 func TestSharesOf(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
-	friend := nodetest.NewAuthor(t)
+	friend := authortest.NewAuthor(t)
 	shares(t, friend, 1, 3)
 	shares(t, friend, 2, 9)
 	shares(t, friend, 3, 12)
@@ -59,7 +59,7 @@ func TestSharesOf(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range maxUntrustedSharers + 2 {
-		a := nodetest.NewAuthor(t)
+		a := authortest.NewAuthor(t)
 		shares(t, a, 5, 20-i%10)
 		keep(t, x, a)
 	}
@@ -93,7 +93,7 @@ func TestParseUpstreamRef(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
 	x.deps.IsRegistry = func(host string) bool { return host == "localhost:5000" }
-	if err := x.deps.Store.SetAlias("bitnami", nodetest.NewAuthor(t).ID); err != nil {
+	if err := x.deps.Store.SetAlias("bitnami", authortest.NewAuthor(t).ID); err != nil {
 		t.Fatal(err)
 	}
 	d := ledgertest.Release("library/postgres", "17", 1).Image.Digest
@@ -111,8 +111,8 @@ func TestParseUpstreamRef(t *testing.T) {
 		"bitnami/redis":                    "none",
 		"me/app":                           "none",
 		"localhost:5000/postgres:17":       "none",
-		"magnet:?xt=urn:btih:" + nodetest.FakeInfohash: "none",
-		string(x.deps.Me.ID) + "/app:1.0":              "none",
+		"magnet:?xt=urn:btih:" + authortest.FakeInfohash: "none",
+		string(x.deps.Me.ID) + "/app:1.0":                "none",
 	}
 	for text := range want {
 		ref, ok, err := x.Shares.ParseUpstreamRef(text)
@@ -131,7 +131,7 @@ func TestParseUpstreamRef(t *testing.T) {
 func TestTorrents(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
-	friend, stranger := nodetest.NewAuthor(t), nodetest.NewAuthor(t)
+	friend, stranger := authortest.NewAuthor(t), authortest.NewAuthor(t)
 	r := ledgertest.Release("library/postgres", "17", 1)
 	shares(t, friend, 1, 3)
 	shares(t, stranger, 1, 2)
@@ -152,7 +152,7 @@ func TestTorrents(t *testing.T) {
 	if one, err := x.Shares.Torrents("docker.io/library/postgres", r.Image.Digest, 1); err != nil || len(one) != 1 || one[0] != r.Infohash {
 		t.Errorf("the first is %v, %v", one, err)
 	}
-	for _, a := range []*nodetest.Author{friend, stranger} {
+	for _, a := range []*authortest.Author{friend, stranger} {
 		if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, &ledger.Revoke{Digest: r.Image.Digest}); err != nil {
 			t.Fatal(err)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/notices"
@@ -51,17 +51,17 @@ type Syncer struct {
 	compares  *fairQueue   // jobs that reconcile all logs with a peer
 	delayed   atomic.Int64 // number of log fetches that wait for a retry
 	compared  comparedHeads
-	refreshes *cache.LRU[ledger.AuthorID, refreshState]
+	refreshes *lru.LRU[ledger.AuthorID, refreshState]
 	watchers  progressWatchers
 	indexLock transfers.KeyedMutex // one lock per author, held while downloaded entries are indexed
 
-	required         *cache.LRU[ledger.AuthorID, time.Time] // when Require last updated each log
-	listings         *cache.LRU[peer.ID, *rate.Limiter]     // see headsFor
-	strangerCompares *rate.Limiter                          // see newSession
+	required         *lru.LRU[ledger.AuthorID, time.Time] // when Require last updated each log
+	listings         *lru.LRU[peer.ID, *rate.Limiter]     // see headsFor
+	strangerCompares *rate.Limiter                        // see newSession
 	// relayedRevocations has the peer from which a revocation in a left-out log came. See OnLogRequest.
-	relayedRevocations *cache.LRU[ledger.AuthorID, peer.ID]
+	relayedRevocations *lru.LRU[ledger.AuthorID, peer.ID]
 
-	holdersAsked *cache.LRU[string, time.Time] // when FetchFromHolders last asked, by author and keys
+	holdersAsked *lru.LRU[string, time.Time] // when FetchFromHolders last asked, by author and keys
 	outages      outages
 	partReaders  partReaders
 
@@ -72,7 +72,7 @@ type Syncer struct {
 	// OwnHeads signals, to a single receiver, that IsCopied may have become true for more entries.
 	OwnHeads   chan struct{}
 	hasNoticed chan struct{}
-	noticed    *cache.LRU[ledger.AuthorID, bool] // the authors whose new notices await applyNoticesLoop
+	noticed    *lru.LRU[ledger.AuthorID, bool] // the authors whose new notices await applyNoticesLoop
 }
 
 // NewSyncer returns a Syncer with empty queues.
@@ -83,21 +83,21 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		catchUps:  newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxQueuedPeers),
 		compares:  newFairQueue(comparesPerPeer, 1, maxQueuedPeers),
 		compared:  newComparedHeads(),
-		refreshes: cache.New[ledger.AuthorID, refreshState](maxRefreshStates),
+		refreshes: lru.New[ledger.AuthorID, refreshState](maxRefreshStates),
 
-		required:           cache.New[ledger.AuthorID, time.Time](maxRefreshStates),
-		listings:           cache.New[peer.ID, *rate.Limiter](maxQueuedPeers),
+		required:           lru.New[ledger.AuthorID, time.Time](maxRefreshStates),
+		listings:           lru.New[peer.ID, *rate.Limiter](maxQueuedPeers),
 		strangerCompares:   rate.NewLimiter(strangerCompareRate, strangerCompareBurst),
-		relayedRevocations: cache.New[ledger.AuthorID, peer.ID](maxInterests),
+		relayedRevocations: lru.New[ledger.AuthorID, peer.ID](maxInterests),
 
 		partReaders:  newPartReaders(),
-		holdersAsked: cache.New[string, time.Time](maxRefreshStates),
+		holdersAsked: lru.New[string, time.Time](maxRefreshStates),
 
 		ownLogReaders: make(chan peer.ID, maxOwnLogReaders),
 		ownLogCopied:  make(chan struct{}, 1),
 		OwnHeads:      make(chan struct{}, 1),
 		hasNoticed:    make(chan struct{}, 1),
-		noticed:       cache.New[ledger.AuthorID, bool](maxRefreshStates),
+		noticed:       lru.New[ledger.AuthorID, bool](maxRefreshStates),
 	}
 	syncer.Notices = syncer.newNoticeService()
 	return syncer

@@ -3,7 +3,7 @@ package authorlog
 import (
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 )
@@ -11,7 +11,7 @@ import (
 // comparedHeads remembers conflicting log heads that have been downloaded and rejected, so that later reconciliations
 // skip them.
 type comparedHeads struct {
-	roots *cache.LRU[ledger.AuthorID, tlog.Hash]
+	roots *lru.LRU[ledger.AuthorID, tlog.Hash]
 }
 
 // maxComparedHeads limits how many conflicting versions of logs are remembered as already rejected. Forgetting one
@@ -19,7 +19,7 @@ type comparedHeads struct {
 const maxComparedHeads = 4096
 
 func newComparedHeads() comparedHeads {
-	return comparedHeads{cache.New[ledger.AuthorID, tlog.Hash](maxComparedHeads)}
+	return comparedHeads{lru.New[ledger.AuthorID, tlog.Hash](maxComparedHeads)}
 }
 
 func (w *comparedHeads) add(h reconcile.Head) {

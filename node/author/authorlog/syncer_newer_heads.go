@@ -6,7 +6,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/notices"
@@ -24,7 +24,7 @@ const (
 
 // partReaders has the peers that are due a newer head, each with the time of its last request.
 type partReaders struct {
-	last  *cache.LRU[partReader, time.Time]
+	last  *lru.LRU[partReader, time.Time]
 	added chan struct{}
 }
 
@@ -34,7 +34,7 @@ type partReader struct {
 }
 
 func newPartReaders() partReaders {
-	return partReaders{cache.New[partReader, time.Time](maxNewerHeads), make(chan struct{}, 1)}
+	return partReaders{lru.New[partReader, time.Time](maxNewerHeads), make(chan struct{}, 1)}
 }
 
 // onLogRead schedules a newer head for a peer that reads author's log, if a quota has rejected one.

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -73,7 +73,7 @@ func must(t *testing.T, err error) {
 }
 
 // start opens a fixture that needs no proof of work, and restores its state as a node does.
-func start(t *testing.T, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
+func start(t *testing.T, stores *authortest.Stores, cfg fixtureConfig) *fixture {
 	t.Helper()
 	cfg.Quota.WorkBits = -1
 	x := open(t, stores, cfg)
@@ -84,27 +84,27 @@ func start(t *testing.T, stores *nodetest.Stores, cfg fixtureConfig) *fixture {
 }
 
 // newLogNet returns a network whose index node has the given number of logs, and whose peer has none.
-func newLogNet(t *testing.T, logs, releases int) (*logNet, []*nodetest.Author) {
+func newLogNet(t *testing.T, logs, releases int) (*logNet, []*authortest.Author) {
 	t.Helper()
-	stores := nodetest.OpenStores(t)
-	authors := make([]*nodetest.Author, logs)
+	stores := authortest.OpenStores(t)
+	authors := make([]*authortest.Author, logs)
 	for i := range authors {
-		authors[i] = nodetest.NewAuthor(t)
+		authors[i] = authortest.NewAuthor(t)
 		for tag := range releases {
-			authors[i].Release(t, fmt.Sprint(tag), nodetest.FakeInfohash)
+			authors[i].Release(t, fmt.Sprint(tag), authortest.FakeInfohash)
 		}
-		nodetest.ImportLog(t, stores.Ledger, authors[i])
+		authortest.ImportLog(t, stores.Ledger, authors[i])
 	}
 	return &logNet{nodes: map[peer.ID]*fixture{
 		"index": start(t, stores, fixtureConfig{}),
-		"peer":  start(t, nodetest.OpenStores(t), fixtureConfig{}),
+		"peer":  start(t, authortest.OpenStores(t), fixtureConfig{}),
 	}}, authors
 }
 
 // upload copies a's log to the index node.
-func (n *logNet) upload(t *testing.T, a *nodetest.Author) {
+func (n *logNet) upload(t *testing.T, a *authortest.Author) {
 	t.Helper()
-	nodetest.ImportLog(t, n.nodes["index"].Ledger, a)
+	authortest.ImportLog(t, n.nodes["index"].Ledger, a)
 	must(t, n.nodes["index"].Syncer.UpdateHeads([]*ledger.Entry{{Author: a.ID}}))
 }
 
@@ -131,7 +131,7 @@ func (x *fixture) gossip(t *testing.T, from peer.ID, p *ledger.Proved) {
 	x.runJobs(t)
 }
 
-func (x *fixture) wantSize(t *testing.T, what string, a *nodetest.Author, want uint64) {
+func (x *fixture) wantSize(t *testing.T, what string, a *authortest.Author, want uint64) {
 	t.Helper()
 	if got := x.Syncer.LocalSize(t.Context(), a.ID); got != want {
 		t.Errorf("%s: %d entries are stored, want %d", what, got, want)
@@ -148,7 +148,7 @@ func TestFullNodeStopsDownloading(t *testing.T) {
 			t.Parallel()
 			net, _ := newLogNet(t, 60, 1)
 			cfg.Net = net
-			x := start(t, nodetest.OpenStores(t), cfg)
+			x := start(t, authortest.OpenStores(t), cfg)
 			must(t, x.Syncer.compareHeads(t.Context(), "index"))
 
 			x = start(t, x.Stores, cfg)
@@ -157,7 +157,7 @@ func TestFullNodeStopsDownloading(t *testing.T) {
 			}
 			net.traffic.Store(0)
 			must(t, x.Syncer.compareHeads(t.Context(), "index"))
-			x.gossip(t, "index", nodetest.NewAuthor(t).Release(t, "1", nodetest.FakeInfohash))
+			x.gossip(t, "index", authortest.NewAuthor(t).Release(t, "1", authortest.FakeInfohash))
 			if n := net.traffic.Load(); n > 500 {
 				t.Errorf("a comparison and gossip cost %d bytes", n)
 			}
@@ -181,7 +181,7 @@ func TestFullNodeStopsDownloading(t *testing.T) {
 func TestLongLogIsRefusedByItsHead(t *testing.T) {
 	t.Parallel()
 	net, authors := newLogNet(t, 2, 100)
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net, Budget: 100_000})
+	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net, Budget: 100_000})
 	for i, limit := range []int64{FirstPartSize + 4096, 0} { // the first log shows that space is short
 		if err := x.Syncer.CatchUp(t.Context(), authors[i].ID, "index"); !errors.Is(err, errdefs.ErrOverQuota) {
 			t.Fatal(err)
@@ -208,7 +208,7 @@ func TestTrimEvictsOnlyStrangers(t *testing.T) {
 		&ledger.Vouch{For: named.ID, Expires: now.Add(time.Hour).Truncate(time.Second).UTC()})
 	must(t, err)
 	net.upload(t, stranger)
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net})
+	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net})
 	must(t, x.Syncer.compareHeads(t.Context(), "index"))
 	must(t, x.Syncer.SetAlias(t.Context(), Alias{Name: "named", Author: string(named.ID)}))
 	x.Quotas.Touch(used.ID, true)
@@ -239,13 +239,13 @@ func TestUsedLogStaysCurrentOnAFullNode(t *testing.T) {
 	t.Parallel()
 	net, authors := newLogNet(t, 2, 1)
 	a := authors[0]
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net})
+	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net})
 	must(t, x.Syncer.CatchUp(t.Context(), a.ID, "index"))
 	x.Quotas.Touch(a.ID, true)
 	x = start(t, x.Stores, fixtureConfig{Net: net, Budget: 1, Quota: quota.Config{Total: quota.Total{Authors: 1, Bytes: 1}}})
 	must(t, x.Syncer.compareHeads(t.Context(), "index"))
 
-	x.gossip(t, "peer", a.Release(t, "next", nodetest.FakeInfohash))
+	x.gossip(t, "peer", a.Release(t, "next", authortest.FakeInfohash))
 	x.wantSize(t, "gossip through a peer without the log", a, 3)
 	size := uint64(3)
 	for name, update := range map[string]func(){
@@ -254,7 +254,7 @@ func TestUsedLogStaysCurrentOnAFullNode(t *testing.T) {
 		"DHT lookup": func() { x.Syncer.enqueue(syncJob{author: a.ID, from: "peer", size: size, tries: lookupAfterTries}) },
 	} {
 		size++
-		a.Release(t, fmt.Sprint(size), nodetest.FakeInfohash)
+		a.Release(t, fmt.Sprint(size), authortest.FakeInfohash)
 		net.upload(t, a)
 		update()
 		x.runJobs(t)
@@ -268,7 +268,7 @@ func TestUsedLogStaysCurrentOnAFullNode(t *testing.T) {
 func TestFullNodeFetchesWhatItIsAskedFor(t *testing.T) {
 	t.Parallel()
 	net, authors := newLogNet(t, 8, 1)
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net, Budget: 45_000})
+	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net, Budget: 45_000})
 	for _, a := range authors {
 		_ = x.Syncer.CatchUp(t.Context(), a.ID, "index") // the last ones do not fit
 	}
@@ -297,7 +297,7 @@ func TestFullNodeFetchesWhatItIsAskedFor(t *testing.T) {
 	x.runJobs(t)
 	x.wantSize(t, "a peer needs the revocation", revoker, 3)
 
-	stale.Release(t, "missed", nodetest.FakeInfohash)
+	stale.Release(t, "missed", authortest.FakeInfohash)
 	net.upload(t, stale)
 	x.Syncer.RequireImage(t.Context(), string(stale.ID)+"/app:0")
 	x.wantSize(t, "stale", stale, 3)
@@ -305,12 +305,12 @@ func TestFullNodeFetchesWhatItIsAskedFor(t *testing.T) {
 
 func TestVouchesOfTrustedPeopleSurviveARestart(t *testing.T) {
 	t.Parallel()
-	friend, other := nodetest.NewAuthor(t), nodetest.NewAuthor(t)
+	friend, other := authortest.NewAuthor(t), authortest.NewAuthor(t)
 	_, err := friend.Ledger.Append(t.Context(), friend.ID, []ledger.Key{friend.Key},
 		&ledger.Vouch{For: other.ID, Expires: time.Now().Add(time.Hour).Truncate(time.Second).UTC()})
 	must(t, err)
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{})
-	nodetest.ImportLog(t, x.Ledger, friend)
+	x := start(t, authortest.OpenStores(t), fixtureConfig{})
+	authortest.ImportLog(t, x.Ledger, friend)
 	x.Catalog.SetTrustedAuthors([]ledger.AuthorID{friend.ID})
 	must(t, x.Syncer.LoadVouches(t.Context(), ""))
 	if n, err := x.Quotas.VouchesFor(other.ID); err != nil || n != 1 {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -52,15 +52,15 @@ func TestStaleAndDeadHoldersHideNoNewerCopy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // in real time, because the search index has global workers
-			alice, stores := nodetest.NewAuthor(t), nodetest.OpenStores(t)
+			alice, stores := authortest.NewAuthor(t), authortest.OpenStores(t)
 			if c.stored {
-				nodetest.ImportLog(t, stores.Ledger, alice)
+				authortest.ImportLog(t, stores.Ledger, alice)
 			}
-			nodes := map[peer.ID]*fixture{"peer": start(t, nodetest.OpenStores(t), fixtureConfig{})}
+			nodes := map[peer.ID]*fixture{"peer": start(t, authortest.OpenStores(t), fixtureConfig{})}
 			for _, holder := range []peer.ID{"stale", "current"} {
-				alice.Release(t, string(holder), nodetest.FakeInfohash)
-				nodes[holder] = start(t, nodetest.OpenStores(t), fixtureConfig{})
-				nodetest.ImportLog(t, nodes[holder].Ledger, alice)
+				alice.Release(t, string(holder), authortest.FakeInfohash)
+				nodes[holder] = start(t, authortest.OpenStores(t), fixtureConfig{})
+				authortest.ImportLog(t, nodes[holder].Ledger, alice)
 			}
 			x := start(t, stores, fixtureConfig{Net: holderNet{&logNet{nodes: nodes}, alice.ID}})
 			c.ask(x.Syncer, t.Context(), alice.ID)
@@ -74,10 +74,10 @@ func TestStrangersWhoEndorseUsedImagesRankHigher(t *testing.T) {
 	t.Parallel()
 	net, authors := newLogNet(t, 3, 0)
 	alice := authors[0]
-	release, _, err := alice.Release(t, "1", nodetest.FakeInfohash).Verify()
+	release, _, err := alice.Release(t, "1", authortest.FakeInfohash).Verify()
 	must(t, err)
 	net.upload(t, alice)
-	x := start(t, nodetest.OpenStores(t), fixtureConfig{Net: net})
+	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net})
 	must(t, x.Syncer.CatchUp(t.Context(), alice.ID, "index"))
 	for i, want := range []interest{noInterest, peerInterest} {
 		by, said := authors[1+i], &ledger.Endorse{Author: alice.ID, Repo: "app", Digest: release.Release.Image.Digest}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -39,7 +39,7 @@ func (n *wakingNet) Request(ctx context.Context, _ peer.ID, op string, req []byt
 func TestSignerAsksAgainAfterASuspend(t *testing.T) {
 	t.Parallel()
 	net := &wakingNet{Network: authorlog.NewEmptyNet(t)}
-	x := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{Net: net, Router: net})
+	x := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{Net: net, Router: net})
 	for _, step := range []struct {
 		name    string
 		slept   time.Duration

@@ -3,8 +3,8 @@ package authorlog
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/author/identity"
@@ -38,7 +38,7 @@ type Validator struct {
 // NewValidator returns a Validator with the blocks saved in deps.Store.
 func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Validator, err error) {
 	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
-	v.newer.byAuthor = cache.New[ledger.AuthorID, newerHead](maxNewerHeads)
+	v.newer.byAuthor = lru.New[ledger.AuthorID, newerHead](maxNewerHeads)
 	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate); err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -133,11 +133,11 @@ type recentSearches struct {
 	transfers.KeyedMutex
 
 	mu   sync.Mutex
-	last *cache.LRU[ledger.AuthorID, time.Time]
+	last *lru.LRU[ledger.AuthorID, time.Time]
 }
 
 func newRecentSearches() *recentSearches {
-	return &recentSearches{last: cache.New[ledger.AuthorID, time.Time](maxRecentSearches)}
+	return &recentSearches{last: lru.New[ledger.AuthorID, time.Time](maxRecentSearches)}
 }
 
 // begin reports whether enough time has passed to search again for cosignatures on author's log. If so, it records the

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -66,7 +66,7 @@ type rest struct {
 func newCosigned(t *testing.T, ahead time.Duration) *cosignedLog {
 	t.Helper()
 	c := &cosignedLog{now: time.Unix(1_795_190_400, 0), pauses: make(chan rest)}
-	d := nodetest.OpenStores(t)
+	d := authortest.OpenStores(t)
 	d.Me.Key = ledgertest.Key(1)
 	d.Me.ID = ledgertest.Author(t, d.Ledger, d.Me.Key)
 	d.Me.Given = true // others hear of its cosignatures

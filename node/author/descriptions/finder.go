@@ -15,7 +15,7 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -36,12 +36,12 @@ const (
 // A Finder finds the entries from which releases inherit. Its methods may be called concurrently.
 type Finder struct {
 	ledger *ledger.Ledger
-	logs   *cache.LRU[ledger.AuthorID, *summary]
+	logs   *lru.LRU[ledger.AuthorID, *summary]
 }
 
 // NewFinder returns a Finder for the logs in l.
 func NewFinder(l *ledger.Ledger) *Finder {
-	return &Finder{ledger: l, logs: cache.New[ledger.AuthorID, *summary](maxLogs)}
+	return &Finder{ledger: l, logs: lru.New[ledger.AuthorID, *summary](maxLogs)}
 }
 
 // Describe fills in the title and the description that the release r inherits.

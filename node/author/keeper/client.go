@@ -14,7 +14,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
@@ -113,7 +112,7 @@ func (s *Session) explain(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("asking %s: %w", keepers.Host(s.Address), cmp.Or(context.Cause(ctx), err))
+	return fmt.Errorf("asking %s: %w", HostOf(s.Address), cmp.Or(context.Cause(ctx), err))
 }
 
 // absentError returns the error for a connection that failed because of cause.

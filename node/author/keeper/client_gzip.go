@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
-	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
+	"github.com/dockchains/dockchain/node/image/gzipchunks"
 )
 
 // GzipSource lists a signer's gzip layers. delta.Updater implements it.
@@ -25,7 +25,7 @@ func (s *Session) matchGzip(
 ) (_ []chunks.Run, err error) {
 	whole := []chunks.Run{{To: b.Size}}
 	if b.Size > 2*s.measuredFor { // a larger layer allows a better measurement
-		s.linkRate, err = gzipupdate.Measure(b.Size, from.MaxGzipRate(), func(n int) error {
+		s.linkRate, err = gzipchunks.Measure(b.Size, from.MaxGzipRate(), func(n int) error {
 			_, err := s.callWith(ctx, request{Probe: int64(n)}, make([]byte, n))
 			return err
 		})
@@ -48,7 +48,7 @@ func (s *Session) matchGzip(
 	if res, err = s.callWith(ctx, request{Fill: int64(len(list))}, arrived.restOf(list)); err != nil {
 		return nil, err
 	}
-	return gzipupdate.UnpackRuns(res.PackedRuns, b.Size)
+	return gzipchunks.UnpackRuns(res.PackedRuns, b.Size)
 }
 
 // callWith sends q and then body, within the rate limits.

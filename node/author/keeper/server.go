@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 	"github.com/dockchains/dockchain/node/image"
@@ -108,7 +108,7 @@ type Server struct {
 	claims    claims
 	refused   refusalHistory
 	strangers *rate.Limiter // of log lines about peers that have proved no key
-	uploader  *cache.LRU[digest.Digest, ledger.AuthorID]
+	uploader  *lru.LRU[digest.Digest, ledger.AuthorID]
 	accepted  chan *serverSession
 	searched  chan struct{} // closed when searchLogs has ended
 }
@@ -121,7 +121,7 @@ func NewServer(deps ServerDeps, log *slog.Logger) *Server {
 		leases:    leases{turns: map[ledger.AuthorID]chan struct{}{}},
 		claims:    claims{byBlob: map[authorBlob]*claim{}},
 		strangers: rate.NewLimiter(rate.Every(10*time.Second), 20),
-		uploader:  cache.New[digest.Digest, ledger.AuthorID](maxRemembered),
+		uploader:  lru.New[digest.Digest, ledger.AuthorID](maxRemembered),
 		accepted:  make(chan *serverSession),
 		searched:  make(chan struct{}),
 	}

@@ -9,13 +9,12 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/image/gzipchunks"
-	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -25,7 +24,7 @@ const scratchMargin = 64 << 20
 // GzipBases fills gzip layers from a keeper's earlier releases. delta.Updater implements it.
 type GzipBases interface {
 	GzipBases(ctx context.Context, author ledger.AuthorID, repo string) []image.TorrentBlob
-	ChooseGzipBases(ctx context.Context, g gzipupdate.Layer, sample []byte) []digest.Digest
+	ChooseGzipBases(ctx context.Context, g gzipchunks.Layer, sample []byte) []digest.Digest
 	FillGzip(
 		ctx context.Context, list *io.LimitedReader, size int64, bases []digest.Digest, out gzipchunks.File,
 	) (missing []chunks.Run, _ error)
@@ -41,7 +40,7 @@ type gzipLayer struct {
 
 func (s *serverSession) probe(n int64) error {
 	defer s.meter()()
-	_, err := io.CopyN(io.Discard, s.conn.r, min(n, gzipupdate.MaxProbe))
+	_, err := io.CopyN(io.Discard, s.conn.r, min(n, gzipchunks.MaxProbe))
 	return err
 }
 
@@ -56,8 +55,8 @@ func (s *serverSession) sketch(ctx context.Context, q sketch) (response, error) 
 	for _, b := range p.missing {
 		need += b.Size
 	}
-	if space, err := diskspace.Of(s.deps.Blobs.StagingDir()); err != nil || int64(space.Free) > need {
-		g := gzipupdate.Layer{Author: s.uploads.Author, Repo: p.Repo, Tag: p.Tag, Size: l.Size, LinkRate: q.LinkRate}
+	if space, err := filesys.SpaceOf(s.deps.Blobs.StagingDir()); err != nil || int64(space.Free) > need {
+		g := gzipchunks.Layer{Author: s.uploads.Author, Repo: p.Repo, Tag: p.Tag, Size: l.Size, LinkRate: q.LinkRate}
 		l.bases = s.deps.Gzip.ChooseGzipBases(ctx, g, q.Sample)
 	}
 	p.sketched = l
@@ -86,7 +85,7 @@ func (s *serverSession) fill(ctx context.Context, length int64) (response, error
 		l.missing = []chunks.Run{{To: l.Size}}
 	}
 	_, err = io.Copy(io.Discard, list)
-	return response{PackedRuns: gzipupdate.PackRuns(l.missing)}, err
+	return response{PackedRuns: gzipchunks.PackRuns(l.missing)}, err
 }
 
 // A filledReader reads a gzip layer from its scratch file, and the missing bytes from an upload.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -67,8 +67,8 @@ type Service struct {
 	interval     time.Duration
 	log          *slog.Logger
 	tasks        *transfers.Tasks[any]
-	offerBudgets *cache.LRU[peer.ID, *rate.Limiter]
-	recent       *cache.LRU[ledger.AuthorID, *Lookup]
+	offerBudgets *lru.LRU[peer.ID, *rate.Limiter]
+	recent       *lru.LRU[ledger.AuthorID, *Lookup]
 
 	mu        sync.Mutex
 	schedules map[ledger.AuthorID]schedule
@@ -92,8 +92,8 @@ func New(interval time.Duration, deps Deps, log *slog.Logger) *Service {
 		interval:     cmp.Or(interval, 12*time.Hour),
 		log:          log,
 		tasks:        transfers.NewTasks[any](maxLookups, lookupTimeout),
-		offerBudgets: cache.New[peer.ID, *rate.Limiter](maxPeers),
-		recent:       cache.New[ledger.AuthorID, *Lookup](maxLookups),
+		offerBudgets: lru.New[peer.ID, *rate.Limiter](maxPeers),
+		recent:       lru.New[ledger.AuthorID, *Lookup](maxLookups),
 		schedules:    map[ledger.AuthorID]schedule{},
 		evictAt:      maxStrangers,
 	}

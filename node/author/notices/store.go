@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -42,8 +42,8 @@ type StoreDeps struct {
 type Store struct {
 	deps     StoreDeps
 	log      *slog.Logger
-	lookedUp *cache.LRU[ledger.AuthorID, lookupResult]
-	proven   *cache.LRU[ledger.AuthorID, cachedProven]
+	lookedUp *lru.LRU[ledger.AuthorID, lookupResult]
+	proven   *lru.LRU[ledger.AuthorID, cachedProven]
 
 	writeMu sync.Mutex               // serializes changes; readers do not wait for the disk
 	custody map[ledger.AuthorID]bool // the authors with a saved custodyKey
@@ -59,8 +59,8 @@ func OpenStore(deps StoreDeps, log *slog.Logger) (*Store, error) {
 	s := &Store{
 		deps:     deps,
 		log:      log,
-		lookedUp: cache.New[ledger.AuthorID, lookupResult](maxLookupTimes),
-		proven:   cache.New[ledger.AuthorID, cachedProven](maxCachedProven),
+		lookedUp: lru.New[ledger.AuthorID, lookupResult](maxLookupTimes),
+		proven:   lru.New[ledger.AuthorID, cachedProven](maxCachedProven),
 		custody:  map[ledger.AuthorID]bool{},
 		sets:     map[ledger.AuthorID]set{},
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
@@ -68,7 +68,7 @@ type memberList interface {
 type Client struct {
 	deps       ClientDeps
 	log        *slog.Logger
-	known      *cache.LRU[peer.ID, struct{}] // index nodes that answered a probe
+	known      *lru.LRU[peer.ID, struct{}] // index nodes that answered a probe
 	newest     newestVersions
 	unanswered chan struct{} // wakes Run
 }
@@ -78,8 +78,8 @@ func NewClient(deps ClientDeps, log *slog.Logger) *Client {
 	return &Client{
 		deps:       deps,
 		log:        log,
-		known:      cache.New[peer.ID, struct{}](maxKnown),
-		newest:     newestVersions{byAuthor: cache.New[ledger.AuthorID, version](maxVersions)},
+		known:      lru.New[peer.ID, struct{}](maxKnown),
+		newest:     newestVersions{byAuthor: lru.New[ledger.AuthorID, version](maxVersions)},
 		unanswered: make(chan struct{}, 1),
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sentinel"
 )
 
@@ -30,7 +30,7 @@ type limiter struct {
 	slots slots
 
 	mu    sync.Mutex // makes limitsOf atomic
-	peers *cache.LRU[peer.ID, peerLimits]
+	peers *lru.LRU[peer.ID, peerLimits]
 }
 
 type peerLimits struct {
@@ -39,7 +39,7 @@ type peerLimits struct {
 }
 
 func newLimiter() *limiter {
-	return &limiter{slots: make(slots, maxRunning), peers: cache.New[peer.ID, peerLimits](trackedPeers)}
+	return &limiter{slots: make(slots, maxRunning), peers: lru.New[peer.ID, peerLimits](trackedPeers)}
 }
 
 // acquire admits a request from a peer, or returns sentinel.ErrPeerBusy.

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -45,7 +45,7 @@ type syncer interface {
 type Recent struct {
 	deps    RecentDeps
 	log     *slog.Logger
-	results *cache.LRU[recentKey, recentResult]
+	results *lru.LRU[recentKey, recentResult]
 }
 
 type recentKey struct {
@@ -60,7 +60,7 @@ type recentResult struct {
 
 // NewRecent returns an empty Recent.
 func NewRecent(deps RecentDeps, log *slog.Logger) *Recent {
-	return &Recent{deps: deps, log: log, results: cache.New[recentKey, recentResult](maxRecent)}
+	return &Recent{deps: deps, log: log, results: lru.New[recentKey, recentResult](maxRecent)}
 }
 
 // Add remembers results.

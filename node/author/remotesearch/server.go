@@ -14,7 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
@@ -74,7 +74,7 @@ type Server struct {
 	log     *slog.Logger
 	limiter *limiter
 	builds  *rate.Limiter
-	built   *cache.LRU[ledger.AuthorID, builtExcerpt]
+	built   *lru.LRU[ledger.AuthorID, builtExcerpt]
 
 	admitted, refused atomic.Uint64
 }
@@ -87,7 +87,7 @@ func NewServer(cfg ServerConfig, deps ServerDeps, log *slog.Logger) *Server {
 		log:     log,
 		limiter: newLimiter(),
 		builds:  rate.NewLimiter(rate.Every(buildInterval), buildBurst),
-		built:   cache.New[ledger.AuthorID, builtExcerpt](cachedExcerpts),
+		built:   lru.New[ledger.AuthorID, builtExcerpt](cachedExcerpts),
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"sync"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/notices"
 )
@@ -50,7 +50,7 @@ const maxVersions = 8192
 // newestVersions remembers the newest version that any peer has proven of each log.
 type newestVersions struct {
 	mu       sync.Mutex // makes observe atomic
-	byAuthor *cache.LRU[ledger.AuthorID, version]
+	byAuthor *lru.LRU[ledger.AuthorID, version]
 }
 
 func (n *newestVersions) observe(author ledger.AuthorID, v version) {

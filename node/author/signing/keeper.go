@@ -9,7 +9,6 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
@@ -34,7 +33,7 @@ type KeeperConfig struct {
 	IsJob   bool   // the node has only a key for CI
 	State   keeperstate.Dir
 
-	PublishOnly *keepers.PublishOnly // nil if the node may be asked for more
+	PublishOnly *keeper.PublishOnly // nil if the node may be asked for more
 }
 
 // OpenKeeper connects to the keeper that opts or the setting names, and makes both copies of the log equal. It returns
@@ -67,11 +66,11 @@ func (signer *Signer) isSoleSigner() bool {
 // HasKeeper reports whether opts or the setting names a keeper.
 func (signer *Signer) HasKeeper(opts SignOptions) bool {
 	address, err := signer.keeperAddress(opts)
-	return err == nil && address != keepers.None
+	return err == nil && address != keeper.NoKeeper
 }
 
 func (signer *Signer) keeperAddress(opts SignOptions) (string, error) {
-	return keepers.Normalize(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keepers.None))
+	return keeper.NormalizeSetting(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keeper.NoKeeper))
 }
 
 func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyElse bool) (*keeper.Session, error) {
@@ -79,7 +78,7 @@ func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyEl
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: the keeper: %w", errdefs.ErrBadRequest, err)
-	case address == keepers.None || opts.Propose:
+	case address == keeper.NoKeeper || opts.Propose:
 		return nil, nil
 	case signer.deps.KeeperNet == nil:
 		return nil, fmt.Errorf("asking the keeper: %w", errdefs.ErrOffline)

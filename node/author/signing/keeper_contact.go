@@ -8,7 +8,6 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/keeper"
@@ -47,8 +46,8 @@ func contactAt(address string) KeeperContact {
 
 // configuredKeeper returns the keeper of the setting, with the peer ID that it had at the last session.
 func (signer *Signer) configuredKeeper() KeeperContact {
-	address, err := keepers.Normalize(signer.deps.Keeper.Address)
-	if signer.deps.Keeper.Address == "" || err != nil || address == keepers.None {
+	address, err := keeper.NormalizeSetting(signer.deps.Keeper.Address)
+	if signer.deps.Keeper.Address == "" || err != nil || address == keeper.NoKeeper {
 		return KeeperContact{}
 	}
 	c := contactAt(address)

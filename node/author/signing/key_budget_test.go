@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // numberedKeys is the key storage of an author who signs with test key n.
@@ -31,7 +31,7 @@ func (k *numberedKeys) Settle(state ledger.KeyState) (ledger.Key, error) {
 
 func TestRotationsLeaveTwoRecoveries(t *testing.T) {
 	t.Parallel()
-	ctx, stores, key := t.Context(), nodetest.OpenStores(t), ledgertest.Key
+	ctx, stores, key := t.Context(), authortest.OpenStores(t), ledgertest.Key
 	set := signing.SingleKey(key(1), key(2))
 	in := ledger.Inception{Network: "public", Keys: set.Keys, Threshold: 1, Next: set.Next, NextThreshold: 1}
 	id, err := stores.Ledger.Incept(ctx, in, key(1))

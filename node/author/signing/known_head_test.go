@@ -8,24 +8,24 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // Each row shows heads to an outdated copy, which then restarts without a network.
 func TestKnownHead(t *testing.T) {
 	t.Parallel()
 	key, next := ledgertest.Key(1), ledgertest.Key(2)
-	incept := func(t *testing.T, l *ledger.Ledger) *nodetest.Author {
+	incept := func(t *testing.T, l *ledger.Ledger) *authortest.Author {
 		set := signing.SingleKey(key, next)
 		in := ledger.Inception{Network: "public", Keys: set.Keys, Threshold: 1, Next: set.Next, NextThreshold: 1}
 		id, err := l.Incept(t.Context(), in, key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &nodetest.Author{Ledger: l, ID: id, Key: key}
+		return &authortest.Author{Ledger: l, ID: id, Key: key}
 	}
-	rotate := func(t *testing.T, a *nodetest.Author) *ledger.Proved {
+	rotate := func(t *testing.T, a *authortest.Author) *ledger.Proved {
 		p, err := a.Ledger.AppendUnguarded(t.Context(), a.ID,
 			signing.SignedBy(next, &ledger.Rotate{KeySet: signing.SingleKey(next, ledgertest.Key(3))}))
 		if err != nil {
@@ -34,12 +34,12 @@ func TestKnownHead(t *testing.T) {
 		a.Key = next
 		return p[0]
 	}
-	newCopy := func() *nodetest.Author { return incept(t, ledger.New(ledger.NewMem(), "public")) }
+	newCopy := func() *authortest.Author { return incept(t, ledger.New(ledger.NewMem(), "public")) }
 	other := newCopy()
-	short, long := other.Release(t, "1", nodetest.FakeInfohash), other.Release(t, "2", nodetest.FakeInfohash)
+	short, long := other.Release(t, "1", authortest.FakeInfohash), other.Release(t, "2", authortest.FakeInfohash)
 	rotated, forged := rotate(t, newCopy()), *short
 	forged.Checkpoint = long.Checkpoint
-	getFirst := func(t *testing.T, me *nodetest.Author) {
+	getFirst := func(t *testing.T, me *authortest.Author) {
 		if _, err := me.Ledger.Extend(t.Context(), me.ID, 1, [][]byte{short.Entry}, short.Checkpoint); err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +48,7 @@ func TestKnownHead(t *testing.T) {
 	for _, tt := range []struct {
 		name                 string
 		heads                heads
-		then                 func(*testing.T, *nodetest.Author)
+		then                 func(*testing.T, *authortest.Author)
 		want, withoutMissing error
 	}{
 		{"none", nil, nil, nil, nil},
@@ -56,11 +56,11 @@ func TestKnownHead(t *testing.T) {
 		{"newer", heads{short}, nil, errdefs.ErrBehind, nil},
 		{"caught up", heads{short}, getFirst, nil, nil},
 		{"an older one is replayed", heads{short, long, short}, getFirst, errdefs.ErrBehind, nil},
-		{"abandoned", heads{long}, func(t *testing.T, me *nodetest.Author) { rotate(t, me) }, nil, nil},
+		{"abandoned", heads{long}, func(t *testing.T, me *authortest.Author) { rotate(t, me) }, nil, nil},
 		{"a change of keys", heads{long, rotated, long}, nil, errdefs.ErrBehind, errdefs.ErrReplaced},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			stores := nodetest.OpenStores(t)
+			stores := authortest.OpenStores(t)
 			me := incept(t, stores.Ledger)
 			if err := signing.AddKnownHeads(stores.Store.Storage(), stores.Ledger, tt.heads); err != nil {
 				t.Fatal(err)

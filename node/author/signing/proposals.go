@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -114,7 +113,7 @@ func (signer *Signer) AppendProposal(
 		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
 	}
 	if changesKeys {
-		opts.Keeper = keepers.None
+		opts.Keeper = keeper.NoKeeper
 	}
 	s, err := signer.OpenKeeper(ctx, SignOptions{Keeper: opts.Keeper})
 	if err != nil {

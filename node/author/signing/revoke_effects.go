@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
@@ -84,7 +84,7 @@ func (signer *Signer) currentTags(releases []authorlog.Release) string {
 			names = append(names, signer.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag))
 		}
 	}
-	slices.SortFunc(names, tags.CompareNames)
+	slices.SortFunc(names, versions.CompareNames)
 	return strings.Join(names, ",")
 }
 

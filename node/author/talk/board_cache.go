@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -17,11 +17,11 @@ const maxBoards = 1000
 // safe for concurrent use.
 type boardCache struct {
 	pinned map[string]*board
-	recent *cache.LRU[string, *board]
+	recent *lru.LRU[string, *board]
 }
 
 func newBoardCache() *boardCache {
-	return &boardCache{pinned: map[string]*board{}, recent: cache.New[string, *board](maxBoards)}
+	return &boardCache{pinned: map[string]*board{}, recent: lru.New[string, *board](maxBoards)}
 }
 
 // get returns the cached discussion threads of repo. If repo is not cached, it adds an empty entry that is marked as

@@ -12,7 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/cache/mirror"
@@ -76,8 +76,8 @@ type MetadataKeeper struct {
 	deps MetadataKeeperDeps
 	log  *slog.Logger
 	// Both are keyed by HOST/REPO@DIGEST.
-	renewAt *cache.LRU[string, time.Time] // when to look for signatures again
-	retryAt *cache.LRU[string, time.Time] // when to repeat a failed Keep
+	renewAt *lru.LRU[string, time.Time] // when to look for signatures again
+	retryAt *lru.LRU[string, time.Time] // when to repeat a failed Keep
 
 	mu    sync.Mutex         // makes taking a turn atomic
 	turns transfers.Cooldown // by host
@@ -88,8 +88,8 @@ func NewMetadataKeeper(deps MetadataKeeperDeps, log *slog.Logger) *MetadataKeepe
 	return &MetadataKeeper{
 		deps:    deps,
 		log:     log,
-		renewAt: cache.New[string, time.Time](maxRenewed),
-		retryAt: cache.New[string, time.Time](maxRenewed),
+		renewAt: lru.New[string, time.Time](maxRenewed),
+		retryAt: lru.New[string, time.Time](maxRenewed),
 	}
 }
 

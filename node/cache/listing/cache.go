@@ -10,8 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
@@ -56,9 +56,9 @@ type (
 type Cache struct {
 	deps     Deps
 	gate     *access.Gate
-	outlines *cache.LRU[digest.Digest, []Blob]
-	roots    *cache.LRU[digest.Digest, Blob]
-	configs  *cache.LRU[digest.Digest, configSummary]
+	outlines *lru.LRU[digest.Digest, []Blob]
+	roots    *lru.LRU[digest.Digest, Blob]
+	configs  *lru.LRU[digest.Digest, configSummary]
 }
 
 // New returns a Cache.
@@ -66,9 +66,9 @@ func New(deps Deps) *Cache {
 	return &Cache{
 		deps:     deps,
 		gate:     access.NewGate(deps.Layers, deps.Origins.Lookup, deps.Gates.Origins),
-		outlines: cache.New[digest.Digest, []Blob](maxOutlines),
-		roots:    cache.New[digest.Digest, Blob](maxOutlines),
-		configs:  cache.New[digest.Digest, configSummary](maxOutlines),
+		outlines: lru.New[digest.Digest, []Blob](maxOutlines),
+		roots:    lru.New[digest.Digest, Blob](maxOutlines),
+		configs:  lru.New[digest.Digest, configSummary](maxOutlines),
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -49,16 +49,16 @@ type ClientDeps struct {
 // A Client asks registries on behalf of requesters. It chooses the login, and remembers which repositories need one.
 type Client struct {
 	deps             ClientDeps
-	refusedAnonymous *cache.LRU[string, time.Time] // by repository
-	mirrorLogins     *cache.LRU[string, bool]      // registries whose mirror takes credentials
+	refusedAnonymous *lru.LRU[string, time.Time] // by repository
+	mirrorLogins     *lru.LRU[string, bool]      // registries whose mirror takes credentials
 }
 
 // NewClient returns a Client.
 func NewClient(deps ClientDeps) *Client {
 	return &Client{
 		deps:             deps,
-		refusedAnonymous: cache.New[string, time.Time](maxHints),
-		mirrorLogins:     cache.New[string, bool](maxHints),
+		refusedAnonymous: lru.New[string, time.Time](maxHints),
+		mirrorLogins:     lru.New[string, bool](maxHints),
 	}
 }
 

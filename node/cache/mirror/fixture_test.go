@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -23,8 +23,8 @@ type fixture struct {
 
 func newFixture(t testing.TB) fixture {
 	t.Helper()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
-	log := nodetest.DiscardLogger
+	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
+	log := authortest.DiscardLogger
 	seeder := seedtest.NewSeeder(t, l)
 	index := pulled.NewIndex(pulled.Deps{
 		Store:       l.Store,

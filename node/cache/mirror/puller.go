@@ -9,8 +9,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
@@ -99,7 +99,7 @@ type Puller struct {
 	available     availabilityCache
 	heads         headCache
 	upstreamStats upstreamStats
-	probedLayers  *cache.LRU[string, struct{}] // private layers that the registry let this node read
+	probedLayers  *lru.LRU[string, struct{}] // private layers that the registry let this node read
 	probes        *transfers.Tasks[*layerProbe]
 	arrivals      chan image.Descriptor
 	documentLocks transfers.KeyedMutex
@@ -108,15 +108,15 @@ type Puller struct {
 	origins      *access.Origins
 	proofs       *transfers.Tasks[any]
 	unchecked    atomic.Pointer[[]string]
-	failedProofs *cache.LRU[string, time.Time] // by blob and identity
-	checkPauses  checkPauses                   // only Run uses it
-	hasUnchecked chan struct{}                 // starts a round of Run early
-	skipsChecks  atomic.Bool                   // the last round left the blobs of passed-on mirrors unchecked
+	failedProofs *lru.LRU[string, time.Time] // by blob and identity
+	checkPauses  checkPauses                 // only Run uses it
+	hasUnchecked chan struct{}               // starts a round of Run early
+	skipsChecks  atomic.Bool                 // the last round left the blobs of passed-on mirrors unchecked
 
 	recheckWaits   waitBudgets
-	failedRechecks transfers.Cooldown                   // by registry
-	controls       *cache.LRU[controlKey, upstream.Ref] // the last blob that has passed a recheck
-	doubts         *cache.LRU[upstream.Ref, doubt]      // by blob
+	failedRechecks transfers.Cooldown                 // by registry
+	controls       *lru.LRU[controlKey, upstream.Ref] // the last blob that has passed a recheck
+	doubts         *lru.LRU[upstream.Ref, doubt]      // by blob
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
@@ -131,19 +131,19 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		deps:         deps,
 		log:          log,
 		layers:       transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
-		available:    availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
+		available:    availabilityCache{at: lru.New[digest.Digest, time.Time](maxAvailableImages)},
 		policy:       policy,
 		connections:  blobfetch.NewPool(policy, perRegistry),
 		checksums:    newChecksumCache(),
-		probedLayers: cache.New[string, struct{}](maxPermits),
+		probedLayers: lru.New[string, struct{}](maxPermits),
 		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
 		origins:      deps.Transfers.Origins,
 		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),
-		failedProofs: cache.New[string, time.Time](maxHints),
+		failedProofs: lru.New[string, time.Time](maxHints),
 		checkPauses:  checkPauses{},
-		recheckWaits: waitBudgets{byRepository: cache.New[string, *waitBudget](maxHints)},
-		controls:     cache.New[controlKey, upstream.Ref](maxHints),
-		doubts:       cache.New[upstream.Ref, doubt](maxHints),
+		recheckWaits: waitBudgets{byRepository: lru.New[string, *waitBudget](maxHints)},
+		controls:     lru.New[controlKey, upstream.Ref](maxHints),
+		doubts:       lru.New[upstream.Ref, doubt](maxHints),
 		hasUnchecked: make(chan struct{}, 1),
 		probes:       transfers.NewTasks[*layerProbe](perRegistry/4, probeLinger), // each holds a connection
 		arrivals:     make(chan image.Descriptor, maxArrivals),

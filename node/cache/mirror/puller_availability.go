@@ -13,7 +13,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -36,7 +36,7 @@ const (
 
 // availabilityCache records the images whose blobs were recently found to be available.
 type availabilityCache struct {
-	at *cache.LRU[digest.Digest, time.Time]
+	at *lru.LRU[digest.Digest, time.Time]
 }
 
 func (a *availabilityCache) has(d digest.Digest, now time.Time) bool {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
@@ -82,7 +82,7 @@ func (p *Puller) awaitMark(
 // for one repository share a budget. Requests that wait at the same time use it only once.
 type waitBudgets struct {
 	mu           sync.Mutex // guards the budgets too
-	byRepository *cache.LRU[string, *waitBudget]
+	byRepository *lru.LRU[string, *waitBudget]
 }
 
 type waitBudget struct {

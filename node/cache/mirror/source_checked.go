@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -29,12 +29,12 @@ type checksums [][sha256.Size]byte
 
 // A checksumCache holds the checksums of blobs that have matched their digest.
 type checksumCache struct {
-	known     *cache.LRU[string, checksums]
+	known     *lru.LRU[string, checksums]
 	computing transfers.KeyedMutex
 }
 
 func newChecksumCache() *checksumCache {
-	return &checksumCache{known: cache.New[string, checksums](maxCheckedBlobs)}
+	return &checksumCache{known: lru.New[string, checksums](maxCheckedBlobs)}
 }
 
 // A checkedSource makes a peer a trusted source of a blob that fits neither on the disk nor in memory. Such a blob

@@ -10,9 +10,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
@@ -53,7 +53,7 @@ type Index struct {
 	deps Deps
 	log  *slog.Logger
 	// removed has the blobs of the latest images that lost their records, for clients that are still pulling them.
-	removed *cache.LRU[repoBlob, seed.Part]
+	removed *lru.LRU[repoBlob, seed.Part]
 	// newSubjects counts the records of referrers that were added since the start.
 	newSubjects atomic.Int64
 
@@ -78,7 +78,7 @@ func NewIndex(deps Deps, log *slog.Logger) *Index {
 	return &Index{
 		deps:    deps,
 		log:     log,
-		removed: cache.New[repoBlob, seed.Part](maxRemoved),
+		removed: lru.New[repoBlob, seed.Part](maxRemoved),
 		names:   map[string]*repoIndex{},
 	}
 }

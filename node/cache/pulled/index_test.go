@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 )
 
@@ -32,8 +32,8 @@ type indexFixture struct {
 
 func newIndexFixture(t *testing.T) indexFixture {
 	t.Parallel()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
-	log := nodetest.DiscardLogger
+	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
+	log := authortest.DiscardLogger
 	seeder := seedtest.NewSeeder(t, l)
 	index := NewIndex(Deps{
 		Store:       l.Store,

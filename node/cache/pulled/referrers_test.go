@@ -9,13 +9,13 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
 func TestTrimReferrersSparesCachedImages(t *testing.T) {
 	t.Parallel()
-	records := nodetest.OpenStores(t).Store.Upstream()
+	records := authortest.OpenStores(t).Store.Upstream()
 	name := func(i int) string { return "quay.io/org/app@" + digest.FromString(strconv.Itoa(i)).String() }
 	err := records.Update(func(tx kv.Txn) error {
 		for i := range 5 {

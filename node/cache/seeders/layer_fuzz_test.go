@@ -3,14 +3,14 @@ package seeders
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
 // An accepted layer response has a canonical encoding and a positive size.
 func FuzzLayerAnswer(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `","size":1048576}`))
+	f.Add([]byte(`{"infohash":"` + authortest.FakeInfohash + `","size":1048576}`))
 	f.Add([]byte(`{"infohash":"","size":-1}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		ih, size, err := decodeLayerResponse(b)

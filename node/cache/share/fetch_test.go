@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/mirror"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -20,12 +20,12 @@ import (
 // alone returns a Sharer that has no registry to ask.
 func alone(t *testing.T) *Sharer {
 	t.Helper()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
 	deps := Deps{Me: l.Me, Store: l.Store, Ledger: l.Ledger, Transfers: l.Transfers, Catalog: l.Catalog}
 	deps.Puller = mirror.NewPuller(mirror.PullerDeps{
 		Store: l.Store, Transfers: l.Transfers, Gates: seedtest.NewSeeder(t, l),
-	}, nodetest.DiscardLogger)
-	return New(deps, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
+	return New(deps, authortest.DiscardLogger)
 }
 
 // says has a new author share the n-th postgres:17, since a day.
@@ -37,11 +37,11 @@ func (s *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := nodetest.NewAuthor(t)
+	a := authortest.NewAuthor(t)
 	if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 		t.Fatal(err)
 	}
-	nodetest.ImportLog(t, s.deps.Ledger, a)
+	authortest.ImportLog(t, s.deps.Ledger, a)
 	if _, err := s.deps.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestRecords(t *testing.T) {
 	t.Parallel()
 	x := alone(t)
 	const name = "docker.io/library/postgres:17"
-	now := seededImage{Infohash: nodetest.FakeInfohash, Root: ledgertest.Release("a", "1", 1).Image.Digest}
+	now := seededImage{Infohash: authortest.FakeInfohash, Root: ledgertest.Release("a", "1", 1).Image.Digest}
 	if err := x.updateRecord(shareEntry{name: name, platform: "linux/arm64", shareRecord: shareRecord{Current: now, Follow: true}}); err != nil {
 		t.Fatal(err)
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/registrytest"
@@ -198,9 +198,9 @@ func FuzzKeptSignatures(f *testing.F) {
 // newFinder returns a Finder whose results expire after fresh.
 func newFinder(t *testing.T, fresh time.Duration) *Finder {
 	c := upstream.New(upstream.Config{})
-	r := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	r := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
 	r.Transfers.PullConfig.Fresh = fresh
-	x := NewFinder(FinderDeps{Store: r.Store, Transfers: r.Transfers, Registries: access.RegistriesOf(c)}, nodetest.DiscardLogger)
+	x := NewFinder(FinderDeps{Store: r.Store, Transfers: r.Transfers, Registries: access.RegistriesOf(c)}, authortest.DiscardLogger)
 	t.Cleanup(func() {
 		x.Stop()
 		_ = c.Close() // it has idle connections only

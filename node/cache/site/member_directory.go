@@ -12,8 +12,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -36,7 +36,7 @@ type memberDirectory struct {
 	hasNewNames atomic.Bool // since it was saved
 
 	mu      sync.Mutex // makes updates atomic
-	records *cache.LRU[peer.ID, memberRecord]
+	records *lru.LRU[peer.ID, memberRecord]
 }
 
 type memberRecord struct {
@@ -55,7 +55,7 @@ func (m memberRecord) member() Member {
 }
 
 func newMemberDirectory() *memberDirectory {
-	return &memberDirectory{records: cache.New[peer.ID, memberRecord](maxKnownPeers)}
+	return &memberDirectory{records: lru.New[peer.ID, memberRecord](maxKnownPeers)}
 }
 
 // get returns the record of p, or an empty one.

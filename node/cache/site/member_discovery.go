@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -88,7 +88,7 @@ func (s *Site) runDiscovery(ctx context.Context) {
 		}
 	}()
 	defer s.deps.Net.StopProvide(s.members.key.dhtKey[:])
-	failed := cache.New[peer.ID, peerBackoff](maxKnownPeers)
+	failed := lru.New[peer.ID, peerBackoff](maxKnownPeers)
 	var lookups lookupSchedule
 	backoff := retry.Backoff{Min: minDiscoveryInterval, Max: maxDiscoveryInterval}
 	for wait := minDiscoveryInterval; ; wait = backoff.Next(wait) {
@@ -111,7 +111,7 @@ func (s *Site) runDiscovery(ctx context.Context) {
 // discoverOnce makes one attempt to connect to other nodes that know this site's shared secret. It redials those that
 // disconnected. If lookup is true, it also tries peers found in the DHT. failed records when to retry each peer
 // whose handshake failed.
-func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peerBackoff], lookup bool) {
+func (s *Site) discoverOnce(ctx context.Context, failed *lru.LRU[peer.ID, peerBackoff], lookup bool) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
 	found := s.lostMembers(true)

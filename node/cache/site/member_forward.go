@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -83,14 +83,14 @@ type routeSlots struct {
 	total, forwards *semaphore.Weighted
 
 	mu    sync.Mutex
-	byHop *cache.LRU[peer.ID, *semaphore.Weighted]
+	byHop *lru.LRU[peer.ID, *semaphore.Weighted]
 }
 
 func newRouteSlots() *routeSlots {
 	return &routeSlots{
 		total:    semaphore.NewWeighted(maxRoutedRequests),
 		forwards: semaphore.NewWeighted(maxForwards),
-		byHop:    cache.New[peer.ID, *semaphore.Weighted](maxKnownPeers),
+		byHop:    lru.New[peer.ID, *semaphore.Weighted](maxKnownPeers),
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/crypto/scrypt"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // These scrypt parameters make each guess at a site's secret cost tens of milliseconds.
@@ -26,7 +26,7 @@ type siteKey struct {
 }
 
 // derivedKeys caches the results of newSiteKey by the hash of its input, for processes that start several nodes.
-var derivedKeys = cache.New[[sha256.Size]byte, siteKey](4)
+var derivedKeys = lru.New[[sha256.Size]byte, siteKey](4)
 
 // newSiteKey derives a siteKey from the secret, the site's name and the network's name.
 func newSiteKey(secret []byte, site, network string) (k siteKey, err error) {

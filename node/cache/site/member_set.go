@@ -10,7 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -32,7 +32,7 @@ type memberSet struct {
 	connected map[peer.ID]bool // connected peers that proved that they know the site's secret
 	// known holds the peers that have proved, since this node started, that they know the site's shared secret. They
 	// are redialled while disconnected, and must prove it again when they reconnect.
-	known *cache.LRU[peer.ID, memberHistory]
+	known *lru.LRU[peer.ID, memberHistory]
 	// mismatched holds connected peers that are configured with this node's site (group) name but a different secret.
 	mismatched map[peer.ID]bool
 }
@@ -58,7 +58,7 @@ func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
 		emptied:    make(chan struct{}, 1),
 		zones:      newZoneTable(),
 		connected:  map[peer.ID]bool{},
-		known:      cache.New[peer.ID, memberHistory](maxKnownPeers),
+		known:      lru.New[peer.ID, memberHistory](maxKnownPeers),
 		mismatched: map[peer.ID]bool{},
 		directory:  newMemberDirectory(),
 	}

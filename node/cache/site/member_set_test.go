@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -216,7 +216,7 @@ func (c *crowd) add(t *testing.T, id peer.ID, name, secret string) *Site {
 	o := one{c: c, id: id}
 	d := Deps{Ledger: ledger.New(ledger.NewMem(), "public"), Net: o}
 	d.Transfers = newTransfers()
-	s, err := New(cfg, d, nodetest.DiscardLogger)
+	s, err := New(cfg, d, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 const (
@@ -36,11 +36,11 @@ type peerHealth struct {
 
 func newPeerHealth() *peerHealth {
 	return &peerHealth{
-		unresponsive: cache.New[peer.ID, time.Time](maxPeerHealthEntries),
-		corrupt:      cache.New[peer.ID, time.Time](maxPeerHealthEntries),
-		suspect:      cache.New[peer.ID, time.Time](maxPeerHealthEntries),
-		noTracker:    cache.New[peer.ID, time.Time](maxPeerHealthEntries),
-		verified:     cache.New[peer.ID, time.Time](maxPeerHealthEntries),
+		unresponsive: lru.New[peer.ID, time.Time](maxPeerHealthEntries),
+		corrupt:      lru.New[peer.ID, time.Time](maxPeerHealthEntries),
+		suspect:      lru.New[peer.ID, time.Time](maxPeerHealthEntries),
+		noTracker:    lru.New[peer.ID, time.Time](maxPeerHealthEntries),
+		verified:     lru.New[peer.ID, time.Time](maxPeerHealthEntries),
 	}
 }
 
@@ -140,7 +140,7 @@ func (s *peerHealth) markNoTracker(p peer.ID) {
 func (s *peerHealth) clearNoTracker(p peer.ID) { s.noTracker.Delete(p) }
 
 // expiries maps each peer to the time at which a temporary mark on it, such as unresponsive or suspect, expires.
-type expiries = cache.LRU[peer.ID, time.Time]
+type expiries = lru.LRU[peer.ID, time.Time]
 
 // expiry returns the expiry time that m holds for peer p, or the zero time if there is none.
 func expiry(m *expiries, p peer.ID) time.Time {

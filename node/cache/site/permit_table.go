@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
@@ -29,15 +29,15 @@ type permitTable struct {
 
 	mu       sync.Mutex
 	received map[peer.ID][]peerPermit
-	sent     map[peer.ID]map[string]time.Time                // when each permit last went to each peer
-	byBlob   *cache.LRU[digest.Digest, map[string]time.Time] // until when members honour each repository's permit
+	sent     map[peer.ID]map[string]time.Time              // when each permit last went to each peer
+	byBlob   *lru.LRU[digest.Digest, map[string]time.Time] // until when members honour each repository's permit
 }
 
 func newPermitTable() *permitTable {
 	return &permitTable{
 		received: map[peer.ID][]peerPermit{},
 		sent:     map[peer.ID]map[string]time.Time{},
-		byBlob:   cache.New[digest.Digest, map[string]time.Time](maxPermittedBlobs),
+		byBlob:   lru.New[digest.Digest, map[string]time.Time](maxPermittedBlobs),
 	}
 }
 

@@ -21,8 +21,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -126,7 +126,7 @@ func (r *rollout) addMember(t *testing.T, id peer.ID, cfg Config) {
 		Transfers:   newTransfers(),
 		Pulled:      &pulled.Index{},
 		Ledger:      ledger.New(ledger.NewMem(), "test"),
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -87,7 +87,7 @@ type Site struct {
 
 	// This node's state as a tracker.
 	queues    *trackerQueues
-	surveys   *cache.LRU[digest.Digest, cachedSurvey]
+	surveys   *lru.LRU[digest.Digest, cachedSurvey]
 	surveying transfers.KeyedMutex // by key
 
 	mu      sync.Mutex
@@ -117,7 +117,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (_ *Site, err error) {
 		slots:     newRouteSlots(),
 		rerouting: semaphore.NewWeighted(1),
 		queues:    newTrackerQueues(),
-		surveys:   cache.New[digest.Digest, cachedSurvey](maxSurveys),
+		surveys:   lru.New[digest.Digest, cachedSurvey](maxSurveys),
 		wants:     map[digest.Digest]*Want{},
 		uploads:   map[digest.Digest]map[peer.ID]int{},
 	}

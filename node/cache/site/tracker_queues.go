@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 const (
@@ -25,11 +25,11 @@ type queueKey struct {
 // expire nor survive a restart. It is safe for concurrent use.
 type trackerQueues struct {
 	mu  sync.Mutex // makes join atomic
-	all *cache.LRU[queueKey, []queueEntry]
+	all *lru.LRU[queueKey, []queueEntry]
 }
 
 func newTrackerQueues() *trackerQueues {
-	return &trackerQueues{all: cache.New[queueKey, []queueEntry](maxQueues)}
+	return &trackerQueues{all: lru.New[queueKey, []queueEntry](maxQueues)}
 }
 
 // join returns the other nodes in a queue, and puts e at its end if e has a ticket.

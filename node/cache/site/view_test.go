@@ -12,8 +12,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -22,9 +22,9 @@ import (
 func visited(t *testing.T, s *Site, machine, tag string) {
 	t.Helper()
 	var err error
-	stores := nodetest.OpenStores(t)
+	stores := authortest.OpenStores(t)
 	deps := transfers.Deps{Store: stores.Store, Blobs: stores.Blobs}
-	if s.deps.Transfers, err = transfers.New(transfers.PullConfig{}, deps, nodetest.DiscardLogger); err != nil {
+	if s.deps.Transfers, err = transfers.New(transfers.PullConfig{}, deps, authortest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	s.cfg.Machine = machine

@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -182,7 +182,7 @@ func TestLayerInContainerdIsFound(t *testing.T) {
 		}
 		holder := v.all[v.ids()[0]]
 		holder.idle = true
-		holder.site.deps.Layers = contentstore.NewOverlay(root, holder.site.deps.Blobs, emptyBucket{}, nodetest.DiscardLogger)
+		holder.site.deps.Layers = contentstore.NewOverlay(root, holder.site.deps.Blobs, emptyBucket{}, authortest.DiscardLogger)
 		sum := digest.FromBytes(slices.Concat(v.data[:probeBytes], v.data[len(v.data)-probeBytes:]))
 		for _, m := range v.all {
 			m.terms.TakeSample = func(context.Context) (*Sample, error) { return &Sample{Sum: sum, Origin: publicOrigin}, nil }

@@ -9,9 +9,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -21,8 +21,8 @@ type tagStore struct{ *Resolver }
 func newTagStore(records kv.Bucket) tagStore {
 	return tagStore{&Resolver{
 		deps:   Deps{Records: records},
-		log:    nodetest.DiscardLogger,
-		memory: LoadAnswers(records, time.Now, nodetest.DiscardLogger),
+		log:    authortest.DiscardLogger,
+		memory: LoadAnswers(records, time.Now, authortest.DiscardLogger),
 		limit:  &tagLimit{records: records, keep: 100, batch: 10},
 	}}
 }
@@ -52,7 +52,7 @@ func TestTagLimit(t *testing.T) {
 		"after a trim":      {301, 1000, 100, 31 * 110},
 		"frequent restarts": {301, 5, 100, 61 * 110},
 	} {
-		records := &nodetest.ScanCounter{Bucket: &kv.Mem{}}
+		records := &authortest.ScanCounter{Bucket: &kv.Mem{}}
 		var s tagStore
 		for i := range tt.added {
 			if i%tt.restartEvery == 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -24,7 +24,7 @@ func (ts *Resolver) dryRun(ref upstream.Ref, offer Offer) *Resolver {
 	log := slog.New(slog.DiscardHandler)
 	deps, waivers := ts.deps, *ts.deps.Waivers
 	waivers.confirm = func(context.Context, upstream.Ref) bool { return true }
-	waivers.received = cache.New[string, time.Time](maxRepositories)
+	waivers.received = lru.New[string, time.Time](maxRepositories)
 	deps.Waivers = &waivers
 	deps.Answers = newAnswers(nil, ts.memory.now, log)
 	deps.Answers.base = ts.memory

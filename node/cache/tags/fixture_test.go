@@ -15,9 +15,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -224,11 +224,11 @@ func world(t testing.TB, n int, r *registry) []*node {
 			Source:      x,
 			Documents:   func() Documents { return x },
 			Records:     records,
-			Answers:     LoadAnswers(records, time.Now, nodetest.DiscardLogger),
+			Answers:     LoadAnswers(records, time.Now, authortest.DiscardLogger),
 			Waivers:     NewWaivers(nil, WaiversDeps{}),
 			Restricted:  restricted,
 			LoginValid:  time.Hour,
-		}, nodetest.DiscardLogger)
+		}, authortest.DiscardLogger)
 		x.Trusted = func(string) (*pulled.TagRecord, string) { return nil, "" }
 		all[x.net.id] = x
 		nodes = append(nodes, x)

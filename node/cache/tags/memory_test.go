@@ -9,9 +9,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -55,7 +55,7 @@ func (b *fullBucket) Update(f func(kv.Txn) error) error {
 func TestAnswerSurvivesFullDiskAndFlood(t *testing.T) {
 	t.Parallel()
 	disk := &fullBucket{&kv.Mem{}, true}
-	m := LoadAnswers(disk, time.Now, nodetest.DiscardLogger)
+	m := LoadAnswers(disk, time.Now, authortest.DiscardLogger)
 	m.change("app", func(a *answer) { a.Image = imageAt("app", 1) })
 	m.save()
 	for i := range 2 * maxEmptyAnswers {
@@ -63,7 +63,7 @@ func TestAnswerSurvivesFullDiskAndFlood(t *testing.T) {
 	}
 	disk.isFull = false
 	m.save()
-	m = LoadAnswers(disk, time.Now, nodetest.DiscardLogger)
+	m = LoadAnswers(disk, time.Now, authortest.DiscardLogger)
 	if m.get("app").Image == nil || len(m.byName) > maxEmptyAnswers*12/10 {
 		t.Errorf("got %+v among %d answers", m.get("app"), len(m.byName))
 	}

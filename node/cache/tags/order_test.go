@@ -8,8 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -96,7 +96,7 @@ func (n *node) runFor(t *testing.T, d time.Duration) {
 
 // reload keeps only the saved answers, as a crash does.
 func (n *node) reload() {
-	n.memory = LoadAnswers(n.deps.Records, n.deps.Clock.Now, nodetest.DiscardLogger)
+	n.memory = LoadAnswers(n.deps.Records, n.deps.Clock.Now, authortest.DiscardLogger)
 	n.RememberCachedTags()
 }
 

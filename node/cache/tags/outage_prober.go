@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -38,9 +38,9 @@ const (
 // the failed requests of clients and members.
 type outageProber struct {
 	registry probeTarget
-	rounds   *transfers.Tasks[time.Time]   // by repository, with their start
-	failedAt *cache.LRU[string, time.Time] // by the results of outageScope.key
-	beganAt  *cache.LRU[string, time.Time] // the first round of a possible outage, by repository
+	rounds   *transfers.Tasks[time.Time] // by repository, with their start
+	failedAt *lru.LRU[string, time.Time] // by the results of outageScope.key
+	beganAt  *lru.LRU[string, time.Time] // the first round of a possible outage, by repository
 }
 
 // A probeTarget sends the requests that test whether a repository's registry is down.
@@ -75,8 +75,8 @@ func newOutageProber(registry probeTarget) *outageProber {
 	return &outageProber{
 		registry: registry,
 		rounds:   transfers.NewTasks[time.Time](maxQueries, outageProbeTime),
-		failedAt: cache.New[string, time.Time](maxRepositories),
-		beganAt:  cache.New[string, time.Time](maxRepositories),
+		failedAt: lru.New[string, time.Time](maxRepositories),
+		beganAt:  lru.New[string, time.Time](maxRepositories),
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -22,7 +22,7 @@ type probeClient struct {
 	registries access.Registries // nil if the node is offline
 	restricted *access.Repositories
 	answers    *Answers
-	accepted   *cache.LRU[string, acceptedLogin] // by repository; never written to the disk
+	accepted   *lru.LRU[string, acceptedLogin] // by repository; never written to the disk
 }
 
 // An acceptedLogin is a login, and a manifest that the registry has let it read.

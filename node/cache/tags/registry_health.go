@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -70,7 +70,7 @@ type registryHealth struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
-	byHost *cache.LRU[string, *registryState]
+	byHost *lru.LRU[string, *registryState]
 }
 
 type registryState struct {
@@ -95,7 +95,7 @@ type outage struct {
 }
 
 func newRegistryHealth(log *slog.Logger) *registryHealth {
-	return &registryHealth{log: log, byHost: cache.New[string, *registryState](maxRegistries)}
+	return &registryHealth{log: log, byHost: lru.New[string, *registryState](maxRegistries)}
 }
 
 // update calls f with the state of ref's registry, and returns the result.

@@ -8,9 +8,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -100,9 +100,9 @@ type Resolver struct {
 	approvals   *access.Approvals
 	limit       *tagLimit
 	health      *registryHealth
-	probes      *transfers.Tasks[any]        // of unreachable registries, and of the node's login
-	polls       *transfers.Tasks[any]        // of members
-	askedTags   *cache.LRU[string, struct{}] // by ConfirmMirrored, as TAG@DIGEST
+	probes      *transfers.Tasks[any]      // of unreachable registries, and of the node's login
+	polls       *transfers.Tasks[any]      // of members
+	askedTags   *lru.LRU[string, struct{}] // by ConfirmMirrored, as TAG@DIGEST
 	loginChecks transfers.Cooldown
 	lateMembers transfers.Cooldown
 	rejections  transfers.Cooldown // registries that were just found to reject all tokens
@@ -126,7 +126,7 @@ func NewResolver(deps Deps, log *slog.Logger) *Resolver {
 		approvals:  access.NewApprovals(deps.Clock.Now),
 		limit:      &tagLimit{records: deps.Records, keep: maxCachedTags, batch: tagsPerTrim},
 		health:     newRegistryHealth(log),
-		askedTags:  cache.New[string, struct{}](maxAnswers),
+		askedTags:  lru.New[string, struct{}](maxAnswers),
 		probes:     transfers.NewTasks[any](maxRegistries, outageIdleTTL),
 		polls:      transfers.NewTasks[any](maxPolls, LastResortTimeout),
 	}

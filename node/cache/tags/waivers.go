@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -36,8 +36,8 @@ type Waivers struct {
 	patterns access.Patterns
 	outages  *outageProber
 	confirm  func(context.Context, upstream.Ref) bool // that of outages, except in a dry run
-	accepted *cache.LRU[string, acceptedLogin]
-	received *cache.LRU[string, time.Time] // members' waivers, by HOST/REPO@DIGEST and by HOST/REPO
+	accepted *lru.LRU[string, acceptedLogin]
+	received *lru.LRU[string, time.Time] // members' waivers, by HOST/REPO@DIGEST and by HOST/REPO
 }
 
 // NewWaivers returns the Waivers of a node that, in an outage, gives waivers for the repositories that match patterns.
@@ -46,7 +46,7 @@ func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
 		registries: deps.Registries,
 		restricted: deps.Restricted,
 		answers:    deps.Answers,
-		accepted:   cache.New[string, acceptedLogin](maxRepositories),
+		accepted:   lru.New[string, acceptedLogin](maxRepositories),
 	}
 	outages := newOutageProber(client)
 	return &Waivers{
@@ -55,7 +55,7 @@ func NewWaivers(patterns access.Patterns, deps WaiversDeps) *Waivers {
 		outages:  outages,
 		confirm:  outages.confirm,
 		accepted: client.accepted,
-		received: cache.New[string, time.Time](maxRepositories),
+		received: lru.New[string, time.Time](maxRepositories),
 	}
 }
 

@@ -19,8 +19,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image/layerindex"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -51,7 +51,7 @@ func newRealHolder(t *testing.T) *realHolder {
 		Store: new(kv.Mem), Blobs: h.blobs, Upstream: h, Site: h, Key: key,
 		Content: h.seeder, Gates: h.seeder, Seeder: h.seeder, Indexer: h.seeder,
 	}
-	h.starter, err = New(Config{Site: true}, deps, nodetest.DiscardLogger)
+	h.starter, err = New(Config{Site: true}, deps, authortest.DiscardLogger)
 	must(t, err)
 	h.stream = pipeTo(t, h.starter)
 	return h
@@ -207,7 +207,7 @@ func TestClaimRefusals(t *testing.T) {
 		f.inSite().start()
 		tiny, deps := digest.FromBytes(f.layer.blob), f.nodes[0].starter.deps
 		deps.Indexer = slowIndexer{deps.Indexer, tiny}
-		holder, err := New(f.cfg, deps, nodetest.DiscardLogger)
+		holder, err := New(f.cfg, deps, authortest.DiscardLogger)
 		must(t, err)
 		defer holder.stop()
 		c, began := pipeTo(t, holder), time.Now()

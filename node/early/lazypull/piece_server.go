@@ -16,7 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -43,11 +43,11 @@ type pieceServer struct {
 	mu       sync.Mutex
 	streams  []peer.ID       // the remote peer of each open stream
 	metadata []layerMetadata // cached layer indexes, oldest first; limited by total bytes
-	served   *cache.LRU[request, servedPiece]
+	served   *lru.LRU[request, servedPiece]
 }
 
 func newPieceServer(indexer indexer) *pieceServer {
-	return &pieceServer{indexer: indexer, served: cache.New[request, servedPiece](maxServedPieces)}
+	return &pieceServer{indexer: indexer, served: lru.New[request, servedPiece](maxServedPieces)}
 }
 
 func (ps *pieceServer) acquire(remote peer.ID) bool {

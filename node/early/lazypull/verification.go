@@ -11,7 +11,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/early/piecehash"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
@@ -198,7 +197,7 @@ func (s *Starter) verifyPieces(ctx context.Context, c *pendingLayer) error {
 		return err
 	}
 	defer f.Close()
-	err = piecehash.Verify(ctx, c.layout, f)
+	err = metainfo.VerifyPieces(ctx, c.layout, f)
 	if errors.Is(err, metainfo.ErrWrongPiece) {
 		return errPieceMismatch
 	}

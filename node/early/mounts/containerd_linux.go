@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/node/early/snapshotter"
@@ -97,7 +97,7 @@ func (s *service) requestChain(ctx context.Context, req api.ChainRequest) (api.M
 	if s.draining.Load() {
 		return api.Mount{}, errors.New("the service is stopping")
 	}
-	space, _ := diskspace.Of(s.Dir) // zero if unknown
+	space, _ := filesys.SpaceOf(s.Dir) // zero if unknown
 	req.Free, req.Disk = int64(space.Free), int64(space.Size)
 	limited, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/node/early/snapshotter"
 )
@@ -145,7 +145,7 @@ func Remove(dir string, first func() error) error {
 		}
 	}
 	err = errors.Join(RemoveSnapshots(dir), os.RemoveAll(dir))
-	if left, listErr := dirtree.List(dir); listErr == nil && len(left) == 0 {
+	if left, listErr := filesys.ListDir(dir); listErr == nil && len(left) == 0 {
 		return nil // dir itself stays if it is a mount point
 	}
 	return err

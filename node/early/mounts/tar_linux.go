@@ -15,9 +15,8 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/early/piecehash"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/early/snapshotter"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -131,7 +130,7 @@ func (s *service) judge(ctx context.Context, l *layer) (verdict string, _ error)
 		return "", err
 	}
 	defer f.Close()
-	err = piecehash.Verify(ctx, pieces.layout, f)
+	err = metainfo.VerifyPieces(ctx, pieces.layout, f)
 	if errors.Is(err, metainfo.ErrWrongPiece) {
 		return "it has other bytes than its piece hashes", nil
 	}
@@ -146,7 +145,7 @@ func unpackIfRefused(
 		return mountErr
 	}
 	// The layer is usable meanwhile, so an attempt must not fill the disk of running containers.
-	if space, err := diskspace.Of(t.Path); err == nil && int64(space.Free) < t.Size+t.Size/4 {
+	if space, err := filesys.SpaceOf(t.Path); err == nil && int64(space.Free) < t.Size+t.Size/4 {
 		return fmt.Errorf("unpacking: %w", syscall.ENOSPC)
 	}
 	err := unpackTar(ctx, snapshots, key, t.Path, t.DiffID)

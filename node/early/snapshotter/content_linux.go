@@ -23,10 +23,10 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"google.golang.org/grpc"
 
-	"github.com/dockchains/dockchain/internal/contentdir"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/node/image/layerindex"
+	"github.com/dockchains/dockchain/node/store/contentstore"
 )
 
 const (
@@ -167,7 +167,7 @@ func (c *Content) OpenBlob(ctx context.Context, namespace string, blob ocispec.D
 	if err != nil {
 		return nil, err
 	}
-	if f, err := os.Open(contentdir.Blob(c.dir(ctx), blob.Digest)); err == nil {
+	if f, err := os.Open(contentstore.BlobPath(c.dir(ctx), blob.Digest)); err == nil {
 		return f, nil
 	}
 	return io.NopCloser(bufio.NewReaderSize(content.NewReader(r), 2<<20)), nil
@@ -179,13 +179,13 @@ func (c *Content) follow(ctx context.Context, namespace string, blob ocispec.Des
 	}
 	root := c.dir(ctx)
 	_, err := os.Stat(root)
-	seesFiles, stored := err == nil, contentdir.Blob(root, blob.Digest)
+	seesFiles, stored := err == nil, contentstore.BlobPath(root, blob.Digest)
 	for pause := time.Duration(0); retry.Sleep(ctx, pause); pause = followBackoff.Next(pause) {
 		if !seesFiles {
 			if r, err := c.OpenBlob(ctx, namespace, blob); !errdefs.IsNotFound(err) {
 				return r, err
 			}
-		} else if f, err := os.Open(cmp.Or(contentdir.Ingest(root, blob.Digest), stored)); err == nil {
+		} else if f, err := os.Open(cmp.Or(contentstore.IngestPath(root, blob.Digest), stored)); err == nil {
 			return &growingFile{ctx: ctx, file: f, stored: stored, left: blob.Size}, nil
 		}
 	}

@@ -11,14 +11,14 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // A world is a set of nodes that share their logs.
 type world struct {
-	*nodetest.MemLogs
+	*authortest.MemLogs
 	t *testing.T
 }
 
@@ -26,7 +26,7 @@ type world struct {
 func run(t *testing.T, name string, f func(*testing.T, *world)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			f(t, &world{MemLogs: nodetest.NewMemLogs(t), t: t})
+			f(t, &world{MemLogs: authortest.NewMemLogs(t), t: t})
 		})
 	})
 }
@@ -63,7 +63,7 @@ func (w *world) join(name string, i Invitation) *testNode {
 	n := &testNode{world: w, me: w.Named(name)}
 	cfg := ListConfig{Invitation: i, Me: n.me.ID, LocalName: i.Network, Online: true}
 	deps := ListDeps{Store: &kv.Mem{}, Subjects: w, Ledger: w.Ledger, Now: time.Now, SafeNow: time.Now}
-	list, err := OpenList(cfg, deps, nodetest.DiscardLogger)
+	list, err := OpenList(cfg, deps, authortest.DiscardLogger)
 	w.check(err)
 	w.Subscribe(list.OnEntries)
 	n.Service = NewService(list, ServiceDeps{

@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -64,9 +64,9 @@ type List struct {
 	reloadMu    sync.Mutex // serializes reloads, so that the newest snapshot wins
 
 	mu          sync.Mutex
-	changed     chan struct{}                        // closed and replaced when snapshot or refusal changes
-	refusal     string                               // why the last member to answer refused this node, or ""
-	offered     *cache.LRU[ledger.AuthorID, []keyID] // member keys found in each partly downloaded log
+	changed     chan struct{}                      // closed and replaced when snapshot or refusal changes
+	refusal     string                             // why the last member to answer refused this node, or ""
+	offered     *lru.LRU[ledger.AuthorID, []keyID] // member keys found in each partly downloaded log
 	subscribers []func()
 }
 
@@ -85,7 +85,7 @@ func OpenList(cfg ListConfig, deps ListDeps, log *slog.Logger) (*List, error) {
 		seen:    seen,
 		entries: newEntryCache(deps.Ledger),
 		changed: make(chan struct{}),
-		offered: cache.New[ledger.AuthorID, []keyID](maxOffered),
+		offered: lru.New[ledger.AuthorID, []keyID](maxOffered),
 	}
 	l.invitation.Store(&cfg.Invitation)
 	l.left.Store(cfg.Left)

@@ -10,32 +10,32 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // A bench is a node that gets logs which no honest node would send.
 type bench struct {
 	*List
 	t       *testing.T
-	here    *nodetest.MemLogs
-	founder *nodetest.Author
+	here    *authortest.MemLogs
+	founder *authortest.Author
 }
 
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := &bench{t: t, here: nodetest.NewMemLogs(t), founder: nodetest.NewAuthor(t)}
+	b := &bench{t: t, here: authortest.NewMemLogs(t), founder: authortest.NewAuthor(t)}
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error
 	deps := ListDeps{Store: &kv.Mem{}, Subjects: b.here, Ledger: b.here.Ledger, Now: time.Now, SafeNow: time.Now}
 	cfg := ListConfig{Invitation: i, Me: b.here.Named("me").ID}
-	if b.List, err = OpenList(cfg, deps, nodetest.DiscardLogger); err != nil {
+	if b.List, err = OpenList(cfg, deps, authortest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	return b
 }
 
-func (b *bench) says(by *nodetest.Author, st *ledger.Attest, err error) *ledger.Proved {
+func (b *bench) says(by *authortest.Author, st *ledger.Attest, err error) *ledger.Proved {
 	b.t.Helper()
 	var p *ledger.Proved
 	if err == nil {
@@ -58,7 +58,7 @@ func (b *bench) invite(name string, readOnly bool) (Invitation, *ledger.Proved) 
 	return i, b.says(b.founder, st, err)
 }
 
-func (b *bench) leaves(a *nodetest.Author) [][]byte {
+func (b *bench) leaves(a *authortest.Author) [][]byte {
 	b.t.Helper()
 	head, err := a.Ledger.Head(a.ID)
 	var all [][]byte
@@ -71,9 +71,9 @@ func (b *bench) leaves(a *nodetest.Author) [][]byte {
 	return all
 }
 
-func (b *bench) hear(a *nodetest.Author) {
+func (b *bench) hear(a *authortest.Author) {
 	b.t.Helper()
-	nodetest.ImportLog(b.t, b.here.Ledger, a)
+	authortest.ImportLog(b.t, b.here.Ledger, a)
 	err := b.here.Ledger.EntriesOf(b.t.Context(), a.ID, 0, func(e *ledger.Entry) error {
 		b.here.Index(e)
 		return nil
@@ -83,9 +83,9 @@ func (b *bench) hear(a *nodetest.Author) {
 	}
 }
 
-func (b *bench) authorOf(i Invitation) *nodetest.Author {
+func (b *bench) authorOf(i Invitation) *authortest.Author {
 	b.t.Helper()
-	a := nodetest.NewAuthor(b.t)
+	a := authortest.NewAuthor(b.t)
 	st, err := ledger.NewMembership(i.Founder, a.ID, i.key, time.Now()).Attest(a.ID)
 	b.says(a, st, err)
 	a.Release(b.t, "1", strings.Repeat("a", 40))
@@ -101,14 +101,14 @@ func TestLogAdmission(t *testing.T) {
 	b.hear(b.founder)
 	bob, unlisted := b.authorOf(forBob), sample(t)
 	unlisted.Founder = b.founder.ID
-	want := func(a *nodetest.Author, leaves [][]byte, refusal string) {
+	want := func(a *authortest.Author, leaves [][]byte, refusal string) {
 		t.Helper()
 		if err := b.CheckAppend(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, errdefs.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
 			t.Errorf("%v, want %q", err, refusal)
 		}
 	}
 	want(bob, b.leaves(bob), "")
-	for a, refusal := range map[*nodetest.Author]string{b.authorOf(forCI): "ci may only read", b.authorOf(unlisted): "no member", nodetest.NewAuthor(t): "no member"} {
+	for a, refusal := range map[*authortest.Author]string{b.authorOf(forCI): "ci may only read", b.authorOf(unlisted): "no member", authortest.NewAuthor(t): "no member"} {
 		want(a, b.leaves(a), refusal)
 		want(a, append(b.leaves(a)[:1], b.leaves(bob)[1]), refusal)
 	}
@@ -133,7 +133,7 @@ func TestPeerAdmission(t *testing.T) {
 	b.invite("alice", false)
 	b.hear(b.founder)
 	carol, proved := b.invite("carol", false)
-	eve := nodetest.NewAuthor(t)
+	eve := authortest.NewAuthor(t)
 	st, err := ledger.Member{Name: "eve", Key: anybody}.Attest(eve.ID)
 	b.says(eve, st, err)
 	forged := b.says(eve, st, err)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // docs/private-networks.md: inviting and removing need the founder's author.
@@ -252,7 +252,7 @@ func TestPresence(t *testing.T) {
 			if got := alice.Members()[1].Online; got != tt.nodes {
 				t.Errorf("Online = %#v, want %#v", got, tt.nodes)
 			}
-			list, err := OpenList(alice.list.cfg, alice.list.deps, nodetest.DiscardLogger)
+			list, err := OpenList(alice.list.cfg, alice.list.deps, authortest.DiscardLogger)
 			w.check(err)
 			got := NewService(list, ServiceDeps{}).Members()[1]
 			if len(got.Nodes) != tt.recorded || !got.Seen.Equal(seen) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/image"
@@ -83,7 +83,7 @@ func repositoriesWithout(all []listing.CachedImage, tag string) map[string]bool 
 // matchesTag reports whether name, an image of repository, passes the tag filter.
 func (f nameFilter) matchesTag(repository, name string) bool {
 	tag := strings.TrimPrefix(name, repository+":")
-	return f.tag == "" || tag == f.tag || (f.lineIn[repository] && slices.Contains(tags.Lines(tag), tags.Line(f.tag)))
+	return f.tag == "" || tag == f.tag || (f.lineIn[repository] && slices.Contains(versions.Lines(tag), versions.Line(f.tag)))
 }
 
 func newNameFilter(q index.Query, normalize func(string) string) nameFilter {
@@ -108,7 +108,7 @@ func (f nameFilter) hitsOf(img listing.CachedImage) (hits []cachedHit) {
 	if f.tag == "" && f.digest == "" && isAttachment(img) {
 		return nil
 	}
-	for _, name := range slices.SortedFunc(slices.Values(img.Names()), tags.CompareNames) {
+	for _, name := range slices.SortedFunc(slices.Values(img.Names()), versions.CompareNames) {
 		text := img.Repository
 		if len(img.Tags) > 0 {
 			text = strings.ToLower(name)

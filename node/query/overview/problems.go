@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/cache/site"
@@ -31,7 +31,7 @@ func (l *problemList) add(check string, found ...*health.Problem) {
 // nodeState is what a node knows about its own health.
 type nodeState struct {
 	status       views.Status
-	disk         *diskspace.Space // nil if it is unknown
+	disk         *filesys.Space // nil if it is unknown
 	isFull       bool
 	certificates map[string]*x509.Certificate
 	policyErr    error

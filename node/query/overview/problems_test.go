@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/query/views"
@@ -21,7 +21,7 @@ func healthyNode() nodeState {
 			Storage:    &retention.StorageStatus{Used: 1e9, Quota: 1e9, Free: 1e11, Pins: []retention.Pin{{Whole: true}}},
 			RateLimits: []site.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 90}},
 		},
-		disk:         &diskspace.Space{Free: 1e11, Files: 1e6},
+		disk:         &filesys.Space{Free: 1e11, Files: 1e6},
 		certificates: map[string]*x509.Certificate{"api_cert": {NotAfter: now.AddDate(1, 0, 0)}},
 		registries:   []tags.RegistryContact{{Host: "docker.io", AnsweredLately: true}},
 		now:          now,

@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -202,7 +202,7 @@ func (r *Reader) Problems(status views.Status) []views.CacheProblem {
 		isFull:       r.deps.IsFull(),
 		now:          r.deps.Now(),
 	}
-	if disk, err := diskspace.Of(status.Home); err == nil {
+	if disk, err := filesys.SpaceOf(status.Home); err == nil {
 		s.disk = &disk
 	}
 	return firstN(s.problems(), maxProblems)

@@ -7,12 +7,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestMissingReleases(t *testing.T) {
 	t.Parallel()
-	a := nodetest.NewAuthor(t)
+	a := authortest.NewAuthor(t)
 	own := &ownReleases{ledger: a.Ledger, author: a.ID}
 	stored, lost := strings.Repeat("a", 40), strings.Repeat("b", 40)
 	expect := func(step string, want *MissingReleases) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -114,7 +114,7 @@ func (r *OwnRepository) add(t retention.TagCopies) {
 }
 
 func ownKeeperOf(tags []retention.TagCopies, c signing.KeeperContact, isConnected bool) *OwnKeeper {
-	k := &OwnKeeper{Host: keepers.Host(c.Address), Connected: isConnected, LastAnswer: c.Answered}
+	k := &OwnKeeper{Host: keeper.HostOf(c.Address), Connected: isConnected, LastAnswer: c.Answered}
 	hasNewer := map[string]bool{}
 	for _, t := range tags {
 		if t.IsAtKeeper {

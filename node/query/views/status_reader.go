@@ -7,12 +7,12 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
+	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
-	"github.com/dockchains/dockchain/node/journal/copies"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -40,7 +40,7 @@ type StatusReaderDeps struct {
 	Tags        *tags.Resolver
 	Collector   *retention.Collector
 	Copier      *journalcopies.Copier
-	Keeper      *copies.Keeper // stores copies of other machines' journals; nil if none are kept
+	Keeper      *replicas.Keeper // stores copies of other machines' journals; nil if none are kept
 }
 
 // imageRecords has the methods of package seed that this package uses.

@@ -3,7 +3,7 @@ package delta
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -16,7 +16,7 @@ func FuzzHandleChunks(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	u := NewUpdater("", UpdaterDeps{Blobs: l.Blobs, Gates: seeder}, nodetest.DiscardLogger)
+	u := NewUpdater("", UpdaterDeps{Blobs: l.Blobs, Gates: seeder}, authortest.DiscardLogger)
 	f.Add(peers.Encode(peers.BlobRequest{Digest: private}))
 	f.Add([]byte(`{"digest":"sha256:../../x"}`))
 	f.Fuzz(func(t *testing.T, req []byte) {

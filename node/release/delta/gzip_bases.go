@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/image/gzipchunks"
-	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
@@ -32,11 +31,11 @@ const (
 // GzipBases returns gzip layers of a repository's unrevoked releases. No other layer may be a base, because the ranges
 // that a node asks for show what its bases contain.
 func (u *Updater) GzipBases(ctx context.Context, author ledger.AuthorID, repo string) []image.TorrentBlob {
-	return u.gzipBasesFor(ctx, gzipupdate.Layer{Author: author, Repo: repo})
+	return u.gzipBasesFor(ctx, gzipchunks.Layer{Author: author, Repo: repo})
 }
 
 // gzipBasesFor is GzipBases for the releases that rank best for g.
-func (u *Updater) gzipBasesFor(ctx context.Context, g gzipupdate.Layer) (bases []image.TorrentBlob) {
+func (u *Updater) gzipBasesFor(ctx context.Context, g gzipchunks.Layer) (bases []image.TorrentBlob) {
 	images := 0
 	for _, img := range rankImages(u.releasedIn(ctx, g.Author, g.Repo), g.Tag, g.Size) {
 		if images == maxBaseImages {
@@ -76,7 +75,7 @@ func (u *Updater) isUnrevokedIn(author ledger.AuthorID, repo string, root digest
 func (u *Updater) MaxGzipRate() float64 { return u.rates.scanSpeed() / (2 + fillCost) }
 
 // candidates returns the bases for g, those of a similar size first, and then by the rank of their images.
-func (u *Updater) candidates(ctx context.Context, g gzipupdate.Layer) []image.TorrentBlob {
+func (u *Updater) candidates(ctx context.Context, g gzipchunks.Layer) []image.TorrentBlob {
 	all := u.gzipBasesFor(ctx, g)
 	distance := func(b image.TorrentBlob) int { return int(4 * sizeDistance(b.Size, g.Size)) }
 	slices.SortStableFunc(all, func(a, b image.TorrentBlob) int { return cmp.Compare(distance(a), distance(b)) })
@@ -86,7 +85,7 @@ func (u *Updater) candidates(ctx context.Context, g gzipupdate.Layer) []image.To
 }
 
 // ChooseGzipBases returns the bases that save time, given the encoded sample of the new layer's sketch.
-func (u *Updater) ChooseGzipBases(ctx context.Context, g gzipupdate.Layer, sample []byte) []digest.Digest {
+func (u *Updater) ChooseGzipBases(ctx context.Context, g gzipchunks.Layer, sample []byte) []digest.Digest {
 	wanted, err := gzipchunks.DecodeSketch(sample)
 	if err != nil {
 		return nil

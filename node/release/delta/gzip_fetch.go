@@ -19,7 +19,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/image/gzipchunks"
-	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
 )
 
 // A gzipFill is the fill of a gzip layer. Each attempt continues at the first step whose result is still missing.
@@ -98,7 +97,7 @@ func (g *gzipFill) continueWith(ctx context.Context, c *holderConn) error {
 // chooseBases gets the sample of the layer's sketch, and sets the bases that are worth its list.
 func (g *gzipFill) chooseBases(ctx context.Context, c *holderConn) error {
 	u, l := g.updater, g.layer
-	wanted := gzipupdate.Layer{Author: l.Author, Repo: l.Repo, Tag: l.Tag, Size: l.Blob.Size, LinkRate: g.rate}
+	wanted := gzipchunks.Layer{Author: l.Author, Repo: l.Repo, Tag: l.Tag, Size: l.Blob.Size, LinkRate: g.rate}
 	candidates := u.candidates(ctx, wanted)
 	if len(candidates) == 0 {
 		return nil

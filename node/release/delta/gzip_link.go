@@ -13,7 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image/chunks"
-	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
+	"github.com/dockchains/dockchain/node/image/gzipchunks"
 )
 
 // listerHedgeDelay is how long a holder may take to answer [GzipOp] before the next one is asked too.
@@ -103,7 +103,7 @@ func (g *gzipFill) probe(ctx context.Context, p peer.ID) (float64, error) {
 		return 0, err
 	}
 	defer closeStream()
-	return gzipupdate.Measure(g.layer.Blob.Size, g.updater.MaxGzipRate(), func(n int) error {
+	return gzipchunks.Measure(g.layer.Blob.Size, g.updater.MaxGzipRate(), func(n int) error {
 		c.send(askProbe, n)
 		body, err := c.receive(0)
 		if err == nil {
@@ -140,7 +140,7 @@ func (c *holderConn) send(what byte, n int, body ...byte) {
 }
 
 func (c *holderConn) askForRanges(runs ...chunks.Run) {
-	packed := gzipupdate.PackRuns(runs)
+	packed := gzipchunks.PackRuns(runs)
 	c.send(askRanges, len(packed), packed...)
 }
 

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/image/gzipchunks"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -39,7 +39,7 @@ type gzipState struct {
 	peerWork        *rate.Limiter
 	streams         chan net.Conn
 	probing         transfers.KeyedMutex // by peer
-	probes          *cache.LRU[peer.ID, probeResult]
+	probes          *lru.LRU[peer.ID, probeResult]
 }
 
 func newGzipState(dir string) *gzipState {
@@ -48,7 +48,7 @@ func newGzipState(dir string) *gzipState {
 		fillMemory: semaphore.NewWeighted(int64(gzipchunks.MaxList(math.MaxInt64))),
 		peerWork:   rate.NewLimiter(listRate, listBurst),
 		streams:    make(chan net.Conn),
-		probes:     cache.New[peer.ID, probeResult](maxRates),
+		probes:     lru.New[peer.ID, probeResult](maxRates),
 	}
 	if dir != "" {
 		s.lists.dir, s.lists.maxBytes = filepath.Join(dir, "gzip"), maxGzipListBytes

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
-	"github.com/dockchains/dockchain/node/internal/release/gzipupdate"
+	"github.com/dockchains/dockchain/node/image/gzipchunks"
 )
 
 // An asker first sends the direct request GzipOp. It then opens a stream with
@@ -97,7 +97,7 @@ func (u *Updater) serveGzip(ctx context.Context, c *idleConn) {
 		}
 		switch q[0] {
 		case askProbe:
-			err = respond(c, zeros{}, int64(min(binary.BigEndian.Uint32(q[1:]), gzipupdate.MaxProbe)))
+			err = respond(c, zeros{}, int64(min(binary.BigEndian.Uint32(q[1:]), gzipchunks.MaxProbe)))
 		case askSample:
 			err, c.timeout = u.sendSample(ctx, c, d), askerTimeout
 		case askList:
@@ -142,7 +142,7 @@ func (u *Updater) sendRanges(w io.Writer, d digest.Digest, request io.Reader) er
 	}
 	defer f.Close()
 	packed, readErr := io.ReadAll(io.LimitReader(request, maxRanges*binary.MaxVarintLen64))
-	runs, err := gzipupdate.UnpackRuns(packed, math.MaxInt64) // a read past the end fails
+	runs, err := gzipchunks.UnpackRuns(packed, math.MaxInt64) // a read past the end fails
 	if readErr != nil || err != nil || len(runs) == 0 || len(runs) > maxRanges || slices.ContainsFunc(runs, isLong) {
 		return errdefs.ErrMalformed
 	}

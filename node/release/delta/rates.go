@@ -7,7 +7,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 const (
@@ -27,7 +27,7 @@ const (
 // rates tracks the speed of downloads and of local copies. Downloading a whole layer from a neighbour can be faster
 // than copying its unchanged chunks.
 type rates struct {
-	byPeer *cache.LRU[string, peerRate] // of the last layer that the peer helped to send
+	byPeer *lru.LRU[string, peerRate] // of the last layer that the peer helped to send
 
 	mu       sync.Mutex
 	copyRate float64 // speed of finding and copying local chunks, in bytes per second

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -17,8 +17,8 @@ import (
 
 func TestCachedNamesEqualFreshOnes(t *testing.T) {
 	t.Parallel()
-	alice, r := nodetest.NewAuthor(t), rand.New(rand.NewPCG(1, 0))
-	deps := UpdaterDeps{Store: nodetest.OpenStores(t).Store, Ledger: alice.Ledger, Inventory: seed.NewInventory()}
+	alice, r := authortest.NewAuthor(t), rand.New(rand.NewPCG(1, 0))
+	deps := UpdaterDeps{Store: authortest.OpenStores(t).Store, Ledger: alice.Ledger, Inventory: seed.NewInventory()}
 	cached, repo := &Updater{deps: deps}, ""
 	tags, followed := map[metainfo.Infohash][]string{}, &Updater{deps: deps}
 	followed.deps.TagsIn = func(context.Context, ledger.AuthorID, string) (map[metainfo.Infohash][]string, bool) {

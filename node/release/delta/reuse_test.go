@@ -17,8 +17,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -65,7 +65,7 @@ func TestWhatEndsReuse(t *testing.T) {
 						}
 						return nil, c.ping
 					}},
-				}, nodetest.DiscardLogger)
+				}, authortest.DiscardLogger)
 				r, attempts := reuse{updater: u, layer: wanted(nil), interruptions: map[peer.ID]int{}}, 0
 				if c.isBusy {
 					defer r.reportWork(fault)()

@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
@@ -81,7 +81,7 @@ func NewUpdater(dir string, deps UpdaterDeps, log *slog.Logger) *Updater {
 		chunkSlot:  make(chan struct{}, 1),
 		chunkQueue: make(chan digest.Digest, maxChunkQueue),
 		gzip:       newGzipState(dir),
-		rates:      rates{byPeer: cache.New[string, peerRate](maxRates)},
+		rates:      rates{byPeer: lru.New[string, peerRate](maxRates)},
 		sketches:   map[digest.Digest]chunks.Sketch{},
 	}
 }

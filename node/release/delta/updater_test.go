@@ -17,9 +17,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -79,7 +79,7 @@ func newTestUpdater(t *testing.T, here []byte, say func() ([]byte, error)) (*Upd
 		Inventory:   seeder.Inventory,
 		Gates:       seeder.Gates,
 		LocalImages: seeder.LocalImages,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	of := digest.FromBytes(here)
 	if err := l.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
 		t.Fatal(err)

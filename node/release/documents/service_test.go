@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -38,7 +38,7 @@ func newTestDocuments(t testing.TB) testDocuments {
 		Inventory: seeder.Inventory,
 		Content:   seeder.Content,
 		Gates:     seeder.Gates,
-	}, nodetest.DiscardLogger), l.Ledger}
+	}, authortest.DiscardLogger), l.Ledger}
 }
 
 func (r testDocuments) say(t testing.TB, st ledger.Statement) {
@@ -80,7 +80,7 @@ func TestLatestReadme(t *testing.T) {
 	is("one")
 	x.say(t, &ledger.Revoke{Digest: anImage, LastValid: 0})
 	is("")
-	if s, err := x.Of(ReadmeKind, nodetest.NewAuthor(t).ID, anImage); s != nil || err != nil {
+	if s, err := x.Of(ReadmeKind, authortest.NewAuthor(t).ID, anImage); s != nil || err != nil {
 		t.Errorf("somebody who said nothing says %+v (%v)", s, err)
 	}
 }

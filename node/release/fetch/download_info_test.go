@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -93,7 +93,7 @@ func TestFetchInfo(t *testing.T) {
 			}
 			net := &scriptedNet{info: c.holders, asked: make(chan peer.ID, 10)}
 			on := peers.Deps{Net: net, Reputation: reputation.New(reputation.Config{})}
-			x := &Fetcher{deps: FetcherDeps{Net: net, Reputation: on.Reputation, Peers: peers.New(on, nodetest.DiscardLogger)}, log: nodetest.DiscardLogger}
+			x := &Fetcher{deps: FetcherDeps{Net: net, Reputation: on.Reputation, Peers: peers.New(on, authortest.DiscardLogger)}, log: authortest.DiscardLogger}
 			d := &download{fetcher: x, ih: c.ih, holders: x.deps.Peers.NewSources(t.Context()), hashing: &seed.ImageHashing{Torrent: torrent}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()

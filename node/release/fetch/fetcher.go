@@ -3,7 +3,7 @@ package fetch
 import (
 	"log/slog"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
@@ -68,7 +68,7 @@ func NewFetcher(deps FetcherDeps, log *slog.Logger) *Fetcher {
 		deps:         deps,
 		log:          log,
 		deliveries:   transfers.NewTasks[*delivery](maxDeliveries, deps.Transfers.PullConfig.Linger),
-		previews:     previews{byKey: cache.New[string, *preview](maxPreviews)},
+		previews:     previews{byKey: lru.New[string, *preview](maxPreviews)},
 		previewTasks: transfers.NewTasks[*previewTask](maxDeliveries, deps.Transfers.PullConfig.Linger),
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/refhost"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -79,7 +79,7 @@ func (f *Fetcher) nameWithAuthor(c seed.NamedImage) string {
 // hasUnprovenHost reports whether the repository of c begins with a host, and its author has proved neither that domain
 // nor a namespace there that contains it.
 func (f *Fetcher) hasUnprovenHost(ctx context.Context, c seed.NamedImage) bool {
-	host, _, ok := refhost.Cut(c.Release.Repo)
+	host, _, ok := typed.CutHost(c.Release.Repo)
 	if !ok {
 		return false
 	}

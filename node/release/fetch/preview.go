@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -147,7 +147,7 @@ func (s *preview) manifestWith(layer digest.Digest) (manifest digest.Digest) {
 // previews caches the images whose manifests and configs were fetched for registry clients.
 type previews struct {
 	mu    sync.Mutex // makes looking up and inserting an image one atomic step
-	byKey *cache.LRU[string, *preview]
+	byKey *lru.LRU[string, *preview]
 }
 
 // add caches s, the description of an image's manifests and configs, and returns it. If the image is cached already,

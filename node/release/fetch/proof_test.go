@@ -12,13 +12,13 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -55,7 +55,7 @@ func newListingNode(t *testing.T, l *authorlogtest.Logs) *listingNode {
 		LocalImages: n.Seeder.LocalImages,
 		Tars:        n.Seeder.Tars,
 		Seeder:      n.Seeder.Seeder,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	t.Cleanup(n.Stop)
 	return n
 }
@@ -157,7 +157,7 @@ func TestListedBlobNeedsProof(t *testing.T) {
 			}
 			check := func(what string, lacking digest.Digest, want bool) {
 				c, d := n.release(lacking)
-				n.previews.byKey = cache.New[string, *preview](1)
+				n.previews.byKey = lru.New[string, *preview](1)
 				if got := opens(n, c, d); got != want {
 					t.Errorf("%s: opens = %v, want %v", what, got, want)
 				}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -80,7 +80,7 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 
 // HasReleased reports whether the author has released anything in the repository of name, and returns that repository
 // as me/REPO. The local log may lack releases that a job has made, so before it reports false it asks the keeper at
-// address. An empty address means the node's configured keeper, and [keepers.None] means that none is asked.
+// address. An empty address means the node's configured keeper, and [keeper.NoKeeper] means that none is asked.
 func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo string, has bool, _ error) {
 	ref, err := p.ownRef(name)
 	if err != nil {
@@ -88,7 +88,7 @@ func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo
 	}
 	repo = authorlog.SelfAuthor + "/" + ref.Repo
 	tags, err := p.deps.Ledger.Tags(p.deps.Me.ID, ref.Repo, "", 1)
-	if err != nil || len(tags) > 0 || address == keepers.None {
+	if err != nil || len(tags) > 0 || address == keeper.NoKeeper {
 		return repo, len(tags) > 0, err
 	}
 	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{Keeper: address}, nil)

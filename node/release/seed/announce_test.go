@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -27,7 +27,7 @@ func (d *recordingDHT) ProvideAll(keys ...[]byte) error {
 // A fetch of one platform is announced, and an image that was removed in the meantime is not.
 func TestAnnounceLoop(t *testing.T) {
 	t.Parallel()
-	s := newTestSeeder(t, authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{}))
+	s := newTestSeeder(t, authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{}))
 	dht := &recordingDHT{}
 	s.Seeder.deps.Net = dht
 	partial, removed := metainfo.Infohash{1}, metainfo.Infohash{2}

@@ -3,7 +3,7 @@ package seed
 import (
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -16,11 +16,11 @@ const (
 // availability remembers the images for which the last probe or download found no holder. It only informs users:
 // every download searches again.
 type availability struct {
-	unansweredAt *cache.LRU[metainfo.Infohash, time.Time]
+	unansweredAt *lru.LRU[metainfo.Infohash, time.Time]
 }
 
 func newAvailability() availability {
-	return availability{cache.New[metainfo.Infohash, time.Time](maxUnanswered)}
+	return availability{lru.New[metainfo.Infohash, time.Time](maxUnanswered)}
 }
 
 // RecordAvailability notes whether any holder of image ih answered a probe or a download.

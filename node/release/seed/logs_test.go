@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -21,24 +21,24 @@ func (d *recordingDHT) StopProvide(key []byte) {
 
 func TestLogAnnouncements(t *testing.T) {
 	t.Parallel()
-	l, dht := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{}), &recordingDHT{}
-	a := newLogAnnouncer(l.Store, l.Quotas, dht, nodetest.DiscardLogger)
+	l, dht := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{}), &recordingDHT{}
+	a := newLogAnnouncer(l.Store, l.Quotas, dht, authortest.DiscardLogger)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	receive := func(by *nodetest.Author, p *ledger.Proved) *ledger.Entry {
+	receive := func(by *authortest.Author, p *ledger.Proved) *ledger.Entry {
 		e, _, err := p.Verify()
 		must(err)
-		nodetest.ImportLog(t, l.Ledger, by)
+		authortest.ImportLog(t, l.Ledger, by)
 		must(errors.Join(l.Store.NoteReleases(e), l.Store.NoteAbout(e)))
 		a.onEntries([]*ledger.Entry{e})
 		return e
 	}
-	alice, bob, carol := nodetest.NewAuthor(t), nodetest.NewAuthor(t), nodetest.NewAuthor(t)
-	endorse := func(by *nodetest.Author, d digest.Digest) {
+	alice, bob, carol := authortest.NewAuthor(t), authortest.NewAuthor(t), authortest.NewAuthor(t)
+	endorse := func(by *authortest.Author, d digest.Digest) {
 		said := &ledger.Endorse{Author: alice.ID, Repo: "app", Digest: d}
 		p, err := by.Ledger.Append(t.Context(), by.ID, []ledger.Key{by.Key}, said)
 		must(err)
@@ -47,7 +47,7 @@ func TestLogAnnouncements(t *testing.T) {
 	one, two := metainfo.Infohash{1}, metainfo.Infohash{2}
 	root := receive(alice, alice.Release(t, "1", one.String())).Release.Image.Digest
 	receive(alice, alice.Release(t, "2", two.String()))
-	type authors = []*nodetest.Author
+	type authors = []*authortest.Author
 	for _, step := range []struct {
 		name string
 		do   func()

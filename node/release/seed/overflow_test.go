@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
@@ -28,7 +28,7 @@ func TestOverflowDropsLeastRecentlyUsed(t *testing.T) {
 
 func TestDocumentWithoutSpace(t *testing.T) {
 	t.Parallel()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
 	s, ctx, d := newTestSeeder(t, l), t.Context(), digest.FromString("{}")
 	l.Blobs.SetLimits(blobs.Limits{Quota: 1}, nil)
 	if err := s.PutDocument(ctx, d, []byte("[]")); !errors.Is(err, blobs.ErrDigestMismatch) {

@@ -10,8 +10,8 @@ import (
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -85,7 +85,7 @@ func TestPlatformManifests(t *testing.T) {
 // An accepted subsetRecord round-trips, and contains valid digests.
 func FuzzKeptParts(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-	held := store.Held{Infohash: nodetest.FakeInfohash, Root: image.Descriptor{Digest: d}, Map: d}
+	held := store.Held{Infohash: authortest.FakeInfohash, Root: image.Descriptor{Digest: d}, Map: d}
 	f.Add(peers.Encode(subsetRecord{Held: held, Manifests: []digest.Digest{d}}))
 	f.Add(peers.Encode(subsetRecord{Held: held}))
 	f.Add([]byte("{}"))

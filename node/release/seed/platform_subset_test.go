@@ -7,14 +7,14 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // A second release claims the same infohash, and attaches a private layer to the platform that is already stored.
 func TestStoredPlatformGainsNoBlobs(t *testing.T) {
 	t.Parallel()
-	s := newTestSeeder(t, authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{}))
+	s := newTestSeeder(t, authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{}))
 	private := digest.FromString("secret")
 	m := image.TorrentMap{Infohash: strings.Repeat("1", 40)}
 	m.Image.Digest = digest.FromString("index")

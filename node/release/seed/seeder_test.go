@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // testServices has the services of package seed.
@@ -25,7 +25,7 @@ func newTestSeeder(t testing.TB, l *authorlogtest.Logs) (s testServices) {
 	s.Content = NewContent(ContentDeps{
 		Store: l.Store,
 		Blobs: l.Blobs,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	s.Gates = NewGates(GatesDeps{
 		Store:     l.Store,
 		Blobs:     l.Blobs,
@@ -41,7 +41,7 @@ func newTestSeeder(t testing.TB, l *authorlogtest.Logs) (s testServices) {
 		Inventory: s.Inventory,
 		Content:   s.Content,
 		Gates:     s.Gates,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,6 +59,6 @@ func newTestSeeder(t testing.TB, l *authorlogtest.Logs) (s testServices) {
 		Content:     s.Content,
 		Gates:       s.Gates,
 		LocalImages: s.LocalImages,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	return s
 }

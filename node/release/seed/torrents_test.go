@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -16,7 +16,7 @@ import (
 // A layer torrent that an older version stored without hash states is recomputed once.
 func TestEarlierTorrents(t *testing.T) {
 	t.Parallel()
-	d := nodetest.OpenStores(t)
+	d := authortest.OpenStores(t)
 	x := &Content{deps: ContentDeps{Store: d.Store, Blobs: d.Blobs}, overflow: newOverflow(0)}
 	data := []byte("a layer")
 	layer := digest.FromBytes(data)

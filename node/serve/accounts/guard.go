@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 const (
@@ -29,8 +29,8 @@ type Guard struct {
 	sockets *socketTable
 
 	deciding  singleflight.Group
-	decisions *cache.LRU[uint32, datedDecision]
-	refused   *cache.LRU[ID, struct{}]
+	decisions *lru.LRU[uint32, datedDecision]
+	refused   *lru.LRU[ID, struct{}]
 }
 
 type datedDecision struct {
@@ -54,8 +54,8 @@ func NewGuard(policy Policy, listener net.Addr) (*Guard, error) {
 	return &Guard{
 		policy:    policy,
 		sockets:   sockets,
-		decisions: cache.New[uint32, datedDecision](maxDecisions),
-		refused:   cache.New[ID, struct{}](maxRefused),
+		decisions: lru.New[uint32, datedDecision](maxDecisions),
+		refused:   lru.New[ID, struct{}](maxRefused),
 	}, nil
 }
 

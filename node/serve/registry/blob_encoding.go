@@ -18,7 +18,7 @@ import (
 
 	"github.com/klauspost/compress/flate"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/p2p/press"
 )
@@ -129,11 +129,11 @@ type encoder struct {
 	saved   atomic.Int64 // bytes saved by compression
 	active  atomic.Int32 // number of responses that hold or asked for a compression buffer
 
-	links *cache.LRU[netip.Addr, linkSpeed]
+	links *lru.LRU[netip.Addr, linkSpeed]
 }
 
 func newEncoder(stack sockets.Stack, codings []*coding) *encoder {
-	return &encoder{stack: stack, codings: codings, links: cache.New[netip.Addr, linkSpeed](maxHosts)}
+	return &encoder{stack: stack, codings: codings, links: lru.New[netip.Addr, linkSpeed](maxHosts)}
 }
 
 // linkSpeed records whether a client's link was too fast for compression during the last response.

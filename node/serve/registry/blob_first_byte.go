@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -57,15 +57,15 @@ func isArrivingUnverified(ctx context.Context, c io.ReadSeeker) bool {
 // later range was aborted first (core/remotes/docker/fetcher.go, httpreadseeker.go).
 type rangeReaders struct {
 	mu      sync.Mutex
-	last    *cache.LRU[readerKey, time.Time] // when a client last began to receive a blob; cleared if that is aborted
-	aborted *cache.LRU[readerKey, time.Time] // when a response was last aborted
-	waiting map[readerKey][]int64            // start offsets of the ranges that wait for data
+	last    *lru.LRU[readerKey, time.Time] // when a client last began to receive a blob; cleared if that is aborted
+	aborted *lru.LRU[readerKey, time.Time] // when a response was last aborted
+	waiting map[readerKey][]int64          // start offsets of the ranges that wait for data
 }
 
 func newRangeReaders() *rangeReaders {
 	return &rangeReaders{
-		last:    cache.New[readerKey, time.Time](maxReaders),
-		aborted: cache.New[readerKey, time.Time](maxReaders),
+		last:    lru.New[readerKey, time.Time](maxReaders),
+		aborted: lru.New[readerKey, time.Time](maxReaders),
 		waiting: map[readerKey][]int64{},
 	}
 }

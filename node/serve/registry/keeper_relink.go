@@ -11,7 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/storage/kvbatch"
 )
 
 // Relink derives lost records from the surviving ones and the stored manifests, after a repair of the database. It
@@ -21,7 +20,7 @@ func (k *Keeper) Relink(mayBeLost func(key string) bool) error {
 	if err := k.repositories.bucket.View(r.findChanges); err != nil {
 		return err
 	}
-	return kvbatch.Write(k.repositories.bucket, r.changes)
+	return kv.WriteBatches(k.repositories.bucket, r.changes)
 }
 
 type relinker struct {

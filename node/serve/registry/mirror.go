@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
@@ -85,14 +85,14 @@ var errBroken = newError(http.StatusBadGateway, "UNKNOWN", "the registry broke o
 // slowHosts tracks registries that timed out recently.
 type slowHosts struct {
 	mu           sync.Mutex
-	stalledSince *cache.LRU[string, time.Time] // when a request last timed out, by registry host
-	lastByte     *cache.LRU[string, time.Time] // when data last arrived, by registry host
+	stalledSince *lru.LRU[string, time.Time] // when a request last timed out, by registry host
+	lastByte     *lru.LRU[string, time.Time] // when data last arrived, by registry host
 }
 
 func newSlowHosts() *slowHosts {
 	return &slowHosts{
-		stalledSince: cache.New[string, time.Time](maxHosts),
-		lastByte:     cache.New[string, time.Time](maxHosts),
+		stalledSince: lru.New[string, time.Time](maxHosts),
+		lastByte:     lru.New[string, time.Time](maxHosts),
 	}
 }
 

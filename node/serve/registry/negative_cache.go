@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 )
 
@@ -17,11 +17,11 @@ const failedHeadTTL = 5 * time.Second
 // which can then fail at once. A user's retry starts with a new HEAD, and so searches again.
 type failedHeads struct {
 	mu   sync.Mutex
-	last *cache.LRU[string, failedHead] // the latest failed HEAD request, by user agent and URI
+	last *lru.LRU[string, failedHead] // the latest failed HEAD request, by user agent and URI
 }
 
 func newFailedHeads() *failedHeads {
-	return &failedHeads{last: cache.New[string, failedHead](maxHosts)}
+	return &failedHeads{last: lru.New[string, failedHead](maxHosts)}
 }
 
 type failedHead struct {

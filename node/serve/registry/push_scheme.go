@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/api/pushredirect"
 )
@@ -26,7 +26,7 @@ const (
 type schemeProber struct {
 	transport *http.Transport
 	now       func() time.Time
-	plain     *cache.LRU[string, time.Time] // when each host was found to lack TLS
+	plain     *lru.LRU[string, time.Time] // when each host was found to lack TLS
 }
 
 func newSchemeProber(stack sockets.Stack, now func() time.Time) *schemeProber {
@@ -39,7 +39,7 @@ func newSchemeProber(stack sockets.Stack, now func() time.Time) *schemeProber {
 			DisableKeepAlives:   true,
 		},
 		now:   now,
-		plain: cache.New[string, time.Time](maxPlainHosts),
+		plain: lru.New[string, time.Time](maxPlainHosts),
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -185,8 +185,8 @@ type Registry struct {
 	queued       chan struct{}               // wakes the publish queue
 	publishing   *transfers.Tasks[time.Time] // of awaited pushes, with the time of their start
 	rangeReaders *rangeReaders
-	intact       *cache.LRU[repoManifest, time.Time] // when each manifest was last found complete on disk
-	tagReads     *cache.LRU[tagClient, tagRead]
+	intact       *lru.LRU[repoManifest, time.Time] // when each manifest was last found complete on disk
+	tagReads     *lru.LRU[tagClient, tagRead]
 	slowHosts    *slowHosts
 	failedHeads  *failedHeads
 	encoder      *encoder
@@ -218,8 +218,8 @@ func New(cfg Config) (*Registry, error) {
 		queued:       make(chan struct{}, 1),
 		publishing:   transfers.NewTasks[time.Time](cfg.Requests, publishLinger),
 		rangeReaders: newRangeReaders(),
-		intact:       cache.New[repoManifest, time.Time](maxIntact),
-		tagReads:     cache.New[tagClient, tagRead](maxTagReads),
+		intact:       lru.New[repoManifest, time.Time](maxIntact),
+		tagReads:     lru.New[tagClient, tagRead](maxTagReads),
 		slowHosts:    newSlowHosts(),
 		failedHeads:  newFailedHeads(),
 		encoder:      newEncoder(sockets.OrSystem(cfg.Sockets), codings),

@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // Partial returns the path for a partial download of d, or "" if d is invalid. The caller creates the file, fills it
@@ -115,7 +115,7 @@ func (s *Store) commitFile(path string, d digest.Digest) (err error) {
 	if err := s.commit(path, d); err != nil {
 		return err
 	}
-	if err := filemode.TrySet(f, blobMode); err != nil {
+	if err := filesys.TrySetMode(f, blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", noSpace(err))
 	}
 	return nil

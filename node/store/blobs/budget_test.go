@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 func TestBudget(t *testing.T) {
@@ -39,8 +39,8 @@ func TestBudget(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.spaceOf = func(string) (diskspace.Space, error) {
-			return diskspace.Space{Free: uint64(c.free*mb - s.bytes), Size: 1000 * mb}, nil
+		s.spaceOf = func(string) (filesys.Space, error) {
+			return filesys.Space{Free: uint64(c.free*mb - s.bytes), Size: 1000 * mb}, nil
 		}
 		s.SetLimits(Limits{KeepFree: 100 * mb, SmallReserve: 2 * mb}, nil)
 		done := s.Expect(c.expect * mb)

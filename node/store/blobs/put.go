@@ -13,7 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // blobMode makes complete blobs read-only.
@@ -126,7 +126,7 @@ func fill(
 
 // finish makes a file read-only and its content durable.
 func finish(f file) error {
-	if err := filemode.TrySet(f, blobMode); err != nil {
+	if err := filesys.TrySetMode(f, blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", noSpace(err))
 	}
 	if err := f.Sync(); err != nil {

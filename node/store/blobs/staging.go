@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // innerStaging names the directory for unfinished downloads and uploads if it must be inside blobs/, to be on the same
@@ -46,7 +46,7 @@ func (s *Store) openStaging() error {
 		if _, err := os.Stat(s.staging); err != nil {
 			dirs = []string{filepath.Dir(s.staging)}
 		}
-		if !slices.ContainsFunc(dirs, func(dir string) bool { return dirtree.OnDifferentMounts(dir, target) }) {
+		if !slices.ContainsFunc(dirs, func(dir string) bool { return filesys.OnDifferentMounts(dir, target) }) {
 			break
 		}
 	}
@@ -65,8 +65,8 @@ func (s *Store) openStaging() error {
 // After a failure, the next start tries again.
 func discardStaged(staging string) {
 	for _, dir := range append(stagingTree(staging)[1:], filepath.Join(staging, unsyncedFolder)) {
-		if !dirtree.IsLink(dir) && !dirtree.OnDifferentMounts(staging, dir) { // or it may hold other files too
-			_ = dirtree.Clear(dir)
+		if !filesys.IsLink(dir) && !filesys.OnDifferentMounts(staging, dir) { // or it may hold other files too
+			_ = filesys.ClearDir(dir)
 		}
 	}
 }

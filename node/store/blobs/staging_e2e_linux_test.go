@@ -12,7 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
@@ -32,7 +32,7 @@ func TestMountedFolders(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if dirtree.OnDifferentMounts(s.fetchDir(), s.blobDir(digest.SHA256)) {
+				if filesys.OnDifferentMounts(s.fetchDir(), s.blobDir(digest.SHA256)) {
 					t.Error("downloads are not on the disk of the blobs")
 				}
 				if s.staging != before.staging && exists(abandoned) {

@@ -13,9 +13,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/internal/dirtree"
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
@@ -25,13 +24,13 @@ type Store struct {
 	onAdded []func(d digest.Digest, size int64) // called when a blob is added to the store
 
 	monitor  Monitor
-	verified *cache.LRU[digest.Digest, verification]
+	verified *lru.LRU[digest.Digest, verification]
 
 	dir     string
 	staging string // directory of unfinished downloads and uploads
 	files   fileSystem
 	hashes  Hashes
-	spaceOf func(dir string) (diskspace.Space, error)
+	spaceOf func(dir string) (filesys.Space, error)
 
 	reclaiming chan struct{} // semaphore: one writer evicts at a time
 	usage
@@ -55,10 +54,10 @@ func storeAt(dir string, fsys fileSystem) *Store {
 		dir:      dir,
 		staging:  filepath.Join(dir, "staging"),
 		files:    fsys,
-		spaceOf:  diskspace.Of,
+		spaceOf:  filesys.SpaceOf,
 		hashes:   digestsOnly{},
 		monitor:  noMonitor{},
-		verified: cache.New[digest.Digest, verification](maxVerified),
+		verified: lru.New[digest.Digest, verification](maxVerified),
 
 		reclaiming:   make(chan struct{}, 1),
 		syncRecords:  func() error { return nil },
@@ -95,7 +94,7 @@ func open(dir string, fsys fileSystem) (*Store, error) {
 // stored.
 func (s *Store) clean() error {
 	for _, alg := range algorithms {
-		if err := dirtree.Clear(s.copyDir(alg)); err != nil {
+		if err := filesys.ClearDir(s.copyDir(alg)); err != nil {
 			return err
 		}
 	}

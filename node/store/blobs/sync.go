@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // OnSync sets a function with which [Store.Sync] first makes the records about unsynced blobs durable. Set it before
@@ -77,7 +77,7 @@ func (s *Store) moveSynced(d digest.Digest, b *unsyncedBlob, f file) error {
 	if err != nil {
 		return err
 	}
-	if err := filemode.TrySet(f, blobMode); err != nil {
+	if err := filesys.TrySetMode(f, blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", err)
 	}
 	if isVerified && ctime.Equal(v.ctime) {

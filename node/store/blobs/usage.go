@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // usage tracks the store's size and which blobs are in use. An unreferenced blob may be about to be referenced: a
@@ -384,7 +384,7 @@ func (s *Store) eachPartial(fn func(d digest.Digest, info fs.FileInfo) error) er
 // SizeOf returns the disk usage of the files below dir, except in directories for which skip returns true. It follows
 // links, and ignores files that it may not read or that are deleted concurrently.
 func SizeOf(dir string, skip func(path string) bool) (sum int64, err error) {
-	err = dirtree.Walk(dir, func(path string, e fs.DirEntry, err error) error {
+	err = filesys.WalkTree(dir, func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrPermission):
 			return nil

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -116,6 +116,6 @@ func (f *Forecast) Discards() bool {
 // SharesDisk reports whether containerd's store is on the node's disk. It compares sizes, because the subvolumes of one
 // disk have different device numbers.
 func (f *Forecast) SharesDisk() bool {
-	space, err := diskspace.Of(f.layers.dir)
+	space, err := filesys.SpaceOf(f.layers.dir)
 	return err == nil && int64(space.Size) == f.layers.own.Usage().Disk
 }

@@ -4,8 +4,6 @@ import (
 	"os"
 
 	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/internal/contentdir"
 )
 
 // OpenIngest opens the file into which containerd is downloading blob d, or the committed blob. A commit renames the
@@ -15,7 +13,7 @@ func (o *Overlay) OpenIngest(d digest.Digest) (f *os.File, ok bool) {
 	if !o.IsEnabled() {
 		return nil, false
 	}
-	ingest, ingestErr := os.Open(contentdir.Ingest(o.dir, d)) // first, so that a commit cannot hide both
+	ingest, ingestErr := os.Open(IngestPath(o.dir, d)) // first, so that a commit cannot hide both
 	committed, _, err := o.open(d)
 	if err != nil {
 		return ingest, ingestErr == nil

@@ -31,9 +31,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
-	"github.com/dockchains/dockchain/internal/contentdir"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -48,7 +47,7 @@ type Overlay struct {
 	own     *blobs.Store
 	records kv.Bucket
 	log     *slog.Logger
-	damaged *cache.LRU[digest.Digest, time.Time] // modification times of containerd's damaged files
+	damaged *lru.LRU[digest.Digest, time.Time] // modification times of containerd's damaged files
 
 	saving sync.Mutex // held while links change, and taken before mu
 
@@ -64,7 +63,7 @@ func NewOverlay(dir string, own *blobs.Store, records kv.Bucket, log *slog.Logge
 		own:     own,
 		records: records,
 		log:     log,
-		damaged: cache.New[digest.Digest, time.Time](maxDamaged),
+		damaged: lru.New[digest.Digest, time.Time](maxDamaged),
 		links:   map[digest.Digest]int64{},
 	}
 	o.Forecast = newForecast(o)
@@ -197,7 +196,7 @@ func (o *Overlay) open(d digest.Digest) (*os.File, fs.FileInfo, error) {
 
 // path returns the path of a blob in containerd's store. d must be valid.
 func (o *Overlay) path(d digest.Digest) string {
-	return contentdir.Blob(o.dir, d)
+	return BlobPath(o.dir, d)
 }
 
 func notFound(d digest.Digest) error { return fmt.Errorf("%s: %w", d, blobs.ErrNotFound) }

@@ -21,7 +21,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/storage/kvbatch"
 )
 
 const logPrefix, headPrefix, leafPrefix = "salvaged/log/", "salvaged/head/", "salvaged/leaf/"
@@ -139,5 +138,5 @@ func (l Logs) Delete(author ledger.AuthorID) error {
 	if err != nil {
 		return err
 	}
-	return kvbatch.Write(l.bucket, deletions)
+	return kv.WriteBatches(l.bucket, deletions)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
@@ -37,7 +37,7 @@ type Approvals struct {
 	now func() time.Time
 
 	mu       sync.Mutex // makes finding and creating a session atomic
-	sessions *cache.LRU[sessionKey, session]
+	sessions *lru.LRU[sessionKey, session]
 }
 
 type sessionKey struct{ login, repository string }
@@ -45,12 +45,12 @@ type sessionKey struct{ login, repository string }
 // A session holds the approvals of one login for one repository.
 type session struct {
 	firstUse time.Time
-	byDigest *cache.LRU[digest.Digest, time.Time]
+	byDigest *lru.LRU[digest.Digest, time.Time]
 }
 
 // NewApprovals returns an empty Approvals.
 func NewApprovals(now func() time.Time) *Approvals {
-	return &Approvals{now: now, sessions: cache.New[sessionKey, session](maxSessions)}
+	return &Approvals{now: now, sessions: lru.New[sessionKey, session](maxSessions)}
 }
 
 func keyOf(id login.Identity, ref upstream.Ref) sessionKey {
@@ -64,7 +64,7 @@ func (as *Approvals) Add(id login.Identity, ref upstream.Ref) {
 	defer as.mu.Unlock()
 	s, ok := as.sessions.Get(key)
 	if !ok {
-		s = session{firstUse: as.now(), byDigest: cache.New[digest.Digest, time.Time](maxSessionApprovals)}
+		s = session{firstUse: as.now(), byDigest: lru.New[digest.Digest, time.Time](maxSessionApprovals)}
 		as.sessions.Set(key, s)
 	}
 	s.byDigest.Set(ref.Digest, as.now())

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // maxSentPeers limits the peers for which sent bytes are counted, to the most recent.
@@ -13,14 +13,14 @@ const maxSentPeers = 1024
 // sentBytes counts the bytes sent to each peer in the last 24 hours. It is safe for concurrent use.
 type sentBytes struct {
 	mu     sync.Mutex
-	byPeer *cache.LRU[string, *hourlyBytes]
+	byPeer *lru.LRU[string, *hourlyBytes]
 }
 
 // hourlyBytes is a ring, indexed by the hour of the day.
 type hourlyBytes [24]struct{ hour, bytes int64 }
 
 func newSentBytes() *sentBytes {
-	return &sentBytes{byPeer: cache.New[string, *hourlyBytes](maxSentPeers)}
+	return &sentBytes{byPeer: lru.New[string, *hourlyBytes](maxSentPeers)}
 }
 
 func (s *sentBytes) add(id string, n int64, now time.Time) {

@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestDecodersRefuse(t *testing.T) {
 	t.Parallel()
-	p := nodetest.NewAuthor(t).Release(t, "1", nodetest.FakeInfohash).Encode()
-	one := nodetest.NewAuthor(t).ID
+	p := authortest.NewAuthor(t).Release(t, "1", authortest.FakeInfohash).Encode()
+	one := authortest.NewAuthor(t).ID
 	many := Encode(ReleasesResponse{Releases: slicesRepeat(json.RawMessage(p), MaxReleases+1)})
 	for _, c := range []struct {
 		name   string
@@ -58,8 +58,8 @@ func slicesRepeat[T any](v T, n int) []T {
 }
 
 func FuzzAnswers(f *testing.F) {
-	a := nodetest.NewAuthor(f)
-	f.Add(Encode(ReleasesResponse{Releases: []json.RawMessage{a.Release(f, "1", nodetest.FakeInfohash).Encode()}}))
+	a := authortest.NewAuthor(f)
+	f.Add(Encode(ReleasesResponse{Releases: []json.RawMessage{a.Release(f, "1", authortest.FakeInfohash).Encode()}}))
 	f.Add([]byte(`{"releases":null}`))
 	f.Add(Encode(FrozenResponse{Authors: []string{string(a.ID)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -86,7 +86,7 @@ func FuzzAnswers(f *testing.F) {
 
 // Each JSON request has exactly one accepted encoding.
 func FuzzSpelling(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + authortest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"a<b","tag":"1"}`))
 	f.Add([]byte(`{"author":"x","from":3,"to":18446744073709551615}`))
 	f.Add([]byte(`{"after":""}`))

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // maxCooldowns bounds the number of keys in a Cooldown.
@@ -14,10 +14,10 @@ const maxCooldowns = 256
 // The zero value is ready to use.
 type Cooldown struct {
 	once  sync.Once
-	until *cache.LRU[string, time.Time]
+	until *lru.LRU[string, time.Time]
 }
 
-func (c *Cooldown) init() { c.until = cache.New[string, time.Time](maxCooldowns) }
+func (c *Cooldown) init() { c.until = lru.New[string, time.Time](maxCooldowns) }
 
 // Active reports whether key is in its cooldown at the given time.
 func (c *Cooldown) Active(key string, now time.Time) bool {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -100,8 +100,8 @@ type PullList struct {
 	list         []*TrackedPull
 	nextID       uint64
 	dirty        map[uint64]bool
-	unattributed *cache.LRU[string, unattributedBytes] // bytes downloaded for each repository while it had no open pull
-	tagLookups   []tagLookup                           // tags that clients resolved recently, newest last
+	unattributed *lru.LRU[string, unattributedBytes] // bytes downloaded for each repository while it had no open pull
+	tagLookups   []tagLookup                         // tags that clients resolved recently, newest last
 	savings      *Savings
 	recent       *recentImages
 	outcomes     PullOutcomes
@@ -116,7 +116,7 @@ func newPullList(now func() time.Time, savings *Savings) *PullList {
 		nextID:       1,
 		outcomes:     newPullOutcomes(),
 		dirty:        map[uint64]bool{},
-		unattributed: cache.New[string, unattributedBytes](MaxPulls),
+		unattributed: lru.New[string, unattributedBytes](MaxPulls),
 	}
 }
 

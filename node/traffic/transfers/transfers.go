@@ -8,9 +8,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
@@ -39,7 +39,7 @@ type Deps struct {
 type Transfers struct {
 	deps         Deps
 	log          *slog.Logger
-	listings     *cache.LRU[digest.Digest, listing]
+	listings     *lru.LRU[digest.Digest, listing]
 	prefills     sync.Map   // the open *Prefill of each blob
 	PullConfig   PullConfig // the settings for pulls, with defaults applied
 	BlobLock     KeyedMutex // one download of a digest at a time
@@ -64,7 +64,7 @@ func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 	x := &Transfers{
 		deps:       deps,
 		log:        log,
-		listings:   cache.New[digest.Digest, listing](maxListings),
+		listings:   lru.New[digest.Digest, listing](maxListings),
 		PullConfig: cfg.Filled(),
 		PullList:   newPullList(deps.Clock.Now, savings),
 		Origins:    origins,

@@ -14,8 +14,8 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -24,7 +24,7 @@ const file = "/.well-known/dockchain"
 // world is an offline node with a clock of its own, and all hosts.
 type world struct {
 	*Resolver
-	stores *nodetest.Stores
+	stores *authortest.Stores
 	logs   *authorlogtest.Logs
 	t      *testing.T
 	web    *netns.Web
@@ -43,7 +43,7 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.web.Close() })
-	w.stores = nodetest.OpenStores(t)
+	w.stores = authortest.OpenStores(t)
 	w.open()
 	return w
 }
@@ -60,7 +60,7 @@ func (w *world) open() {
 		Ledger: w.stores.Ledger,
 		Clock:  now,
 		People: func() *people.Trust { return &people.Trust{} },
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func (w *world) open() {
 }
 
 // claims has the log of an author arrive, after more claims; "-" before a name ends one.
-func (w *world) claims(a *nodetest.Author, names ...string) {
+func (w *world) claims(a *authortest.Author, names ...string) {
 	w.t.Helper()
 	for _, name := range names {
 		name, end := strings.CutPrefix(name, "-")
@@ -80,7 +80,7 @@ func (w *world) claims(a *nodetest.Author, names ...string) {
 			w.t.Fatal(err)
 		}
 	}
-	nodetest.ImportLog(w.t, w.deps.Ledger, a)
+	authortest.ImportLog(w.t, w.deps.Ledger, a)
 	head, _ := a.Ledger.Head(a.ID)
 	if _, err := w.logs.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
 		w.t.Fatal(err)
@@ -106,7 +106,7 @@ func (w *world) names(author ledger.AuthorID) (all []string) {
 
 // A name is checked within an hour, and then once a week, also after a restart and when the clock was set back.
 func TestWhenNamesAreChecked(t *testing.T) {
-	w, alice := newWorld(t), nodetest.NewAuthor(t)
+	w, alice := newWorld(t), authortest.NewAuthor(t)
 	w.web.Put("alice.example"+file, string(alice.ID))
 	w.claims(alice, "alice.example")
 	checks := func(when string, want int) {
@@ -130,7 +130,7 @@ func TestWhenNamesAreChecked(t *testing.T) {
 
 // Authors claim a name before they put up its proof.
 func TestProofThatComesLater(t *testing.T) {
-	w, alice := newWorld(t), nodetest.NewAuthor(t)
+	w, alice := newWorld(t), authortest.NewAuthor(t)
 	w.claims(alice, "alice.example")
 	w.passes(time.Hour, time.Minute)
 	w.web.Put("alice.example"+file, string(alice.ID))
@@ -140,7 +140,7 @@ func TestProofThatComesLater(t *testing.T) {
 }
 
 func TestLastClaimsCount(t *testing.T) {
-	w, alice := newWorld(t), nodetest.NewAuthor(t)
+	w, alice := newWorld(t), authortest.NewAuthor(t)
 	w.web.Put("", string(alice.ID))
 	var all []string
 	for i := range 11 {
@@ -155,7 +155,7 @@ func TestLastClaimsCount(t *testing.T) {
 
 // Claims are found in logs that an older release stored without claim records.
 func TestClaimsWithoutRecords(t *testing.T) {
-	w, alice := newWorld(t), nodetest.NewAuthor(t)
+	w, alice := newWorld(t), authortest.NewAuthor(t)
 	w.claims(alice, "alice.example")
 	if w.open(); len(w.claimsOf(alice.ID)) > 0 {
 		t.Fatal("the claim was saved")
@@ -167,7 +167,7 @@ func TestClaimsWithoutRecords(t *testing.T) {
 
 // The load on a host stays bounded when ten thousand authors claim its domain, and as many claim subdomains.
 func TestThreatClaimsAimedAtAHost(t *testing.T) {
-	w, alice := newWorld(t), nodetest.NewAuthor(t)
+	w, alice := newWorld(t), authortest.NewAuthor(t)
 	for i := range 10_000 {
 		w.replace(ledger.AuthorID(fmt.Sprint("one", i)), []claim{{"victim.example", 1}})
 	}
@@ -195,7 +195,7 @@ func answers(status int, header ...string) http.Handler {
 
 // Each failure names the URL, what went wrong and how to fix it.
 func TestWhatHostsAnswer(t *testing.T) {
-	w, alice := newWorld(t), nodetest.NewAuthor(t)
+	w, alice := newWorld(t), authortest.NewAuthor(t)
 	id := string(alice.ID)
 	leads := func(to string) http.Handler { return answers(http.StatusFound, "Location", to) }
 	w.web.Put("page.example", "<!doctype html><p>"+id)

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/identity"
@@ -84,7 +84,7 @@ type Resolver struct {
 	trustVersion int             // incremented whenever the user changes whom they trust
 	next         time.Time       // earliest time at which a check is due
 	cooldown     map[string]time.Time
-	negative     *cache.LRU[string, time.Time] // when a pull may query each host again
+	negative     *lru.LRU[string, time.Time] // when a pull may query each host again
 	results      map[string]uint64
 }
 
@@ -104,7 +104,7 @@ func OpenResolver(cfg Config, env Environment, deps ResolverDeps, log *slog.Logg
 		names:      map[string]*nameState{},
 		dirty:      map[string]bool{},
 		cooldown:   map[string]time.Time{},
-		negative:   cache.New[string, time.Time](maxNegativeEntries),
+		negative:   lru.New[string, time.Time](maxNegativeEntries),
 		results:    map[string]uint64{},
 	}
 	if err := r.load(); err != nil {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -79,17 +79,17 @@ type Approver struct {
 	decisions decisionCache
 	syncs     *logSyncs
 	// forged caches invalid signatures. Anyone can write thousands, so each is verified only once.
-	forged  *cache.LRU[forgery, struct{}]
+	forged  *lru.LRU[forgery, struct{}]
 	parents parentIndexes
 	// approved caches the configs and layers of images that passed the rules, because clients request them next. An
 	// entry is valid only while its policyState equals the current one.
-	approved *cache.LRU[repoBlob, policyState]
+	approved *lru.LRU[repoBlob, policyState]
 	// subjects maps artifacts, such as signatures and SBOMs, to the images that they are attached to. Some artifacts
 	// name that image only in their tag, which a client's later requests by digest do not include.
-	subjects *cache.LRU[repoBlob, digest.Digest]
+	subjects *lru.LRU[repoBlob, digest.Digest]
 	// runnable caches whether a container runtime could run or unpack a blob that claims to be part of a signature,
 	// SBOM or similar artifact.
-	runnable *cache.LRU[digest.Digest, bool]
+	runnable *lru.LRU[digest.Digest, bool]
 }
 
 // NewApprover returns an Approver that applies the rules in file. An invalid file is not an error here; see
@@ -99,13 +99,13 @@ func NewApprover(file *PolicyFile, deps ApproverDeps, log *slog.Logger) *Approve
 		deps:      deps,
 		file:      file,
 		log:       log,
-		decisions: decisionCache{entries: cache.New[string, cachedDecision](maxDecisions)},
+		decisions: decisionCache{entries: lru.New[string, cachedDecision](maxDecisions)},
 		syncs:     newLogSyncs(),
-		forged:    cache.New[forgery, struct{}](maxForgeries),
-		parents:   parentIndexes{byManifest: cache.New[digest.Digest, []digest.Digest](maxIndexedManifests)},
-		approved:  cache.New[repoBlob, policyState](maxApprovedBlobs),
-		subjects:  cache.New[repoBlob, digest.Digest](maxAttachments),
-		runnable:  cache.New[digest.Digest, bool](maxAttachments),
+		forged:    lru.New[forgery, struct{}](maxForgeries),
+		parents:   parentIndexes{byManifest: lru.New[digest.Digest, []digest.Digest](maxIndexedManifests)},
+		approved:  lru.New[repoBlob, policyState](maxApprovedBlobs),
+		subjects:  lru.New[repoBlob, digest.Digest](maxAttachments),
+		runnable:  lru.New[digest.Digest, bool](maxAttachments),
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/author/people"
 )
 
@@ -25,7 +25,7 @@ const (
 // results.
 type decisionCache struct {
 	mu         sync.Mutex
-	entries    *cache.LRU[string, cachedDecision]
+	entries    *lru.LRU[string, cachedDecision]
 	generation int
 }
 

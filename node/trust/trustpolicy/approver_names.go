@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/refhost"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -18,7 +18,7 @@ import (
 // known author's app:1 is hers, not Docker Hub's, so her names count only if they spell out a host.
 func (ap *Approver) checkLocalName(ctx context.Context, s fetch.Subject, name string) ledger.Reason {
 	allowed := ledger.Reason{Rule: RuleTrusted, OK: true}
-	_, _, hasHost := refhost.Cut(name)
+	_, _, hasHost := typed.CutHost(name)
 	if isKnown, _ := ap.deps.Catalog.Trusts(s.Author); name == "" || (isKnown && !hasHost) {
 		return allowed
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -171,7 +171,7 @@ func decide(ctx context.Context, x *Approver, target string, u Use) (*ledger.Rea
 // the manifest after the index, and signatures on the index count for it.
 type parentIndexes struct {
 	mu         sync.Mutex
-	byManifest *cache.LRU[digest.Digest, []digest.Digest] // the indexes that list each manifest, at most 8 each
+	byManifest *lru.LRU[digest.Digest, []digest.Digest] // the indexes that list each manifest, at most 8 each
 }
 
 const maxIndexedManifests = 50_000

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // world is a node without a network that has the logs of others.
@@ -20,9 +20,9 @@ type world struct {
 
 func newWorld(t testing.TB) world {
 	t.Helper()
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{IsRegistry: isLocalRegistry})
+	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{IsRegistry: isLocalRegistry})
 	path := filepath.Join(t.TempDir(), "trust.toml")
-	file := NewPolicyFile(path, PolicyFileDeps{Store: l.Store}, nodetest.DiscardLogger)
+	file := NewPolicyFile(path, PolicyFileDeps{Store: l.Store}, authortest.DiscardLogger)
 	return world{NewApprover(file, ApproverDeps{
 		Me:      l.Me,
 		Store:   l.Store,
@@ -31,18 +31,18 @@ func newWorld(t testing.TB) world {
 		Dates:   l.Dates,
 		Catalog: l.Catalog,
 		Syncer:  l.Syncer,
-	}, nodetest.DiscardLogger), t}
+	}, authortest.DiscardLogger), t}
 }
 
 // says has a log say things, and this node read it.
-func (w world) says(a *nodetest.Author, all ...ledger.Statement) {
+func (w world) says(a *authortest.Author, all ...ledger.Statement) {
 	w.t.Helper()
 	for _, st := range all {
 		if _, err := a.Ledger.Append(w.t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 			w.t.Fatal(err)
 		}
 	}
-	nodetest.ImportLog(w.t, w.deps.Ledger, a)
+	authortest.ImportLog(w.t, w.deps.Ledger, a)
 	var entries []*ledger.Entry
 	if err := w.deps.Ledger.EntriesOf(w.t.Context(), a.ID, 0, func(e *ledger.Entry) error { entries = append(entries, e); return nil }); err != nil {
 		w.t.Fatal(err)
@@ -90,7 +90,7 @@ func attest(t testing.TB, s ledger.ImageSignature) ledger.Statement {
 func TestRevokedSignature(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	alice := nodetest.NewAuthor(t)
+	alice := authortest.NewAuthor(t)
 	w.trusts("alice", string(alice.ID))
 	w.requires(1, "quay.io/org/app")
 	w.says(alice, attest(t, anImage), &ledger.Revoke{Digest: anImage.Digest, Reason: "it has a hole"})

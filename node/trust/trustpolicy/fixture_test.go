@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -29,7 +29,7 @@ func newStandingWorld(t testing.TB) *standingWorld {
 	t.Helper()
 	now := clock.Source{Time: func() time.Time { return today }}
 	w := &standingWorld{t: t, trusted: &people.Trust{}, applied: map[ledger.AuthorID]uint64{}}
-	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{Clock: now, IsRegistry: isLocalRegistry})
+	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{Clock: now, IsRegistry: isLocalRegistry})
 	w.Rater = NewRater(RaterDeps{
 		Me:        l.Me,
 		Store:     l.Store,
@@ -40,14 +40,14 @@ func newStandingWorld(t testing.TB) *standingWorld {
 		Catalog:   l.Catalog,
 		Syncer:    l.Syncer,
 		Signer:    l.Signer,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	w.deps.People = func() *people.Trust { return w.trusted }
 	l.Catalog.OnEntries(func(entries []*ledger.Entry) error { w.OnEntries(entries); return nil })
 	return w
 }
 
 // trusts has the user trust people, by their authors.
-func (w *standingWorld) trusts(names map[string][]*nodetest.Author) {
+func (w *standingWorld) trusts(names map[string][]*authortest.Author) {
 	w.t.Helper()
 	next, err := (&people.Trust{}).Change(func(t *people.Trust) error {
 		for name, authors := range names {
@@ -64,7 +64,7 @@ func (w *standingWorld) trusts(names map[string][]*nodetest.Author) {
 }
 
 // says has an author say things, and this node read it.
-func (w *standingWorld) says(a *nodetest.Author, all ...ledger.Statement) {
+func (w *standingWorld) says(a *authortest.Author, all ...ledger.Statement) {
 	w.t.Helper()
 	for _, st := range all {
 		if _, err := a.Ledger.Append(w.t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
@@ -74,7 +74,7 @@ func (w *standingWorld) says(a *nodetest.Author, all ...ledger.Statement) {
 	w.hears(a)
 }
 
-func (w *standingWorld) hears(a *nodetest.Author) {
+func (w *standingWorld) hears(a *authortest.Author) {
 	w.t.Helper()
 	from := w.applied[a.ID]
 	head, err := a.Ledger.Head(a.ID)
@@ -95,7 +95,7 @@ func (w *standingWorld) hears(a *nodetest.Author) {
 }
 
 // releases has an author release the n-th image as REPO:TAG.
-func (w *standingWorld) releases(a *nodetest.Author, repo, tag string, n int) ledger.Release {
+func (w *standingWorld) releases(a *authortest.Author, repo, tag string, n int) ledger.Release {
 	w.t.Helper()
 	p, err := ledgertest.AppendRelease(w.t.Context(), a.Ledger, a.ID, a.Key, ledgertest.Release(repo, tag, n))
 	if err != nil {
@@ -110,7 +110,7 @@ func (w *standingWorld) releases(a *nodetest.Author, repo, tag string, n int) le
 }
 
 // stands wants an image to stand so: "80  4 people".
-func (w *standingWorld) stands(what string, a *nodetest.Author, repo, want string) {
+func (w *standingWorld) stands(what string, a *authortest.Author, repo, want string) {
 	w.t.Helper()
 	if err := w.RescoreIfStale(); err != nil {
 		w.t.Fatal(err)
@@ -121,7 +121,7 @@ func (w *standingWorld) stands(what string, a *nodetest.Author, repo, want strin
 }
 
 // ran is a report of an author on a release, of so many four weeks before these.
-func ran(of *nodetest.Author, r ledger.Release, ago, days, bad int) ledger.Statement {
+func ran(of *authortest.Author, r ledger.Release, ago, days, bad int) ledger.Statement {
 	s := ledger.Report{
 		Author: of.ID, Repo: r.Repo, Release: r.Seq, Digest: r.Image.Digest,
 		From: ledger.ReportFrom(today).AddDate(0, 0, -ago*ledger.ReportDays), Days: days, Bad: bad,
@@ -129,7 +129,7 @@ func ran(of *nodetest.Author, r ledger.Release, ago, days, bad int) ledger.State
 	return said(s.Attest())
 }
 
-func vouch(a *nodetest.Author, days int) ledger.Statement {
+func vouch(a *authortest.Author, days int) ledger.Statement {
 	j := ledger.Judgement{Of: a.ID, Until: today.AddDate(0, 0, days)}
 	return said(j.Attest())
 }
@@ -141,14 +141,14 @@ func said(a *ledger.Attest, err error) ledger.Statement {
 	return a
 }
 
-func endorse(a *nodetest.Author, r ledger.Release) ledger.Statement {
+func endorse(a *authortest.Author, r ledger.Release) ledger.Statement {
 	return &ledger.Endorse{Author: a.ID, Repo: r.Repo, Digest: r.Image.Digest}
 }
 
-func authors(t testing.TB, n int) []*nodetest.Author {
-	all := make([]*nodetest.Author, n)
+func authors(t testing.TB, n int) []*authortest.Author {
+	all := make([]*authortest.Author, n)
 	for i := range all {
-		all[i] = nodetest.NewAuthor(t)
+		all[i] = authortest.NewAuthor(t)
 	}
 	return all
 }

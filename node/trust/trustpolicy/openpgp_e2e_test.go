@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // gpg is alice, who has an OpenPGP key.
@@ -34,7 +34,7 @@ func (g gpg) signs(s ledger.ImageSignature) ledger.ImageSignature {
 func TestWhoSigned(t *testing.T) {
 	t.Parallel()
 	w, pgp := newWorld(t), newGPG(t)
-	alice, bob, stranger := nodetest.NewAuthor(t), nodetest.NewAuthor(t), nodetest.NewAuthor(t)
+	alice, bob, stranger := authortest.NewAuthor(t), authortest.NewAuthor(t), authortest.NewAuthor(t)
 	w.trusts("alice", string(alice.ID), pgp.public())
 	w.trusts("bob", string(bob.ID))
 	w.requires(2, "quay.io/org/*")
@@ -49,7 +49,7 @@ func TestWhoSigned(t *testing.T) {
 	w.says(bob, attest(t, otherRepo), attest(t, otherDigest), &ledger.Endorse{Author: alice.ID, Repo: "org/app", Digest: anImage.Digest})
 	w.wants("bob signed others", false, "bob did not")
 
-	dave := nodetest.NewAuthor(t)
+	dave := authortest.NewAuthor(t)
 	w.trusts("dave", string(dave.ID))
 	w.says(dave, attest(t, anImage))
 	w.wants("dave, too", true, "Signed by alice and dave")
@@ -59,7 +59,7 @@ func TestWhoSigned(t *testing.T) {
 func TestRevokedOpenPGPSignature(t *testing.T) {
 	t.Parallel()
 	w, pgp := newWorld(t), newGPG(t)
-	alice, stranger := nodetest.NewAuthor(t), nodetest.NewAuthor(t)
+	alice, stranger := authortest.NewAuthor(t), authortest.NewAuthor(t)
 	w.trusts("alice", string(alice.ID), pgp.public())
 	w.requires(1, "quay.io/org/app")
 	signed := attest(t, pgp.signs(anImage))
@@ -81,7 +81,7 @@ func (w world) strangers(pgp gpg, n int) {
 			forged.Comment = fmt.Sprint(i)
 			all[i] = attest(w.t, forged)
 		}
-		w.says(nodetest.NewAuthor(w.t), all...)
+		w.says(authortest.NewAuthor(w.t), all...)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestForgedSignaturesHideNone(t *testing.T) {
 	w.requires(1, "quay.io/org/app")
 	w.strangers(pgp, 1000)
 	w.wants("forged", false, "alice did not")
-	w.says(nodetest.NewAuthor(t), attest(t, pgp.signs(anImage)))
+	w.says(authortest.NewAuthor(t), attest(t, pgp.signs(anImage)))
 	w.strangers(pgp, 1000)
 	w.wants("among forged ones", true, "Signed by alice")
 }

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -28,7 +28,7 @@ type opinionLookups struct {
 	queue chan *opinionLookup
 
 	mu     sync.Mutex // makes start atomic
-	recent *cache.LRU[opinionID, *opinionLookup]
+	recent *lru.LRU[opinionID, *opinionLookup]
 }
 
 // An opinionID names an author's opinion of an image.
@@ -47,7 +47,7 @@ type opinionLookup struct {
 func newOpinionLookups() *opinionLookups {
 	return &opinionLookups{
 		queue:  make(chan *opinionLookup, maxQueuedOpinions),
-		recent: cache.New[opinionID, *opinionLookup](maxRecentOpinions),
+		recent: lru.New[opinionID, *opinionLookup](maxRecentOpinions),
 	}
 }
 

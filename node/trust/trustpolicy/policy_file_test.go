@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // The node's own registry host is stripped from rules, including hand-written ones: localhost:5000/alice/app is
@@ -14,7 +14,7 @@ func TestOwnRegistryInRules(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.file.deps.IsRegistry = func(host string) bool { return host == "localhost:5000" }
-	alice := nodetest.NewAuthor(t)
+	alice := authortest.NewAuthor(t)
 	file := "# mine\n[[person]]\nname = 'alice'\nkeys = ['" + string(alice.ID) + "']\n\n" +
 		"[[rule]]\nimages = 'localhost:5000/" + string(alice.ID) + "/*'\nsignatures = 1\n\n[[rule]]\nimages = 'localhost:5000/quay.io/org/*'\nsignatures = 1\n"
 	if err := os.WriteFile(w.file.path, []byte(file), 0o600); err != nil {

@@ -10,15 +10,15 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 // alike makes two authors whose ids have the same first eight characters, and not those of me.
-func alike(t *testing.T, me ledger.AuthorID) (one, other *nodetest.Author) {
+func alike(t *testing.T, me ledger.AuthorID) (one, other *authortest.Author) {
 	t.Helper()
-	seen := map[string]*nodetest.Author{}
+	seen := map[string]*authortest.Author{}
 	for {
-		a := nodetest.NewAuthor(t)
+		a := authortest.NewAuthor(t)
 		if a.ID[:8] == me[:8] {
 			continue
 		}
@@ -99,7 +99,7 @@ func TestFullImages(t *testing.T) {
 	full := string(one.ID) + "/hello"
 	w.means("hello:1", full+":1")
 	w.means(" docker pull Hello:1 ", full+":1")
-	for _, name := range []string{"hello", "hello:2", "tools/hello:1", full + ":1", "me/hello:1", "docker.io/library/hello:1", "", "a b", "magnet:?xt=urn:btih:" + nodetest.FakeInfohash} {
+	for _, name := range []string{"hello", "hello:2", "tools/hello:1", full + ":1", "me/hello:1", "docker.io/library/hello:1", "", "a b", "magnet:?xt=urn:btih:" + authortest.FakeInfohash} {
 		w.means(name)
 	}
 	w.releases(two, "hello", "1", 4)

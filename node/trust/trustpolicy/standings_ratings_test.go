@@ -9,18 +9,18 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func TestRatingsAreReadOnce(t *testing.T) {
 	t.Parallel()
-	w, alice, bob := newStandingWorld(t), nodetest.NewAuthor(t), nodetest.NewAuthor(t)
+	w, alice, bob := newStandingWorld(t), authortest.NewAuthor(t), authortest.NewAuthor(t)
 	reads := 0
 	w.ratings = authorlog.NewEntryCache(w.deps.Ledger, func(e *ledger.Entry, isValid bool) *rating {
 		reads++
 		return ratingOf(e, isValid)
 	})
-	w.trusts(map[string][]*nodetest.Author{"bob": {bob}})
+	w.trusts(map[string][]*authortest.Author{"bob": {bob}})
 	const count = 10
 	for i := range count {
 		w.says(bob, &ledger.Endorse{Author: alice.ID, Repo: "app", Digest: digest.FromString(fmt.Sprint(i))})
@@ -39,7 +39,7 @@ func TestRatingsAreReadOnce(t *testing.T) {
 
 func TestEndorsementsDisplaceNoVouch(t *testing.T) {
 	t.Parallel()
-	first := &rating{statement: vouch(nodetest.NewAuthor(t), 30)}
+	first := &rating{statement: vouch(authortest.NewAuthor(t), 30)}
 	later := slices.Repeat([]*rating{{statement: &ledger.Endorse{}}}, maxStatements)
 	if kept := trimRatings(append([]*rating{first}, later...)); len(kept) != maxStatements || kept[0] != first {
 		t.Errorf("kept %d ratings, beginning with %+v", len(kept), kept[0].statement)

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -41,7 +41,7 @@ func signs(repo string, n int) ledger.Statement {
 // standsElsewhere wants a repository of another registry to stand so.
 func (w *standingWorld) standsElsewhere(what, repo, want string) {
 	w.t.Helper()
-	w.stands(what, &nodetest.Author{}, repo, want)
+	w.stands(what, &authortest.Author{}, repo, want)
 }
 
 // An upstream image gets its standing from trusted people and local runs, not from being shared. It keeps it when the

@@ -8,12 +8,12 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-type named = map[string][]*nodetest.Author
+type named = map[string][]*authortest.Author
 
 // An image's standing follows the current statements of trusted people.
 func TestStanding(t *testing.T) {
@@ -137,7 +137,7 @@ func TestTransferred(t *testing.T) {
 	r := w.releases(old, "nginx", "1", 1)
 	w.says(ann, ran(old, r, 1, 28, 0), endorse(old, r))
 	w.stands("before", old, "nginx", "50  1 person")
-	gives := func(from, to *nodetest.Author) {
+	gives := func(from, to *authortest.Author) {
 		t.Helper()
 		w.says(from, &ledger.Transfer{Repo: "nginx", To: to.ID})
 		w.says(to, &ledger.Accept{Repo: "nginx", From: from.ID, Transfer: w.applied[from.ID] - 1})

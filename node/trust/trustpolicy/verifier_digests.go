@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/refhost"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
@@ -200,7 +200,7 @@ func splitTag(name string) (repo, tag string) {
 
 // qualifyName adds Docker's default registry and namespace to name if they are missing.
 func qualifyName(name string) string {
-	if _, _, hasHost := refhost.Cut(name); hasHost {
+	if _, _, hasHost := typed.CutHost(name); hasHost {
 		return name
 	}
 	if !strings.Contains(name, "/") {

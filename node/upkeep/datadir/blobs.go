@@ -4,8 +4,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // blobsStateFile says whether blobs/ is known to be empty. It is outside of that folder, which may be on another disk.
@@ -17,8 +17,8 @@ const (
 
 // HasBlobs reports whether the data directory home has any blob.
 func HasBlobs(home string) bool {
-	return !dirtree.IsEmpty(filepath.Join(home, "blobs", "sha256")) ||
-		!dirtree.IsEmpty(filepath.Join(home, "blobs", "sha512"))
+	return !filesys.IsEmpty(filepath.Join(home, "blobs", "sha256")) ||
+		!filesys.IsEmpty(filepath.Join(home, "blobs", "sha512"))
 }
 
 // ExpectsBlobs reports whether home should have the blobs that its records name. That is so unless it has stored none

@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // The folders of a data directory. Each may be a link to another disk, or a mount point.
@@ -55,7 +55,7 @@ func CheckLinks(home string) error {
 // Other files behind links stay, because they may not be the node's.
 func Remove(home string) (err error) {
 	for _, name := range contentFolders {
-		err = errors.Join(err, dirtree.Clear(filepath.Join(home, name)))
+		err = errors.Join(err, filesys.ClearDir(filepath.Join(home, name)))
 	}
 	for _, name := range attachmentFolders {
 		err = errors.Join(err, removeAttachments(filepath.Join(home, name)))
@@ -65,12 +65,12 @@ func Remove(home string) (err error) {
 			err = errors.Join(err, os.Remove(path))
 		}
 	}
-	return errors.Join(err, dirtree.Remove(home))
+	return errors.Join(err, filesys.RemoveTree(home))
 }
 
 // removeAttachments deletes the files in dir that are named by a digest.
 func removeAttachments(dir string) error {
-	entries, err := dirtree.List(dir)
+	entries, err := filesys.ListDir(dir)
 	for _, e := range entries {
 		if e.Type().IsRegular() && digest.SHA256.Validate(e.Name()) == nil {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // chownLike recursively sets the owner of dir to the owner of the path like. It acts only for root, who may be
@@ -33,7 +33,7 @@ func chownLike(like, dir string) error {
 
 // walkTrusted calls fn for dir and everything below it, following the links that checkLinkOwner accepts.
 func walkTrusted(dir string, fn func(path string, e fs.DirEntry) error) error {
-	return dirtree.Walk(dir, func(path string, e fs.DirEntry, err error) error {
+	return filesys.WalkTree(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

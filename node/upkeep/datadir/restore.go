@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -51,9 +51,9 @@ func MayRestore(home string) error {
 	if err := CheckLinks(home); err != nil {
 		return err
 	}
-	entries, err := dirtree.List(home)
+	entries, err := filesys.ListDir(home)
 	for _, e := range entries {
-		if !isFolder(e.Name()) || !dirtree.IsEmpty(filepath.Join(home, e.Name())) {
+		if !isFolder(e.Name()) || !filesys.IsEmpty(filepath.Join(home, e.Name())) {
 			return fmt.Errorf("%w: %s", ErrHasData, home)
 		}
 	}
@@ -175,7 +175,7 @@ func Create(dir string) error {
 // beginRestore creates the directory in home into which a backup is unpacked. It adds a symlink to each existing
 // folder of home, so that files for a folder on another disk are written straight to that disk.
 func beginRestore(home string) error {
-	folders, err := dirtree.List(home)
+	folders, err := filesys.ListDir(home)
 	if err != nil {
 		return err
 	}
@@ -200,15 +200,15 @@ func clearRestored(home string) error {
 	if CheckComplete(home) == nil {
 		return nil
 	}
-	entries, err := dirtree.List(home)
+	entries, err := filesys.ListDir(home)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
 		switch path := filepath.Join(home, e.Name()); {
-		case dirtree.IsLink(filepath.Join(home, RestoringDir, e.Name())):
+		case filesys.IsLink(filepath.Join(home, RestoringDir, e.Name())):
 			err = walkTrusted(path, removeFile)
-		case e.Name() == RestoringDir, dirtree.IsLink(path), e.IsDir() && dirtree.OnDifferentMounts(home, path):
+		case e.Name() == RestoringDir, filesys.IsLink(path), e.IsDir() && filesys.OnDifferentMounts(home, path):
 		default:
 			err = os.RemoveAll(path)
 		}

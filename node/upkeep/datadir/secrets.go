@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 // secretFiles returns the paths of the keys, tokens and invitations in home.
@@ -46,5 +46,5 @@ func ExposedSecrets(home string) []string { return slices.DeleteFunc(secretFiles
 
 func isPrivate(path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && filemode.IsPrivate(info.Mode())
+	return err == nil && filesys.IsPrivate(info.Mode())
 }

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/filemode"
+	"github.com/dockchains/dockchain/internal/filesys"
 )
 
 const socketFile = "api.sock"
@@ -82,5 +82,5 @@ func isOwnDir(path string) bool {
 		return false
 	}
 	user, _ := ownerOf(info)
-	return info.IsDir() && filemode.IsPrivate(info.Mode()) && user == os.Geteuid()
+	return info.IsDir() && filesys.IsPrivate(info.Mode()) && user == os.Geteuid()
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/internal/storage/kvbatch"
 	"github.com/dockchains/dockchain/node/store/loss"
 	"github.com/dockchains/dockchain/node/store/recordkind"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -63,7 +62,7 @@ func (m *Mender) closeCache() error {
 	if err := m.lost.Write(m.dir.path("db")); err != nil {
 		return err
 	}
-	return kvbatch.Write(bucket, changes)
+	return kv.WriteBatches(bucket, changes)
 }
 
 // closedRepositories returns a function that reports whether a repository may have lost a refusal of its registry, or

@@ -24,8 +24,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/store/loss"
@@ -82,7 +82,7 @@ func (d Dir) Loss(isEmpty, isPureCache bool) (loss.Loss, error) {
 // CheckAuthorExists returns an error if a node that has run before has lost all of its author's files. It would
 // otherwise get a new author, and treat its releases as a stranger's.
 func (d Dir) CheckAuthorExists() error {
-	if !d.has(witnessKeyFile) || !dirtree.IsEmpty(d.path("author")) {
+	if !d.has(witnessKeyFile) || !filesys.IsEmpty(d.path("author")) {
 		return nil
 	}
 	return &damage.Error{

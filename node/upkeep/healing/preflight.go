@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/damage"
@@ -71,4 +71,4 @@ func (d Dir) wasMoreThanCache() bool {
 	return keeperstate.In(d.home).IsKeeper() || (hasRun && slices.ContainsFunc(proofs, d.hasFiles))
 }
 
-func (d Dir) hasFiles(name string) bool { return !dirtree.IsEmpty(d.path(name)) }
+func (d Dir) hasFiles(name string) bool { return !filesys.IsEmpty(d.path(name)) }

@@ -11,8 +11,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
@@ -22,7 +22,7 @@ const unclaimedFile = "unclaimed"
 
 // KeepAllContent lists all blobs and public posts, because any of them may be the only copy.
 func (d Dir) KeepAllContent(content *blobs.Store) error {
-	posts, err := dirtree.List(d.path("talk"))
+	posts, err := filesys.ListDir(d.path("talk"))
 	if err != nil {
 		return err
 	}

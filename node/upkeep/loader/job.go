@@ -14,7 +14,7 @@ import (
 	"github.com/distribution/reference"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport/engine"
 )
@@ -138,7 +138,7 @@ func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, ima
 	if !d.machine.Here {
 		return 0
 	}
-	space, err := diskspace.Of(imageDir(os.DirFS("/"), d.machine))
+	space, err := filesys.SpaceOf(imageDir(os.DirFS("/"), d.machine))
 	if err != nil {
 		d.log.Debug("cannot determine Docker's free disk space", "err", err)
 		return 0

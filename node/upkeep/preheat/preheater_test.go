@@ -16,8 +16,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/site"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -102,8 +102,8 @@ func expectError(t *testing.T, got, want error) {
 // preheat runs the command on web-1. Both members download with pulls.
 func preheat(ctx context.Context, t *testing.T, pulls *fakePulls, s fakeSite, req Request) ([]Preheated, error) {
 	deps := Deps{Net: fakeNet{}, Site: &s, Pulls: pulls}
-	self := New(deps, nodetest.DiscardLogger)
-	s.other = New(deps, nodetest.DiscardLogger)
+	self := New(deps, authortest.DiscardLogger)
+	s.other = New(deps, authortest.DiscardLogger)
 	t.Cleanup(self.Stop)
 	t.Cleanup(s.other.Stop)
 	return self.Preheat(ctx, req, func(transfers.Progress) {})

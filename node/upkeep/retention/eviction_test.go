@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -205,7 +205,7 @@ func TestEachRecordIsScannedOnce(t *testing.T) {
 				n.add(fmt.Sprint(upstreamTag, i))
 			}
 			advance(time.Hour)
-			records := &nodetest.ScanCounter{Bucket: &n.upstream}
+			records := &authortest.ScanCounter{Bucket: &n.upstream}
 			n.gc.deps.Upstream = records
 			expect(t, "images", run(n), count)
 			expect(t, "scanned tags and images", records.InViews.Load(), 2*count)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/tags"
+	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -363,7 +363,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 			i.Platforms, i.Partial = content.Here, len(content.Here) < len(content.Platforms)
 		}
 	}
-	slices.SortFunc(names[min(1, len(names)):], tags.CompareNames)
+	slices.SortFunc(names[min(1, len(names)):], versions.CompareNames)
 	names = slices.Compact(names)
 	if i.Ref = i.Digest; len(names) > 0 {
 		i.Ref, i.Names = names[0], names[1:]

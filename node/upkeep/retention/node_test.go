@@ -23,10 +23,10 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -55,7 +55,7 @@ const (
 // Change its images and errors only while no service runs in the background.
 type testNode struct {
 	t                 *testing.T
-	alice             *nodetest.Author
+	alice             *authortest.Author
 	blobs             *blobs.Store
 	inventory         *seed.Inventory
 	records, upstream kv.Mem
@@ -80,7 +80,7 @@ func runNode(t *testing.T, name string, cfg StorageConfig, test func(*testing.T,
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
-			n := &testNode{t: t, alice: nodetest.NewAuthor(t), inventory: seed.NewInventory()}
+			n := &testNode{t: t, alice: authortest.NewAuthor(t), inventory: seed.NewInventory()}
 			n.fetcher = &fakeFetcher{n: n}
 			var err error
 			n.blobs, err = blobs.Open(t.TempDir())

@@ -8,8 +8,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -37,14 +37,14 @@ type replicaState struct {
 	lookups     int                           // requests in progress
 	sizes       map[metainfo.Infohash]int64   // size of each replica in bytes
 	pending     map[metainfo.Infohash]release // replicas that are not here yet
-	lastRefusal *cache.LRU[peer.ID, time.Time]
+	lastRefusal *lru.LRU[peer.ID, time.Time]
 }
 
 // loadReplicas reads from the database which images this node stores at the request of peers.
 func (pn *Pinner) loadReplicas() error {
 	l := &pn.replicas
 	l.pending = map[metainfo.Infohash]release{}
-	l.sizes, l.lastRefusal = map[metainfo.Infohash]int64{}, cache.New[peer.ID, time.Time](maxReplicaRequesters)
+	l.sizes, l.lastRefusal = map[metainfo.Infohash]int64{}, lru.New[peer.ID, time.Time](maxReplicaRequesters)
 	return pn.deps.Records.View(func(tx kv.Txn) error {
 		for key := range tx.Each(replicaKey, "") {
 			ih, err := metainfo.ParseInfohash(key)

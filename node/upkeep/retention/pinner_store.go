@@ -12,8 +12,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -177,7 +177,7 @@ func (p *pinList) wake() {
 type PinState struct {
 	Cfg    StorageConfig
 	Pins   pinList
-	counts *cache.LRU[metainfo.Infohash, holderCount]
+	counts *lru.LRU[metainfo.Infohash, holderCount]
 	wanted atomic.Pointer[wantedSet]
 
 	lastEvicted atomic.Pointer[evictedRelease]
@@ -191,7 +191,7 @@ func (s *PinState) IsPinned(root digest.Digest) bool {
 
 // OpenPinState loads the pins and followed names from records.
 func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
-	state := &PinState{Cfg: cfg.withDefaults(), counts: cache.New[metainfo.Infohash, holderCount](maxCounts)}
+	state := &PinState{Cfg: cfg.withDefaults(), counts: lru.New[metainfo.Infohash, holderCount](maxCounts)}
 	state.wanted.Store(&wantedSet{})
 	state.lastEvicted.Store(&evictedRelease{})
 	p := &state.Pins

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -15,7 +15,7 @@ import (
 // Any pin record that decodes has a valid digest and survives a round trip.
 func FuzzKeptPins(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-	f.Add(peers.Encode(pinRecord{Digest: d, Infohash: nodetest.FakeInfohash, Author: "bafkrei", Name: "app:1", Size: 7, Follows: "bafkrei/app"}))
+	f.Add(peers.Encode(pinRecord{Digest: d, Infohash: authortest.FakeInfohash, Author: "bafkrei", Name: "app:1", Size: 7, Follows: "bafkrei/app"}))
 	f.Add(peers.Encode(followRecord{Digest: d}))
 	f.Add(peers.Encode(publish.ProposedRelease{Root: d, Map: d}))
 	f.Add(peers.Encode(keepResponse{New: true}))
@@ -41,10 +41,10 @@ func FuzzKeptPins(f *testing.F) {
 
 // A name that is followed names one author and one repository.
 func FuzzFollow(f *testing.F) {
-	l := authorlogtest.Open(f, nodetest.OpenStores(f), authorlogtest.Config{})
+	l := authorlogtest.Open(f, authortest.OpenStores(f), authorlogtest.Config{})
 	puller := mirror.NewPuller(mirror.PullerDeps{
 		Store: l.Store, Transfers: l.Transfers, Catalog: l.Catalog, Gates: fakeSeeder{},
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	x := &Pinner{deps: PinnerDeps{Catalog: l.Catalog, Shares: l.Catalog.Shares, Puller: puller}}
 	for _, name := range []string{"quay.io/org/app", "Index.Docker.io:443/postgres:17", "me/app", "me/app:1", "me/app@sha256:", "alice/app", "me/team/app:v1"} {
 		f.Add(name)

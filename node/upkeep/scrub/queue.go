@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 // A queue is a set of blobs, each with the time when its check is due. It has one consumer.
@@ -18,7 +18,7 @@ type queue struct {
 
 	mu       sync.Mutex
 	due      map[digest.Digest]time.Time
-	backoffs *cache.LRU[digest.Digest, backoff]
+	backoffs *lru.LRU[digest.Digest, backoff]
 }
 
 type backoff struct {
@@ -34,7 +34,7 @@ func newQueue(delay time.Duration, maxDoublings int) *queue {
 		maxDoublings: maxDoublings,
 		added:        make(chan struct{}, 1),
 		due:          map[digest.Digest]time.Time{},
-		backoffs:     cache.New[digest.Digest, backoff](maxTracked),
+		backoffs:     lru.New[digest.Digest, backoff](maxTracked),
 	}
 }
 

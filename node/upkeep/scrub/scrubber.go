@@ -19,8 +19,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/store/contentstore"
@@ -65,8 +65,8 @@ type Scrubber struct {
 	retried, served *queue
 	repairs         chan pendingRepair
 	clients         activity
-	requests        *cache.LRU[request, struct{}]
-	firstSent       *cache.LRU[digest.Digest, time.Time] // when each blob was first served since its last successful check
+	requests        *lru.LRU[request, struct{}]
+	firstSent       *lru.LRU[digest.Digest, time.Time] // when each blob was first served since its last successful check
 }
 
 type request struct {
@@ -88,8 +88,8 @@ func New(deps Deps, log *slog.Logger) *Scrubber {
 		retried:   newQueue(0, 0),
 		served:    newQueue(servedDelay, maxDoublings),
 		repairs:   make(chan pendingRepair, maxTracked),
-		requests:  cache.New[request, struct{}](maxTracked),
-		firstSent: cache.New[digest.Digest, time.Time](maxTracked),
+		requests:  lru.New[request, struct{}](maxTracked),
+		firstSent: lru.New[digest.Digest, time.Time](maxTracked),
 	}
 }
 

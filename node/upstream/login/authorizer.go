@@ -25,7 +25,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
@@ -90,9 +90,9 @@ type Config struct {
 type Authorizer struct {
 	cfg Config
 
-	tokens     *cache.LRU[tokenKey, token]
-	lockouts   *cache.LRU[loginKey, lockout]
-	challenges *cache.LRU[string, string] // the registry's last challenge, by scope
+	tokens     *lru.LRU[tokenKey, token]
+	lockouts   *lru.LRU[loginKey, lockout]
+	challenges *lru.LRU[string, string] // the registry's last challenge, by scope
 }
 
 // New returns an Authorizer with no cached tokens.
@@ -102,9 +102,9 @@ func New(cfg Config) *Authorizer {
 	}
 	return &Authorizer{
 		cfg:        cfg,
-		tokens:     cache.New[tokenKey, token](maxTokens),
-		lockouts:   cache.New[loginKey, lockout](maxTokens),
-		challenges: cache.New[string, string](maxTokens),
+		tokens:     lru.New[tokenKey, token](maxTokens),
+		lockouts:   lru.New[loginKey, lockout](maxTokens),
+		challenges: lru.New[string, string](maxTokens),
 	}
 }
 
@@ -181,7 +181,7 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (_ *http.Res
 // DoFresh is like Do, but neither uses nor replaces the cached tokens.
 func (k *Authorizer) DoFresh(req *http.Request, scope string, send Send) (_ *http.Response, loggedIn bool, _ error) {
 	fresh := *k
-	fresh.tokens = cache.New[tokenKey, token](1)
+	fresh.tokens = lru.New[tokenKey, token](1)
 	return fresh.Do(req, scope, send)
 }
 

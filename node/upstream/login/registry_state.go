@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/lru"
 )
 
 const (
@@ -24,7 +24,7 @@ type Reader struct {
 	run func(name, server string) (Secret, error) // queries a credential helper; nil runs the real program
 
 	mu     sync.Mutex // never held while a helper runs
-	states *cache.LRU[string, *registryState]
+	states *lru.LRU[string, *registryState]
 }
 
 // stateOf returns the state of the registry host. It starts a new one if the version of the auth files has changed.
@@ -32,7 +32,7 @@ func (r *Reader) stateOf(host, version string) *registryState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.states == nil {
-		r.states = cache.New[string, *registryState](maxTokens)
+		r.states = lru.New[string, *registryState](maxTokens)
 	}
 	host = parseAuthKey(host).host
 	if s, ok := r.states.Get(host); ok && s.version == version {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -47,7 +47,7 @@ func (m *Machine) LeaveFree(percent float64) {
 
 // freePercent returns how much of the machine's disk is free, or 0 if that is unknown.
 func (m *Machine) freePercent() float64 {
-	space, _ := diskspace.Of(fmt.Sprintf("/proc/%d/root%s", m.pid, Disk))
+	space, _ := filesys.SpaceOf(fmt.Sprintf("/proc/%d/root%s", m.pid, Disk))
 	return 100 * float64(space.Free) / float64(max(space.Size, 1))
 }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/keepers"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
 // Follow makes m keep the releases of author that match pattern, such as "*".
@@ -51,7 +51,7 @@ func (w *World) Job(key string, settings ...Setting) *Member {
 }
 
 // UseProofs makes later jobs sign from proofs, however short the log is.
-func (w *World) UseProofs() { w.publishOnly = &keepers.PublishOnly{MaxLog: 0} }
+func (w *World) UseProofs() { w.publishOnly = &keeper.PublishOnly{MaxLog: 0} }
 
 // Fallbacks returns a log line for each such job that has needed the log.
 func (w *World) Fallbacks() []string { return w.logLines("the job needs the whole log") }

@@ -22,7 +22,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/keepers"
+	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/simnet"
 )
@@ -45,7 +45,7 @@ type World struct {
 	scale      int64
 	rotations  atomic.Int64 // of the passwords
 
-	publishOnly *keepers.PublishOnly // for jobs
+	publishOnly *keeper.PublishOnly // for jobs
 }
 
 // New returns a world with an empty registry. It ends with the scenario.

@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -30,7 +30,7 @@ type Config struct {
 
 // Logs are the services of package authorlog, a Signer, and the stores below them.
 type Logs struct {
-	*nodetest.Stores
+	*authortest.Stores
 	Peers      *peers.Peers
 	Transfers  *transfers.Transfers
 	Validator  *authorlog.Validator
@@ -46,9 +46,9 @@ type Logs struct {
 }
 
 // Open builds the services on stores.
-func Open(t testing.TB, stores *nodetest.Stores, cfg Config) *Logs {
+func Open(t testing.TB, stores *authortest.Stores, cfg Config) *Logs {
 	t.Helper()
-	s, log := &Logs{Stores: stores}, nodetest.DiscardLogger
+	s, log := &Logs{Stores: stores}, authortest.DiscardLogger
 	var err error
 	s.Peers = peers.New(peers.Deps{
 		Reputation: s.Reputation,

@@ -10,8 +10,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -20,7 +20,7 @@ import (
 // OpenLogs returns the stores and logs of a new node.
 func OpenLogs(t testing.TB) *authorlogtest.Logs {
 	t.Helper()
-	return authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	return authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
 }
 
 // Services has the services of package seed.
@@ -41,7 +41,7 @@ func NewSeeder(t testing.TB, l *authorlogtest.Logs) (s Services) {
 	s.Content = seed.NewContent(seed.ContentDeps{
 		Store: l.Store,
 		Blobs: l.Blobs,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	s.Gates = seed.NewGates(seed.GatesDeps{
 		Store:     l.Store,
 		Blobs:     l.Blobs,
@@ -57,7 +57,7 @@ func NewSeeder(t testing.TB, l *authorlogtest.Logs) (s Services) {
 		Inventory: s.Inventory,
 		Content:   s.Content,
 		Gates:     s.Gates,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func NewSeeder(t testing.TB, l *authorlogtest.Logs) (s Services) {
 		Content:     s.Content,
 		Gates:       s.Gates,
 		LocalImages: s.LocalImages,
-	}, nodetest.DiscardLogger)
+	}, authortest.DiscardLogger)
 	return s
 }
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4/y"
 
-	"github.com/dockchains/dockchain/internal/dirtree"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
 
@@ -130,7 +130,7 @@ func walkWriteAheadLogs(logs []string, visit visitor) error {
 }
 
 func (c *Checker) filesByExtension() (map[string][]string, error) {
-	entries, err := dirtree.List(c.dir)
+	entries, err := filesys.ListDir(c.dir)
 	files := map[string][]string{}
 	for _, e := range entries {
 		ext := filepath.Ext(e.Name())

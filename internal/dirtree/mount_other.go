@@ -1,6 +1,0 @@
-//go:build !unix
-
-package dirtree
-
-// OnDifferentMounts returns false on this platform.
-func OnDifferentMounts(_, _ string) bool { return false }

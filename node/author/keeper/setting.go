@@ -1,0 +1,72 @@
+package keeper
+
+// This file parses what names a keeper: the setting, and the key for CI. A keeper is a node that follows an
+// author, and stores each entry and image before the command that signs it succeeds.
+//
+// Each value of the setting is an address in a form of the setting bootstrap. It applies to the node's first network,
+// unless it begins with "NETWORK=".
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/typed"
+)
+
+// NoKeeper in place of an address means to sign without a keeper.
+const NoKeeper = "none"
+
+// SplitSetting returns the parts of a value. network is "" for the first one.
+func SplitSetting(value string) (network, address string) {
+	if network, address, ok := strings.Cut(value, "="); ok {
+		return strings.ToLower(typed.Word(network)), address
+	}
+	return "", value
+}
+
+// JoinSetting is the inverse of [SplitSetting].
+func JoinSetting(network, address string) string { return strings.TrimPrefix(network+"="+address, "=") }
+
+// NormalizeSetting returns value with its address as a multiaddr, or as [NoKeeper].
+func NormalizeSetting(value string) (_ string, err error) {
+	network, address := SplitSetting(typed.Word(value))
+	if strings.EqualFold(typed.Word(address), NoKeeper) {
+		return JoinSetting(network, NoKeeper), nil
+	}
+	address, err = typed.JoinAddress(address)
+	return JoinSetting(network, address), err
+}
+
+// CheckSettings returns an error if a value is invalid, or two are for the same network.
+func CheckSettings(values []string) error {
+	seen := map[string]bool{}
+	for _, value := range values {
+		if _, err := NormalizeSetting(value); err != nil {
+			return err
+		}
+		network, _ := SplitSetting(value)
+		if seen[network] {
+			return errors.New("a network has one keeper, which orders your log; other servers only need to follow you")
+		}
+		seen[network] = true
+	}
+	return nil
+}
+
+// SettingFor returns the address that values give for a network, or "".
+func SettingFor(values []string, network string, isFirst bool) string {
+	for _, value := range values {
+		if name, address := SplitSetting(value); (name == "" && isFirst) || (name != "" && name == network) {
+			return address
+		}
+	}
+	return ""
+}
+
+// HostOf returns the name or IP address in a multiaddr, for messages.
+func HostOf(address string) string {
+	if parts := strings.Split(address, "/"); len(parts) > 2 {
+		return parts[2]
+	}
+	return address
+}

@@ -3,25 +3,53 @@ package node
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/imagesearch"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/serve/actions"
+	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
-// backend implements [api.Backend]. It adds the methods that only the HTTP API has. It overrides none, so that the Go
-// API and the HTTP API behave alike: steps that both need belong in package actions.
-type backend struct {
-	*exchange.Exchange
-	node *Node
+// apiBackend connects the API's main routes to their services.
+func apiBackend(s *services.Services) api.Backend {
+	return api.Backend{
+		Node:      s,
+		Images:    s.Actions.Images,
+		Verifier:  s.Verifier,
+		Pinner:    s.Pinner,
+		Collector: s.Collector,
+		Catalog:   s.Catalog,
+		People:    s.Actions.People,
+		Peers:     s.Peers,
+		Transfers: s.Transfers,
+		Logs:      s.Actions.Logs,
+		Keys:      s.Actions.Keys,
+		Signer:    s.Signer,
+		Witnesses: s.Witnesses,
+	}
 }
 
-// SearchPage is Search, and also reports whether the results are complete.
-func (b backend) SearchPage(ctx context.Context, req authorlog.SearchRequest) (imagesearch.SearchPage, error) {
-	return b.node.services.Actions.Images.SearchPage(ctx, req)
+// trustAPI implements [api.Trust]. Trusting a person also sets her alias and fetches her log, which the Approver does not.
+type trustAPI struct {
+	*trustpolicy.Approver
+	people *actions.People
 }
 
-// UnrequireAs removes the signature rule for the given image pattern and role.
-func (b backend) UnrequireAs(ctx context.Context, images, role string) (trustpolicy.TrustStatus, error) {
-	return b.node.services.Approver.UnrequireAs(ctx, images, role)
+func (t trustAPI) Trusted(ctx context.Context) (api.TrustStatus, error) { return t.people.Trusted(ctx) }
+
+func (t trustAPI) Trust(ctx context.Context, req api.TrustRequest) (api.TrustStatus, error) {
+	return t.people.Trust(ctx, req)
+}
+
+func (t trustAPI) TrustText(ctx context.Context) ([]byte, error) { return t.PolicyText(ctx) }
+
+// lookerAPI implements [api.Looker].
+type lookerAPI struct {
+	imagesearch.Service
+	reader *fetch.ContentsReader
+}
+
+func (l lookerAPI) Look(ctx context.Context, target string) error {
+	return l.reader.Discover(ctx, target)
 }

@@ -20,7 +20,7 @@ func TestNetworkIsRemembered(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer n.Close()
-		s, err := n.Exchange().Status(t.Context())
+		s, err := n.services.Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,8 +9,11 @@ import (
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
+// stockAPI implements [api.Stock].
+type stockAPI struct{ node *Node }
+
 // Images lists the local images. The disk usage totals include unfinished downloads and the database.
-func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (retention.ImagesHere, error) {
+func (b stockAPI) Images(ctx context.Context, req retention.ImagesRequest) (retention.ImagesHere, error) {
 	here, err := b.node.services.Collector.Images(ctx, req)
 	if err != nil {
 		return here, err

@@ -20,7 +20,7 @@ func TestWhichLogBudgetApplies(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer n.Close()
-		if got := n.Exchange().Limits().Budget; got != want {
+		if got := n.services.Quotas.Limits().Budget; got != want {
 			t.Errorf("%s: the budget is %d, want %d", name, got, want)
 		}
 		if then != nil {

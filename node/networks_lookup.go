@@ -25,7 +25,7 @@ func (n *Node) asNetwork() multinet.Network {
 			Store:     n.store,
 			Blobs:     n.blobs,
 			Ledger:    n.ledger,
-			Pushed:    n.exchange.Pushed,
+			Pushed:    s.Deps.Pushed,
 			Signer:    s.Signer,
 			Rater:     s.Rater,
 			Collector: s.Collector,

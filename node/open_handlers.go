@@ -16,14 +16,15 @@ func (n *Node) openRegistry() error {
 	cfg.Prefix = n.prefix()
 	cfg.Blobs = n.blobs
 	cfg.Bucket = n.store.Registry()
-	cfg.Exchange = registryAdapter{n.exchange, n.services.Publisher}
+	adapter := registryAdapter{n.services}
+	cfg.Authors = adapter
 	cfg.Pulls = n.services.Pulls
 	cfg.Blocks = n.services.Pulls
-	cfg.Lists = n.exchange
-	cfg.Counter = n.exchange
+	cfg.Lists = adapter
+	cfg.Counter = adapter
 	cfg.TagsWarning = n.services.Catalog.TagsWarning
 	cfg.Requesters = requesterAdapter{n.services.Puller, n}
-	cfg.Referrers = n.exchange
+	cfg.Referrers = adapter
 	cfg.AwaitPublish = n.ciKey != nil
 	cfg.Gateway = n.cfg.gateway()
 	cfg.Releases = ownReleases{n.services.Publisher, n.services.Fetcher, n.services.Signer, n.me.ID, n.online}
@@ -57,10 +58,10 @@ func (n *Node) openRegistry() error {
 // openHandlers builds the API, connects peers to the services, and binds the HTTP listeners.
 func (n *Node) openHandlers() error {
 	n.openPushListener()
-	b, metrics := backend{n.exchange, n}, n.metrics()
-	options := n.apiOptions(b)
+	metrics := n.metrics()
+	options := n.apiOptions()
 	options.Metrics = metrics
-	n.handler = api.Handler(b, options)
+	n.handler = api.Handler(apiBackend(n.services), options)
 	if !n.online {
 		return nil
 	}
@@ -75,7 +76,7 @@ func (n *Node) openHandlers() error {
 }
 
 // apiOptions connects each group of routes to its service.
-func (n *Node) apiOptions(b backend) api.Options {
+func (n *Node) apiOptions() api.Options {
 	s := n.services
 	options := api.Options{
 		Version:      n.cfg.Version,
@@ -86,8 +87,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		IsRegistry:   n.isRegistry,
 		Witness:      n.witness.Handler(func(err error) { n.log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:         &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
-		Looker:       n.exchange,
-		Searcher:     b,
+		Looker:       lookerAPI{s.Images, s.ContentsReader},
 		BriefStatus:  n.briefStatus,
 		CacheDetails: s.Images.CacheDetails,
 		Journal:      journalAPI{n},
@@ -104,8 +104,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Further:      n.secondaries.handler,
 		Audience:     n.checkAudience,
 		WebSeed:      s.Seeder,
-		Trust:        b,
-		Images:       s.Verifier,
+		Trust:        trustAPI{s.Approver, s.Actions.People},
 		Restored:     s.Signer.Restoration,
 		Sync:         s.Publisher.Sync,
 		ViaKeeper:    keeperAPI{s, n.registry},
@@ -126,7 +125,7 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Shares:       s.Sharer,
 		News:         s.News,
 		Top:          topImages{n.tally, s.Catalog},
-		Stock:        b,
+		Stock:        stockAPI{n},
 		Remover:      s.Collector,
 		Events:       n.notify.Handler(""), // the API's middleware checks the token
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node/audit/sealing"
 	"github.com/dockchains/dockchain/node/audit/timestamps"
 	"github.com/dockchains/dockchain/node/author/talk"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/serve/guests"
@@ -49,7 +48,6 @@ func (n *Node) openServices() error {
 	if err := n.keeperState().Migrate(n.services.Pinner.FollowsPattern()); err != nil {
 		n.log.Warn("cannot record whether this node is a keeper", "err", err)
 	}
-	n.exchange = exchange.Wrap(n.services.Handle())
 	if !n.online {
 		return nil
 	}

@@ -7,17 +7,47 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// registryAdapter implements registry.Exchange.
-type registryAdapter struct {
-	*exchange.Exchange
-	publisher *publish.Publisher
+// registryAdapter gives the registry the authors' releases, and counts what it serves.
+type registryAdapter struct{ s *services.Services }
+
+func (a registryAdapter) OwnerOf(first string) (authorlog.Owner, error) {
+	return a.s.Catalog.OwnerOf(first)
+}
+
+func (a registryAdapter) Released(ctx context.Context, ref string) (bool, error) {
+	return a.s.Catalog.IsReleased(ctx, ref)
+}
+
+func (a registryAdapter) Tags(ctx context.Context, name, after string, limit int) ([]string, error) {
+	return a.s.Fetcher.Tags(ctx, name, after, limit)
+}
+
+func (a registryAdapter) TagsOf(_ context.Context, name string, d digest.Digest) ([]string, error) {
+	return a.s.Catalog.TagsOf(name, d)
+}
+
+func (a registryAdapter) Repositories(_ context.Context, after string, limit int) ([]string, error) {
+	return a.s.Catalog.OwnRepositories(after, limit)
+}
+
+func (a registryAdapter) Aliases(ctx context.Context) ([]authorlog.Alias, error) {
+	return a.s.Catalog.Aliases(ctx)
+}
+
+func (a registryAdapter) Gives(name string, here bool) (count func(n int64)) {
+	return a.s.Puller.ServedCounter(name, here)
+}
+
+func (a registryAdapter) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
+	return a.s.Publisher.PublishReferrers(ctx, name, subject, signing.Way{})
 }
 
 // Publish publishes a queued push. It leaves the deletion markers alone: the push has cleared the earlier ones, and a
@@ -25,7 +55,7 @@ type registryAdapter struct {
 func (a registryAdapter) Publish(
 	ctx context.Context, req publish.PublishRequest, report func(transfers.Progress),
 ) (publish.Published, error) {
-	return a.publisher.Publish(ctx, req, report)
+	return a.s.Publisher.Publish(ctx, req, report)
 }
 
 // keeperAnswerTimeout limits how long a registry client waits while the keeper is asked for a manifest.

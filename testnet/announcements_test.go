@@ -9,7 +9,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -30,17 +29,17 @@ func TestThreatAnnouncementsRevealTrust(t *testing.T) {
 		net, ctx := startWithoutLogSpace(t, 5), t.Context()
 		alice, erin, rita, trusting, other := net.Node(0), net.Node(1), net.Node(2), net.Node(3), net.Node(4)
 		app := alice.Publish("app:1", fixture.TinyImage(1))
-		endorsed, err := erin.Exchange().Endorse(ctx, exchange.EndorseRequest{Target: app.Magnet})
+		endorsed, err := erin.Services().Endorse(ctx, api.EndorseRequest{Target: app.Magnet})
 		if err != nil {
 			t.Fatal(err)
 		}
 		friends := []string{endorsed.Author, rita.Publish("copy:1", fixture.TinyImage(1)).Author}
-		if _, err := trusting.Exchange().Trust(ctx, exchange.TrustRequest{Name: "friends", Keys: friends}); err != nil {
+		if _, err := trusting.Services().Actions.People.Trust(ctx, api.TrustRequest{Name: "friends", Keys: friends}); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range friends {
 			testnet.AwaitNil(t, "a trusted log", func() error {
-				return errorOf(trusting.Exchange().Ledger.Head(ledger.AuthorID(id)))
+				return errorOf(trusting.Services().Deps.Ledger.Head(ledger.AuthorID(id)))
 			})
 		}
 		for _, n := range []*testnet.Node{trusting, other} {
@@ -63,10 +62,10 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		alice, erin, bob := net.Node(0), net.Node(1), net.Node(2)
 		held, trusted := alice.Publish("app:1", fixture.TinyImage(1)), erin.Publish("app:1", fixture.TinyImage(2))
 		bob.Fetch(held.Magnet)
-		err := errorOf(bob.Exchange().Trust(ctx, exchange.TrustRequest{Name: "erin", Keys: []string{trusted.Author}}))
+		err := errorOf(bob.Services().Actions.People.Trust(ctx, api.TrustRequest{Name: "erin", Keys: []string{trusted.Author}}))
 		bob.Stop() // so that he does not become a custodian
 		for _, n := range []*testnet.Node{alice, erin} {
-			err = errors.Join(err, errorOf(n.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: "me/app:1"})))
+			err = errors.Join(err, errorOf(n.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/app:1"})))
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -75,7 +74,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		bob = bob.Start()
 		for _, link := range []string{held.Magnet, trusted.Magnet} {
 			testnet.Await(t, "Bob to catch up", func() bool {
-				return errorOf(bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)) != nil
+				return errorOf(bob.Services().Fetch(ctx, api.FetchRequest{Target: link}, nil)) != nil
 			})
 			bob.Refuses(link, ledger.RuleUnrevoked)
 		}
@@ -97,7 +96,7 @@ func TestPrivateRecordsStayInside(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net, ctx := testnet.New(t, 1).Start(), t.Context()
 		n, outsider := net.Node(0), net.Hostile()
-		refuse := func([]byte) ([]byte, error) { return nil, exchange.ErrNotFound }
+		refuse := func([]byte) ([]byte, error) { return nil, api.ErrNotFound }
 		outsider.Answer("notices", refuse).Answer("releases", refuse).Connect(n)
 		fixture.AddNetwork(t, clientOf(n), api.NetworkRequest{Name: "acme"})
 		acme := clientOf(n).In("acme")
@@ -105,7 +104,7 @@ func TestPrivateRecordsStayInside(t *testing.T) {
 		if err = errors.Join(err, errorOf(acme.Revoke(ctx, api.RevokeRequest{Target: p.Digest}))); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Exchange().Show(ctx, testnet.BareMagnet(t, p.Magnet)); !errors.Is(err, exchange.ErrNotFound) {
+		if _, err := n.Services().Actions.Images.Show(ctx, testnet.BareMagnet(t, p.Magnet)); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("in the public network: %v", err)
 		}
 		time.Sleep(2 * time.Minute)

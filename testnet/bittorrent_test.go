@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -30,7 +30,7 @@ func TestWebSeedServesOnlyPublishedImages(t *testing.T) {
 				t.Errorf("%s: %d, want %d", path, got, want)
 			}
 		}
-		if _, err := n.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
+		if _, err := n.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
 			t.Fatal(err)
 		}
 		for _, path := range []string{name + "/oci-layout", name + root, name + ".torrent"} {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -33,8 +33,8 @@ func TestClientLoginsColdStart(t *testing.T) {
 				t.Errorf("the registry sent %d bytes of a layer of %d", sent, size)
 			}
 		}
-		pulls, err := nodes[0].Exchange().Pulls(t.Context(), exchange.PullsRequest{})
-		if err != nil || len(pulls) != 1 || pulls[0].State == exchange.PullFailed {
+		pulls, err := nodes[0].Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+		if err != nil || len(pulls) != 1 || pulls[0].State == api.PullFailed {
 			t.Errorf("pulls: %+v, %v", pulls, err)
 		}
 		mirrorClient{nodes[0], o, "Bearer anonymous"}.wantNothing(l)

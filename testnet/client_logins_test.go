@@ -18,7 +18,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/access"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -27,8 +30,8 @@ import (
 // newRelayingSite starts the members of a site that have no logins, and accept those of their clients.
 func newRelayingSite(t testing.TB, size int, changes ...func(*node.Config)) []*testnet.Node {
 	secret := officeSecret(t)
-	nodes := site(testnet.New(t, size).Configure(func(_ int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
+	nodes := onOneLAN(testnet.New(t, size).Configure(func(_ int, cfg *node.Config) {
+		cfg.Site = site.Config{Name: "office", SecretFile: secret}
 		cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
 		for _, change := range changes {
 			change(cfg)
@@ -36,7 +39,7 @@ func newRelayingSite(t testing.TB, size int, changes ...func(*node.Config)) []*t
 	})).Nodes()
 	for _, n := range nodes {
 		testnet.Await(t, "all members", func() bool {
-			return fixture.Services(n.Exchange()).Site.Status().Members == size-1
+			return n.Services().Site.Status().Members == size-1
 		})
 	}
 	return nodes
@@ -242,7 +245,7 @@ func TestClientLoginsReleaseListsPrivateLayer(t *testing.T) {
 		hostile.Connect(n)
 		p, name := fixture.NewPuller(t, n), string(author.ID)+"/app"
 		p.Pull(name + ":1")
-		if c, err := n.Exchange().OpenContent(t.Context(), name, fixture.LargestBlob(l)); err == nil {
+		if c, err := n.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: fixture.LargestBlob(l)}, pull.Options{Requester: access.As(access.Local)}); err == nil {
 			t.Errorf("an author who knows only its digest opens a private layer (close: %v)", c.Close())
 		}
 
@@ -260,8 +263,8 @@ func TestClientLoginsSignatures(t *testing.T) {
 		signed := fixture.TinyImage(645).Lay(t)
 		o.Push(signed, "1")
 		o.Push(fixture.TinyImage(646).Lay(t), "unsigned")
-		signer := exchange.TrustRequest{Name: "ci", Keys: []string{o.Sign(signed)}}
-		if _, err := n.Exchange().Trust(t.Context(), signer); err != nil {
+		signer := api.TrustRequest{Name: "ci", Keys: []string{o.Sign(signed)}}
+		if _, err := n.Services().Actions.People.Trust(t.Context(), signer); err != nil {
 			t.Fatal(err)
 		}
 		fixture.Trust(t, n, nil).Require(1, o.Host+"/org/app")

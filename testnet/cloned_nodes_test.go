@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -38,7 +38,7 @@ func join(hub *testnet.Node, nodes ...*testnet.Node) {
 // publishing tries to publish.
 func publishing(t testing.TB, n *testnet.Node, tag string, seed uint64) error {
 	t.Helper()
-	_, err := n.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + fixture.TinyImage(seed).Lay(t).Dir, As: "me/app:" + tag}, nil)
+	_, err := n.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + fixture.TinyImage(seed).Lay(t).Dir, As: "me/app:" + tag}, nil)
 	return err
 }
 
@@ -86,7 +86,7 @@ func TestLostDatabaseForksNothing(t *testing.T) {
 		early := make(chan error, 1)
 		go func() { early <- publishing(t, b, "3", 992) }() // before any peer connects
 		b.Connect(hub)
-		if err := <-early; err != nil && !errors.Is(err, exchange.ErrBehind) {
+		if err := <-early; err != nil && !errors.Is(err, api.ErrBehind) {
 			t.Errorf("publishing without peers: %v", err)
 		}
 		if err := publishing(t, b, "3", 992); err != nil {
@@ -105,14 +105,14 @@ func TestCopiesAtOnce(t *testing.T) {
 			t.Fatalf("alone: %v", err)
 		}
 		join(hub, b.Start())
-		if err := publishing(t, b, "3", 972); !errors.Is(err, exchange.ErrCopied) {
+		if err := publishing(t, b, "3", 972); !errors.Is(err, api.ErrCopied) {
 			t.Errorf("the copy that came second signs: %v", err)
 		}
-		if err := publishing(t, a, "3", 973); !errors.Is(err, exchange.ErrCopied) {
+		if err := publishing(t, a, "3", 973); !errors.Is(err, api.ErrCopied) {
 			t.Errorf("the copy that was first signs: %v", err)
 		}
 		for _, n := range []*testnet.Node{a, b} {
-			s, err := n.Exchange().Status(t.Context())
+			s, err := n.Services().Status(t.Context())
 			if err != nil || len(s.Copies) != 1 || !s.Copies[0].Signs || s.Copies[0].SeenBy != hub.ID().String() {
 				t.Errorf("status of %s: %+v, %v", n, s.Copies, err)
 			}
@@ -124,26 +124,26 @@ func TestCopiesAtOnce(t *testing.T) {
 		fixture.AwaitSameLog(t, author, 4, hub, a)
 
 		join(hub, b.Start())
-		awaitRefused(t, a, 974, exchange.ErrCopied) // it may sign once more before it hears of the other, who is yet to sign
-		now, err := a.Exchange().Log(t.Context(), exchange.LogRequest{Author: author})
+		awaitRefused(t, a, 974, api.ErrCopied) // it may sign once more before it hears of the other, who is yet to sign
+		now, err := a.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: author})
 		if err != nil {
 			t.Fatal(err)
 		}
 		end := now.Size + 3 // two changes of keys and a release
-		got, err := a.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{Alone: true})
+		got, err := a.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{Alone: true})
 		if err != nil || !got.CanSign || len(got.Dropped) > 0 {
 			t.Fatalf("deciding for one: %+v, %v", got, err)
 		}
 		if err := publishing(t, a, "4", 975); err != nil {
 			t.Errorf("the one that was decided for: %v", err)
 		}
-		awaitRefused(t, b, 976, exchange.ErrReplaced)
+		awaitRefused(t, b, 976, api.ErrReplaced)
 		testnet.AwaitNil(t, "the other one to know that it is replaced", func() error {
-			_, err := b.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{Alone: true})
+			_, err := b.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{Alone: true})
 			if err == nil {
 				t.Fatal("the other one changes the keys too, which would freeze the log for good")
 			}
-			if errors.Is(err, exchange.ErrReplaced) {
+			if errors.Is(err, api.ErrReplaced) {
 				return nil
 			}
 			return err
@@ -174,11 +174,11 @@ func TestCopiesThatForked(t *testing.T) {
 		fixture.AwaitSameLog(t, author, 3, hub)
 		a.Stop()
 		join(hub, b.Start())
-		awaitRefused(t, b, 983, exchange.ErrOwnFrozen)
-		if s, err := b.Exchange().Author(t.Context(), "me"); err != nil || !s.Thaws {
+		awaitRefused(t, b, 983, api.ErrOwnFrozen)
+		if s, err := b.Services().Signer.Author(t.Context(), "me"); err != nil || !s.Thaws {
 			t.Errorf("the frozen log: %+v, %v", s, err)
 		}
-		if _, err := b.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{}); err != nil {
+		if _, err := b.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{}); err != nil {
 			t.Fatal(err)
 		}
 		if err := publishing(t, b, "after", 984); err != nil {
@@ -187,7 +187,7 @@ func TestCopiesThatForked(t *testing.T) {
 		fixture.AwaitSameLog(t, author, 6, hub, b)
 		b.Stop()
 		join(hub, a.Start())
-		awaitRefused(t, a, 985, exchange.ErrReplaced)
+		awaitRefused(t, a, 985, api.ErrReplaced)
 		fixture.AwaitSameLog(t, author, 6, hub, a)
 	})
 }

@@ -8,25 +8,25 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 func TestContentStoreOwnCopyReturns(t *testing.T) {
 	t.Parallel()
-	pin := func(req exchange.PinRequest) func(*contentSite) {
+	pin := func(req api.PinRequest) func(*contentSite) {
 		return func(s *contentSite) {
 			req.Target = s.name
-			_, err := s.nodes[0].Exchange().Pin(s.t.Context(), req, nil)
+			_, err := s.nodes[0].Services().Actions.Images.Pin(s.t.Context(), req, nil)
 			s.must(err)
 			s.wantCopies(1)
 		}
 	}
 	awaitCopy := func(s *contentSite) { testnet.Await(s.t, "the node's copy", func() bool { return s.has(s.layer) }) }
 	for name, act := range map[string]func(*contentSite){
-		"pin":     pin(exchange.PinRequest{}),
-		"follow":  pin(exchange.PinRequest{Follow: true, NoFetch: true}),
+		"pin":     pin(api.PinRequest{}),
+		"follow":  pin(api.PinRequest{Follow: true, NoFetch: true}),
 		"publish": func(s *contentSite) { s.nodes[0].PublishLayout("app:1", s.image) },
 		"push": func(s *contentSite) {
 			url := "http://" + s.nodes[0].Addresses().Registry + "/v2/mine/blobs/uploads/?digest=" + s.layer.String()
@@ -35,7 +35,7 @@ func TestContentStoreOwnCopyReturns(t *testing.T) {
 			s.must(res.Body.Close())
 		},
 		"share": func(s *contentSite) {
-			_, err := s.nodes[0].Exchange().Share(s.t.Context(), exchange.ShareRequest{Name: s.name}, nil)
+			_, err := s.nodes[0].Services().Sharer.Share(s.t.Context(), api.ShareRequest{Name: s.name}, nil)
 			s.must(err)
 			s.wantCopies(1)
 		},

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -41,10 +41,10 @@ func newContentSite(t testing.TB, members, others int) *contentSite {
 	s.image = testnet.Image{Seed: 650, Layers: []int64{contentLayerSize}}.Lay(t)
 	s.layer, s.name = fixture.LargestBlob(s.image), s.origin.Host+"/org/app:1"
 	s.origin.Push(s.image, "1")
-	s.nodes = site(testnet.New(t, members+others).Configure(func(i int, cfg *node.Config) {
+	s.nodes = onOneLAN(testnet.New(t, members+others).Configure(func(i int, cfg *node.Config) {
 		cfg.RegistryCA = filepath.Join(cfg.Home, "ca.crt")
 		if i < members {
-			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
+			cfg.Site = site.Config{Name: "office", SecretFile: secret}
 		}
 		if i == 0 {
 			cfg.Storage.ContainerdContent = root
@@ -52,7 +52,7 @@ func newContentSite(t testing.TB, members, others int) *contentSite {
 	})).Nodes()
 	for _, n := range s.nodes[:members] {
 		testnet.Await(t, "all members", func() bool {
-			return fixture.Services(n.Exchange()).Site.Status().Members == members-1
+			return n.Services().Site.Status().Members == members-1
 		})
 	}
 	return s
@@ -102,7 +102,7 @@ func (s *contentSite) wantCopies(n int64) {
 
 func (s *contentSite) wantLinked(layers int) {
 	s.t.Helper()
-	status, err := s.nodes[0].Exchange().Status(s.t.Context())
+	status, err := s.nodes[0].Services().Status(s.t.Context())
 	s.must(err)
 	if st := status.Storage; st.Containerd.Layers != layers || st.Used >= contentLayerSize {
 		s.t.Errorf("the node uses %d bytes, and containerd has %+v", st.Used, st.Containerd)
@@ -167,7 +167,7 @@ func TestContentStoreImageRemoved(t *testing.T) {
 			t.Errorf("the running transfer ends with %s, %v", got, err)
 		}
 		s.wantLinked(0)
-		list, err := fixture.APIOf(s.nodes[0]).Images(t.Context(), exchange.ImagesRequest{})
+		list, err := fixture.APIOf(s.nodes[0]).Images(t.Context(), api.ImagesRequest{})
 		if err != nil || len(list.Images) != 1 || list.Images[0].Size >= contentLayerSize {
 			t.Errorf("images: %+v, %v", list, err)
 		}
@@ -224,7 +224,7 @@ func TestThreatEarlierImage(t *testing.T) {
 			c := mirrorClient{n, other, ""}
 			_, _, err := c.do(http.MethodGet, c.url("manifests/1"))
 			s.must(err)
-			_, _ = n.Exchange().Pin(t.Context(), exchange.PinRequest{Target: other.Host + "/org/app:1"}, nil)
+			_, _ = n.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: other.Host + "/org/app:1"}, nil)
 			_, _, _ = c.do(http.MethodPost, "http://NODE/v2/mine/blobs/uploads/?mount="+s.layer.String())
 			for _, url := range []string{c.url("blobs/" + s.layer.String()), "http://NODE/v2/mine/blobs/" + s.layer.String()} {
 				if _, _, err := c.do(http.MethodGet, url); err == nil || fixture.NewPuller(t, n).Has(s.layer) {

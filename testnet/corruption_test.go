@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -40,7 +40,7 @@ func TestDamagedLayerIsFetchedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		archive := "docker-archive:" + filepath.Join(t.TempDir(), "app.tar")
-		if _, err := bob.TryFetch(image.Magnet, archive); !errors.Is(err, exchange.ErrDamaged) {
+		if _, err := bob.TryFetch(image.Magnet, archive); !errors.Is(err, api.ErrDamaged) {
 			t.Fatalf("a damaged image is exported with %v", err)
 		}
 		if got := bob.FetchTo(image.Magnet, archive); got.BytesFromPeers == 0 || got.BytesFromPeers > 2_000_000 {
@@ -77,7 +77,7 @@ func TestRestOfOwnImageStays(t *testing.T) {
 		if err := os.Remove(layerFile(t, n)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet}, nil); err == nil {
+		if _, err := n.Services().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet}, nil); err == nil {
 			t.Fatal("a layer came that nobody has")
 		}
 		fixture.Collect(t, n, -1)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -20,7 +20,7 @@ func TestThreatForkUndoesRevocation(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
 		alice, server, deceived := net.Node(0), net.Node(1), net.Node(2)
-		images := map[string]exchange.Published{}
+		images := map[string]api.Published{}
 		for i, tag := range []string{"bad", "bad-there", "moved", "moved-there", "good"} {
 			images[tag] = alice.Publish("app:"+tag, fixture.TinyImage(uint64(i)))
 			server.Fetch(images[tag].Magnet)
@@ -29,7 +29,7 @@ func TestThreatForkUndoesRevocation(t *testing.T) {
 		id, other := ledger.AuthorID(author), alice.Steal()
 		fixture.AwaitSameLog(t, author, 6, net.Nodes()...)
 		deceived.Stop()
-		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:bad"}); err != nil {
+		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:bad"}); err != nil {
 			t.Fatal(err)
 		}
 		alice.Publish("app:moved", fixture.TinyImage(10))
@@ -76,7 +76,7 @@ func TestThreatForkUndoesRevocation(t *testing.T) {
 
 		alice.Start().Connect(server)
 		awaitStands(t, alice, id, 6)
-		got, err := alice.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{})
+		got, err := alice.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
 		if err != nil || !slices.Equal(got.SignedAgain, []uint64{6, 1006}) {
 			t.Fatalf("recovered %+v, %v", got, err)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -67,7 +66,7 @@ func TestThreatForkUndoesRevocationOfMember(t *testing.T) {
 
 		c.alice.Start().Connect(dave)
 		testnet.Await(t, "the founder to hear of the removal", func() bool { return isRemoved(c.alice) })
-		got, err := c.alice.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{})
+		got, err := c.alice.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,7 +85,7 @@ func TestThreatWithheldRevocationInChurn(t *testing.T) {
 		bad := alice.Publish("app:1", fixture.TinyImage(1))
 		bob.Fetch(bad.Magnet)
 		bob.Stop()
-		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1"}); err != nil {
+		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
 			t.Fatal(err)
 		}
 		alice.Stop()

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -52,7 +51,7 @@ func TestFullNodePassesImagesOn(t *testing.T) {
 					t.Errorf("logged the full disk %d times and %d blobs, want each once", began, warnings)
 				}
 				_, err := m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
-				if !errors.Is(err, exchange.ErrNoSpace) && !errors.Is(err, exchange.ErrStorageQuota) {
+				if !errors.Is(err, api.ErrNoSpace) && !errors.Is(err, api.ErrStorageQuota) {
 					t.Errorf("fetch: %v, want a lack of space", err)
 				}
 				block := api.BlockRequest{Target: app.Root.Digest.String(), Reason: "malware"}
@@ -97,7 +96,7 @@ func TestFullNodePassesReleasesOn(t *testing.T) {
 					c.Pull(app.Name).WantImage(app).WantWithin(5 * time.Second)
 				}
 				_, err := m.API().Fetch(t.Context(), api.FetchRequest{Target: app.Name}, nil)
-				if !errors.Is(err, exchange.ErrStorageQuota) {
+				if !errors.Is(err, api.ErrStorageQuota) {
 					t.Errorf("fetch: %v, want the quota's error", err)
 				}
 				author.Corrupt(fixture.LargestBlob(app.Layout))
@@ -131,8 +130,8 @@ func TestFullNodeAppliesRules(t *testing.T) {
 		signed := lay(930)
 		o.Push(signed, "signed")
 		o.Push(lay(931), "unsigned")
-		vendor := exchange.TrustRequest{Name: "vendor", Keys: []string{o.Sign(signed)}}
-		if _, err := full.Node.Exchange().Trust(t.Context(), vendor); err != nil {
+		vendor := api.TrustRequest{Name: "vendor", Keys: []string{o.Sign(signed)}}
+		if _, err := full.Node.Services().Actions.People.Trust(t.Context(), vendor); err != nil {
 			t.Fatal(err)
 		}
 		author.Node.PublishLayout("app:1", lay(932))

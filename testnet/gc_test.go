@@ -3,7 +3,7 @@ package main_test
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -18,8 +18,8 @@ func TestCollectWhatWasDeleted(t *testing.T) {
 		for tag, l := range map[string]*testnet.Layout{"1": pushed, "2": published} {
 			pushLayout(t, n.Addresses().Registry, "me/app", tag, l)
 		}
-		pub := exchange.PublishRequest{Source: "blobs:" + published.Root.Digest.String(), As: "me/app:2"}
-		p, err := n.Exchange().Publish(t.Context(), pub, nil)
+		pub := api.PublishRequest{Source: "blobs:" + published.Root.Digest.String(), As: "me/app:2"}
+		p, err := n.Services().Actions.Images.Publish(t.Context(), pub, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func TestCollectWhatWasDeleted(t *testing.T) {
 		if res := fixture.Collect(t, n, 0); res.Images != 0 || res.Freed != 0 {
 			t.Errorf("something of this node's own gave way: %+v", res)
 		}
-		if _, err := n.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:2"}); err != nil {
+		if _, err := n.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
 			t.Fatal(err)
 		}
 		if res := fixture.Collect(t, n, 0); res.Images != 1 || layersOn(n, published) != 0 {

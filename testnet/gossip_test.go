@@ -11,7 +11,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
@@ -70,7 +71,7 @@ func TestBrokenSignature(t *testing.T) {
 		broken := brokenSignature(t, history.Release(release))
 
 		// A fetch is refused, and the verdict gives the reason.
-		l.hostile.Answer(exchange.OpReleases, func([]byte) ([]byte, error) { return testnet.EncodeReleases(broken), nil })
+		l.hostile.Answer(peers.OpReleases, func([]byte) ([]byte, error) { return testnet.EncodeReleases(broken), nil })
 		text := l.front.Refuses("magnet:?xt=urn:btih:"+release.Infohash, ledger.RuleSigned)
 		if !strings.Contains(text, "signature") {
 			t.Errorf("the verdict says %q", text)
@@ -160,7 +161,7 @@ func TestForkedLog(t *testing.T) {
 		second.Release(testnet.Invent("app", "3-forked"))
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		err := l.front.Exchange().CatchUp(ctx, author.ID, l.hostile.ID())
+		err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID())
 		if !errors.Is(err, ledger.ErrFork) {
 			t.Errorf("catching up with a forked log that is longer: %v", err)
 		}
@@ -173,7 +174,7 @@ func TestForkedLog(t *testing.T) {
 func (l *line) keeps(t testing.TB, a *testnet.Author, size uint64, not ...ledger.Release) {
 	t.Helper()
 	for _, n := range []*testnet.Node{l.front, l.behind} {
-		head, err := n.Exchange().Ledger.Head(a.ID)
+		head, err := n.Services().Deps.Ledger.Head(a.ID)
 		if err != nil || head.Size != size {
 			t.Errorf("%s has %d entries of the log (%v), want %d", n, head.Size, err, size)
 		}
@@ -214,9 +215,9 @@ func TestShrinkingLog(t *testing.T) {
 			"entries past an older checkpoint":   testnet.EncodeLog(2, leaves[2:], short.Checkpoint),
 			"entries from elsewhere":             testnet.EncodeLog(2, leaves[1:2], short.Checkpoint),
 		} {
-			l.hostile.Answer(exchange.OpLog, func([]byte) ([]byte, error) { return answer, nil })
+			l.hostile.Answer(peers.OpLog, func([]byte) ([]byte, error) { return answer, nil })
 			ctx, cancel := testnet.Deadline(t)
-			err := l.front.Exchange().CatchUp(ctx, author.ID, l.hostile.ID())
+			err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID())
 			cancel()
 			t.Logf("%s: %v", name, err)
 			l.keeps(t, author, 3)
@@ -246,26 +247,26 @@ func TestEntriesOfAMegabyte(t *testing.T) {
 		proved := history.Release(release)
 		huge := bytes.Repeat([]byte("a"), 1<<20)
 
-		l.hostile.Answer(exchange.OpReleases, func([]byte) ([]byte, error) {
+		l.hostile.Answer(peers.OpReleases, func([]byte) ([]byte, error) {
 			return testnet.EncodeReleases([]byte(`"` + string(huge) + `"`)), nil
 		})
-		l.hostile.Answer(exchange.OpReconcile, testnet.AnswerHead(author.ID, 2, tlog.Hash{}))
-		l.hostile.Answer(exchange.OpLog, func([]byte) ([]byte, error) {
+		l.hostile.Answer(peers.OpReconcile, testnet.AnswerHead(author.ID, 2, tlog.Hash{}))
+		l.hostile.Answer(peers.OpLog, func([]byte) ([]byte, error) {
 			return testnet.EncodeLog(2, [][]byte{proved.Inception, huge[:ledger.MaxLeaf]}, proved.Checkpoint), nil
 		})
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		_, err := l.front.Exchange().Fetch(ctx, exchange.FetchRequest{
+		_, err := l.front.Services().Fetch(ctx, api.FetchRequest{
 			Target: "magnet:?xt=urn:btih:" + release.Infohash,
 		}, nil)
-		if !errors.Is(err, exchange.ErrTimeout) {
-			t.Errorf("fetching what only a huge answer names: %v, want %v", err, exchange.ErrTimeout)
+		if !errors.Is(err, api.ErrTimeout) {
+			t.Errorf("fetching what only a huge answer names: %v, want %v", err, api.ErrTimeout)
 		}
 		l.front.AwaitReason(l.hostile.ID(), "did not deliver what it announced")
-		if err := l.front.Exchange().CatchUp(ctx, author.ID, l.hostile.ID()); err == nil {
+		if err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID()); err == nil {
 			t.Error("a log with an entry of a megabyte was accepted")
 		}
-		if _, err := l.front.Exchange().Ledger.Head(author.ID); !errors.Is(err, ledger.ErrUnknownAuthor) {
+		if _, err := l.front.Services().Deps.Ledger.Head(author.ID); !errors.Is(err, ledger.ErrUnknownAuthor) {
 			t.Errorf("something of that log is here: %v", err)
 		}
 		l.hearNothing(t, release)
@@ -278,7 +279,7 @@ func TestGarbageInComparison(t *testing.T) {
 		l := newLine(t)
 		hostile := l.Hostile()
 		l.CutPeer(l.behind, hostile.ID())
-		hostile.Answer(exchange.OpReconcile, func([]byte) ([]byte, error) { return []byte("\x01garbage"), nil })
+		hostile.Answer(peers.OpReconcile, func([]byte) ([]byte, error) { return []byte("\x01garbage"), nil })
 		hostile.Connect(l.front)
 		l.front.AwaitReason(hostile.ID(), "did not deliver what it announced")
 		l.flushed(t)

@@ -31,7 +31,7 @@ func TestPullFromNeighbour(t *testing.T) {
 	t.Parallel()
 	o, l := fixture.NewOrigin(t), testnet.Image{Seed: 2, Layers: []int64{3 << 20, 70 << 10}}.Lay(t)
 	o.Push(l, "1")
-	net := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
+	net := onOneLAN(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
 		cfg.Site.AnswerWithin, cfg.Pull.Patience = testnet.Patience, testnet.Patience // for a busy machine
 	}))
 	pullLayout(t, net.Node(0).Addresses().Registry, o.Host+"/org/app", "1", l)
@@ -55,7 +55,7 @@ func TestCutAndHeal(t *testing.T) {
 		a, b := net.Node(0), net.Node(1)
 		net.Cut(a, b)
 		testnet.Await(t, "the link to be cut", func() bool { return len(a.Members())+len(b.Members()) == 0 })
-		if err := a.Exchange().Connect(t.Context(), b.Addr()); err == nil {
+		if err := a.Services().Peers.Connect(t.Context(), b.Addr()); err == nil {
 			t.Error("connected over a cut link")
 		}
 		net.Heal(a, b)

@@ -178,15 +178,15 @@ func TestLostDatabaseSignsNothingOffline(t *testing.T) {
 			for range rotations {
 				wantNoError(t, onlyError(m.API().RotateKeys(t.Context())))
 			}
-			me := m.Node.Exchange().Me.ID
+			me := m.Node.Services().Deps.Me.ID
 			m.Stop()
 			wantNoError(t, os.RemoveAll(filepath.Join(m.Config.Home, "db")))
 			n, err := node.OpenOffline(m.Config, slog.New(slog.DiscardHandler))
 			wantNoError(t, err)
-			if got := n.Exchange().Me.ID; got != me {
+			if got := n.Services().Deps.Me.ID; got != me {
 				t.Errorf("the author is %s, and was %s", got, me)
 			}
-			if _, err := n.Exchange().RotateKeys(t.Context()); !errors.Is(err, api.ErrBehind) {
+			if _, err := n.Services().Actions.Keys.RotateKeys(t.Context()); !errors.Is(err, api.ErrBehind) {
 				t.Errorf("got %v, want ErrBehind", err)
 			}
 			wantNoError(t, n.Close())

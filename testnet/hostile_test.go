@@ -10,7 +10,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -24,7 +25,7 @@ type between struct {
 	publisher, victim *testnet.Node
 	hostile           *testnet.Hostile
 	layout            *testnet.Layout
-	published         exchange.Published
+	published         api.Published
 }
 
 func newBetween(t testing.TB, img testnet.Image) *between {
@@ -41,7 +42,7 @@ func newBetween(t testing.TB, img testnet.Image) *between {
 // fetchDespite fetches while only the hostile peer answers, waits until the
 // victim says what it did, lets the publisher come back, and wants the image
 // byte for byte.
-func (b *between) fetchDespite(t testing.TB, says string) exchange.Fetched {
+func (b *between) fetchDespite(t testing.TB, says string) api.Fetched {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "out")
 	wait := b.victim.FetchLater(testnet.BareMagnet(t, b.published.Magnet), "oci:"+out)
@@ -84,10 +85,10 @@ func TestWrongSmallBlobs(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		b := newBetween(t, testnet.Image{Seed: 11, Layers: []int64{20 << 10, 100}})
 		b.hostile.Mimic(b.publisher)
-		honest := b.publisher.Exchange().Operations()
-		b.hostile.Answer(exchange.OpBlob, func(req []byte) ([]byte, error) {
+		honest := b.publisher.Services().Operations()
+		b.hostile.Answer(peers.OpBlob, func(req []byte) ([]byte, error) {
 			for _, op := range honest {
-				if op.Name == exchange.OpBlob {
+				if op.Name == peers.OpBlob {
 					right, err := op.Answer(t.Context(), b.hostile.ID(), req)
 					return bytes.Repeat([]byte("x"), len(right)), err
 				}
@@ -126,7 +127,7 @@ func TestWrongImageInfo(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		b := newBetween(t, testnet.Image{Seed: 18, Layers: []int64{2 << 20}})
 		b.hostile.Mimic(b.publisher)
-		b.hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return []byte("d6:lengthi1ee"), nil })
+		b.hostile.Answer(peers.OpInfo, func([]byte) ([]byte, error) { return []byte("d6:lengthi1ee"), nil })
 		b.fetchDespite(t, "wrong piece")
 	})
 }
@@ -141,7 +142,7 @@ func TestWrongHashesInImageTorrent(t *testing.T) {
 		history := testnet.NewAuthor(t).History()
 		history.Serve(hostile, history.Release(offer.Release))
 		offer.Serve(hostile)
-		hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
+		hostile.Answer(peers.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
 		hostile.Connect(victim)
 
 		if text := victim.Refuses(offer.Magnet(), ledger.RuleContent); !strings.Contains(text, "do not match the torrents") {
@@ -157,7 +158,7 @@ func TestImageInfoIsServed(t *testing.T) {
 		pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 20, Layers: []int64{1 << 20}})
 		ih := testnet.InfohashOf(t, pub.Magnet)
 		ask := func(ih string) ([]byte, error) {
-			return net.Node(1).Host().Request(t.Context(), net.Node(0).ID(), exchange.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
+			return net.Node(1).Host().Request(t.Context(), net.Node(0).ID(), peers.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
 		}
 		if info, err := ask(ih.String()); err != nil || swarm.InfohashOf(info) != ih {
 			t.Errorf("the info dict: %d bytes, %v", len(info), err)
@@ -195,19 +196,19 @@ func TestRightPiecesOfAWrongBlob(t *testing.T) {
 				} else {
 					ctx, cancel := testnet.Deadline(t)
 					defer cancel()
-					if _, err := victim.Exchange().Fetch(ctx, exchange.FetchRequest{Target: offer.Magnet()}, nil); err == nil {
+					if _, err := victim.Services().Fetch(ctx, api.FetchRequest{Target: offer.Magnet()}, nil); err == nil {
 						t.Error("accepted a blob that is not what its manifest names")
 					}
 				}
 				testnet.WholeBlobs(t, victim.Home())
 				for d := range layout.Blobs {
 					if layout.Blobs[d] == size {
-						if _, err := victim.Exchange().Blobs.Stat(d); err == nil {
+						if _, err := victim.Services().Deps.Blobs.Stat(d); err == nil {
 							t.Errorf("the wrong bytes are kept as %s", d)
 						}
 					}
 				}
-				if s, err := victim.Exchange().Status(t.Context()); err != nil || s.Images != 0 {
+				if s, err := victim.Services().Status(t.Context()); err != nil || s.Images != 0 {
 					t.Errorf("the victim holds %d images (%v)", s.Images, err)
 				}
 			})

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -28,7 +27,7 @@ func TestImagesHere(t *testing.T) {
 		n.Fetch(second.Magnet)
 		own := n.Publish("mine:1", testnet.Image{Seed: 711, Layers: []int64{4 << 20}})
 		_, c := fixture.FetchQueueOf(t, n)
-		if _, err := c.Pin(t.Context(), exchange.PinRequest{Target: second.Digest}, nil); err != nil {
+		if _, err := c.Pin(t.Context(), api.PinRequest{Target: second.Digest}, nil); err != nil {
 			t.Fatal(err)
 		}
 		var here api.ImagesHere

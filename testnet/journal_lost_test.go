@@ -23,8 +23,8 @@ func TestJournalCopyOutlivesTheKeys(t *testing.T) {
 		web.Stop()
 		restoreTo(t, web, web.Backup()).Start()
 		join(keeper, web)
-		wantNoError(t, onlyError(web.Exchange().NobodyElse(t.Context())))
-		wantNoError(t, onlyError(web.Exchange().RotateKeys(t.Context())))
+		wantNoError(t, onlyError(web.Services().Signer.Restoration.NobodyElse(t.Context())))
+		wantNoError(t, onlyError(web.Services().Actions.Keys.RotateKeys(t.Context())))
 		prove := func() api.ProvedStretch {
 			req := api.StretchRequest{Host: "web", Since: time.Unix(1, 0)}
 			res, err := fixture.APIOf(keeper).ProveStretch(t.Context(), req)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -65,7 +64,7 @@ func TestJournalIsCosigned(t *testing.T) {
 		author, three := journaling(t)
 		write(t, author, 0, 10)
 		awaitSeen(t, author, 10)
-		if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
+		if _, err := author.Services().Actions.Keys.RotateKeys(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		write(t, author, 10, 500)
@@ -85,7 +84,7 @@ func TestJournalIsCosigned(t *testing.T) {
 		}
 		author.Publish("app:1", fixture.TinyImage(1100))
 		for _, w := range three {
-			log, err := w.Exchange().Log(t.Context(), exchange.LogRequest{Author: string(author.Exchange().Me.ID)})
+			log, err := w.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: string(author.Services().Deps.Me.ID)})
 			if err == nil && log.Frozen != "" {
 				t.Errorf("%s froze the log: %s", w, log.Frozen)
 			}

@@ -39,7 +39,7 @@ func newGzipLayer(t *testing.T) testnet.Blob {
 func TestEarlyStartOfReleaseDownloadsOnce(t *testing.T) {
 	blob := newGzipLayer(t)
 	sim.Run(t, func(t *sim.T) {
-		net := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Early.Holders = 1 }))
+		net := onOneLAN(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Early.Holders = 1 }))
 		alice, n := net.Node(0), net.Node(1)
 		alice.Publish("app:1", testnet.Image{Blobs: []testnet.Blob{blob}})
 		limit := api.LimitsRequest{Change: api.LimitsChange{Upload: new(int64(4 << 20))}}
@@ -112,7 +112,7 @@ func testOneDownload(t testing.TB, blob testnet.Blob) {
 			t.Errorf("%s has inflated the layer for a read while the verdict was due", n)
 		}
 		testnet.Await(t, "the holder's index to be adopted", func() bool {
-			saved, ok := fixture.Services(n.Exchange()).Tars.SavedTar(layer)
+			saved, ok := n.Services().Tars.SavedTar(layer)
 			return ok && len(saved.Adopted) > 0
 		})
 		mirrorClient{n, o, ""}.wantNothing(l)

@@ -19,7 +19,7 @@ import (
 func TestEarlyStartTraffic(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		const size, pieceSize, piecesRead = 32 << 20, 256 << 10, 16 // smaller layers do not start early
-		net := site(testnet.New(t, 4).Configure(func(_ int, cfg *node.Config) { cfg.Early.Holders = 1 }))
+		net := onOneLAN(testnet.New(t, 4).Configure(func(_ int, cfg *node.Config) { cfg.Early.Holders = 1 }))
 		alice, machines := net.Node(0), net.Nodes()[1:]
 		content := make([]byte, size)
 		_, _ = rand.NewChaCha8([32]byte{}).Read(content) // never fails

@@ -14,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -50,7 +49,7 @@ func TestPausedNode(t *testing.T) {
 		out := filepath.Join(t.TempDir(), "out")
 		go func() {
 			told := false
-			_, err := c.Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}, func(p exchange.Progress) {
+			_, err := c.Fetch(ctx, api.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}, func(p api.Progress) {
 				if p.Step == "fetch" && p.Total == 8<<20 && p.Done > 0 && !told {
 					told = true
 					close(begun)
@@ -64,7 +63,7 @@ func TestPausedNode(t *testing.T) {
 			t.Fatalf("the fetch ended before it was paused: %v", err)
 		}
 		set(api.LimitsRequest{Pause: true})
-		if _, err := c.Fetch(ctx, exchange.FetchRequest{Target: other.Magnet}, nil); !errors.Is(err, api.ErrPaused) {
+		if _, err := c.Fetch(ctx, api.FetchRequest{Target: other.Magnet}, nil); !errors.Is(err, api.ErrPaused) {
 			t.Errorf("a fetch while paused: %v", err)
 		}
 		time.Sleep(75 * time.Second) // longer than the fetch may be without progress

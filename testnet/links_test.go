@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
@@ -25,15 +25,15 @@ func TestLinksAreAlike(t *testing.T) {
 			}
 		}
 		ctx := t.Context()
-		shown, err := publisher.Exchange().Show(ctx, pub.Ref)
+		shown, err := publisher.Services().Actions.Images.Show(ctx, pub.Ref)
 		if err != nil {
 			t.Fatal(err)
 		}
-		verified, err := publisher.Exchange().Verify(ctx, pub.Ref, nil)
+		verified, err := publisher.Services().Verifier.VerifyImage(ctx, api.VerifyRequest{Target: pub.Ref}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		pinned := pin(t, publisher, exchange.PinRequest{Target: pub.Ref})
+		pinned := pin(t, publisher, api.PinRequest{Target: pub.Ref})
 		for what, link := range map[string]string{
 			"show": shown.Magnet, "search": publisher.Search("app")[0].Magnet, "search for the link": publisher.Search("<" + pub.Magnet + ">")[0].Magnet,
 			"verify": verified.Magnet, "pin": pinned.Magnet,
@@ -48,7 +48,7 @@ func TestLinksAreAlike(t *testing.T) {
 		if !strings.Contains(link, "&x.dc=/ip4/") || strings.Contains(link, "&x.pe=") || strings.Contains(link, "&ws=") {
 			t.Errorf("who does not have it says so: %s", link)
 		}
-		shown, err = other.Exchange().Show(ctx, other.Search("app")[0].Ref)
+		shown, err = other.Services().Actions.Images.Show(ctx, other.Search("app")[0].Ref)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,7 +70,7 @@ func TestLinksAreAlike(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer alone.Close()
-		shown, err = alone.Exchange().Show(ctx, pub.Ref)
+		shown, err = alone.Services().Actions.Images.Show(ctx, pub.Ref)
 		if err != nil || shown.Magnet != pub.Magnet {
 			t.Errorf("without its node show gives %s, %v, want %s", shown.Magnet, err, pub.Magnet)
 		}

@@ -57,7 +57,7 @@ func TestLogsAreFoundAtTheirHolders(t *testing.T) {
 			},
 		} {
 			carol := fullMember(w, "private")
-			if slices.Contains(carol.Node.Exchange().Net.Connected(), bob.Node.Host().ID()) {
+			if slices.Contains(carol.Node.Services().Deps.Net.Connected(), bob.Node.Host().ID()) {
 				t.Fatal("Carol has met Bob already")
 			}
 			if err := use(carol); err != nil {

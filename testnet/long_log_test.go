@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
@@ -22,7 +22,7 @@ func TestThreatRevocationBeyondQuota(t *testing.T) {
 			}
 		}).Start().Connect().AwaitPeers(3)
 		alice, user, bystander, capped := net.Node(0), net.Node(1), net.Node(2), net.Node(3)
-		publish := func(i int) exchange.Published {
+		publish := func(i int) api.Published {
 			return alice.Publish(fmt.Sprint("app:", i), testnet.Image{Seed: uint64(i), Layers: []int64{100}})
 		}
 		first, last := publish(1), publish(2)
@@ -33,13 +33,13 @@ func TestThreatRevocationBeyondQuota(t *testing.T) {
 		if publish(3).QuotaWarning == "" {
 			t.Error("the author is not warned")
 		}
-		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1", Reason: "bug 7"}); err != nil {
+		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1", Reason: "bug 7"}); err != nil {
 			t.Fatal(err)
 		}
 		awaitRefusal := func(n *testnet.Node, name, reason string) {
 			t.Helper()
 			testnet.Await(t, n.String()+" to say "+reason, func() bool {
-				v, err := n.Exchange().Verify(t.Context(), name, nil)
+				v, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 				return err == nil && !v.Verdict.Accepted && strings.Contains(fmt.Sprint(v.Verdict), reason)
 			})
 		}

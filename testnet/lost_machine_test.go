@@ -3,7 +3,7 @@ package main_test
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -17,10 +17,10 @@ func TestThreatLostMachine(t *testing.T) {
 		author := lost.Publish("app:1", fixture.TinyImage(1070)).Author
 		lost.Stop()
 		join(reader, restoreTo(t, restored, lost.Backup()).Start())
-		if _, err := restored.Exchange().NobodyElse(t.Context()); err != nil {
+		if _, err := restored.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		status, err := restored.Exchange().RotateKeys(t.Context())
+		status, err := restored.Services().Actions.Keys.RotateKeys(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,7 +28,7 @@ func TestThreatLostMachine(t *testing.T) {
 		restored.Stop()
 
 		join(reader, lost.Start())
-		awaitRefused(t, lost, 1071, exchange.ErrReplaced)
+		awaitRefused(t, lost, 1071, api.ErrReplaced)
 		fixture.AwaitSameLog(t, author, status.Size, reader, lost)
 	})
 }

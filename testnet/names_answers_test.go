@@ -16,7 +16,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -106,7 +105,7 @@ func (a namesAsker) wantNames(what string, got []string, want modelReleases) {
 func (a namesAsker) fetch(target string, want modelReleases) {
 	file := filepath.Join(a.n.Home(), "export.tar")
 	got, err := a.n.TryFetch(target, "docker-archive:"+file)
-	if _, isRefusal := errors.AsType[*exchange.RejectedError](err); err != nil && (!isRefusal || len(want) > 0) {
+	if _, isRefusal := errors.AsType[*api.RejectedError](err); err != nil && (!isRefusal || len(want) > 0) {
 		a.t.Errorf("%s: fetch %s: %v", a.n, target, err)
 	}
 	if err != nil {
@@ -131,13 +130,13 @@ func (a namesAsker) fetch(target string, want modelReleases) {
 }
 
 func (a namesAsker) showAndVerify(target string, want modelReleases) {
-	shown, err := a.n.Exchange().Show(a.t.Context(), target)
+	shown, err := a.n.Services().Actions.Images.Show(a.t.Context(), target)
 	a.must(err)
 	if shown.Revoked != "" {
 		shown.Ref = ""
 	}
 	a.wantRelease("show "+target, shown.Ref, shown.Digest, want)
-	verified, err := a.n.Exchange().Verify(a.t.Context(), target, nil)
+	verified, err := a.n.Services().Verifier.VerifyImage(a.t.Context(), api.VerifyRequest{Target: target}, nil)
 	a.must(err)
 	if !verified.Verdict.Accepted {
 		verified.Ref = ""

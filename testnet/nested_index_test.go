@@ -12,7 +12,6 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/image"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -72,13 +71,13 @@ func TestNestedIndexes(t *testing.T) {
 
 		n.Restart()
 		pull()
-		ctx, x, client := t.Context(), n.Exchange(), fixture.APIOf(n)
-		must(x.Pin(ctx, exchange.PinRequest{Target: name + ":8"}, nil))
-		must(x.Pins(ctx))
+		ctx, x, client := t.Context(), n.Services(), fixture.APIOf(n)
+		must(x.Actions.Images.Pin(ctx, api.PinRequest{Target: name + ":8"}, nil))
+		must(x.Pinner.Pins(ctx))
 		must(client.Images(ctx, api.ImagesRequest{}))
 		fixture.Collect(t, n, 0)
 		pull()
-		must(nil, x.Unpin(ctx, name+":8"))
+		must(nil, x.Pinner.Unpin(ctx, name+":8"))
 		must(client.Remove(ctx, api.RemoveRequest{Image: name + ":8", Yes: true}))
 		pull()
 		block(t, n, name+"@"+chain[1].Digest.String(), "image")

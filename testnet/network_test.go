@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -146,9 +146,9 @@ func TestLinkToNothing(t *testing.T) {
 		link := "magnet:?xt=urn:btih:" + hex.EncodeToString(sum[:])
 		for _, n := range []*testnet.Node{net.Node(0), net.Node(2)} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute+5*time.Second)
-			_, err := n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: link}, nil)
-			if !errors.Is(err, exchange.ErrTimeout) || ctx.Err() != nil {
-				t.Errorf("%s, with %d peers: %v, want %v", n, len(n.Members()), err, exchange.ErrTimeout)
+			_, err := n.Services().Fetch(ctx, api.FetchRequest{Target: link}, nil)
+			if !errors.Is(err, api.ErrTimeout) || ctx.Err() != nil {
+				t.Errorf("%s, with %d peers: %v, want %v", n, len(n.Members()), err, api.ErrTimeout)
 			}
 			cancel()
 		}
@@ -165,9 +165,9 @@ func TestNobodyHasIt(t *testing.T) {
 		publisher.Stop()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+5*time.Second)
 		defer cancel()
-		_, err := other.Exchange().Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet}, nil)
-		if !errors.Is(err, exchange.ErrTimeout) || ctx.Err() != nil {
-			t.Errorf("%v, want %v", err, exchange.ErrTimeout)
+		_, err := other.Services().Fetch(ctx, api.FetchRequest{Target: pub.Magnet}, nil)
+		if !errors.Is(err, api.ErrTimeout) || ctx.Err() != nil {
+			t.Errorf("%v, want %v", err, api.ErrTimeout)
 		}
 	})
 }
@@ -184,7 +184,7 @@ func TestHangingHolder(t *testing.T) {
 	pub := publisher.PublishLayout("app:1.0", layout)
 
 	holder := testnet.Run(t, bin, testnet.Home(t), "--bootstrap", publisher.Addr())
-	if _, err := holder.Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet, Timeout: testnet.Patience}, nil); err != nil {
+	if _, err := holder.Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet, Timeout: testnet.Patience}, nil); err != nil {
 		t.Fatal(err)
 	}
 	net.Cut(publisher, fetcher)
@@ -197,9 +197,9 @@ func TestHangingHolder(t *testing.T) {
 	ended := make(chan error, 1)
 	paused := make(chan struct{})
 	go func() {
-		_, err := fetcher.Exchange().Fetch(ctx, exchange.FetchRequest{
+		_, err := fetcher.Services().Fetch(ctx, api.FetchRequest{
 			Target: testnet.BareMagnet(t, pub.Magnet), Export: "oci:" + out, Timeout: testnet.Patience,
-		}, func(p exchange.Progress) {
+		}, func(p api.Progress) {
 			if p.Step == "fetch" && !hung {
 				hung = true
 				holder.Pause()

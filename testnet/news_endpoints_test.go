@@ -14,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -71,7 +70,7 @@ func TestNewsReachesEndpoints(t *testing.T) {
 		if err := bob.Journal().Append(t.Context(), []runs.Event{start}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1.0", Reason: "CVE-2026-1"}); err != nil {
+		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "CVE-2026-1"}); err != nil {
 			t.Fatal(err)
 		}
 		i := fixture.AwaitNews(t, bob, "a revoked image that runs", func(i api.NewsItem) bool { return len(i.RunsAs) > 0 })

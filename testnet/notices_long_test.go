@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
@@ -30,14 +30,14 @@ func TestThreatWithheldRevocation(t *testing.T) {
 			return errorOf(entry.Host().GetValue(t.Context(), "/release/"+infohash+"/"+bad.Author))
 		})
 		bob.Stop()
-		release, err := alice.Exchange().Ledger.Prove(t.Context(), ledger.AuthorID(bad.Author), 1)
+		release, err := alice.Services().Deps.Ledger.Prove(t.Context(), ledger.AuthorID(bad.Author), 1)
 		if err != nil {
 			t.Fatal(err)
 		}
 		alice.Steal().Serve(liar, release) // it withholds all that follows
 		alice.Publish("app:3", testnet.Image{Seed: 3, Layers: []int64{100}})
-		req := exchange.RevokeRequest{Target: "me/app:1", Reason: "back door"}
-		if _, err := alice.Exchange().Revoke(t.Context(), req); err != nil {
+		req := api.RevokeRequest{Target: "me/app:1", Reason: "back door"}
+		if _, err := alice.Services().Signer.Revoke(t.Context(), req); err != nil {
 			t.Fatal(err)
 		}
 		alice.Stop()

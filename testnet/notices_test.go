@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -30,25 +30,25 @@ func startWithoutLogSpace(t *sim.T, n int) *testnet.Net {
 	return net
 }
 
-func mayServe(t *sim.T, n *testnet.Node, p exchange.Published) bool {
-	_, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil)
+func mayServe(t *sim.T, n *testnet.Node, p api.Published) bool {
+	_, err := n.Services().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil)
 	return err == nil
 }
 
 func TestFirstFetchOfStoredImageAsksForNotices(t *testing.T) {
-	withMissedRevocation(t, func(_ *sim.T, bob *testnet.Node, bad exchange.Published) {
+	withMissedRevocation(t, func(_ *sim.T, bob *testnet.Node, bad api.Published) {
 		bob.Refuses(bad.Magnet, ledger.RuleUnrevoked)
 	})
 }
 
 func TestFirstPullOfStoredImageAsksForNotices(t *testing.T) {
-	withMissedRevocation(t, func(t *sim.T, bob *testnet.Node, bad exchange.Published) {
+	withMissedRevocation(t, func(t *sim.T, bob *testnet.Node, bad api.Published) {
 		fixture.WantRegistryResponse(t, bob, bad.Author+"/app/manifests/1", http.StatusForbidden, "revokes app:1")
 	})
 }
 
 // withMissedRevocation gives Bob an image's bytes from his own release, and Alice's log from before her revocation.
-func withMissedRevocation(t *testing.T, check func(t *sim.T, bob *testnet.Node, bad exchange.Published)) {
+func withMissedRevocation(t *testing.T, check func(t *sim.T, bob *testnet.Node, bad api.Published)) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
 			if i != 2 {
@@ -61,7 +61,7 @@ func withMissedRevocation(t *testing.T, check func(t *sim.T, bob *testnet.Node, 
 		testnet.Await(t, "Alice's log", func() bool { return bob.Finds("app", bad.Digest) })
 		bob.Publish("copy:1", image)
 		bob.Stop()
-		if _, err := alice.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1"}); err != nil {
+		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
 			t.Fatal(err)
 		}
 		alice.Stop()

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -20,11 +20,11 @@ import (
 const holderCheckInterval = 10 * time.Minute
 
 // pin pins an image on a node.
-func pin(t testing.TB, n *testnet.Node, req exchange.PinRequest) exchange.Pin {
+func pin(t testing.TB, n *testnet.Node, req api.PinRequest) api.Pin {
 	t.Helper()
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	p, err := n.Exchange().Pin(ctx, req, nil)
+	p, err := n.Services().Actions.Images.Pin(ctx, req, nil)
 	if err != nil {
 		t.Fatalf("pinning %s on %s: %v", req.Target, n, err)
 	}
@@ -38,7 +38,7 @@ func TestPinKeepsAnImageAvailable(t *testing.T) {
 		layout := testnet.Image{Seed: 1, Layers: []int64{300_000, 100_000}}.Lay(t)
 		pub := net.Node(0).PublishLayout("app:1", layout)
 		keeper, other := net.Node(1), net.Node(2)
-		p := pin(t, keeper, exchange.PinRequest{Target: pub.Magnet})
+		p := pin(t, keeper, api.PinRequest{Target: pub.Magnet})
 		if !p.Whole || p.Digest != pub.Digest {
 			t.Errorf("pinned %+v", p)
 		}
@@ -57,12 +57,12 @@ func TestPinKeepsAnImageAvailable(t *testing.T) {
 		out := filepath.Join(t.TempDir(), "out")
 		late.FetchTo(pub.Magnet, "oci:"+out)
 		testnet.SameLayout(t, layout, out)
-		pins, err := keeper.Exchange().Pins(t.Context())
+		pins, err := keeper.Services().Pinner.Pins(t.Context())
 		if err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole {
 			t.Errorf("pins %+v (%v)", pins, err)
 		}
 		testnet.Await(t, "the holders to be counted", func() bool {
-			pins, err := keeper.Exchange().Pins(t.Context())
+			pins, err := keeper.Services().Pinner.Pins(t.Context())
 			return err == nil && pins.Pins[0].Holders != nil
 		})
 	})
@@ -87,12 +87,12 @@ func TestHoldersComeBack(t *testing.T) {
 		pub := net.Node(0).PublishLayout("app:1", layout)
 		keepers := net.Nodes()[1:3]
 		for _, n := range keepers {
-			pin(t, n, exchange.PinRequest{Target: pub.Magnet})
+			pin(t, n, api.PinRequest{Target: pub.Magnet})
 		}
 		holders := func(n *testnet.Node, want int) {
 			t.Helper()
 			testnet.AwaitNil(t, fmt.Sprintf("%s to count %d holders", n, want), func() error {
-				pins, err := n.Exchange().Pins(t.Context())
+				pins, err := n.Services().Pinner.Pins(t.Context())
 				if err == nil && pins.Pins[0].Holders == nil {
 					err = errors.New("they were not counted")
 				}
@@ -113,7 +113,7 @@ func TestHoldersComeBack(t *testing.T) {
 		if fixture.Holds(t, net.Node(3), pub) {
 			t.Error("a node lends more than it has")
 		}
-		if s, err := lender.Exchange().Status(t.Context()); err != nil || s.Storage.Lent < 300_000 {
+		if s, err := lender.Services().Status(t.Context()); err != nil || s.Storage.Lent < 300_000 {
 			t.Errorf("lent: %+v (%v)", s.Storage, err)
 		}
 		// A disk loses a layer.
@@ -138,20 +138,20 @@ func TestFollowNewestRelease(t *testing.T) {
 		from, n := net.Node(0), net.Node(1)
 		first := from.Publish("app:1", small(1, 100))
 		name := first.Author + "/app"
-		pin(t, n, exchange.PinRequest{Target: first.Magnet}) // which brings the log
-		if err := n.Exchange().Unpin(t.Context(), first.Digest); err != nil {
+		pin(t, n, api.PinRequest{Target: first.Magnet}) // which brings the log
+		if err := n.Services().Pinner.Unpin(t.Context(), first.Digest); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Exchange().Pin(t.Context(), exchange.PinRequest{Target: name + ":mistyped", Follow: true}, nil); !errors.Is(err, exchange.ErrNotFound) || !strings.Contains(err.Error(), "has no tag mistyped") {
+		if _, err := n.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: name + ":mistyped", Follow: true}, nil); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "has no tag mistyped") {
 			t.Errorf("following a tag that there is not: %v", err)
 		}
-		if p := pin(t, n, exchange.PinRequest{Target: name, Follow: true}); p.Digest != first.Digest || p.Follows != name {
+		if p := pin(t, n, api.PinRequest{Target: name, Follow: true}); p.Digest != first.Digest || p.Follows != name {
 			t.Errorf("pinned %+v", p)
 		}
 		from.Publish("other:1", small(2, 100))
 		second := from.Publish("app:2", small(3, 100))
 		testnet.AwaitNil(t, "the newest release to be pinned", func() error {
-			pins, err := n.Exchange().Pins(t.Context())
+			pins, err := n.Services().Pinner.Pins(t.Context())
 			if err == nil && (len(pins.Pins) != 1 || pins.Pins[0].Digest != second.Digest) {
 				err = fmt.Errorf("pins: %+v", pins)
 			}
@@ -164,10 +164,10 @@ func TestFollowNewestRelease(t *testing.T) {
 		if fixture.Holds(t, n, first) || !fixture.Holds(t, n, second) {
 			t.Errorf("the first is held: %t, the second: %t", fixture.Holds(t, n, first), fixture.Holds(t, n, second))
 		}
-		if err := n.Exchange().Unpin(t.Context(), name); err != nil {
+		if err := n.Services().Pinner.Unpin(t.Context(), name); err != nil {
 			t.Fatal(err)
 		}
-		pins, err := n.Exchange().Pins(t.Context())
+		pins, err := n.Services().Pinner.Pins(t.Context())
 		if err != nil || len(pins.Pins)+len(pins.Follows) != 0 {
 			t.Errorf("pins: %+v (%v)", pins, err)
 		}
@@ -180,7 +180,7 @@ func TestFollowPattern(t *testing.T) {
 		net := testnet.New(t, 2).Start()
 		author, server := net.Node(0), net.Node(1)
 		onlyHere := func() int {
-			s, err := author.Exchange().Status(t.Context())
+			s, err := author.Services().Status(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -190,7 +190,7 @@ func TestFollowPattern(t *testing.T) {
 		if n := onlyHere(); n != 1 {
 			t.Errorf("%d releases are marked, want 1", n)
 		}
-		pin(t, server, exchange.PinRequest{Target: first.Author + "/*", Follow: true})
+		pin(t, server, api.PinRequest{Target: first.Author + "/*", Follow: true})
 		net.Connect().AwaitPeers(1)
 		second := author.Publish("db:1", small(2, 100))
 		testnet.Await(t, "the author to see both copies", func() bool { return onlyHere() == 0 })

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -86,7 +86,7 @@ func TestPinOnePlatform(t *testing.T) {
 		pub := net.Node(0).PublishLayout("app:1.0", first)
 		n := net.Node(1)
 		fixture.AwaitSameLog(t, pub.Author, 2, net.Nodes()...)
-		p := pin(t, n, exchange.PinRequest{Target: pub.Author + "/app", Follow: true, Platform: "arm64"})
+		p := pin(t, n, api.PinRequest{Target: pub.Author + "/app", Follow: true, Platform: "arm64"})
 		if !p.Whole || p.Platforms != "linux/arm64" {
 			t.Errorf("pinned %+v", p)
 		}
@@ -94,7 +94,7 @@ func TestPinOnePlatform(t *testing.T) {
 		n.AwaitPeers(1)
 		newer := net.Node(0).PublishLayout("app:2.0", second)
 		testnet.Await(t, "the next release to be pinned", func() bool {
-			pins, err := n.Exchange().Pins(t.Context())
+			pins, err := n.Services().Pinner.Pins(t.Context())
 			return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Digest == newer.Digest && pins.Pins[0].Whole
 		})
 		fixture.WantPlatforms(t, n, second, "arm64")
@@ -102,11 +102,11 @@ func TestPinOnePlatform(t *testing.T) {
 		fixture.WantPlatforms(t, n, first)
 		fixture.WantPlatforms(t, n, second, "arm64")
 
-		if p := pin(t, n, exchange.PinRequest{Target: newer.Magnet}); !p.Whole || p.Platforms != "" || p.Size < 1<<20+3*(64<<10) {
+		if p := pin(t, n, api.PinRequest{Target: newer.Magnet}); !p.Whole || p.Platforms != "" || p.Size < 1<<20+3*(64<<10) {
 			t.Errorf("pinned whole, it is %+v", p)
 		}
 		fixture.WantPlatforms(t, n, second, "amd64", "arm64", "riscv64")
-		if p := pin(t, n, exchange.PinRequest{Target: newer.Magnet, Platform: "amd64"}); p.Platforms != "" {
+		if p := pin(t, n, api.PinRequest{Target: newer.Magnet, Platform: "amd64"}); p.Platforms != "" {
 			t.Errorf("who kept all of it keeps less: %+v", p)
 		}
 	})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -25,7 +24,7 @@ func TestPreheatTakesImageOutOfDonatedSpace(t *testing.T) {
 			l := testnet.Image{Seed: uint64(940 + i), Layers: []int64{100_000}, Platforms: platforms}.Lay(t)
 			o.Push(l, fmt.Sprint(i))
 			name := fmt.Sprint(o.Host, "/org/app:", i)
-			link := fixture.Share(t, sharer, exchange.ShareRequest{Name: name}).Magnet
+			link := fixture.Share(t, sharer, api.ShareRequest{Name: name}).Magnet
 			names = append(names, []string{name, name, link, o.Host + "/org/app@" + l.Root.Digest.String()}[i])
 		}
 		fixture.AwaitLogApplied(t, donor, sharer)

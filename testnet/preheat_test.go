@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -19,8 +19,8 @@ import (
 func newPreheatLab(t testing.TB, machines int, change func(i int, cfg *node.Config)) (*fixture.Origin, []fixture.Puller) {
 	t.Helper()
 	o, secret := fixture.NewOrigin(t), officeSecret(t)
-	net := site(testnet.New(t, machines).Configure(func(i int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
+	net := onOneLAN(testnet.New(t, machines).Configure(func(i int, cfg *node.Config) {
+		cfg.Site = site.Config{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
 		if change != nil {
 			change(i, cfg)
 		}
@@ -30,7 +30,7 @@ func newPreheatLab(t testing.TB, machines int, change func(i int, cfg *node.Conf
 		all[i] = fixture.NewPuller(t, n)
 	}
 	for _, p := range all {
-		testnet.Await(t, "the members of a site", func() bool { return fixture.Services(p.Node.Exchange()).Site.Status().Members == machines-1 })
+		testnet.Await(t, "the members of a site", func() bool { return p.Node.Services().Site.Status().Members == machines-1 })
 	}
 	return o, all
 }

@@ -75,7 +75,7 @@ func TestSecondaryNetworks(t *testing.T) {
 		if _, err := os.Stat(node.FurtherHome(bob.Home(), "work")); err == nil {
 			t.Error("the data of work is still there")
 		}
-		if status, _ := pull(t, bob, "work/alice/app:1"); status != http.StatusNotFound {
+		if status, _ := askRegistry(t, bob, "work/alice/app:1"); status != http.StatusNotFound {
 			t.Errorf("after leaving, a pull gets %d", status)
 		}
 		_, err = clientOf(bob).In("work").Status(t.Context())

@@ -14,7 +14,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -85,7 +84,7 @@ func TestPrivateRemovalWhileImagesFlow(t *testing.T) {
 		pub := c.alice.Publish("app:1", testnet.Image{Seed: 4604, Layers: []int64{16 << 20}})
 		ofCarol := carol.FetchLater(pub.Magnet, "")
 		remove := sync.OnceFunc(func() { c.remove("bob") })
-		_, err := clientOf(bob).Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet}, func(p exchange.Progress) {
+		_, err := clientOf(bob).Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet}, func(p api.Progress) {
 			if p.Done > 200_000 {
 				remove()
 			}
@@ -123,7 +122,7 @@ func TestPrivateOldListAndClocks(t *testing.T) {
 
 		dave.Connect(bob.Start())
 		fixture.AwaitMember(t, clientOf(bob), "carol", "removed")
-		if err := carol.Exchange().Connect(t.Context(), bob.Addr()); err == nil {
+		if err := carol.Services().Peers.Connect(t.Context(), bob.Addr()); err == nil {
 			testnet.Await(t, "bob to cut carol off", func() bool { return !slices.Contains(bob.Members(), carol.ID()) })
 		}
 		erin := c.join(forErin)

@@ -12,8 +12,9 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/podcheck"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -36,7 +37,7 @@ func TestPullsAreRows(t *testing.T) {
 		rows := func(want ...string) {
 			t.Helper()
 			testnet.AwaitNil(t, fmt.Sprint("the rows to be ", want), func() error {
-				list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
+				list, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
 				if err != nil {
 					return err
 				}
@@ -53,22 +54,22 @@ func TestPullsAreRows(t *testing.T) {
 				return nil
 			})
 		}
-		rows(exchange.PullFailed)
+		rows(api.PullFailed)
 		testnet.AwaitNil(t, "the layer to arrive", func() error {
 			if !p.Has(fixture.LayerOfSize(t, l, size)) {
 				return fmt.Errorf("it is not here")
 			}
 			return nil
 		})
-		rows(exchange.PullFailed)
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		rows(api.PullFailed)
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 			return r.FromUpstream > size && strings.Contains(r.Why, "the client left") && strings.Contains(r.Why, "the registry gave")
 		})
 		p.Get(name+"/manifests/1.0", size)
 		if n, _ := p.Get(layer, size); n != size {
 			t.Errorf("%d bytes of the layer came", n)
 		}
-		rows(exchange.PullDone, exchange.PullFailed)
+		rows(api.PullDone, api.PullFailed)
 	})
 }
 
@@ -168,21 +169,21 @@ func TestSiteShowsPulls(t *testing.T) {
 		o.Push(l, "1.0")
 		net := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
 			if i < 2 {
-				cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
+				cfg.Site = site.Config{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
 			}
 		}).Start().Connect()
 		for _, n := range net.Nodes() {
 			fixture.NewPuller(t, n).Get(o.Host+"/org/app/manifests/1.0", 1<<20)
 		}
-		site := fixture.Services(net.Node(0).Exchange()).Site
+		site := net.Node(0).Services().Site
 		testnet.AwaitNil(t, "the pulls of both members", func() error {
-			list, silent, err := site.SitePulls(t.Context(), exchange.PullsRequest{})
+			list, silent, err := site.SitePulls(t.Context(), api.PullsRequest{})
 			if err != nil || len(list) != 2 || len(silent) != 0 || list[0].Member == list[1].Member {
 				return fmt.Errorf("%+v, %+v, %w", list, silent, err)
 			}
 			return nil
 		})
-		sums, _, err := site.SiteFigures(t.Context(), exchange.FiguresRequest{})
+		sums, _, err := site.SiteFigures(t.Context(), api.FiguresRequest{})
 		if err != nil || len(sums) != 1 || sums[0].Pulls != 2 {
 			t.Errorf("the figures are %+v, %v", sums, err)
 		}

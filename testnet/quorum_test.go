@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -95,11 +95,11 @@ func TestContentWaitsForItsWitnesses(t *testing.T) {
 			if got := testnet.Accused(t, err, ledger.RuleWitnessed); !strings.Contains(got, says) {
 				t.Errorf("refused with %q, want %q in it", got, says)
 			}
-			v, err := reader.Exchange().Verify(t.Context(), name, nil)
+			v, err := reader.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 			if err != nil || v.Verdict.Accepted {
 				t.Errorf("verify: %+v, %v", v, err)
 			}
-			if status, body := pull(t, reader, name); status != http.StatusForbidden || !strings.Contains(body, says) {
+			if status, body := askRegistry(t, reader, name); status != http.StatusForbidden || !strings.Contains(body, says) {
 				t.Errorf("pull: %d %s, want 403 and %q", status, body, says)
 			}
 			if found := reader.Search("app"); len(found) == 0 || found[0].Unwitnessed == "" {
@@ -109,7 +109,7 @@ func TestContentWaitsForItsWitnesses(t *testing.T) {
 		refused(name, "0 of 1 witnesses cosigned the log at size 2, which is not enough")
 		notary.sign(t, history, author.ID, time.Now().Add(-2*time.Hour))
 		testnet.Await(t, "an old cosignature to come", func() bool {
-			v, err := reader.Exchange().Verify(t.Context(), name, nil)
+			v, err := reader.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 			return err == nil && strings.Contains(reasonOf(v.Verdict, ledger.RuleWitnessed), "older than")
 		})
 		refused(name, "older than the 1h0m0s allowed")
@@ -125,7 +125,7 @@ func TestContentWaitsForItsWitnesses(t *testing.T) {
 		if found := reader.Search("app"); len(found) == 0 || found[0].Unwitnessed != "" {
 			t.Errorf("search marks what is witnessed: %+v", found)
 		}
-		if status, body := pull(t, reader, name); status != http.StatusOK {
+		if status, body := askRegistry(t, reader, name); status != http.StatusOK {
 			t.Errorf("pull: %d %s", status, body)
 		}
 
@@ -157,8 +157,8 @@ func reasonOf(v ledger.Verdict, rule string) string {
 	return ""
 }
 
-// pull asks the registry of a node for a manifest, as docker pull does.
-func pull(t testing.TB, n *testnet.Node, name string) (status int, body string) {
+// askRegistry asks the registry of a node for a manifest, as docker pull does.
+func askRegistry(t testing.TB, n *testnet.Node, name string) (status int, body string) {
 	t.Helper()
 	repo, tag, _ := strings.Cut(name, ":")
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Addresses().Registry+"/v2/"+repo+"/manifests/"+tag, nil)
@@ -209,7 +209,7 @@ func TestReadersAskWitnesses(t *testing.T) {
 		})
 		three[1].Start()
 		three[1].Connect(reader)
-		var got exchange.Fetched
+		var got api.Fetched
 		testnet.AwaitNil(t, "the content to be accepted", func() (err error) {
 			got, err = reader.TryFetch(name, "")
 			return err
@@ -234,7 +234,7 @@ func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 		pub := author.Publish("app:1.0", testnet.Image{Seed: 5, Layers: []int64{100}})
 		refused := make(chan error, 1)
 		go func() {
-			_, err := reader.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet}, nil)
+			_, err := reader.Services().Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet}, nil)
 			refused <- err
 		}()
 		select {
@@ -262,7 +262,7 @@ func TestOwnReleasesAreServedOnceWitnessed(t *testing.T) {
 			layout := testnet.Image{Seed: uint64(40 + i), Layers: []int64{100}}.Lay(t)
 			pub := author.PublishLayout("app:"+tag, layout)
 			testnet.Await(t, tag+" to be pulled where it was published", func() bool {
-				status, _ := pull(t, author, "me/app:"+tag)
+				status, _ := askRegistry(t, author, "me/app:"+tag)
 				return status == http.StatusOK
 			})
 			pullLayout(t, author.Addresses().Registry, "me/app", tag, layout)

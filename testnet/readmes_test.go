@@ -7,7 +7,8 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -21,14 +22,14 @@ func TestReadmeTravels(t *testing.T) {
 		bob.Connect(alice)
 		const text = "# app\n\nTells the time.\n"
 		l := testnet.Image{Seed: 61, Layers: []int64{1 << 20}}.Lay(t)
-		p, err := alice.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
+		p, err := alice.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		reads := func(n *testnet.Node, who string) {
 			t.Helper()
 			testnet.AwaitNil(t, who+" to read it", func() error {
-				r, err := n.Exchange().Readme(t.Context(), p.Magnet)
+				r, err := n.Services().Images.Readme(t.Context(), p.Magnet)
 				if err == nil && r.Text != text {
 					t.Fatalf("%s reads %q", who, r.Text)
 				}
@@ -57,7 +58,7 @@ func TestReadmeFromLiars(t *testing.T) {
 		wait := make(chan struct{})
 		defer close(wait)
 		for i := range 4 {
-			nodes.Hostile().Answer(exchange.OpReadme, func([]byte) ([]byte, error) {
+			nodes.Hostile().Answer(peers.OpReadme, func([]byte) ([]byte, error) {
 				if i%2 == 0 {
 					<-wait
 				}
@@ -66,12 +67,12 @@ func TestReadmeFromLiars(t *testing.T) {
 		}
 		const text = "what alice wrote ..."
 		l := testnet.Image{Seed: 62, Layers: []int64{100}}.Lay(t)
-		p, err := alice.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
+		p, err := alice.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		bob.AwaitSearch("app", p.Digest)
-		r, err := bob.Exchange().Readme(t.Context(), p.Magnet)
+		r, err := bob.Services().Images.Readme(t.Context(), p.Magnet)
 		if err != nil || strings.TrimSpace(r.Text) != text {
 			t.Errorf("got %q, %v", r.Text, err)
 		}
@@ -83,7 +84,7 @@ func TestRepositoryKeepsItsDescription(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		nodes, ctx := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start(), t.Context()
 		alice, bob, carol := nodes.Node(0), nodes.Node(1), nodes.Node(2)
-		first, err := alice.Exchange().Publish(ctx, exchange.PublishRequest{
+		first, err := alice.Services().Actions.Images.Publish(ctx, api.PublishRequest{
 			Source: "oci:" + fixture.TinyImage(1).Lay(t).Dir, As: "me/app:latest",
 			Title: "Clock", Description: "Shows the time", Readme: "# Clock",
 		}, nil)
@@ -100,20 +101,20 @@ func TestRepositoryKeepsItsDescription(t *testing.T) {
 
 		carol.Connect(bob)
 		carol.AwaitSearch("time", second.Digest)
-		s, err := carol.Exchange().Show(ctx, second.Magnet)
+		s, err := carol.Services().Actions.Images.Show(ctx, second.Magnet)
 		if err != nil || s.Title != "Clock" || s.Description != "Shows the time" || s.Readme == nil {
 			t.Errorf("shown: %+v, %v", s, err)
 		}
-		if r, err := carol.Exchange().Readme(ctx, second.Magnet); err != nil || r.Text != "# Clock" {
+		if r, err := carol.Services().Images.Readme(ctx, second.Magnet); err != nil || r.Text != "# Clock" {
 			t.Errorf("the README: %+v, %v", r, err)
 		}
 
 		alice.Start().Connect(carol)
-		if _, err := alice.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: first.Digest}); err != nil {
+		if _, err := alice.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: first.Digest}); err != nil {
 			t.Fatal(err)
 		}
 		testnet.Await(t, "search to drop the revoked text", func() bool { return !carol.Finds("time", second.Digest) })
-		if s, err := carol.Exchange().Show(ctx, second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
+		if s, err := carol.Services().Actions.Images.Show(ctx, second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
 			t.Errorf("after the revocation: %+v, %v", s, err)
 		}
 	})

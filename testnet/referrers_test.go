@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -20,7 +20,7 @@ func TestReferrersTravel(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		a, b := net.Node(0), net.Node(1)
-		author, err := a.Exchange().Author(t.Context(), "me")
+		author, err := a.Services().Signer.Author(t.Context(), "me")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +53,7 @@ func TestReferrersTravel(t *testing.T) {
 		}
 		publish := func(existed bool, referrers int) {
 			t.Helper()
-			p, err := a.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1"}, nil)
+			p, err := a.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1"}, nil)
 			if err != nil || p.Existed != existed || p.Referrers != referrers {
 				t.Fatalf("published %+v %v, want %d referrers", p, err, referrers)
 			}
@@ -68,7 +68,7 @@ func TestReferrersTravel(t *testing.T) {
 			t.Errorf("cosign's signature: %v", err)
 		}
 
-		if p := pin(t, b, exchange.PinRequest{Target: author.Author + "/app", Follow: true}); p.Digest != root.String() {
+		if p := pin(t, b, api.PinRequest{Target: author.Author + "/app", Follow: true}); p.Digest != root.String() {
 			t.Errorf("pinned %+v", p)
 		}
 
@@ -77,7 +77,7 @@ func TestReferrersTravel(t *testing.T) {
 		theirs.AwaitReferrers(img, signature, later)
 
 		on := true
-		if _, err := a.Registry().SetRepo(t.Context(), "me/app", exchange.RepositorySettings{PublishOnPush: &on}); err != nil {
+		if _, err := a.Registry().SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
 			t.Fatal(err)
 		}
 		last := mine.Attach(img)
@@ -102,7 +102,7 @@ func TestReferrersTravel(t *testing.T) {
 		theirs.AwaitReferrers(img, signature, last)
 
 		// Who follows the repository has its newest image, not its newest signature.
-		if p := pin(t, b, exchange.PinRequest{Target: author.Author + "/app", Follow: true}); p.Digest != root.String() {
+		if p := pin(t, b, api.PinRequest{Target: author.Author + "/app", Follow: true}); p.Digest != root.String() {
 			t.Errorf("pinned after new signatures: %+v", p)
 		}
 	})

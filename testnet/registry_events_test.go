@@ -14,7 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/query/views"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -71,7 +72,7 @@ func TestOwnRegistryCountsAndNotifies(t *testing.T) {
 	if err := remote.Delete(fixture.ParseReference(t, repo+":1.0"), remote.WithContext(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	fixture.AwaitStats(t, p, "tests/app", func(d exchange.RepositoryDetail) bool { return d.Pulls == 1 && d.BytesPulled == pulled })
+	fixture.AwaitStats(t, p, "tests/app", func(d api.RepositoryDetail) bool { return d.Pulls == 1 && d.BytesPulled == pulled })
 	p.Kill()
 	mu.Lock()
 	up = true
@@ -92,7 +93,7 @@ func TestOwnRegistryCountsAndNotifies(t *testing.T) {
 	if err := p.Star(t.Context(), "tests/app", true); err != nil {
 		t.Error(err)
 	}
-	if page, err := p.Repositories(t.Context(), exchange.StatsRequest{Sort: exchange.SortStars}); err != nil || page.Total != 1 || page.Repositories[0].Stars != 1 {
+	if page, err := p.Repositories(t.Context(), api.StatsRequest{Sort: views.SortStars}); err != nil || page.Total != 1 || page.Repositories[0].Stars != 1 {
 		t.Errorf("%+v, %v", page, err)
 	}
 	p.Stop()

@@ -16,7 +16,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -99,7 +98,7 @@ func TestRemoveFetched(t *testing.T) {
 		n.Restart().Connect(late)
 		n.AwaitPeers(1)
 		check("after a restart")
-		if _, err := late.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: one.Magnet}, nil); err == nil {
+		if _, err := late.Services().Fetch(t.Context(), api.FetchRequest{Target: one.Magnet}, nil); err == nil {
 			t.Error("others still get it")
 		}
 		out := filepath.Join(t.TempDir(), "out")
@@ -114,7 +113,7 @@ func TestRemoveNames(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		l := small(901, 100).Lay(t)
-		var pub exchange.Published
+		var pub api.Published
 		for _, tag := range []string{"1", "1.0", "1.0.3"} {
 			pub = net.Node(0).PublishLayout("app:"+tag, l)
 		}
@@ -149,8 +148,8 @@ func TestRemovePublished(t *testing.T) {
 		n, r := net.Node(0), remover{t, net.Node(0)}
 		l := small(902, 100).Lay(t)
 		pushLayout(t, n.Addresses().Registry, "me/app", "pushed", l)
-		req := exchange.PublishRequest{Source: "blobs:" + l.Root.Digest.String(), As: "me/app:1"}
-		pub, err := n.Exchange().Publish(t.Context(), req, nil)
+		req := api.PublishRequest{Source: "blobs:" + l.Root.Digest.String(), As: "me/app:1"}
+		pub, err := n.Services().Actions.Images.Publish(t.Context(), req, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +162,7 @@ func TestRemovePublished(t *testing.T) {
 		if fixture.Holds(t, n, pub) || len(r.names()) != 0 || layersOn(n, l) != len(l.Blobs) {
 			t.Errorf("after a restart it is given: %t, the images are %q, %d files are here", fixture.Holds(t, n, pub), r.names(), layersOn(n, l))
 		}
-		if _, err := n.Exchange().Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
+		if _, err := n.Services().Actions.Images.Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
 			t.Errorf("published again: %v", err)
 		}
 		if n.Restart(); !fixture.Holds(t, n, pub) {
@@ -178,7 +177,7 @@ func TestRemoveFollowed(t *testing.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		first := net.Node(0).Publish("app:1", small(903, 100))
 		n, r := net.Node(1), remover{t, net.Node(1)}
-		pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
+		pin(t, n, api.PinRequest{Target: first.Author + "/app", Follow: true})
 		r.refuses(first.Digest, false, api.ErrKept)
 		if got := r.remove(first.Digest); !strings.Contains(strings.Join(got.Notes, " "), "dockchain unpin "+first.Author+"/app") {
 			t.Errorf("it does not tell that it is followed: %+v", got)
@@ -186,7 +185,7 @@ func TestRemoveFollowed(t *testing.T) {
 		time.Sleep(holderCheckInterval)
 		second := net.Node(0).Publish("app:2", small(904, 100))
 		testnet.Await(t, "the next release, and its record", func() bool {
-			all, err := n.Exchange().Store.AllHeld()
+			all, err := n.Services().Deps.Store.AllHeld()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -201,7 +200,7 @@ func TestRemoveFollowed(t *testing.T) {
 			t.Error("what was removed came back")
 		}
 		r.remove(second.Digest)
-		pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
+		pin(t, n, api.PinRequest{Target: first.Author + "/app", Follow: true})
 		if !fixture.Holds(t, n, second) {
 			t.Error("who asks for it anew does not get it")
 		}

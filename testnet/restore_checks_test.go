@@ -12,7 +12,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -38,10 +39,10 @@ func unsure(t testing.TB, n *testnet.Node, seed uint64, why string) {
 	t.Helper()
 	testnet.AwaitNil(t, fmt.Sprintf("%s to say %q", n, why), func() error {
 		err := publishing(t, n, "unsure", seed)
-		if !errors.Is(err, exchange.ErrRestored) {
+		if !errors.Is(err, api.ErrRestored) {
 			t.Fatalf("%s signs: %v", n, err)
 		}
-		if s, serr := n.Exchange().Status(t.Context()); serr != nil || !strings.Contains(s.Restored, why) || !strings.Contains(err.Error(), why) {
+		if s, serr := n.Services().Status(t.Context()); serr != nil || !strings.Contains(s.Restored, why) || !strings.Contains(err.Error(), why) {
 			return fmt.Errorf("it says %q, and %w; %v", s.Restored, err, serr)
 		}
 		return nil
@@ -65,11 +66,11 @@ func TestRestoredAsksPeers(t *testing.T) {
 		liar := net.Hostile().Connect(first)
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		old, err := liar.Host.Request(ctx, first.ID(), exchange.OpHead, []byte(`{"author":"`+id+`"}`))
+		old, err := liar.Host.Request(ctx, first.ID(), peers.OpHead, []byte(`{"author":"`+id+`"}`))
 		if err != nil {
 			t.Fatal(err)
 		}
-		liar.Answer(exchange.OpHead, func([]byte) ([]byte, error) { return old, nil })
+		liar.Answer(peers.OpHead, func([]byte) ([]byte, error) { return old, nil })
 		author.Stop()
 		backup := author.Backup()
 		author.Start()
@@ -108,18 +109,18 @@ func TestRestoredAmongStrangers(t *testing.T) {
 		unsure(t, author, 1011, "0 of the 3 peers")
 		signing := map[string]func(context.Context) error{
 			"a revocation": func(ctx context.Context) error {
-				_, err := author.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: "me/app:1"})
+				_, err := author.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/app:1"})
 				return err
 			},
-			"new keys": func(ctx context.Context) error { _, err := author.Exchange().RotateKeys(ctx); return err },
+			"new keys": func(ctx context.Context) error { _, err := author.Services().Actions.Keys.RotateKeys(ctx); return err },
 			"a recovery": func(ctx context.Context) error {
-				_, err := author.Exchange().RecoverKeys(ctx, exchange.RecoverRequest{WithoutMissing: true})
+				_, err := author.Services().Actions.Keys.RecoverKeys(ctx, api.RecoverRequest{WithoutMissing: true})
 				return err
 			},
-			"the end": func(ctx context.Context) error { _, err := author.Exchange().RetireAuthor(ctx); return err },
+			"the end": func(ctx context.Context) error { _, err := author.Services().Signer.RetireAuthor(ctx); return err },
 		}
 		for what, sign := range signing {
-			if err := sign(t.Context()); !errors.Is(err, exchange.ErrRestored) {
+			if err := sign(t.Context()); !errors.Is(err, api.ErrRestored) {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
@@ -128,10 +129,10 @@ func TestRestoredAmongStrangers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := alone.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1"}); !errors.Is(err, exchange.ErrRestored) {
+		if _, err := alone.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); !errors.Is(err, api.ErrRestored) {
 			t.Errorf("without a node: %v", err)
 		}
-		if got, err := alone.Exchange().NobodyElse(t.Context()); err != nil || !got.CanSign {
+		if got, err := alone.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil || !got.CanSign {
 			t.Errorf("the user's word: %+v, %v", got, err)
 		}
 		if err := alone.Close(); err != nil {
@@ -160,10 +161,10 @@ func TestRestoredBesideOriginal(t *testing.T) {
 				backup := original.Backup()
 				restoreTo(t, back, backup).Start()
 				join(back, original.Start())
-				awaitRefused(t, back, seed+1, exchange.ErrCopied)
+				awaitRefused(t, back, seed+1, api.ErrCopied)
 				signs(t, original, "2", seed+2)
 				for _, n := range net.Nodes() {
-					s, err := n.Exchange().Status(t.Context())
+					s, err := n.Services().Status(t.Context())
 					if err != nil || len(s.Copies) != 1 || s.Copies[0].Signs != (n == back) || (s.Restored != "") != (n == back) {
 						t.Errorf("status of %s: restored %q, copies %+v, %v", n, s.Restored, s.Copies, err)
 					}
@@ -172,18 +173,18 @@ func TestRestoredBesideOriginal(t *testing.T) {
 				if stays == "restored" {
 					one, other = back, original
 				}
-				if got, err := one.Exchange().RotateKeys(t.Context()); err != nil || !got.CanSign {
+				if got, err := one.Services().Actions.Keys.RotateKeys(t.Context()); err != nil || !got.CanSign {
 					t.Fatalf("changing keys: %+v, %v", got, err)
 				}
 				signs(t, one, "3", seed+3)
-				awaitRefused(t, other, seed+7, exchange.ErrReplaced) // and not for want of peers to ask
-				if other == back {                                   // even on the user's word
-					if _, err := other.Exchange().NobodyElse(t.Context()); err != nil {
+				awaitRefused(t, other, seed+7, api.ErrReplaced) // and not for want of peers to ask
+				if other == back {                              // even on the user's word
+					if _, err := other.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil {
 						t.Error(err)
 					}
 				}
 				awaitRefused(t, other, seed+4, ledger.ErrBadSignature)
-				if s, err := other.Exchange().Status(t.Context()); err != nil || !s.Replaced {
+				if s, err := other.Services().Status(t.Context()); err != nil || !s.Replaced {
 					t.Errorf("it does not say that its keys were replaced: %+v, %v", s, err)
 				}
 				other.Restart()
@@ -203,12 +204,12 @@ func TestCopiesWithOwnIDs(t *testing.T) {
 		a.Publish("app:1", fixture.TinyImage(1040))
 		a.Stop()
 		restoreTo(t, b, a.Backup()).Start()
-		if _, err := b.Exchange().NobodyElse(t.Context()); err != nil {
+		if _, err := b.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		join(b, a.Start())
-		awaitRefused(t, b, 1041, exchange.ErrCopied)
-		awaitRefused(t, a, 1042, exchange.ErrCopied)
+		awaitRefused(t, b, 1041, api.ErrCopied)
+		awaitRefused(t, a, 1042, api.ErrCopied)
 		b.Stop()
 		signs(t, a, "2", 1043)
 	})
@@ -223,7 +224,7 @@ func TestRestoredAsksWitnesses(t *testing.T) {
 			t.Fatal(err)
 		}
 		author.Start()
-		awaitRefused(t, author, 1052, exchange.ErrBehind)
+		awaitRefused(t, author, 1052, api.ErrBehind)
 		net.Heal(witness, author)
 		signs(t, author, "3", 1053)
 		fixture.AwaitSameLog(t, id, 4, witness, author)
@@ -240,10 +241,10 @@ func TestLostSigningKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.Start()
-		if s, err := n.Exchange().Status(t.Context()); err != nil || s.Replaced {
+		if s, err := n.Services().Status(t.Context()); err != nil || s.Replaced {
 			t.Errorf("a lost key is taken for a copy elsewhere: %+v, %v", s, err)
 		}
-		if got, err := n.Exchange().RotateKeys(t.Context()); err != nil || !got.CanSign {
+		if got, err := n.Services().Actions.Keys.RotateKeys(t.Context()); err != nil || !got.CanSign {
 			t.Fatalf("changing keys: %+v, %v", got, err)
 		}
 		signs(t, n, "2", 1061)

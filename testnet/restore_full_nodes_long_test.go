@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
@@ -22,10 +22,10 @@ func TestThreatRestoreFromBackupAmongFullNodes(t *testing.T) {
 				alice.Start()
 				got, err := publishThird(t, alice)
 				if how == "restored backup" {
-					if !errors.Is(err, exchange.ErrRestored) || !strings.Contains(err.Error(), "1 of the 3 peers") {
+					if !errors.Is(err, api.ErrRestored) || !strings.Contains(err.Error(), "1 of the 3 peers") {
 						t.Fatalf("with one holder: %v", err)
 					}
-					if s, err := alice.Node.Exchange().NobodyElse(t.Context()); err != nil || s.Size != 4 {
+					if s, err := alice.Node.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil || s.Size != 4 {
 						t.Fatalf("following the hint: %+v, %v", s, err)
 					}
 					got, err = publishThird(t, alice)
@@ -51,15 +51,15 @@ func TestThreatRestoreFromBackupWithoutHolder(t *testing.T) {
 				alice, bob, _ := outdatedAuthor(t, how)
 				bob.Stop()
 				alice.Start()
-				x := alice.Node.Exchange()
-				if _, err := publishThird(t, alice); !errors.Is(err, exchange.ErrBehind) ||
+				x := alice.Node.Services()
+				if _, err := publishThird(t, alice); !errors.Is(err, api.ErrBehind) ||
 					!strings.Contains(err.Error(), "4 entries") {
 					t.Fatalf("publishing: %v", err)
 				}
-				if _, err := x.NobodyElse(t.Context()); !errors.Is(err, exchange.ErrBehind) {
+				if _, err := x.Signer.Restoration.NobodyElse(t.Context()); !errors.Is(err, api.ErrBehind) {
 					t.Fatalf("claiming that nobody has more: %v", err)
 				}
-				if _, err := x.RecoverKeys(t.Context(), exchange.RecoverRequest{WithoutMissing: true}); err != nil {
+				if _, err := x.Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{WithoutMissing: true}); err != nil {
 					t.Fatalf("following the hint: %v", err)
 				}
 				got, err := publishThird(t, alice)

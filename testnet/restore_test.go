@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -31,7 +31,7 @@ func TestThreatRestoreFromBackupFork(t *testing.T) {
 		}
 		author.AwaitPeers(2)
 		author.Publish("app:2", fixture.TinyImage(901))
-		if _, err := author.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:2"}); err != nil {
+		if _, err := author.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
 			t.Fatal(err)
 		}
 		author.Publish("app:3", fixture.TinyImage(902))
@@ -92,34 +92,34 @@ func TestWitnessStopsRestoredBackup(t *testing.T) {
 		layout := fixture.TinyImage(912).Lay(t)
 		signs := map[string]func() error{
 			"a release": func() error {
-				_, err := author.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:3"}, nil)
+				_, err := author.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:3"}, nil)
 				return err
 			},
 			"a revocation": func() error {
-				_, err := author.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:1"})
+				_, err := author.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"})
 				return err
 			},
 			"a rotation": func() error {
-				_, err := author.Exchange().RotateKeys(t.Context())
+				_, err := author.Services().Actions.Keys.RotateKeys(t.Context())
 				return err
 			},
 			"a recovery": func() error {
 				from := uint64(1)
-				_, err := author.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{VoidFrom: &from})
+				_, err := author.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{VoidFrom: &from})
 				return err
 			},
 			"the end": func() error {
-				_, err := author.Exchange().RetireAuthor(t.Context())
+				_, err := author.Services().Signer.RetireAuthor(t.Context())
 				return err
 			},
 		}
 		for what, sign := range signs {
 			testnet.AwaitNil(t, what+" to be forbidden", func() error { // a slow witness has not answered
 				err := sign()
-				if errors.Is(err, exchange.ErrBehind) {
+				if errors.Is(err, api.ErrBehind) {
 					return nil
 				}
-				if !errors.Is(err, exchange.ErrUnwitnessed) {
+				if !errors.Is(err, api.ErrUnwitnessed) {
 					t.Fatalf("%s: %v, want ErrBehind", what, err)
 				}
 				return err
@@ -142,8 +142,8 @@ func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net, witness, author, id, policy := restored(t, 930, false)
 		testnet.AwaitNil(t, "the recovery", func() error { // a slow witness has not answered
-			_, err := author.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{WithoutMissing: true})
-			if err != nil && !errors.Is(err, exchange.ErrUnwitnessed) {
+			_, err := author.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{WithoutMissing: true})
+			if err != nil && !errors.Is(err, api.ErrUnwitnessed) {
 				t.Fatalf("recovering: %v", err)
 			}
 			return err
@@ -170,8 +170,8 @@ func TestNoSigningWithoutWitness(t *testing.T) {
 		}
 		author := net.Add()
 		layout := fixture.TinyImage(920).Lay(t)
-		_, err := author.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:1"}, nil)
-		if !errors.Is(err, exchange.ErrUnwitnessed) {
+		_, err := author.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:1"}, nil)
+		if !errors.Is(err, api.ErrUnwitnessed) {
 			t.Errorf("got %v, want ErrUnwitnessed", err)
 		}
 		author.Connect(witness)
@@ -195,11 +195,11 @@ func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 		author.Start()
 		layout := fixture.TinyImage(943).Lay(t)
 		testnet.AwaitNil(t, "the next word to be forbidden", func() error { // a slow witness has not answered
-			_, err := author.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:4"}, nil)
+			_, err := author.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:4"}, nil)
 			switch {
-			case errors.Is(err, exchange.ErrDiverged):
+			case errors.Is(err, api.ErrDiverged):
 				return nil
-			case errors.Is(err, exchange.ErrUnwitnessed):
+			case errors.Is(err, api.ErrUnwitnessed):
 				return err
 			}
 			t.Fatalf("signing after two histories: %v, want ErrDiverged", err)
@@ -207,7 +207,7 @@ func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 		})
 		fixture.AwaitSameLog(t, id, 3, author)
 		testnet.AwaitNil(t, "the witness to have convicted it", func() error {
-			got, err := witness.Exchange().Log(t.Context(), exchange.LogRequest{Author: id})
+			got, err := witness.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: id})
 			if err == nil && got.Frozen == "" {
 				err = errors.New("it is not frozen")
 			}

@@ -130,7 +130,7 @@ func TestDiffOfRevokedImage(t *testing.T) {
 		if _, err := clientOf(bob).Diff(t.Context(), req, nil); err == nil || !strings.Contains(err.Error(), "lacks files") {
 			t.Errorf("Diff of the missing platform: %v", err)
 		}
-		if status, _ := pull(t, bob, "alice/app:1"); status == http.StatusOK {
+		if status, _ := askRegistry(t, bob, "alice/app:1"); status == http.StatusOK {
 			t.Error("the revoked image can be pulled after a comparison")
 		}
 	})

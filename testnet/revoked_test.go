@@ -8,7 +8,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -23,7 +24,7 @@ func askBlob(t testing.TB, h *testnet.Hostile, n *testnet.Node, d digest.Digest)
 	}
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	_, err = h.Host.Request(ctx, n.ID(), exchange.OpBlob, req)
+	_, err = h.Host.Request(ctx, n.ID(), peers.OpBlob, req)
 	return err
 }
 
@@ -46,7 +47,7 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 		torrents := publisher.Torrents("me/app:bad")
 		fine := publisher.Torrents("me/app:good")
 		given := func(n *testnet.Node, d digest.Digest) error {
-			f, err := n.Exchange().OpenBlob(d)
+			f, err := n.Services().Gates.OpenBlob(d)
 			if err == nil {
 				err = f.Close()
 			}
@@ -58,7 +59,7 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 			}
 		}
 		planned := holder.Host().Stats().Planned
-		if _, err := publisher.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: revoked.Digest, Reason: "broken"}); err != nil {
+		if _, err := publisher.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: revoked.Digest, Reason: "broken"}); err != nil {
 			t.Fatal(err)
 		}
 		for _, n := range []*testnet.Node{publisher, holder} {
@@ -67,8 +68,8 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 					continue
 				}
 				testnet.Await(t, n.String()+" to keep a revoked blob for itself", func() bool {
-					_, err := n.Exchange().OpenBlob(d)
-					return errors.Is(err, exchange.ErrNotFound)
+					_, err := n.Services().Gates.OpenBlob(d)
+					return errors.Is(err, api.ErrNotFound)
 				})
 				var remote *p2p.RemoteError
 				if err := askBlob(t, asker, n, d); !errors.As(err, &remote) || !errors.Is(err, p2p.ErrNotFound) {
@@ -80,17 +81,17 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 					t.Errorf("%s does not give %s of the image that is good: %v", n, d, err)
 				}
 			}
-			if _, _, ok := n.Exchange().ResolveTorrent(image); ok {
+			if _, _, ok := n.Services().Seeder.ResolveTorrent(image); ok {
 				t.Errorf("%s seeds the torrent of a revoked image", n)
 			}
 			for ih := range torrents {
 				_, both := fine[ih]
-				if _, _, ok := n.Exchange().ResolveTorrent(ih); ok != both {
+				if _, _, ok := n.Services().Seeder.ResolveTorrent(ih); ok != both {
 					t.Errorf("%s seeds %s of a revoked image: %v, it is of a good one too: %v", n, ih, ok, both)
 				}
 			}
 			for ih := range fine {
-				if _, _, ok := n.Exchange().ResolveTorrent(ih); !ok {
+				if _, _, ok := n.Services().Seeder.ResolveTorrent(ih); !ok {
 					t.Errorf("%s does not seed %s of the image that is good", n, ih)
 				}
 			}
@@ -103,10 +104,10 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 			t.Errorf("fetching the good image: %v", err)
 		}
 		holder.Restart()
-		if _, err := holder.Exchange().OpenBlob(digest.Digest(revoked.Digest)); !errors.Is(err, exchange.ErrNotFound) {
+		if _, err := holder.Services().Gates.OpenBlob(digest.Digest(revoked.Digest)); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("after a restart the revoked image is given: %v", err)
 		}
-		if _, _, ok := holder.Exchange().ResolveTorrent(image); ok {
+		if _, _, ok := holder.Services().Seeder.ResolveTorrent(image); ok {
 			t.Error("after a restart the revoked image is seeded")
 		}
 	})

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -38,7 +38,7 @@ func TestThreatDamagedBlobInCache(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 84, Layers: []int64{300_000}}.Lay(t)
 		o.Push(l, "1")
-		nodes := site(testnet.New(t, 2))
+		nodes := onOneLAN(testnet.New(t, 2))
 		p, neighbour := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
 		name, layer := o.Host+"/org/app", fixture.LargestBlob(l)
 		p.Pull(name + ":1")
@@ -47,7 +47,7 @@ func TestThreatDamagedBlobInCache(t *testing.T) {
 		healed := damageBlob(t, p.Node, layer)
 		p.Get(name+"/manifests/1", math.MaxInt64)
 		p.Get(name+"/blobs/"+layer.String(), math.MaxInt64)
-		p.AwaitRecord(name+":1", func(r exchange.PullRecord) bool {
+		p.AwaitRecord(name+":1", func(r api.PullRecord) bool {
 			return r.State == "failed" && strings.Contains(r.Why, "damaged")
 		})
 		testnet.Await(t, "the repair after a client's pull", healed)
@@ -117,8 +117,8 @@ func TestThreatDamagedBlobSentToPeer(t *testing.T) {
 		l := testnet.Image{Seed: 87, Layers: []int64{2 << 20}}.Lay(t)
 		image, layer := alice.PublishLayout("app:1", l), fixture.LargestBlob(l)
 		damageBlob(t, alice, layer)
-		req := exchange.FetchRequest{Target: image.Magnet}
-		if _, err := bob.Exchange().Fetch(t.Context(), req, nil); err == nil {
+		req := api.FetchRequest{Target: image.Magnet}
+		if _, err := bob.Services().Fetch(t.Context(), req, nil); err == nil {
 			t.Fatal("bob accepts a damaged layer")
 		}
 		testnet.Await(t, "the layer to be set aside", func() bool { return !fixture.NewPuller(t, alice).Has(layer) })
@@ -131,7 +131,7 @@ func TestCollectorKeepsLayersOfDamagedImage(t *testing.T) {
 		n := testnet.New(t, 1).Start().Node(0)
 		l := testnet.Image{Seed: 88, Layers: []int64{90_000}}.Lay(t)
 		n.PublishLayout("app:1", l)
-		layer, store := fixture.LargestBlob(l), fixture.Services(n.Exchange()).Blobs
+		layer, store := fixture.LargestBlob(l), n.Services().Deps.Blobs
 		err := store.Walk(func(d digest.Digest, _ int64) error {
 			if d != layer {
 				damageBlob(t, n, d)

@@ -8,7 +8,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -31,7 +31,7 @@ func TestShareNames(t *testing.T) {
 		a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app:"
 		links := map[string]string{}
 		for _, tag := range []string{"1.0", "latest", "alone"} {
-			links[tag] = fixture.Share(t, a, exchange.ShareRequest{Name: name + tag, Platform: "linux/amd64"}).Magnet
+			links[tag] = fixture.Share(t, a, api.ShareRequest{Name: name + tag, Platform: "linux/amd64"}).Magnet
 		}
 		fixture.AwaitLogApplied(t, b, a)
 		for tag, link := range links {
@@ -57,8 +57,8 @@ func TestShareWithOfflineSharer(t *testing.T) {
 		o.PushAll(l, "1.0")
 		net := fixture.DistantNodes(t, 3)
 		a, b, reader, name := net.Node(0), net.Node(1), net.Node(2), o.Host+"/org/app:1.0"
-		fixture.Share(t, a, exchange.ShareRequest{Name: name})
-		all := fixture.Share(t, b, exchange.ShareRequest{Name: name, AllPlatforms: true})
+		fixture.Share(t, a, api.ShareRequest{Name: name})
+		all := fixture.Share(t, b, api.ShareRequest{Name: name, AllPlatforms: true})
 		fixture.AwaitLogApplied(t, reader, a)
 		fixture.AwaitLogApplied(t, reader, b)
 		fixture.SetAlias(t, reader, b, "bob")

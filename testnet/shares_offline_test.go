@@ -10,7 +10,9 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -42,12 +44,12 @@ func TestPullSharedWhileAway(t *testing.T) {
 				o.PushAll(l, "1.0")
 				net := fixture.DistantNodes(t, 2)
 				a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app"
-				fixture.Share(t, a, exchange.ShareRequest{Name: name + ":1.0"})
+				fixture.Share(t, a, api.ShareRequest{Name: name + ":1.0"})
 				fixture.AwaitLogApplied(t, b, a)
 				away.make(o)
 
 				p, pinned := fixture.NewPuller(t, b), name+"@"+l.Root.Digest.String()
-				if got, err := p.Request(exchange.PullRequest{Target: pinned, Client: "test", Wholly: true}); err != nil || got.Root.Digest != l.Root.Digest {
+				if got, err := p.Request(transfers.PullRequest{Target: pinned, Client: "test", Wholly: true}); err != nil || got.Root.Digest != l.Root.Digest {
 					t.Fatalf("pulled %+v, %v", got, err)
 				}
 				var index ocispec.Index
@@ -89,10 +91,10 @@ func TestOfflineTags(t *testing.T) {
 		net := fixture.DistantNodes(t, 6, fixture.TrustPeopleOffline)
 		alice, bob, carol, reader, doubter, alone := net.Node(0), net.Node(1), net.Node(2), net.Node(3), net.Node(4), net.Node(5)
 		name := o.Host + "/org/app:1.0"
-		fixture.Share(t, alice, exchange.ShareRequest{Name: name})
-		fixture.Share(t, bob, exchange.ShareRequest{Name: name})
+		fixture.Share(t, alice, api.ShareRequest{Name: name})
+		fixture.Share(t, bob, api.ShareRequest{Name: name})
 		o.Push(two, "1.0")
-		fixture.Share(t, carol, exchange.ShareRequest{Name: name})
+		fixture.Share(t, carol, api.ShareRequest{Name: name})
 		for _, n := range []*testnet.Node{reader, doubter, alone} {
 			for _, of := range []*testnet.Node{alice, bob, carol} {
 				fixture.AwaitLogApplied(t, n, of)
@@ -115,7 +117,7 @@ func TestOfflineTags(t *testing.T) {
 		}
 		for n, part := range map[*testnet.Node]string{doubter: "(alice, 1 more, since", alone: "(2 people, since"} {
 			_, err := fixture.NewPuller(t, n).Try(name)
-			if !errors.Is(err, exchange.ErrUpstream) || !strings.Contains(err.Error(), part) || !strings.Contains(err.Error(), "@"+two.Root.Digest.String()) {
+			if !errors.Is(err, api.ErrUpstream) || !strings.Contains(err.Error(), part) || !strings.Contains(err.Error(), "@"+two.Root.Digest.String()) {
 				t.Errorf("%s: want %q: %v", n, part, err)
 			}
 		}
@@ -132,7 +134,7 @@ func TestSharerWhoLies(t *testing.T) {
 		liar, honest, reader := net.Node(0), net.Node(1), net.Node(2)
 		name := o.Host + "/org/app"
 		for _, n := range []*testnet.Node{liar, honest} {
-			fixture.Share(t, n, exchange.ShareRequest{Name: name + ":1.0"})
+			fixture.Share(t, n, api.ShareRequest{Name: name + ":1.0"})
 			fixture.AwaitLogApplied(t, reader, n)
 		}
 		for d, size := range l.Blobs {
@@ -141,7 +143,7 @@ func TestSharerWhoLies(t *testing.T) {
 			}
 		}
 		silent := net.Hostile()
-		for _, op := range []string{exchange.OpBlob, exchange.OpLayer} {
+		for _, op := range []string{peers.OpBlob, peers.OpLayer} {
 			silent.Answer(op, func([]byte) ([]byte, error) {
 				<-t.Context().Done()
 				return nil, t.Context().Err()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -15,7 +15,7 @@ import (
 // spareImages are those that a node holds for everybody.
 func spareImages(t testing.TB, n *testnet.Node) map[string]bool {
 	t.Helper()
-	here, err := n.Exchange().ListImages(t.Context(), exchange.ImagesRequest{Kind: "spare"})
+	here, err := n.Services().Collector.Images(t.Context(), api.ImagesRequest{Kind: "spare"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,16 +49,16 @@ func TestSharesUseDonatedSpace(t *testing.T) {
 			all = append(all, l)
 		}
 		name := func(i int) string { return fmt.Sprintf("%s/org/app:%d", o.Host, i) }
-		common := fixture.Share(t, alice, exchange.ShareRequest{Name: name(0)})
+		common := fixture.Share(t, alice, api.ShareRequest{Name: name(0)})
 		for _, n := range []*testnet.Node{bob, stranger} {
 			fixture.AwaitLogApplied(t, n, alice)
 			n.Fetch(common.Magnet)
 		}
-		fixture.Share(t, alice, exchange.ShareRequest{Name: name(1)})
-		fixture.Share(t, bob, exchange.ShareRequest{Name: name(2)})
+		fixture.Share(t, alice, api.ShareRequest{Name: name(1)})
+		fixture.Share(t, bob, api.ShareRequest{Name: name(2)})
 		unknown := testnet.Image{Seed: 390, Layers: []int64{1000}}.Lay(t)
 		o.Push(unknown, "unknown")
-		fixture.Share(t, stranger, exchange.ShareRequest{Name: o.Host + "/org/app:unknown"})
+		fixture.Share(t, stranger, api.ShareRequest{Name: o.Host + "/org/app:unknown"})
 		fixture.AwaitLogApplied(t, lender, stranger)
 		fixture.AwaitLogApplied(t, lender, alice)
 		fixture.AwaitLogApplied(t, lender, bob)
@@ -77,7 +77,7 @@ func TestSharesUseDonatedSpace(t *testing.T) {
 		if !got[all[1].Root.Digest.String()] || !got[all[2].Root.Digest.String()] {
 			t.Errorf("it is not the rarest that are held: %v", got)
 		}
-		s, err := lender.Exchange().Status(t.Context())
+		s, err := lender.Services().Status(t.Context())
 		if err != nil || s.Storage.Spare.Images != 2 || s.Storage.Spare.Bytes > room || s.Storage.Spare.Size != room {
 			t.Errorf("the status says %+v, %v", s.Storage.Spare, err)
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -22,9 +22,9 @@ func TestSharedImageIsFound(t *testing.T) {
 		alice, mallory, reader := net.Node(0), net.Node(1), net.Node(2)
 		name := o.Host + "/org/app:1.0"
 		o.Push(good, "1.0")
-		fixture.Share(t, alice, exchange.ShareRequest{Name: name})
+		fixture.Share(t, alice, api.ShareRequest{Name: name})
 		o.Push(bad, "1.0")
-		fixture.Share(t, mallory, exchange.ShareRequest{Name: name})
+		fixture.Share(t, mallory, api.ShareRequest{Name: name})
 		fixture.AwaitLogApplied(t, reader, alice)
 		fixture.AwaitLogApplied(t, reader, mallory)
 		sees := func(disputed bool, first string) {
@@ -38,14 +38,14 @@ func TestSharedImageIsFound(t *testing.T) {
 		sees(true, "")
 		fixture.SetAlias(t, reader, alice, "alice")
 		sees(false, good.Root.Digest.String())
-		shown, err := reader.Exchange().Show(t.Context(), name)
+		shown, err := reader.Services().Actions.Images.Show(t.Context(), name)
 		if err != nil || cmp.Diff([]string{"alice"}, shown.Shared.Trusted) != "" || cmp.Diff([]string{"alice"}, shown.Shared.Digests[0].Trusted) != "" || shown.Shared.Digests[1].Digest != bad.Root.Digest.String() {
 			t.Errorf("shown %+v, %+v, %v", shown, shown.Shared, err)
 		}
 		if got := reader.Fetch(shown.Magnet); got.Digest != good.Root.Digest.String() {
 			t.Errorf("fetched %+v", got)
 		}
-		if _, err := reader.Exchange().Verify(t.Context(), name, nil); !errors.Is(err, exchange.ErrNotFound) {
+		if _, err := reader.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("sharing is taken for signing: %v", err)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -21,7 +21,7 @@ func TestSignaturesArePublished(t *testing.T) {
 		s := sim.NewServer(t, fixture.NewMemoryRegistry(registry.WithReferrersSupport(true)))
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		a, b := net.Node(0), net.Node(1)
-		author, err := a.Exchange().Author(t.Context(), "me")
+		author, err := a.Services().Signer.Author(t.Context(), "me")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestSignaturesArePublished(t *testing.T) {
 		}
 		publish := func(existed bool, referrers int) {
 			t.Helper()
-			p, err := a.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "docker://" + source + ":1", As: "me/app:1"}, nil)
+			p, err := a.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "docker://" + source + ":1", As: "me/app:1"}, nil)
 			if err != nil || p.Existed != existed || p.Referrers != referrers {
 				t.Fatalf("published %+v %v, want %d referrers", p, err, referrers)
 			}

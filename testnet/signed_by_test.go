@@ -21,8 +21,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -40,7 +40,7 @@ func trustCosignKey(t testing.TB, n *testnet.Node, name string) (sign func(messa
 		t.Fatal(err)
 	}
 	public := string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
-	if _, err := n.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: name, Keys: []string{public}}); err != nil {
+	if _, err := n.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: name, Keys: []string{public}}); err != nil {
 		t.Fatal(err)
 	}
 	return func(message string) string {
@@ -99,7 +99,7 @@ func TestCosignSignaturesOfReleaseCount(t *testing.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		alice, user := net.Node(0), fixture.Trust(t, net.Node(1), nil)
 		ci, qa := trustCosignKey(t, user.Node, "ci"), trustCosignKey(t, user.Node, "qa")
-		publish := func(i int) exchange.Published {
+		publish := func(i int) api.Published {
 			return alice.Publish(fmt.Sprint("app:", i), testnet.Image{Seed: uint64(i), Layers: []int64{100}})
 		}
 		signed, other := publish(1), publish(2)
@@ -115,7 +115,7 @@ func TestCosignSignaturesOfReleaseCount(t *testing.T) {
 		user.AwaitPull("both formats", name+":1")
 		user.AwaitRefusal("a copied signature", name+":2", "for another image")
 		testnet.Await(t, "show to name the signers", func() bool {
-			s, err := user.Exchange().Show(t.Context(), name+":1")
+			s, err := user.Services().Actions.Images.Show(t.Context(), name+":1")
 			return err == nil && slices.Equal(s.SignedBy, []string{"ci", "qa"})
 		})
 	})
@@ -132,10 +132,10 @@ func TestViewsNameTheSameSigners(t *testing.T) {
 		endorse(t, bob, name)
 		user.AwaitSearch("app", p.Digest)
 		testnet.Await(t, "verify to name bob", func() bool {
-			v, err := user.Exchange().Verify(t.Context(), name, nil)
+			v, err := user.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 			return err == nil && strings.Contains(fmt.Sprint(v.Verdict), "Signed by bob")
 		})
-		shown, err := user.Exchange().Show(t.Context(), name)
+		shown, err := user.Services().Actions.Images.Show(t.Context(), name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -152,16 +152,16 @@ func TestViewsNameTheSameSigners(t *testing.T) {
 func TestUnfulfillableRulesAreRefused(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		n := testnet.New(t, 1).Start().Node(0)
-		x, id := n.Exchange(), string(testnet.NewAuthor(t).ID)
+		x, id := n.Services(), string(testnet.NewAuthor(t).ID)
 		require := func(images string) error {
-			_, err := x.Require(t.Context(), exchange.TrustRule{Images: images, Signatures: 1, As: "review"})
+			_, err := x.Approver.Require(t.Context(), api.TrustRule{Images: images, Signatures: 1, As: "review"})
 			return err
 		}
 		trustCosignKey(t, n, "bob")
 		if err := require("debian"); !errors.Is(err, people.ErrUnfulfillable) {
 			t.Errorf("a role from a cosign key: %v", err)
 		}
-		if _, err := x.Trust(t.Context(), exchange.TrustRequest{Name: "bob", Keys: []string{id}}); err != nil {
+		if _, err := x.Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{id}}); err != nil {
 			t.Fatal(err)
 		}
 		if err := require("bob/*"); !errors.Is(err, people.ErrUnfulfillable) {
@@ -170,7 +170,7 @@ func TestUnfulfillableRulesAreRefused(t *testing.T) {
 		if err := require("debian"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := x.Distrust(t.Context(), "bob", id); !errors.Is(err, people.ErrUnfulfillable) {
+		if _, err := x.Approver.Distrust(t.Context(), "bob", id); !errors.Is(err, people.ErrUnfulfillable) {
 			t.Errorf("removing the only key that has roles: %v", err)
 		}
 	})

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -47,7 +46,7 @@ func TestSigners(t *testing.T) {
 		for i, signer := range []string{"me", "trusted", "named", "stranger"} {
 			digests[signer] = net.Node(i).PublishLayout("app:1.0", fixture.MultiPlatformImage(951+uint64(i)).Lay(t)).Digest
 		}
-		fixture.Share(t, alice, exchange.ShareRequest{Name: o.Host + "/org/app:1.0"})
+		fixture.Share(t, alice, api.ShareRequest{Name: o.Host + "/org/app:1.0"})
 		for _, n := range []*testnet.Node{alice, dalia, stranger} {
 			fixture.AwaitLogApplied(t, reader, n)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-// site starts nodes that all know one another, as those of a local network do.
-func site(n *testnet.Net) *testnet.Net {
+// onOneLAN starts nodes that all know one another, as those of a local network do.
+func onOneLAN(n *testnet.Net) *testnet.Net {
 	n.Start()
 	for i, a := range n.Nodes() {
 		for _, b := range n.Nodes()[:i] {
@@ -27,7 +27,7 @@ func TestSiteColdStart(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 90, Layers: []int64{4 << 20, 2 << 20, 70_000, 5000}}.Lay(t)
 		o.Push(l, "1.0")
-		nodes := site(testnet.New(t, 8))
+		nodes := onOneLAN(testnet.New(t, 8))
 		name := o.Host + "/org/app"
 		var wg sync.WaitGroup
 		for i := range 16 { // two clients at each node
@@ -66,7 +66,7 @@ func TestSiteWithFullDisk(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 91, Layers: []int64{size}}.Lay(t)
 		o.Push(l, "1.0")
-		nodes := site(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
+		nodes := onOneLAN(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
 			if i == 0 {
 				cfg.Storage.Quota = size / 2
 			}

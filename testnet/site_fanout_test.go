@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -17,7 +17,7 @@ import (
 func awaitSiteView(t testing.TB, n *testnet.Node, want string) {
 	t.Helper()
 	testnet.AwaitNil(t, want, func() error {
-		all, err := fixture.Services(n.Exchange()).Site.SiteMembers(t.Context())
+		all, err := n.Services().Site.SiteMembers(t.Context())
 		var got []string
 		for _, m := range all {
 			got = append(got, strings.TrimSuffix(m.Name+":"+m.Reason, ":"))
@@ -34,7 +34,7 @@ func TestSiteFanout(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o, secret := fixture.NewOrigin(t), officeSecret(t)
 		net := testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
-			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("m", i)}
+			cfg.Site = site.Config{Name: "office", SecretFile: secret, Machine: fmt.Sprint("m", i)}
 		}).Start()
 		m := net.Nodes()
 		net.Cut(m[0], m[2])
@@ -69,9 +69,9 @@ func TestPeersCountCachedLayers(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				const size = 2 << 20
 				o, secret := fixture.NewOrigin(t), officeSecret(t)
-				m := site(testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+				m := onOneLAN(testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 					if i == 0 || name != "" {
-						cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: "alice"}
+						cfg.Site = site.Config{Name: "office", SecretFile: secret, Machine: "alice"}
 					}
 				})).Nodes()
 				l := testnet.Image{Seed: 641, Layers: []int64{size}}.Lay(t)
@@ -83,8 +83,8 @@ func TestPeersCountCachedLayers(t *testing.T) {
 				}
 				isOneCopy := func(n int64) bool { return n >= size && n < size*11/10 }
 				testnet.AwaitNil(t, "the layer to be counted", func() error {
-					bob, _ := m[0].Exchange().Peers(t.Context())
-					alice, _ := m[1].Exchange().Peers(t.Context())
+					bob, _ := m[0].Services().ListPeers(t.Context())
+					alice, _ := m[1].Services().ListPeers(t.Context())
 					if len(alice) != 1 || len(bob) != 1 || alice[0].Name != name || alice[0].Address == "" ||
 						!isOneCopy(alice[0].BytesFrom) || !isOneCopy(bob[0].BytesTo) {
 						return fmt.Errorf("alice is %+v, bob is %+v", alice, bob)

@@ -24,7 +24,7 @@ func TestSiteWaitingClient(t *testing.T) {
 		l := testnet.Image{Seed: 91, Layers: []int64{14 << 20}}.Lay(t)
 		o.Push(l, "1.0")
 		o.Throttle(1 << 20)
-		nodes, name, d := site(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
+		nodes, name, d := onOneLAN(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
 		first := fixture.NewPuller(t, nodes.Node(0))
 		first.Pull(name + ":1.0")
 		one := make([]byte, 1)
@@ -58,7 +58,7 @@ func TestSiteWrongBytes(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 92, Layers: []int64{3 << 20}}.Lay(t)
 		o.Push(l, "1.0")
-		nodes := site(testnet.New(t, 5))
+		nodes := onOneLAN(testnet.New(t, 5))
 		name, d := o.Host+"/org/app", fixture.LargestBlob(l)
 		liar := fixture.NewPuller(t, nodes.Node(0))
 		liar.Pull(name + ":1.0")
@@ -86,7 +86,7 @@ func TestSiteWrongBytes(t *testing.T) {
 // spoil changes a byte of a blob behind the back of a node.
 func spoil(t testing.TB, n *testnet.Node, d digest.Digest) {
 	t.Helper()
-	if err := n.Exchange().Blobs.Sync(d); err != nil { // or the file could move
+	if err := n.Services().Deps.Blobs.Sync(d); err != nil { // or the file could move
 		t.Fatal(err)
 	}
 	spoiled := false
@@ -117,7 +117,7 @@ func TestSiteFetcherLeaves(t *testing.T) {
 		l := testnet.Image{Seed: 93, Layers: []int64{8 << 20}}.Lay(t)
 		o.Push(l, "1.0")
 		o.Throttle(2 << 20)
-		nodes, name, d := site(testnet.New(t, 5)), o.Host+"/org/app", fixture.LargestBlob(l)
+		nodes, name, d := onOneLAN(testnet.New(t, 5)), o.Host+"/org/app", fixture.LargestBlob(l)
 		first := fixture.NewPuller(t, nodes.Node(0))
 		first.Pull(name + ":1.0")
 		if _, err := io.ReadFull(first.Open(name, d), make([]byte, 1)); err != nil {
@@ -149,7 +149,7 @@ func TestSiteSlowNeighbour(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 94, Layers: []int64{8 << 20}}.Lay(t) // takes one request, which stays slow
 		o.Push(l, "1.0")
-		nodes, name, d := site(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
+		nodes, name, d := onOneLAN(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
 		first, second := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
 		first.Pull(name + ":1.0")
 		o.Throttle(200 << 10)

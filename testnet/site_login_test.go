@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/access"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -48,8 +50,8 @@ func newTeam(t testing.TB, users ...string) *team {
 	for _, user := range users {
 		m.users[user] = nil
 	}
-	net := site(testnet.New(t, len(users)).Configure(func(i int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
+	net := onOneLAN(testnet.New(t, len(users)).Configure(func(i int, cfg *node.Config) {
+		cfg.Site = site.Config{Name: "office", SecretFile: secret}
 		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(m.ahead[i].Load())) }
 		if users[i] != "" {
 			cfg.Upstream.Credentials = func(string) (user, password string) { return users[i], "right" }
@@ -65,7 +67,7 @@ func newTeam(t testing.TB, users ...string) *team {
 // await waits until all members know each other.
 func (m *team) await() {
 	for _, p := range m.members {
-		testnet.Await(m.T, "the members of a site", func() bool { return fixture.Services(p.Node.Exchange()).Site.Status().Members == len(m.members)-1 })
+		testnet.Await(m.T, "the members of a site", func() bool { return p.Node.Services().Site.Status().Members == len(m.members)-1 })
 	}
 }
 
@@ -105,7 +107,7 @@ func refuses(w http.ResponseWriter, r *http.Request, what string) bool {
 // gets has a member read all of an image.
 func (m *team) gets(i int, l *testnet.Layout) error {
 	for d := range l.Blobs {
-		c, err := m.members[i].Node.Exchange().OpenContent(m.T.Context(), m.name, d)
+		c, err := m.members[i].Node.Services().Pulls.Open(m.T.Context(), pull.Blob{Name: m.name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
 		if err != nil {
 			return err
 		}

@@ -12,7 +12,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -33,7 +34,7 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 		nodes := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
 			cfg.Pull.Fresh = -1
 			if i != stranger {
-				cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
+				cfg.Site = site.Config{Name: "office", SecretFile: secret}
 			}
 		}).Start().Connect()
 		name := o.Host + "/org/app"
@@ -70,7 +71,7 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 				return nil
 			})
 			p.WantAllBlobs(name, l)
-			if _, err := (fixture.NewPuller(t, nodes.Node(stranger))).Try(name + ":1.0"); !errors.Is(err, exchange.ErrUpstream) {
+			if _, err := (fixture.NewPuller(t, nodes.Node(stranger))).Try(name + ":1.0"); !errors.Is(err, api.ErrUpstream) {
 				t.Errorf("%s: who is no member pulled the tag: %v", trouble.name, err)
 			}
 		}

@@ -3,7 +3,7 @@ package main_test
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -22,7 +22,7 @@ func TestSiteTellsWhoSigned(t *testing.T) {
 		a.Pull(name + ":bare")
 		users := []fixture.TrustingNode{fixture.Trust(t, net.Node(0), nil), fixture.Trust(t, net.Node(1), nil)}
 		for _, user := range users {
-			if _, err := user.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: "alice", Keys: []string{key}}); err != nil {
+			if _, err := user.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{key}}); err != nil {
 				t.Fatal(err)
 			}
 			user.Require(1, name)

@@ -10,7 +10,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -68,7 +69,7 @@ func TestSiteServesOnlyPublicImages(t *testing.T) {
 		has("after a restart", images[1])
 		now := time.Duration(0)
 		fixture.Settle(t)
-		if _, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now}, nil); err != nil {
+		if _, err := a.Node.Services().Collector.Collect(t.Context(), api.CollectRequest{Grace: &now}, nil); err != nil {
 			t.Fatal(err)
 		}
 		has("after a collection", images[2])
@@ -114,7 +115,7 @@ func TestSiteColdStartWithLogins(t *testing.T) {
 		o := fixture.NewOrigin(t)
 		l := testnet.Image{Seed: 99, Layers: []int64{4 << 20, 2 << 20}}.Lay(t)
 		o.Push(l, "1.0")
-		nodes := site(testnet.New(t, 5).Configure(func(_ int, cfg *node.Config) { loggedIn(cfg) }))
+		nodes := onOneLAN(testnet.New(t, 5).Configure(func(_ int, cfg *node.Config) { loggedIn(cfg) }))
 		name := o.Host + "/org/app"
 		var wg sync.WaitGroup
 		for i := range 5 {
@@ -145,7 +146,7 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Site.Off = true }).Start()
 		stranger := net.Hostile().Mimic(net.Node(0)).Connect(net.Node(0))
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
-		if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Wholly: true}); err != nil {
+		if _, err := p.Request(transfers.PullRequest{Target: name + ":1.0", Client: "test", Wholly: true}); err != nil {
 			t.Fatal(err)
 		}
 		p.WantAllBlobs(name, l)
@@ -176,7 +177,7 @@ func TestServingCountsAsUse(t *testing.T) {
 		b.WantAllBlobs(name, wanted)
 		now, to := time.Duration(0), int64(3<<20)
 		fixture.Settle(t)
-		res, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now, To: &to}, nil)
+		res, err := a.Node.Services().Collector.Collect(t.Context(), api.CollectRequest{Grace: &now, To: &to}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

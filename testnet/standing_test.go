@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -34,7 +34,7 @@ func TestStandingByLink(t *testing.T) {
 		endorse(t, ann, target)
 		endorse(t, dan, target)
 		awaitStanding(t, old.Node, target, "33  1 person")
-		if _, err := ann.Exchange().TrustJudgement(t.Context(), exchange.JudgementRequest{Author: fixture.AuthorID(t, dan), Until: time.Now().AddDate(0, 0, 30)}); err != nil {
+		if _, err := ann.Services().Rater.TrustJudgement(t.Context(), api.JudgementRequest{Author: fixture.AuthorID(t, dan), Until: time.Now().AddDate(0, 0, 30)}); err != nil {
 			t.Fatal(err)
 		}
 		awaitStanding(t, old.Node, target, "38  2 people")
@@ -43,7 +43,7 @@ func TestStandingByLink(t *testing.T) {
 			return len(found) == 1 && found[0].Standing.String() == "38  2 people"
 		})
 		speakers := []string{fixture.AuthorID(t, ann), fixture.AuthorID(t, dan)}
-		shown, err := publisher.Exchange().Show(t.Context(), target)
+		shown, err := publisher.Services().Actions.Images.Show(t.Context(), target)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,18 +116,18 @@ func TestReportsAreShared(t *testing.T) {
 		const secret = "secret-container"
 		ranFourWeeks(t, ann, runs.Event{ID: secret, Name: secret, Image: "registry." + secret + "/nginx:1", Digest: pub.Digest})
 		testnet.Await(t, "the journal to be counted", func() bool {
-			r, err := ann.Exchange().Reports(t.Context())
+			r, err := ann.Services().Rater.Reports(t.Context())
 			return err == nil && !r.On && len(r.Reports) == 1
 		})
 		target := pub.Author + "/nginx:1"
 		if s := fixture.Standing(t, user.Node, target); s != nil {
 			t.Errorf("before it was shared it stands %s", s)
 		}
-		before, err := ann.Exchange().Reports(t.Context())
+		before, err := ann.Services().Rater.Reports(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := ann.Exchange().ShareReports(t.Context(), exchange.ReportsRequest{On: true})
+		r, err := ann.Services().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true})
 		if err != nil || !r.On || len(r.Reports) != 1 {
 			t.Fatalf("%+v, %v", r, err)
 		}
@@ -138,12 +138,12 @@ func TestReportsAreShared(t *testing.T) {
 		if r.Reports[0].Entry = 0; r.Reports[0] != before.Reports[0] {
 			t.Errorf("signed %+v, and told before %+v", r.Reports[0], before.Reports[0])
 		}
-		e, err := ann.Exchange().LogEntry(t.Context(), "me", entry)
+		e, err := ann.Services().Actions.Logs.LogEntry(t.Context(), "me", entry)
 		if err != nil || strings.Contains(e.About+string(e.Statement), secret) {
 			t.Errorf("the entry has names: %+v, %v", e, err)
 		}
 		awaitStanding(t, user.Node, target, "45  1 person")
-		if again, err := ann.Exchange().ShareReports(t.Context(), exchange.ReportsRequest{On: true}); err != nil || again.Reports[0].Entry != entry {
+		if again, err := ann.Services().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true}); err != nil || again.Reports[0].Entry != entry {
 			t.Errorf("asked for twice: %+v, %v; want the same entry", again, err)
 		}
 	})
@@ -160,7 +160,7 @@ func TestStandingOfUpstreamImage(t *testing.T) {
 		stranger, ann, bob := net.Node(0), net.Node(1), net.Node(2)
 		user := fixture.Trust(t, net.Node(3), map[string]*testnet.Node{"ann": ann, "bob": bob})
 		repo := o.Host + "/org/app"
-		first := fixture.Share(t, stranger, exchange.ShareRequest{Name: repo + ":1.0"})
+		first := fixture.Share(t, stranger, api.ShareRequest{Name: repo + ":1.0"})
 		for _, n := range []*testnet.Node{ann, bob, user.Node} {
 			fixture.AwaitLogApplied(t, n, stranger)
 		}
@@ -170,10 +170,10 @@ func TestStandingOfUpstreamImage(t *testing.T) {
 		ranFourWeeks(t, ann, runs.Event{ID: "public", Image: repo + ":1.0", Digest: first.Digest})
 		ranFourWeeks(t, ann, runs.Event{ID: "private", Image: repo + "-private:1.0", Digest: next.Root.Digest.String()})
 		testnet.Await(t, "the journal to be counted", func() bool {
-			r, err := ann.Exchange().Reports(t.Context())
+			r, err := ann.Services().Rater.Reports(t.Context())
 			return err == nil && len(r.Reports) == 1 && r.Reports[0].Repo == repo && r.Reports[0].Author == "" && r.Reports[0].Days == ledger.ReportDays
 		})
-		r, err := ann.Exchange().ShareReports(t.Context(), exchange.ReportsRequest{On: true})
+		r, err := ann.Services().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true})
 		if err != nil || len(r.Reports) != 1 || r.Reports[0].Entry == 0 {
 			t.Fatalf("signed %+v, %v", r, err)
 		}
@@ -190,17 +190,17 @@ func TestStandingOfUpstreamImage(t *testing.T) {
 		}
 
 		o.Push(next, "1.0")
-		second := fixture.Share(t, stranger, exchange.ShareRequest{Name: repo + ":1.0"})
+		second := fixture.Share(t, stranger, api.ShareRequest{Name: repo + ":1.0"})
 		o.GoOffline()
 		fixture.AwaitLogApplied(t, user.Node, stranger)
-		s, err := user.Exchange().Show(t.Context(), repo+":1.0")
+		s, err := user.Services().Actions.Images.Show(t.Context(), repo+":1.0")
 		if err != nil || s.Digest != second.Digest || s.Standing.String() != both || len(s.Standing.Said) != 2 || s.AuthorStanding != nil {
 			t.Errorf("after the tag moved: %s stands %+v, %v", s.Digest, s.Standing, err)
 		}
 		if found := user.Search("app"); len(found) != 1 || found[0].Standing.String() != both {
 			t.Errorf("search finds %+v", found)
 		}
-		all, err := user.Exchange().Standings(t.Context(), repo)
+		all, err := user.Services().Rater.Standings(t.Context(), repo)
 		if err != nil || len(all.Repositories) != 1 || all.Repositories[0].Score != s.Standing.Score {
 			t.Errorf("the repository: %+v, %v", all.Repositories, err)
 		}

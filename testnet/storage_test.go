@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -44,13 +44,13 @@ func TestQuotaMakesRoom(t *testing.T) {
 		}).Start().Connect().AwaitPeers(1)
 		from, n := net.Node(0), net.Node(1)
 		own := n.Publish("own:1", small(1, 900))
-		var pubs []exchange.Published
+		var pubs []api.Published
 		var layouts []*testnet.Layout
 		for i := range 5 {
 			layouts = append(layouts, small(uint64(10+i), 900).Lay(t))
 			pubs = append(pubs, from.PublishLayout(fmt.Sprintf("app:%d", i), layouts[i]))
 		}
-		pin(t, n, exchange.PinRequest{Target: pubs[0].Magnet})
+		pin(t, n, api.PinRequest{Target: pubs[0].Magnet})
 		for _, p := range pubs[1:] {
 			n.Fetch(p.Magnet)
 			fixture.Settle(t)
@@ -61,7 +61,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 		if fixture.Holds(t, n, pubs[1]) || layersOn(n, layouts[1]) != 0 {
 			t.Error("the image that was unused the longest is here")
 		}
-		status, err := n.Exchange().Status(t.Context())
+		status, err := n.Services().Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,16 +81,16 @@ func TestQuotaMakesRoom(t *testing.T) {
 		n.Connect(from)
 		n.AwaitPeers(1)
 		for _, p := range pubs[1:3] {
-			pin(t, n, exchange.PinRequest{Target: p.Magnet})
+			pin(t, n, api.PinRequest{Target: p.Magnet})
 		}
 		fixture.Settle(t)
-		if _, err := n.TryFetch(pubs[3].Magnet, ""); !errors.Is(err, exchange.ErrStorageQuota) {
+		if _, err := n.TryFetch(pubs[3].Magnet, ""); !errors.Is(err, api.ErrStorageQuota) {
 			t.Errorf("fetching what does not fit: %v", err)
 		}
 		if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[1]) || !fixture.Holds(t, n, pubs[2]) {
 			t.Error("something that is to stay is gone")
 		}
-		if err := n.Exchange().Unpin(t.Context(), pubs[0].Magnet); err != nil {
+		if err := n.Services().Pinner.Unpin(t.Context(), pubs[0].Magnet); err != nil {
 			t.Fatal(err)
 		}
 		testnet.AwaitNil(t, "eviction", func() error { // eviction is retried after a delay
@@ -114,12 +114,12 @@ func TestThirdPartyImagesAreEvicted(t *testing.T) {
 			pullLayout(t, registry, o.Host+"/org/app", tag, l)
 		}
 		name := o.Host + "/org/app:2"
-		pin(t, n, exchange.PinRequest{Target: name})
-		if err := n.Exchange().Unpin(t.Context(), name); err != nil {
+		pin(t, n, api.PinRequest{Target: name})
+		if err := n.Services().Pinner.Unpin(t.Context(), name); err != nil {
 			t.Error(err)
 		}
-		pin(t, n, exchange.PinRequest{Target: two.Root.Digest.String()})
-		if pins, err := n.Exchange().Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole || pins.Pins[0].Size < 300_000 {
+		pin(t, n, api.PinRequest{Target: two.Root.Digest.String()})
+		if pins, err := n.Services().Pinner.Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole || pins.Pins[0].Size < 300_000 {
 			t.Errorf("pins %+v (%v)", pins, err)
 		}
 		if res := fixture.Collect(t, n, 0); res.Images != 1 || layersOn(n, one) != 0 || layersOn(n, two) != len(two.Blobs) {
@@ -144,15 +144,15 @@ func TestUntaggedImagesGo(t *testing.T) {
 			pushLayout(t, registry, "me/app", "1", l)
 			images[name] = l
 		}
-		source := exchange.PublishRequest{Source: "blobs:" + images["released"].Root.Digest.String(), As: "me/other:1"}
-		if _, err := n.Exchange().Publish(t.Context(), source, nil); err != nil {
+		source := api.PublishRequest{Source: "blobs:" + images["released"].Root.Digest.String(), As: "me/other:1"}
+		if _, err := n.Services().Actions.Images.Publish(t.Context(), source, nil); err != nil {
 			t.Fatal(err)
 		}
-		pin(t, n, exchange.PinRequest{Target: images["pinned"].Root.Digest.String()})
+		pin(t, n, api.PinRequest{Target: images["pinned"].Root.Digest.String()})
 
 		fixture.Settle(t)
 		grace := time.Duration(0)
-		res, err := n.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &grace, Untagged: true}, nil)
+		res, err := n.Services().Collector.Collect(t.Context(), api.CollectRequest{Grace: &grace, Untagged: true}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,11 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -31,7 +35,7 @@ func TestPullIsStreamed(t *testing.T) {
 		name := b.published.Author + "/app"
 		p := fixture.NewPuller(t, b.victim)
 		// The download waits for the first read, so that the start of that layer is requested first.
-		got, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Peek: true})
+		got, err := p.Request(transfers.PullRequest{Target: name + ":1.0", Client: "test", Peek: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -49,11 +53,11 @@ func TestPullIsStreamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.WantBytes(content, b.layout.Path(layer), 1<<19, 1<<19)
-		if _, err := b.hostile.Host.Request(t.Context(), b.victim.ID(), exchange.OpBlob,
+		if _, err := b.hostile.Host.Request(t.Context(), b.victim.ID(), peers.OpBlob,
 			[]byte(`{"digest":"`+got.Root.Digest.String()+`"}`)); err == nil {
 			t.Error("a document is given to a peer before the image is here")
 		}
-		if _, err := b.victim.Exchange().OpenContent(t.Context(), b.published.Author+"/other", layer); !errors.Is(err, exchange.ErrNotFound) {
+		if _, err := b.victim.Services().Pulls.Open(t.Context(), pull.Blob{Name: b.published.Author + "/other", Digest: layer}, pull.Options{Requester: access.As(access.Local)}); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("the layer under a name that nobody pulled: %v", err)
 		}
 
@@ -67,7 +71,7 @@ func TestPullIsStreamed(t *testing.T) {
 		}
 		wg.Wait()
 		ctx, cancel := context.WithCancel(t.Context())
-		waiting, err := b.victim.Exchange().OpenContent(ctx, name, layer)
+		waiting, err := b.victim.Services().Pulls.Open(ctx, pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,10 +93,10 @@ func TestPullIsStreamed(t *testing.T) {
 		p.WantAllBlobs(name, b.layout)
 		p.WantBytes(content, b.layout.Path(layer), 1<<20, size-1<<20)
 		testnet.Await(t, "the image to be held", func() bool {
-			s, err := b.victim.Exchange().Status(t.Context())
+			s, err := b.victim.Services().Status(t.Context())
 			return err == nil && s.Images == 1
 		})
-		if exchange.Whole(p.Open(b.published.Author+"/app", layer)) == nil {
+		if transfers.CompleteFile(p.Open(b.published.Author+"/app", layer)) == nil {
 			t.Error("a blob that is here whole is not given as a file")
 		}
 		testnet.WholeBlobs(t, b.victim.Home())
@@ -124,8 +128,8 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 			t.Errorf("read %d of %d wrong bytes: %v", n, size, err)
 		}
 		testnet.AwaitNil(t, "the image to be refused", func() error {
-			_, err := victim.Exchange().OpenContent(t.Context(), name, layer)
-			if !errors.Is(err, exchange.ErrRejected) {
+			_, err := victim.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
+			if !errors.Is(err, api.ErrRejected) {
 				return errors.New("it is not")
 			}
 			return nil
@@ -134,7 +138,7 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 			t.Error("the wrong bytes are kept")
 		}
 		testnet.WholeBlobs(t, victim.Home())
-		if s, err := victim.Exchange().Status(t.Context()); err != nil || s.Images != 0 {
+		if s, err := victim.Services().Status(t.Context()); err != nil || s.Images != 0 {
 			t.Errorf("the victim holds %d images (%v)", s.Images, err)
 		}
 	})
@@ -155,13 +159,13 @@ func TestStalledStream(t *testing.T) {
 		b.Cut(b.publisher, b.victim)
 		b.hostile.Connect(b.victim)
 		p, name := fixture.NewPuller(t, b.victim), b.published.Author+"/app"
-		if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Peek: true}); err != nil {
+		if _, err := p.Request(transfers.PullRequest{Target: name + ":1.0", Peek: true}); err != nil {
 			t.Fatal(err)
 		}
 		layer := fixture.LayerOfSize(t, b.layout, size)
 		content := p.Open(name, layer)
 		n, err := io.Copy(io.Discard, content)
-		if !errors.Is(err, exchange.ErrTimeout) || n > dammed { // what came first need not be the beginning
+		if !errors.Is(err, api.ErrTimeout) || n > dammed { // what came first need not be the beginning
 			t.Errorf("read %d bytes: %v", n, err)
 		}
 		dam.Open()
@@ -183,28 +187,28 @@ func TestPullByDigestAfterHead(t *testing.T) {
 		published := net.Node(0).PublishLayout("app:1.0", layout)
 		fixture.AwaitSameLog(t, published.Author, 2, net.Nodes()...)
 		p, name := fixture.NewPuller(t, net.Node(1)), published.Author+"/app"
-		got, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "docker", Peek: true})
+		got, err := p.Request(transfers.PullRequest{Target: name + ":1.0", Client: "docker", Peek: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := p.Request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "docker"}); err != nil {
+		if _, err := p.Request(transfers.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "docker"}); err != nil {
 			t.Fatal(err)
 		}
 		p.WantAllBlobs(name, layout)
 		testnet.AwaitNil(t, "the pull to be told", func() error {
-			list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
+			list, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
 			if err != nil {
 				return err
 			}
-			if len(list) != 1 || list[0].State != exchange.PullDone || list[0].FromPeers < size {
+			if len(list) != 1 || list[0].State != api.PullDone || list[0].FromPeers < size {
 				return fmt.Errorf("the list is %+v", list)
 			}
 			return nil
 		})
-		if _, err := p.Request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "again"}); err != nil {
+		if _, err := p.Request(transfers.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "again"}); err != nil {
 			t.Fatal(err)
 		}
-		list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 1})
+		list, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
 		if err != nil || len(list) != 1 || list[0].FromDisk < size || list[0].FromPeers != 0 {
 			t.Errorf("pulled again, it is told as %+v, %v", list, err)
 		}

@@ -10,7 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -83,12 +84,12 @@ func TestRejectedImageIsNotExported(t *testing.T) {
 				history := testnet.NewAuthor(t).History()
 				history.Serve(hostile, history.Release(offer.Release))
 				offer.Serve(hostile)
-				hostile.Answer(exchange.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
+				hostile.Answer(peers.OpInfo, func([]byte) ([]byte, error) { return nil, p2p.ErrNotFound })
 				hostile.Connect(victim)
 
 				dir := t.TempDir()
 				got, err := victim.TryFetch(offer.Magnet(), "docker-archive:"+filepath.Join(dir, "app.tar"))
-				if !errors.Is(err, exchange.ErrRejected) {
+				if !errors.Is(err, api.ErrRejected) {
 					t.Fatalf("fetched %+v, %v", got, err)
 				}
 				onlyFiles(t, dir)

@@ -3,17 +3,17 @@ package main_test
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-func endorse(t testing.TB, n *testnet.Node, target string) exchange.Said {
+func endorse(t testing.TB, n *testnet.Node, target string) api.Said {
 	t.Helper()
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	said, err := n.Exchange().Endorse(ctx, exchange.EndorseRequest{Target: target})
+	said, err := n.Services().Endorse(ctx, api.EndorseRequest{Target: target})
 	if err != nil {
 		t.Fatalf("endorsing %s on %s: %v", target, n, err)
 	}
@@ -56,7 +56,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 			t.Errorf("a new node's first pull: %v", err)
 		}
 
-		if _, err := carol.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: one.Digest, Reason: "overlooked something"}); err != nil {
+		if _, err := carol.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: one.Digest, Reason: "overlooked something"}); err != nil {
 			t.Fatal(err)
 		}
 		user.AwaitRefusal("carol taking it back", app+":1", `revokes it, saying "overlooked something"`)

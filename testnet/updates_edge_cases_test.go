@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -25,8 +25,8 @@ func TestCollectWhileUpdating(t *testing.T) {
 			wait := bob.FetchLater(pub.Magnet, "oci:"+out)
 			if i > 1 { // each update is disturbed a little later
 				time.Sleep(duration * time.Duration(i-1) / 5)
-				all := exchange.CollectRequest{Grace: new(time.Duration), To: new(int64)}
-				if got, err := bob.Exchange().Collect(t.Context(), all, nil); err != nil || got.Images == 0 {
+				all := api.CollectRequest{Grace: new(time.Duration), To: new(int64)}
+				if got, err := bob.Services().Collector.Collect(t.Context(), all, nil); err != nil || got.Images == 0 {
 					t.Errorf("during update %d, collected %+v, %v", i, got, err)
 				}
 			}
@@ -47,13 +47,13 @@ func TestFollowedUpdateCostsWhatChanged(t *testing.T) {
 		nodes := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		alice, bob := nodes.Node(0), nodes.Node(1)
 		first := alice.Publish("app:1", fixture.VersionedImage(t, 78))
-		pin(t, bob, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
+		pin(t, bob, api.PinRequest{Target: first.Author + "/app", Follow: true})
 		second := alice.Publish("app:2", fixture.VersionedImage(t, 78, 50))
 		testnet.Await(t, "the new release to be pinned", func() bool {
-			pins, err := bob.Exchange().Pins(t.Context())
+			pins, err := bob.Services().Pinner.Pins(t.Context())
 			return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Digest == second.Digest && pins.Pins[0].Whole
 		})
-		if n := bob.Exchange().Found(); n < 7_800_000 {
+		if n := bob.Services().Updater.ReusedBytes.Load(); n < 7_800_000 {
 			t.Errorf("%d bytes of 8 MB were found here", n)
 		}
 	})

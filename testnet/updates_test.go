@@ -12,7 +12,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -45,21 +46,21 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 		alice.PublishLayout("app:2", layout)
 		fixture.AwaitSameLog(t, first.Author, 3, nodes.Nodes()...)
 		p, name := fixture.NewPuller(t, bob), first.Author+"/app"
-		if _, err := p.Request(exchange.PullRequest{Target: name + ":2", Client: "docker"}); err != nil {
+		if _, err := p.Request(transfers.PullRequest{Target: name + ":2", Client: "docker"}); err != nil {
 			t.Fatal(err)
 		}
 		p.WantAllBlobs(name, layout)
 		testnet.AwaitNil(t, "the pull to be told", func() error {
-			list, err := bob.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
+			list, err := bob.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
 			if err != nil {
 				return err
 			}
-			if len(list) != 1 || list[0].State != exchange.PullDone || list[0].FromPeers > 200_000 || list[0].FromDisk < 7_800_000 {
+			if len(list) != 1 || list[0].State != api.PullDone || list[0].FromPeers > 200_000 || list[0].FromDisk < 7_800_000 {
 				return fmt.Errorf("the list is %+v", list)
 			}
 			return nil
 		})
-		if n := bob.Exchange().Found(); n < 7_800_000 {
+		if n := bob.Services().Updater.ReusedBytes.Load(); n < 7_800_000 {
 			t.Errorf("%d bytes are said to have been found", n)
 		}
 	})
@@ -126,7 +127,7 @@ func TestUpdateResumes(t *testing.T) {
 		second := alice.Publish("app:1", fixture.VersionedImage(t, 75, changed...)).Magnet
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: second}, func(p exchange.Progress) {
+		_, err := bob.Services().Fetch(ctx, api.FetchRequest{Target: second}, func(p api.Progress) {
 			if p.Total > 1<<20 && p.Done > 0 { // the first piece verified
 				cancel()
 			}

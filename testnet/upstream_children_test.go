@@ -7,7 +7,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -36,9 +36,9 @@ func TestBlobsOfSkippedManifests(t *testing.T) {
 		}
 		signed, index, configs := push(testnet.Image{Seed: 1}, "signed")
 		_, _, unsigned := push(testnet.Image{Seed: 2}, "unsigned")
-		_, err := n.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: "bob", Keys: []string{o.Sign(signed)}})
+		_, err := n.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{o.Sign(signed)}})
 		if err == nil {
-			_, err = n.Exchange().Require(t.Context(), exchange.TrustRule{Images: "*", Signatures: 1})
+			_, err = n.Services().Approver.Require(t.Context(), api.TrustRule{Images: "*", Signatures: 1})
 		}
 		if err != nil {
 			t.Fatal(err)

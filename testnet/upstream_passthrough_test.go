@@ -9,7 +9,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -26,7 +27,7 @@ func TestThirdPartyImageWithoutRoom(t *testing.T) {
 		o.Set(func() { o.Cut[o.BlobPath(layer)] = 1 << 20 })
 		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Storage.Quota = 1 << 20 }).Start().Node(0)
 		p, name := fixture.NewPuller(t, n), o.Host+"/org/app"
-		if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Wholly: true}); err != nil {
+		if _, err := p.Request(transfers.PullRequest{Target: name + ":1.0", Wholly: true}); err != nil {
 			t.Fatal(err)
 		}
 		c := p.Open(name, layer)
@@ -42,8 +43,8 @@ func TestThirdPartyImageWithoutRoom(t *testing.T) {
 		if p.Has(layer) {
 			t.Error("it was kept")
 		}
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-			return r.State == exchange.PullDone && r.FromUpstream >= size && strings.Contains(r.Why, "not kept")
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
+			return r.State == api.PullDone && r.FromUpstream >= size && strings.Contains(r.Why, "not kept")
 		})
 	})
 }
@@ -69,7 +70,7 @@ func TestRegistryRefusesRanges(t *testing.T) {
 		p, name := fixture.NewPuller(t, testnet.New(t, 1).Start().Node(0)), o.Host+"/org/app"
 		p.Pull(name + ":1.0")
 		p.WantAllBlobs(name, l)
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return strings.Contains(r.Why, "was asked for all of it") })
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool { return strings.Contains(r.Why, "was asked for all of it") })
 	})
 }
 

@@ -11,7 +11,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/access"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -27,7 +29,7 @@ func leave(t testing.TB, o *fixture.Origin, n *testnet.Node, seed uint64) (l *te
 	o.Set(func() { o.Hold[o.BlobPath(layer)] = fixture.ResumeOffset })
 	p := fixture.NewPuller(t, n)
 	p.Pull(name + ":1.0")
-	c, err := n.Exchange().OpenContent(t.Context(), name, layer)
+	c, err := n.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +54,7 @@ func TestDownloadResumesAfterRestart(t *testing.T) {
 		p.Pull(name + ":1.0")
 		p.WantAllBlobs(name, l)
 		o.WantResumed(layer)
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 			return strings.Contains(r.Why, fmt.Sprintf("started before and continued at byte %d", fixture.ResumeOffset))
 		})
 	})
@@ -95,7 +97,7 @@ func TestCorruptPartialDownloadRestarts(t *testing.T) {
 // If the registry fails, the seeders of a release send only the rest of an interrupted download.
 func TestSwarmFinishesDownload(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
-		o, nodes := fixture.NewOrigin(t), site(testnet.New(t, 2))
+		o, nodes := fixture.NewOrigin(t), onOneLAN(testnet.New(t, 2))
 		n := nodes.Node(0)
 		l, layer, name := leave(t, o, n, 183)
 		n.AwaitSearch("app", nodes.Node(1).PublishLayout("app:1.0", l).Digest)
@@ -107,7 +109,7 @@ func TestSwarmFinishesDownload(t *testing.T) {
 		})
 		p := fixture.NewPuller(t, n)
 		p.Read(name, layer)
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 			return r.FromPeers == fixture.ResumeLayerSize-fixture.ResumeOffset
 		})
 		if left, err := os.ReadDir(filepath.Join(n.Home(), "staging", "fetch")); err != nil || len(left) > 0 {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -24,7 +24,7 @@ func TestSlowStranger(t *testing.T) {
 		l := testnet.Image{Seed: 95, Layers: []int64{size}}.Lay(t)
 		o.Push(l, "1.0")
 		o.Throttle(8 << 20)
-		nodes := site(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
+		nodes := onOneLAN(testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
 			if i == 0 {
 				cfg.Site.Off, cfg.UploadLimit = true, 500_000
 			}
@@ -64,7 +64,7 @@ func TestSlowNeighbourIsTheLastResort(t *testing.T) {
 				o := fixture.NewOrigin(t)
 				l := testnet.Image{Seed: 96, Layers: []int64{size}}.Lay(t)
 				o.Push(l, "1.0")
-				nodes := site(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
+				nodes := onOneLAN(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 800_000 }))
 				name, layer := o.Host+"/org/app", o.BlobPath(fixture.LargestBlob(l))
 				holder, p := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
 				holder.Pull(name + ":1.0")
@@ -83,7 +83,7 @@ func TestSlowNeighbourIsTheLastResort(t *testing.T) {
 				})
 				p.Pull(name + ":1.0")
 				p.WantAllBlobs(name, l)
-				p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+				p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 					return strings.Contains(r.Why, "the registry failed")
 				})
 			})

@@ -15,7 +15,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -30,7 +33,7 @@ func TestThirdPartyImage(t *testing.T) {
 		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 		layer := fixture.LayerOfSize(t, l, 3<<20)
-		if _, err := net.Node(0).Exchange().OpenContent(t.Context(), name, layer); !errors.Is(err, exchange.ErrNotFound) {
+		if _, err := net.Node(0).Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)}); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("a layer that nobody pulled: %v", err)
 		}
 		var wg sync.WaitGroup
@@ -42,7 +45,7 @@ func TestThirdPartyImage(t *testing.T) {
 					return
 				}
 				for d := range l.Blobs {
-					c, err := p.Node.Exchange().OpenContent(t.Context(), name, d)
+					c, err := p.Node.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
 					if err != nil {
 						t.Errorf("opening %s: %v", d, err)
 						return
@@ -65,15 +68,15 @@ func TestThirdPartyImage(t *testing.T) {
 			}
 		}
 		testnet.AwaitNil(t, "the list of pulls", func() error { // a client that comes late has a pull of its own
-			all, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 50})
-			if err != nil || slices.ContainsFunc(all, func(r exchange.PullRecord) bool {
-				return r.State == exchange.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
+			all, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 50})
+			if err != nil || slices.ContainsFunc(all, func(r api.PullRecord) bool {
+				return r.State == api.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
 			}) {
 				return err
 			}
 			return fmt.Errorf("it says %+v", all)
 		})
-		if s, err := net.Node(0).Exchange().Status(t.Context()); err != nil || s.Images != 0 {
+		if s, err := net.Node(0).Services().Status(t.Context()); err != nil || s.Images != 0 {
 			t.Errorf("%d images are held that nobody signed (%v)", s.Images, err)
 		}
 		manifests := "/v2/org/app/manifests/" // registries count each that is read as a pull
@@ -90,10 +93,10 @@ func TestThirdPartyImage(t *testing.T) {
 		}
 		p.WantAllBlobs(name, l)
 		p.Pull(name + "@" + l.Root.Digest.String())
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 			return strings.Contains(r.Why, "does not answer") && r.FromDisk > 3<<20
 		})
-		if _, err := p.Try(name + ":other"); !errors.Is(err, exchange.ErrUpstream) {
+		if _, err := p.Try(name + ":other"); !errors.Is(err, api.ErrUpstream) {
 			t.Errorf("a tag that was never asked for: %v", err)
 		}
 	})
@@ -116,10 +119,10 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 		if n := o.BytesSent(layer); n != 0 {
 			t.Errorf("the registry sent %d bytes of a layer that a peer has", n)
 		}
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return r.FromPeers == size })
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool { return r.FromPeers == size })
 		// Somebody released it: it is held now, and given to others.
 		testnet.Await(t, "the image to be held", func() bool {
-			s, err := net.Node(1).Exchange().Status(t.Context())
+			s, err := net.Node(1).Services().Status(t.Context())
 			return err == nil && s.Images == 1
 		})
 	})
@@ -150,7 +153,7 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 		if sent == 0 || sent >= size {
 			t.Errorf("the registry sent %d of %d bytes", sent, size)
 		}
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 			return r.FromPeers > 0 && r.FromUpstream >= sent && strings.Contains(r.Why, "stalled after")
 		})
 	})
@@ -200,7 +203,7 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 		p.Pull(name + ":1.0")
 		n, err := io.Copy(io.Discard, p.Open(name, layer))
-		if !errors.Is(err, exchange.ErrUpstream) && n >= size || err == nil {
+		if !errors.Is(err, api.ErrUpstream) && n >= size || err == nil {
 			t.Errorf("read %d wrong bytes: %v", n, err)
 		}
 		testnet.WholeBlobs(t, net.Node(0).Home())
@@ -209,7 +212,7 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 		}
 		o.Set(func() { o.Intercept = nil })
 		testnet.AwaitNil(t, "the right bytes", func() error {
-			c, err := p.Node.Exchange().OpenContent(t.Context(), name, layer)
+			c, err := p.Node.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 			if err != nil {
 				return err
 			}
@@ -237,7 +240,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 		offer.Serve(hostile)
 		for _, b := range offer.Map.Blobs {
 			if b.Digest == layer {
-				hostile.Answer(exchange.OpLayer, func([]byte) ([]byte, error) {
+				hostile.Answer(peers.OpLayer, func([]byte) ([]byte, error) {
 					return fmt.Appendf(nil, `{"infohash":%q,"size":%d}`, b.Infohash, b.Size), nil
 				})
 			}
@@ -248,7 +251,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 		history.Serve(hostile, history.Release(offer.Release))
 		hostile.Connect(net.Node(0))
 		testnet.AwaitNil(t, "the release to be known", func() error {
-			known, err := net.Node(0).Exchange().Released(t.Context(), string(author.ID)+"/trojan:1.0")
+			known, err := net.Node(0).Services().Catalog.IsReleased(t.Context(), string(author.ID)+"/trojan:1.0")
 			if err == nil && !known {
 				err = errors.New("it is not")
 			}
@@ -318,7 +321,7 @@ func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 		if o.Count("GET", o.BlobPath(layer)) == 0 {
 			t.Error("the registry was not asked")
 		}
-		p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool {
 			return r.FromPeers == size && strings.Contains(r.Why, "the registry failed")
 		})
 	})

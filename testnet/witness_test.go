@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -41,9 +42,9 @@ func TestReleasesAreCosigned(t *testing.T) {
 		required = true
 		late := net.Add(author)
 		testnet.AwaitNil(t, "the release to be accepted", func() error {
-			v, err := late.Exchange().Verify(t.Context(), pub.Author+"/app:2.0", nil)
+			v, err := late.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: pub.Author + "/app:2.0"}, nil)
 			if err == nil && !v.Verdict.Accepted {
-				err = &exchange.RejectedError{Verdict: v.Verdict}
+				err = &api.RejectedError{Verdict: v.Verdict}
 			}
 			return err
 		})
@@ -54,7 +55,7 @@ func TestReleasesAreCosigned(t *testing.T) {
 func awaitCosigned(t testing.TB, n *testnet.Node, author ledger.AuthorID, rule *policy.Policy, size uint64) {
 	t.Helper()
 	testnet.AwaitNil(t, n.String()+" to have a cosigned checkpoint", func() error {
-		head, err := n.Exchange().Ledger.Head(author)
+		head, err := n.Services().Deps.Ledger.Head(author)
 		if err != nil {
 			return err
 		}
@@ -80,7 +81,7 @@ func TestWitnessCosignsOneHistory(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b, err := hostile.Host.Request(t.Context(), net.Node(0).ID(), exchange.OpCosign, witness.Request{Old: old, Checkpoint: head.Checkpoint}.Encode())
+			b, err := hostile.Host.Request(t.Context(), net.Node(0).ID(), peers.OpCosign, witness.Request{Old: old, Checkpoint: head.Checkpoint}.Encode())
 			if err != nil {
 				t.Fatal(err)
 			}

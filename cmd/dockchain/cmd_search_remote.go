@@ -11,7 +11,7 @@ import (
 
 // searchClient is the part of the API that printSearch uses.
 type searchClient interface {
-	api.Searcher
+	SearchPage(context.Context, api.SearchRequest) (api.SearchPage, error)
 	cacheDetailer
 	BriefStatus(context.Context) (api.Status, error)
 }

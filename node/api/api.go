@@ -33,8 +33,6 @@
 package api
 
 import (
-	"context"
-
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -290,45 +288,6 @@ type (
 	RejectedError   = errdefs.RejectedError
 	Verdict         = ledger.Verdict
 )
-
-// Backend is the set of node operations that the API exposes. Progress functions may be called from several goroutines
-// and must not block.
-type Backend interface {
-	Publish(context.Context, PublishRequest, func(Progress)) (Published, error)
-	Fetch(context.Context, FetchRequest, func(Progress)) (Fetched, error)
-	Verify(ctx context.Context, target string, progress func(Progress)) (Verified, error)
-	Search(context.Context, SearchRequest) ([]Found, int, error)
-	Show(ctx context.Context, target string) (Shown, error)
-	Aliases(context.Context) ([]Alias, error)
-	SetAlias(context.Context, Alias) error
-	RemoveAlias(ctx context.Context, name string) error
-	Peers(context.Context) ([]PeerStatus, error)
-	Connect(ctx context.Context, multiaddr string) error
-	Pulls(context.Context, PullsRequest) ([]PullRecord, error)
-	Status(context.Context) (Status, error)
-	RebuildIndex(context.Context, func(Progress)) (int, error)
-	Log(context.Context, LogRequest) (Log, error)
-	LogEntry(ctx context.Context, author string, index uint64) (LogEntry, error)
-	ProveRelease(ctx context.Context, target string) (LedgerProof, error)
-	ProveSignatures(ctx context.Context, target string) (LedgerProof, error)
-	ExportLog(ctx context.Context, author, dir string) (ExportedLog, error)
-	Author(ctx context.Context, name string) (AuthorStatus, error)
-	RotateKeys(context.Context) (AuthorStatus, error)
-	RecoverKeys(context.Context, RecoverRequest) (Recovered, error)
-	RetireAuthor(context.Context) (AuthorStatus, error)
-	Revoke(context.Context, RevokeRequest) (Revoked, error)
-	ProposeKeys(context.Context, KeyChange) (Said, error)
-	Endorse(context.Context, EndorseRequest) (Said, error)
-	Attest(context.Context, AttestRequest) (Said, error)
-	Vouch(context.Context, VouchRequest) (Said, error)
-	Transfer(context.Context, TransferRequest) (Said, error)
-	AcceptRepository(context.Context, AcceptRequest) (Said, error)
-	WitnessStatus(context.Context, CosignedRequest) (WitnessStatus, error)
-	Sighting(ctx context.Context, target string) (Sighted, error)
-	ExplainPolicy(context.Context, PolicyRequest) (PolicyStatus, error)
-	Clock(context.Context) (ClockStatus, error)
-	storageBackend
-}
 
 // Request and response bodies that only this package uses.
 type (

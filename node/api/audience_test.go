@@ -47,7 +47,7 @@ func TestPublishChecksAudience(t *testing.T) {
 		r.Header.Set("Content-Type", "application/json")
 		r.Header.Set(NetworkHeader, tt.network)
 		w := httptest.NewRecorder()
-		Handler(backend, tt.options).ServeHTTP(w, r)
+		Handler(backend.backend(), tt.options).ServeHTTP(w, r)
 		warning := w.Header().Get("Warning")
 		if w.Code != tt.status || warning != tt.warning || isPublished != (tt.status == http.StatusOK) {
 			t.Errorf("%s in %q: status %d, warning %q, published %t; want %d, %q",

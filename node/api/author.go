@@ -8,17 +8,17 @@ import (
 
 func (s *server) author(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (AuthorStatus, error) {
-		return s.backend.Author(ctx, r.URL.Query().Get("author"))
+		return s.backend.Signer.Author(ctx, r.URL.Query().Get("author"))
 	})
 }
 
 func (s *server) rotate(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.RotateKeys(ctx) })
+	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.Keys.RotateKeys(ctx) })
 }
 
 func (s *server) recoverKeys(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, func(ctx context.Context, req RecoverRequest) (Recovered, error) {
-		return s.backend.RecoverKeys(ctx, req)
+		return s.backend.Keys.RecoverKeys(ctx, req)
 	})
 }
 
@@ -38,10 +38,14 @@ func (s *server) confirmSoleWriter(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) retire(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.RetireAuthor(ctx) })
+	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) {
+		return s.backend.Signer.RetireAuthor(ctx)
+	})
 }
 
-func (s *server) revoke(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.backend.Revoke) }
+func (s *server) revoke(w http.ResponseWriter, r *http.Request) {
+	handleJSON(w, r, s.backend.Signer.Revoke)
+}
 
 // Author returns an author's keys and the state of the author's log.
 func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) {

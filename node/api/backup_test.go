@@ -23,7 +23,7 @@ func (noBackups) Backup(_ context.Context, w io.Writer, images BackupImages) err
 // Backups contain private keys, so they are served over the socket and in process, but never over TCP.
 func TestBackupRefusedOverTCP(t *testing.T) {
 	t.Parallel()
-	h := Handler(&fake{}, Options{Backups: noBackups{}})
+	h := Handler(new(fake).backend(), Options{Backups: noBackups{}})
 	socket, err := ListenSocket(filepath.Join(t.TempDir(), "api.sock"))
 	if err != nil {
 		t.Fatal(err)

@@ -35,7 +35,7 @@ func askEngine(ctx context.Context, _ FetchRequest, _ func(Progress)) (Fetched, 
 
 func TestLending(t *testing.T) {
 	t.Parallel()
-	h := Handler(&fake{fetch: askEngine}, Options{})
+	h := Handler((&fake{fetch: askEngine}).backend(), Options{})
 	socket := filepath.Join(t.TempDir(), "s")
 	ln, err := ListenSocket(socket)
 	if err != nil {

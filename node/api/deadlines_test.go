@@ -31,7 +31,7 @@ func TestSlowHandlerOutlivesTimeouts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- serve(ctx, ln, Handler(b, Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
+		ended <- serve(ctx, ln, Handler(b.backend(), Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
 	}()
 	c := NewTCPClient(ln.Addr().String(), "")
 	for name, ask := range map[string]func() error{

@@ -10,7 +10,7 @@ import (
 // AllPatterns returns the patterns that a server with all options registers.
 func AllPatterns() []string {
 	found := http.NotFoundHandler()
-	s := &server{backend: &fake{}, codes: newPageCodes(), Options: Options{
+	s := &server{backend: new(fake).backend(), codes: newPageCodes(), Options: Options{
 		Journal:      &Client{},
 		Loads:        &Client{},
 		Mounts:       &Client{},

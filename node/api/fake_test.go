@@ -71,12 +71,6 @@ func (f *fake) Publish(ctx context.Context, r PublishRequest, p func(Progress)) 
 func (f *fake) Fetch(ctx context.Context, r FetchRequest, p func(Progress)) (Fetched, error) {
 	return f.fetch(ctx, r, p)
 }
-func (f *fake) Verify(ctx context.Context, t string, p func(Progress)) (Verified, error) {
-	return f.verify(ctx, t, p)
-}
-func (f *fake) Search(ctx context.Context, r SearchRequest) ([]Found, int, error) {
-	return f.search(ctx, r)
-}
 func (f *fake) Show(ctx context.Context, t string) (Shown, error)  { return f.show(ctx, t) }
 func (f *fake) Aliases(ctx context.Context) ([]Alias, error)       { return f.aliases(ctx) }
 func (f *fake) SetAlias(ctx context.Context, a Alias) error        { return f.set(ctx, a) }
@@ -84,7 +78,7 @@ func (f *fake) RemoveAlias(ctx context.Context, name string) error { return f.re
 func (f *fake) Pulls(ctx context.Context, r PullsRequest) ([]PullRecord, error) {
 	return f.pulls(ctx, r)
 }
-func (f *fake) Peers(ctx context.Context) ([]PeerStatus, error)               { return f.peers(ctx) }
+func (f *fake) ListPeers(ctx context.Context) ([]PeerStatus, error)           { return f.peers(ctx) }
 func (f *fake) Connect(ctx context.Context, a string) error                   { return f.connect(ctx, a) }
 func (f *fake) Status(ctx context.Context) (Status, error)                    { return f.status(ctx) }
 func (f *fake) RebuildIndex(c context.Context, p func(Progress)) (int, error) { return f.rebuild(c, p) }
@@ -107,7 +101,7 @@ func (f *fake) RecoverKeys(ctx context.Context, r RecoverRequest) (Recovered, er
 func (f *fake) WitnessStatus(ctx context.Context, r CosignedRequest) (WitnessStatus, error) {
 	return f.witness(ctx, r)
 }
-func (f *fake) Sighting(ctx context.Context, t string) (Sighted, error) { return f.sighting(ctx, t) }
+func (f *fake) Observe(ctx context.Context, t string) (Sighted, error) { return f.sighting(ctx, t) }
 func (f *fake) ExplainPolicy(ctx context.Context, r PolicyRequest) (PolicyStatus, error) {
 	return f.policy(ctx, r)
 }
@@ -126,7 +120,7 @@ func (f *fake) Revoke(ctx context.Context, r RevokeRequest) (Revoked, error) {
 // roads are the ways a client reaches a handler; each test goes them all.
 func roads(t *testing.T, b *fake) map[string]*Client {
 	t.Helper()
-	h := Handler(b, Options{Version: "v1.2.3", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
+	h := Handler(b.backend(), Options{Version: "v1.2.3", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	tcp := httptest.NewServer(guardTCP(h, "secret"))
 	t.Cleanup(tcp.Close)
 	path := t.TempDir() + "/api.sock"
@@ -177,4 +171,19 @@ func (k fakeKeeper) AppendProposal(ctx context.Context, proposal string, _ Way) 
 
 func (fakeKeeper) AttachProof(context.Context, string, image.Descriptor, []byte, Way) (digest.Digest, error) {
 	return "", ErrNotFound
+}
+
+func (f *fake) backend() Backend { return Backend{f, f, f, f, f, f, f, f, f, f, f, f, f} }
+
+func (f *fake) VerifyImage(ctx context.Context, r VerifyRequest, p func(Progress)) (Verified, error) {
+	return f.verify(ctx, r.Target, p)
+}
+
+func (f *fake) VerifyAll(context.Context, func(Progress)) (CheckedAll, error) {
+	return CheckedAll{}, ErrNotFound
+}
+
+func (f *fake) SearchPage(ctx context.Context, r SearchRequest) (SearchPage, error) {
+	results, total, err := f.search(ctx, r)
+	return SearchPage{Results: results, Total: total}, err
 }

@@ -61,7 +61,7 @@ func FuzzRequest(f *testing.F) {
 		f.Add(seed.request, []byte(seed.body))
 	}
 	b := agreeable()
-	h := Handler(b, Options{Version: "dev", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.DiscardHandler), Statistics: &fakeStats{}})
+	h := Handler(b.backend(), Options{Version: "dev", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.DiscardHandler), Statistics: &fakeStats{}})
 	f.Fuzz(func(t *testing.T, request string, body []byte) {
 		method, target, ok := strings.Cut(request, " ")
 		if !ok || !strings.HasPrefix(target, "/") {

@@ -82,7 +82,7 @@ func TestGuardTCP(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	})
-	handler := Handler(&fake{}, Options{Metrics: metrics, Logs: ledger.NewMem(), Witness: witness})
+	handler := Handler(new(fake).backend(), Options{Metrics: metrics, Logs: ledger.NewMem(), Witness: witness})
 	guarded := guardTCP(handler, "secret", "node.example")
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestNoTokenServesNothing(t *testing.T) {
 		r.Host = "localhost"
 		r.Header.Set("Authorization", header)
 		w := httptest.NewRecorder()
-		guardTCP(Handler(&fake{}, Options{}), "").ServeHTTP(w, r)
+		guardTCP(Handler(new(fake).backend(), Options{}), "").ServeHTTP(w, r)
 		if w.Code != http.StatusUnauthorized {
 			t.Errorf("%q: status %d", header, w.Code)
 		}
@@ -143,13 +143,13 @@ func TestSocketNeedsNoToken(t *testing.T) {
 	r := httptest.NewRequest("GET", "/api/v1/version", nil)
 	r.Host = "localhost"
 	w := httptest.NewRecorder()
-	GuardSocket(Handler(&fake{}, Options{})).ServeHTTP(w, r)
+	GuardSocket(Handler(new(fake).backend(), Options{})).ServeHTTP(w, r)
 	if w.Code != http.StatusOK {
 		t.Errorf("status %d", w.Code)
 	}
 	r.Host = "evil.example"
 	w = httptest.NewRecorder()
-	GuardSocket(Handler(&fake{}, Options{})).ServeHTTP(w, r)
+	GuardSocket(Handler(new(fake).backend(), Options{})).ServeHTTP(w, r)
 	if w.Code != http.StatusForbidden {
 		t.Errorf("a foreign host: status %d", w.Code)
 	}
@@ -177,7 +177,7 @@ func TestBodies(t *testing.T) {
 		"too large, cut": {big, "application/json", true, 413},
 	}
 	b := &fake{connect: func(context.Context, string) error { return nil }}
-	guarded := GuardSocket(Handler(b, Options{}))
+	guarded := GuardSocket(Handler(b.backend(), Options{}))
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -208,7 +208,7 @@ func TestSearchParameters(t *testing.T) {
 		"offset=-1": `{"error":{"code":"bad_request","message":"bad request: offset must be a number, 0 or more: \"-1\""}}`,
 	} {
 		w := httptest.NewRecorder()
-		Handler(b, Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/search?"+query, nil))
+		Handler(b.backend(), Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/search?"+query, nil))
 		if got := strings.TrimSpace(w.Body.String()); got != want {
 			t.Errorf("%s: got %s", query, got)
 		}

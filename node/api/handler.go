@@ -159,7 +159,7 @@ func (s *server) status(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return Status{}, err
 		}
-		status, err := s.backend.Status(ctx)
+		status, err := s.backend.Node.Status(ctx)
 		if err == nil && site {
 			status.Members, err = s.Site.SiteMembers(ctx)
 		}
@@ -173,7 +173,7 @@ func (s *server) status(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) clock(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, s.backend.Clock)
+	respond(w, r, s.backend.Peers.Clock)
 }
 
 func (s *server) version(w http.ResponseWriter, _ *http.Request) {
@@ -182,7 +182,7 @@ func (s *server) version(w http.ResponseWriter, _ *http.Request) {
 
 func (s *server) peers(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (peersResponse, error) {
-		peers, err := s.backend.Peers(ctx)
+		peers, err := s.backend.Node.ListPeers(ctx)
 		return peersResponse{Peers: orEmpty(peers)}, err
 	})
 }
@@ -190,7 +190,7 @@ func (s *server) peers(w http.ResponseWriter, r *http.Request) {
 func (s *server) show(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (Shown, error) {
 		ref := r.URL.Query().Get("ref")
-		shown, err := s.backend.Show(ctx, ref)
+		shown, err := s.backend.Images.Show(ctx, ref)
 		if !errors.Is(err, ErrNotFound) || s.Looker == nil || r.URL.Query().Get("look") != "true" {
 			return shown, err
 		}
@@ -200,13 +200,13 @@ func (s *server) show(w http.ResponseWriter, r *http.Request) {
 		if err := s.Looker.Look(ctx, ref); err != nil {
 			return shown, err
 		}
-		return s.backend.Show(ctx, ref)
+		return s.backend.Images.Show(ctx, ref)
 	})
 }
 
 func (s *server) aliases(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (aliasesResponse, error) {
-		aliases, err := s.backend.Aliases(ctx)
+		aliases, err := s.backend.Catalog.Aliases(ctx)
 		return aliasesResponse{Aliases: orEmpty(aliases)}, err
 	})
 }
@@ -217,11 +217,11 @@ func (s *server) setAlias(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
-	respondEmpty(w, s.backend.SetAlias(r.Context(), Alias{Name: r.PathValue("name"), Author: req.Author, Force: req.Force}))
+	respondEmpty(w, s.backend.People.SetAlias(r.Context(), Alias{Name: r.PathValue("name"), Author: req.Author, Force: req.Force}))
 }
 
 func (s *server) removeAlias(w http.ResponseWriter, r *http.Request) {
-	respondEmpty(w, s.backend.RemoveAlias(r.Context(), r.PathValue("name")))
+	respondEmpty(w, s.backend.People.RemoveAlias(r.Context(), r.PathValue("name")))
 }
 
 func (s *server) connect(w http.ResponseWriter, r *http.Request) {
@@ -237,7 +237,7 @@ func (s *server) connect(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	respondEmpty(w, s.backend.Connect(r.Context(), addr))
+	respondEmpty(w, s.backend.Peers.Connect(r.Context(), addr))
 }
 
 func (s *server) publish(w http.ResponseWriter, r *http.Request) {
@@ -248,19 +248,19 @@ func (s *server) publish(w http.ResponseWriter, r *http.Request) {
 		if err := s.guardAudience(w, r, offer); err != nil {
 			return Published{}, err
 		}
-		return s.backend.Publish(ctx, req, progress)
+		return s.backend.Images.Publish(ctx, req, progress)
 	})
 }
 
 func (s *server) fetch(w http.ResponseWriter, r *http.Request) {
 	r, done := s.withClientResources(r)
 	defer done()
-	stream(s, w, r, s.backend.Fetch)
+	stream(s, w, r, s.backend.Node.Fetch)
 }
 
 func (s *server) rebuild(w http.ResponseWriter, r *http.Request) {
 	stream(s, w, r, func(ctx context.Context, _ rebuildRequest, progress func(Progress)) (rebuildResponse, error) {
-		n, err := s.backend.RebuildIndex(ctx, progress)
+		n, err := s.backend.Catalog.RebuildIndex(ctx, progress)
 		return rebuildResponse{Entries: n}, err
 	})
 }

@@ -76,7 +76,7 @@ func (s *server) log(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return Log{}, err
 		}
-		return s.backend.Log(ctx, req)
+		return s.backend.Logs.Log(ctx, req)
 	})
 }
 
@@ -119,16 +119,16 @@ func (s *server) entry(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return LogEntry{}, err
 		}
-		return s.backend.LogEntry(ctx, r.URL.Query().Get("author"), index)
+		return s.backend.Logs.LogEntry(ctx, r.URL.Query().Get("author"), index)
 	})
 }
 
 func (s *server) prove(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (LedgerProof, error) {
 		q := r.URL.Query()
-		prove := s.backend.ProveRelease
+		prove := s.backend.Logs.ProveRelease
 		if q.Get("signatures") == "true" {
-			prove = s.backend.ProveSignatures
+			prove = s.backend.Logs.ProveSignatures
 		}
 		p, err := prove(ctx, q.Get("ref"))
 		if err != nil {
@@ -142,7 +142,7 @@ func (s *server) export(w http.ResponseWriter, r *http.Request) {
 	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, func(ctx context.Context, req exportRequest, _ func(Progress)) (ExportedLog, error) {
-		return s.backend.ExportLog(ctx, req.Author, req.Dir)
+		return s.backend.Logs.ExportLog(ctx, req.Author, req.Dir)
 	})
 }
 

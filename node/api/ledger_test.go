@@ -29,7 +29,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := httptest.NewServer(guardTCP(Handler(&fake{}, Options{Logs: l}), "secret"))
+	srv := httptest.NewServer(guardTCP(Handler(new(fake).backend(), Options{Logs: l}), "secret"))
 	t.Cleanup(srv.Close)
 	prefix, err := url.Parse(srv.URL + "/ledger/" + string(author))
 	if err != nil {
@@ -64,7 +64,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 // The log and witness routes are absent unless they are configured.
 func TestNothingPublic(t *testing.T) {
 	t.Parallel()
-	h := guardTCP(Handler(&fake{}, Options{}), "secret")
+	h := guardTCP(Handler(new(fake).backend(), Options{}), "secret")
 	for method, path := range map[string]string{"GET": "/ledger/" + stranger + "/checkpoint", "POST": "/witness/add-checkpoint"} {
 		r := httptest.NewRequest(method, path, nil)
 		r.Host = "localhost"
@@ -97,7 +97,7 @@ func TestLedgerParameters(t *testing.T) {
 		"entry?author=me&index=" + strings.Repeat("9", 99): 400,
 	} {
 		w := httptest.NewRecorder()
-		Handler(b, Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/ledger/"+path, nil))
+		Handler(b.backend(), Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/ledger/"+path, nil))
 		if w.Code != want {
 			t.Errorf("%s: status %d, want %d: %s", path, w.Code, want, w.Body)
 		}
@@ -107,7 +107,7 @@ func TestLedgerParameters(t *testing.T) {
 // Routes that change keys require a JSON body, so that links and forms cannot trigger them.
 func TestChangesNeedABody(t *testing.T) {
 	t.Parallel()
-	h := GuardSocket(Handler(&fake{}, Options{})) // a call of the backend would panic
+	h := GuardSocket(Handler(new(fake).backend(), Options{})) // a call of the backend would panic
 	for _, path := range []string{"author/rotate", "author/recover", "author/retire", "revoke"} {
 		for _, body := range []string{"", `{"more":1}`, `[]`, `{}{}`} {
 			r := httptest.NewRequest("POST", "/api/v1/"+path, strings.NewReader(body))

@@ -38,7 +38,7 @@ func (f *fakeLimits) Activity(ctx context.Context) (Activity, error) {
 func TestLimits(t *testing.T) {
 	t.Parallel()
 	f := &fakeLimits{}
-	c := NewLocalClient(Handler(&fake{}, Options{Limits: f}))
+	c := NewLocalClient(Handler(new(fake).backend(), Options{Limits: f}))
 	want, _ := f.LimitsStatus(t.Context())
 	got, err := c.LimitsStatus(t.Context())
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -68,7 +68,7 @@ func TestLimits(t *testing.T) {
 // The limit routes report that the node is offline.
 func TestLimitsOffline(t *testing.T) {
 	t.Parallel()
-	c := NewLocalClient(Handler(&fake{}, Options{}))
+	c := NewLocalClient(Handler(new(fake).backend(), Options{}))
 	_, err := c.LimitsStatus(t.Context())
 	_, err2 := c.SetLimits(t.Context(), LimitsRequest{})
 	_, err3 := c.Activity(t.Context())

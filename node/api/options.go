@@ -40,9 +40,7 @@ type Options struct {
 
 	Page   *Page  // the node's web interface; if nil, it is not served
 	Looker Looker // asks peers about unknown images; if nil, only local logs are used
-	// Searcher serves /api/v1/search. If it is nil, Backend.Search does.
-	Searcher Searcher
-	// BriefStatus serves /api/v1/status?brief=true. If it is nil, Backend.Status does.
+	// BriefStatus serves /api/v1/status?brief=true. If it is nil, the whole status is sent.
 	BriefStatus func() (Status, error)
 	// Overview serves /api/v1/overview. If it is nil, that route returns 404.
 	Overview func(ctx context.Context, wholeSite bool) (Overview, error)
@@ -57,7 +55,6 @@ type Options struct {
 	// CacheDetails serves /api/v1/cache/details. If it is nil, that route returns 404.
 	CacheDetails func(ctx context.Context, names []string) ([]CacheDetails, error)
 
-	Images     Images       // verifies images in archives or Docker; if nil, only releases are verified
 	Trust      Trust        // serves /api/v1/trust; if nil, that route returns 404
 	Judgements Judgements   // scores images for /api/v1/standing; if nil, that route returns 404
 	Claims     Claims       // serves /api/v1/author/claims; if nil, that route returns 404

@@ -49,7 +49,7 @@ func (s *server) pulls(w http.ResponseWriter, r *http.Request) {
 			list, silent, err := s.Site.SitePulls(ctx, req)
 			return pullsResponse{orEmpty(list), silent, len(silent)}, err
 		}
-		list, err := s.backend.Pulls(ctx, req)
+		list, err := s.backend.Transfers.Pulls(ctx, req)
 		return pullsResponse{Pulls: orEmpty(list)}, err
 	})
 }

@@ -35,22 +35,13 @@ const (
 	RemoteWithheld   = imagesearch.RemoteWithheld
 )
 
-// Searcher searches images, and reports whether the results are complete. [Client] implements it.
-type Searcher interface {
-	SearchPage(context.Context, SearchRequest) (SearchPage, error)
-}
-
 func (s *server) search(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (page SearchPage, err error) {
 		req, err := searchRequest(r.URL.Query())
 		if err != nil {
 			return page, err
 		}
-		if s.Searcher != nil {
-			page, err = s.Searcher.SearchPage(ctx, req)
-		} else {
-			page.Results, page.Total, err = s.backend.Search(ctx, req)
-		}
+		page, err = s.backend.Images.SearchPage(ctx, req)
 		page.Results = orEmpty(page.Results)
 		return page, err
 	})
@@ -84,8 +75,6 @@ func searchRequest(q url.Values) (SearchRequest, error) {
 	}
 	return req, nil
 }
-
-var _ Searcher = (*Client)(nil)
 
 // Search returns a page of results and the total number of matches.
 func (c *Client) Search(ctx context.Context, req SearchRequest) ([]Found, int, error) {

@@ -22,7 +22,7 @@ func TestListenSocket(t *testing.T) {
 	}
 	for _, dir := range []string{t.TempDir(), long} {
 		path := filepath.Join(dir, "api.sock")
-		h := GuardSocket(Handler(&fake{}, Options{Version: "v9"}))
+		h := GuardSocket(Handler(new(fake).backend(), Options{Version: "v9"}))
 		ln, err := ListenSocket(path)
 		if err != nil {
 			t.Fatal(err)
@@ -78,7 +78,7 @@ func TestServeEndsStreams(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- Serve(ctx, ln, Handler(b, Options{})) }()
+	go func() { ended <- Serve(ctx, ln, Handler(b.backend(), Options{})) }()
 	go func() { <-began; cancel() }()
 	_, err = NewTCPClient(ln.Addr().String(), "").Fetch(t.Context(), FetchRequest{}, nil)
 	if !errors.Is(err, ErrBroken) {
@@ -115,7 +115,7 @@ func TestReadyz(t *testing.T) {
 		"bad":     {[]Check{{"store", false, bad}}, 503, "store: none yet\nnot ready\n"},
 	} {
 		w := httptest.NewRecorder()
-		Handler(&fake{}, Options{Checks: tt.checks}).ServeHTTP(w, httptest.NewRequest("GET", "/readyz?verbose", nil))
+		Handler(new(fake).backend(), Options{Checks: tt.checks}).ServeHTTP(w, httptest.NewRequest("GET", "/readyz?verbose", nil))
 		body, _ := io.ReadAll(w.Result().Body)
 		if w.Code != tt.status || string(body) != tt.body {
 			t.Errorf("%s: status %d, body %q", name, w.Code, body)

@@ -56,7 +56,7 @@ type attachRequest struct {
 
 func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, func(ctx context.Context, req attachRequest) (out AttachedProof, err error) {
-		p, err := s.backend.ProveSignatures(ctx, req.Ref)
+		p, err := s.backend.Logs.ProveSignatures(ctx, req.Ref)
 		if err != nil {
 			return out, err
 		}

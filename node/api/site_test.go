@@ -29,7 +29,7 @@ func (office) SiteMembers(context.Context) ([]MemberStatus, error) {
 func TestSiteRoutes(t *testing.T) {
 	t.Parallel()
 	b := &fake{status: func(context.Context) (Status, error) { return Status{Version: "v1"}, nil }}
-	c := NewLocalClient(Handler(b, Options{Site: office{}, Savings: &Client{}}))
+	c := NewLocalClient(Handler(b.backend(), Options{Site: office{}, Savings: &Client{}}))
 	pulls, silent, err := c.SitePulls(t.Context(), PullsRequest{Limit: 7})
 	if err != nil || len(pulls) != 1 || pulls[0].ID != 7 || pulls[0].Member != "ci-1" || !cmp.Equal(silent, silentOne) {
 		t.Errorf("pulls: %+v, %+v, %v", pulls, silent, err)
@@ -45,7 +45,7 @@ func TestSiteRoutes(t *testing.T) {
 	if err := c.call(t.Context(), http.MethodGet, "status?site=maybe", nil, &s); !errors.Is(err, ErrBadRequest) {
 		t.Errorf("site=maybe: %v", err)
 	}
-	if _, err := NewLocalClient(Handler(b, Options{})).SiteMembers(t.Context()); !errors.Is(err, ErrBadRequest) {
+	if _, err := NewLocalClient(Handler(b.backend(), Options{})).SiteMembers(t.Context()); !errors.Is(err, ErrBadRequest) {
 		t.Errorf("without a node: %v", err)
 	}
 }

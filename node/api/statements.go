@@ -5,14 +5,20 @@ import (
 	"net/http"
 )
 
-func (s *server) endorse(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.backend.Endorse) }
-func (s *server) attest(w http.ResponseWriter, r *http.Request)  { handleJSON(w, r, s.backend.Attest) }
-func (s *server) vouch(w http.ResponseWriter, r *http.Request)   { handleJSON(w, r, s.backend.Vouch) }
+func (s *server) endorse(w http.ResponseWriter, r *http.Request) {
+	handleJSON(w, r, s.backend.Node.Endorse)
+}
+func (s *server) attest(w http.ResponseWriter, r *http.Request) {
+	handleJSON(w, r, s.backend.Node.Attest)
+}
+func (s *server) vouch(w http.ResponseWriter, r *http.Request) {
+	handleJSON(w, r, s.backend.Signer.Vouch)
+}
 func (s *server) transfer(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Transfer)
+	handleJSON(w, r, s.backend.Signer.Transfer)
 }
 func (s *server) proposeKeys(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.ProposeKeys)
+	handleJSON(w, r, s.backend.Signer.ProposeKeys)
 }
 func (s *server) appendProposal(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, func(ctx context.Context, req appendRequest) (Said, error) {
@@ -20,7 +26,7 @@ func (s *server) appendProposal(w http.ResponseWriter, r *http.Request) {
 	})
 }
 func (s *server) accept(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.AcceptRepository)
+	handleJSON(w, r, s.backend.Signer.AcceptRepository)
 }
 
 // Endorse signs an endorsement of an image.

@@ -55,7 +55,7 @@ func (f *fakeStats) KeptEvents(_ context.Context, req KeptEventsRequest) (KeptEv
 func TestKeptEvents(t *testing.T) {
 	t.Parallel()
 	f := &fakeStats{}
-	c := NewLocalClient(Handler(&fake{}, Options{Statistics: f}))
+	c := NewLocalClient(Handler(new(fake).backend(), Options{Statistics: f}))
 	req := KeptEventsRequest{Kind: DeadEvents, After: "hook 1", Limit: 7}
 	page, err := c.KeptEvents(t.Context(), req)
 	if want := fmt.Sprintf("%+v", req); err != nil || f.asked != want {
@@ -72,7 +72,7 @@ func TestKeptEvents(t *testing.T) {
 func TestStatistics(t *testing.T) {
 	t.Parallel()
 	f := &fakeStats{}
-	c := NewLocalClient(Handler(&fake{}, Options{Statistics: f}))
+	c := NewLocalClient(Handler(new(fake).backend(), Options{Statistics: f}))
 	req := StatsRequest{Sort: "pushes", Order: "asc", Limit: 5, Last: "x/y", Query: "a b", Actors: true}
 	page, err := c.Repositories(t.Context(), req)
 	if err != nil {
@@ -106,7 +106,7 @@ func TestStatistics(t *testing.T) {
 // Both the query and the media type select the field names of the docker registry event collector.
 func TestStatisticsInDRECFormat(t *testing.T) {
 	t.Parallel()
-	h := Handler(&fake{}, Options{Statistics: &fakeStats{}})
+	h := Handler(new(fake).backend(), Options{Statistics: &fakeStats{}})
 	get := func(path, accept string, status int) string {
 		r := httptest.NewRequest(http.MethodGet, "/api/v1/stats/repositories"+path, nil)
 		r.Header.Set("Accept", accept)
@@ -136,7 +136,7 @@ func TestStatisticsInDRECFormat(t *testing.T) {
 		get(path, "", 400)
 	}
 	bare := httptest.NewRecorder()
-	Handler(&fake{}, Options{}).ServeHTTP(bare, httptest.NewRequest(http.MethodGet, "/api/v1/stats/repositories", nil))
+	Handler(new(fake).backend(), Options{}).ServeHTTP(bare, httptest.NewRequest(http.MethodGet, "/api/v1/stats/repositories", nil))
 	if bare.Code != 400 {
 		t.Errorf("without statistics: %d", bare.Code)
 	}
@@ -146,7 +146,7 @@ func TestStatisticsInDRECFormat(t *testing.T) {
 func TestEventsBehindTheGuards(t *testing.T) {
 	t.Parallel()
 	took := 0
-	h := guardTCP(Handler(&fake{}, Options{Events: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h := guardTCP(Handler(new(fake).backend(), Options{Events: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			t.Error(err)
 		}

@@ -13,7 +13,7 @@ import (
 func TestStopRequiresNodeOwner(t *testing.T) {
 	t.Parallel()
 	asked := make(chan struct{}, 1)
-	h := Handler(&fake{}, Options{Stop: func() { asked <- struct{}{} }})
+	h := Handler(new(fake).backend(), Options{Stop: func() { asked <- struct{}{} }})
 	socket, err := ListenSocket(filepath.Join(t.TempDir(), "api.sock"))
 	if err != nil {
 		t.Fatal(err)

@@ -47,23 +47,15 @@ type (
 // ErrStorageQuota means that retained images fill the storage quota.
 var ErrStorageQuota = errdefs.ErrStorageQuota
 
-// storageBackend is the part of Backend for pins and garbage collection.
-type storageBackend interface {
-	Pin(context.Context, PinRequest, func(Progress)) (Pin, error)
-	Unpin(ctx context.Context, target string) error
-	Pins(context.Context) (Pins, error)
-	Collect(context.Context, CollectRequest, func(Progress)) (Collected, error)
-}
-
 func (s *server) storageRoutes(mux *router) {
-	mux.HandleFunc("GET /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.backend.Pins) })
-	mux.HandleFunc("POST /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Pin) })
+	mux.HandleFunc("GET /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.backend.Pinner.Pins) })
+	mux.HandleFunc("POST /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Images.Pin) })
 	mux.HandleFunc("DELETE /api/v1/pins", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.backend.Unpin(r.Context(), r.URL.Query().Get("target")))
+		respondEmpty(w, s.backend.Pinner.Unpin(r.Context(), r.URL.Query().Get("target")))
 	})
 	mux.HandleFunc("GET /api/v1/kept-releases", serveRefs(s.KeptReleases))
 	mux.HandleFunc("GET /api/v1/unpublished", serveRefs(s.Unpublished))
-	mux.HandleFunc("POST /api/v1/gc", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Collect) })
+	mux.HandleFunc("POST /api/v1/gc", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Collector.Collect) })
 }
 
 // Pin protects an image from garbage collection, and fetches it if necessary.

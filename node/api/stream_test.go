@@ -78,7 +78,7 @@ func TestStreamStatus(t *testing.T) {
 		}
 		return Verified{}, ErrNotFound
 	}}
-	s := httptest.NewServer(Handler(b, Options{}))
+	s := httptest.NewServer(Handler(b.backend(), Options{}))
 	defer s.Close()
 	post := func(body string) *http.Response {
 		res, err := http.Post(s.URL+"/api/v1/verify", "application/json", strings.NewReader(body))
@@ -122,7 +122,7 @@ func TestStreamOutlivesTimeouts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- serve(ctx, ln, Handler(b, Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
+		ended <- serve(ctx, ln, Handler(b.backend(), Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
 	}()
 	res, err := NewTCPClient(ln.Addr().String(), "").Publish(t.Context(), PublishRequest{}, nil)
 	if err != nil || res.Ref != "me/a:1" {

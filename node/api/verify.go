@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
@@ -22,35 +21,17 @@ type CheckedAll = trustpolicy.CheckedAll
 // Checked is the verification result for one image of a [CheckedAll].
 type Checked = trustpolicy.Checked
 
-// Images verifies images in any location, such as an archive or the Docker Engine. [Client] implements it.
-type Images interface {
-	VerifyImage(context.Context, VerifyRequest, func(Progress)) (Verified, error)
-	VerifyAll(context.Context, func(Progress)) (CheckedAll, error)
-}
-
 func (s *server) verify(w http.ResponseWriter, r *http.Request) {
 	r, done := s.withClientResources(r)
 	defer done()
-	stream(s, w, r, func(ctx context.Context, req VerifyRequest, progress func(Progress)) (Verified, error) {
-		if req == (VerifyRequest{Target: req.Target}) {
-			return s.backend.Verify(ctx, req.Target, progress)
-		}
-		if s.Images == nil {
-			return Verified{}, fmt.Errorf("%w: only releases can be verified here", ErrBadRequest)
-		}
-		return s.Images.VerifyImage(ctx, req, progress)
-	})
+	stream(s, w, r, s.backend.Verifier.VerifyImage)
 }
 
 func (s *server) verifyAll(w http.ResponseWriter, r *http.Request) {
-	if s.Images == nil {
-		http.NotFound(w, r)
-		return
-	}
 	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, func(ctx context.Context, _ emptyRequest, progress func(Progress)) (CheckedAll, error) {
-		return s.Images.VerifyAll(ctx, progress)
+		return s.backend.Verifier.VerifyAll(ctx, progress)
 	})
 }
 

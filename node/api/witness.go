@@ -16,7 +16,7 @@ func (s *server) witness(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return WitnessStatus{}, err
 		}
-		return s.backend.WitnessStatus(ctx, CosignedRequest{After: q.Get("after"), Limit: limit})
+		return s.backend.Witnesses.WitnessStatus(ctx, CosignedRequest{After: q.Get("after"), Limit: limit})
 	})
 }
 
@@ -36,12 +36,12 @@ func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (Witnes
 
 func (s *server) sighting(w http.ResponseWriter, r *http.Request) {
 	respond(w, r, func(ctx context.Context) (Sighted, error) {
-		return s.backend.Sighting(ctx, r.URL.Query().Get("target"))
+		return s.backend.Witnesses.Observe(ctx, r.URL.Query().Get("target"))
 	})
 }
 
 func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.ExplainPolicy)
+	handleJSON(w, r, s.backend.Witnesses.ExplainPolicy)
 }
 
 // Outcomes of asking a witness to cosign the author's log, as reported in a PolicyStatus.

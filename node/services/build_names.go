@@ -17,12 +17,9 @@ func (s *Services) buildPolicyFile(cfg Config, deps Deps) error {
 	return nil
 }
 
-// buildNameResolver builds the service that resolves names that authors claim, such as domains. It is an optional
-// feature, but must be built before the catalog, which uses it.
+// buildNameResolver builds the service that resolves names that authors claim, such as domains. It
+// must be built before the catalog, which uses it.
 func (s *Services) buildNameResolver(f *Features, deps Deps, log *slog.Logger) (err error) {
-	if f == nil {
-		return nil
-	}
 	s.NameResolver, err = claims.OpenResolver(f.Claims, f.ClaimsEnv, claims.ResolverDeps{
 		Me:     deps.Me,
 		Store:  deps.Store,
@@ -33,12 +30,9 @@ func (s *Services) buildNameResolver(f *Features, deps Deps, log *slog.Logger) (
 	return err
 }
 
-// buildClaims builds the service with which authors claim and look up names such as domains. It is an optional
-// feature, but must be built before the pull service, which uses it.
+// buildClaims builds the service with which authors claim and look up names such as domains. It
+// must be built before the pull service, which uses it.
 func (s *Services) buildClaims(f *Features, deps Deps, log *slog.Logger) error {
-	if f == nil {
-		return nil
-	}
 	s.Names = claims.New(claims.Deps{
 		Me:       deps.Me,
 		Store:    deps.Store,

@@ -6,11 +6,16 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // This file has the calls that go to several services in turn.
@@ -62,4 +67,32 @@ func (s *Services) enforceLogBudget(ctx context.Context) {
 func (s *Services) handleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	s.Syncer.OnLogRequest(from, req)
 	return s.Reader.HandleLog(ctx, from, req)
+}
+
+// Fetch downloads an image that the user has asked for, and reports who has signed it.
+func (s *Services) Fetch(ctx context.Context, req fetch.FetchRequest, report func(transfers.Progress)) (fetch.Fetched, error) {
+	got, err := s.Pulls.Fetch(ctx, req, pull.Options{
+		Interactive: true,
+		Progress:    report,
+		OnFetched:   s.Donor.Forget, // a requested image no longer counts as donated space
+	})
+	if err == nil {
+		got.SignedBy = s.Approver.SignedBy(ctx, got.Ref, digest.Digest(got.Digest))
+	}
+	return got, err
+}
+
+// Endorse signs an endorsement of an image, which may be a release, a pushed image, or one of another registry.
+func (s *Services) Endorse(ctx context.Context, req signing.EndorseRequest) (signing.Appended, error) {
+	return s.Signer.Endorse(ctx, req, signing.Sources{Registries: s.Puller, Local: s.Deps.Pushed})
+}
+
+// Attest signs an attestation about an image, which it finds as [Services.Endorse] does.
+func (s *Services) Attest(ctx context.Context, req signing.AttestRequest) (signing.Appended, error) {
+	return s.Signer.Attest(ctx, req, signing.Sources{Registries: s.Puller, Local: s.Deps.Pushed})
+}
+
+// Status returns the status of the services, together with that of the node's other parts.
+func (s *Services) Status(ctx context.Context) (views.Status, error) {
+	return s.Deps.Node.Status(ctx, s.StatusReader)
 }

@@ -87,7 +87,7 @@ type Config struct {
 	CacheDir string
 	// OriginLog is the file for the origins of unsynced blobs. If it is empty, they are synced at once.
 	OriginLog string
-	// Features configures the optional services of a full node. It is nil if the services back a standalone Exchange.
+	// Features configures timestamps, threads, claims, early starts, news and guests.
 	Features *Features
 }
 
@@ -153,7 +153,7 @@ type Deps struct {
 	Sockets      sockets.Stack // nil for the operating system's
 }
 
-// Features configures the services that only a complete node has.
+// Features configures the services that build on all others.
 type Features struct {
 	Journal    *journal.Journal
 	Timestamps timestamps.Config

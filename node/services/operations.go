@@ -54,9 +54,7 @@ func (s *Services) Operations() []peers.Operation {
 		{Name: peers.OpPreheat, MaxAnswer: preheat.MaxResponse, Answer: s.Preheater.HandlePreheat},
 	}
 	ops = slices.Concat(ops, s.Site.Operations(), s.IndexServer.Operations())
-	if s.Config.Features != nil {
-		ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
-	}
+	ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
 	if s.Deps.KeeperNet != nil {
 		ops = append(ops, s.Keeper.Operation())
 	}

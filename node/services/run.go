@@ -62,9 +62,7 @@ func (s *Services) loops() []func(context.Context) {
 	if s.Members != nil {
 		loops = append(loops, s.Members.Run)
 	}
-	if s.Config.Features != nil {
-		loops = append(loops, s.Stamper.Run, s.Sealer.Run, s.Talk.Run, s.Names.Run, s.Starter.Run, s.News.Run)
-	}
+	loops = append(loops, s.Stamper.Run, s.Sealer.Run, s.Talk.Run, s.Names.Run, s.Starter.Run, s.News.Run)
 	if s.Guests != nil {
 		loops = append(loops, s.Guests.Run)
 	}

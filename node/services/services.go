@@ -39,7 +39,6 @@ import (
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/release/seed"
-	"github.com/dockchains/dockchain/node/serve/actions"
 	"github.com/dockchains/dockchain/node/serve/guests"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -67,7 +66,7 @@ type Services struct {
 	Transfers *transfers.Transfers
 
 	PolicyFile   *trustpolicy.PolicyFile
-	NameResolver *claims.Resolver // resolves names that authors claim; nil without Config.Features
+	NameResolver *claims.Resolver // resolves names that authors claim
 
 	Validator  *authorlog.Validator
 	Dates      *authorlog.Dates
@@ -140,7 +139,6 @@ type Services struct {
 
 	Actions Actions
 
-	// Stamper and the services below it are optional. They are nil if Config.Features is nil.
 	Stamper  *timestamps.Stamper
 	Sealer   *sealing.Sealer
 	Talk     *talk.Talk
@@ -148,15 +146,12 @@ type Services struct {
 	Starter  *lazypull.Starter
 	Comparer *imagediff.Comparer
 	News     *news.News
-	Guests   *guests.Server // serves users who run no node; nil if off or without Config.Features
+	Guests   *guests.Server // serves users who run no node; nil if off
 }
 
 // New constructs the services. It starts no goroutines, and the network does not call them yet. Call
 // [Services.Restore] next.
 func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
-	if deps.Node == nil {
-		deps.Node = actions.Standalone{}
-	}
 	spaceLog := retention.NewSpaceLog(log.With("component", "exchange"))
 	s := &Services{Config: cfg, Deps: deps, Log: spaceLog.Logger(), SpaceLog: spaceLog}
 	for _, build := range []func(Config, Deps) error{
@@ -189,11 +184,9 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		}
 	}
 	s.subscribe()
-	if cfg.Features != nil {
-		for _, build := range []func(*Features, Deps, *slog.Logger) error{s.buildAuthorFeatures, s.buildImageFeatures} {
-			if err := build(cfg.Features, deps, log); err != nil {
-				return nil, errors.Join(err, s.Close())
-			}
+	for _, build := range []func(*Features, Deps, *slog.Logger) error{s.buildAuthorFeatures, s.buildImageFeatures} {
+		if err := build(cfg.Features, deps, log); err != nil {
+			return nil, errors.Join(err, s.Close())
 		}
 	}
 	s.buildActions(deps, log)
@@ -213,12 +206,3 @@ func (s *Services) Close() (err error) {
 	}
 	return err
 }
-
-// A Handle passes Services through a public signature without making its fields part of the public API.
-type Handle struct{ s *Services }
-
-// Handle returns the Handle of s.
-func (s *Services) Handle() Handle { return Handle{s} }
-
-// FromHandle returns the Services that h refers to.
-func FromHandle(h Handle) *Services { return h.s }

@@ -82,7 +82,7 @@ func (l *accessLab) askClient(out string, c world.Client) {
 
 func (l *accessLab) checkCell(h heldImage, out string, c world.Client) {
 	if out == "guest" { // guests name the node's releases without their author
-		author := string(l.holder.Node.Exchange().Me.ID)
+		author := string(l.holder.Node.Services().Deps.Me.ID)
 		h.Image = &world.Image{Layout: h.Layout, Name: strings.TrimPrefix(h.Name, author+"/")}
 	}
 	switch cell := h.cell(out); {
@@ -170,7 +170,7 @@ func (l *accessLab) askPeer(out string, m *world.Member, user string) {
 
 func storedParts(m *world.Member, img *world.Image) (found []string) {
 	for d := range img.Blobs {
-		if _, err := m.Node.Exchange().Blobs.Stat(d); err == nil {
+		if _, err := m.Node.Services().Deps.Blobs.Stat(d); err == nil {
 			found = append(found, "the file "+d.String())
 		}
 	}

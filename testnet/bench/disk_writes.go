@@ -22,8 +22,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -170,7 +170,7 @@ func monthOf(ctx context.Context, dir string, images int) (before, after int64, 
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	book := reputation.New(reputation.Config{Now: func() time.Time { return now }})
 	used := 0
-	for end := now.AddDate(0, 0, quietDays); now.Before(end); now = now.Add(exchange.KeepEvery) {
+	for end := now.AddDate(0, 0, quietDays); now.Before(end); now = now.Add(peers.FlushInterval) {
 		err := st.Storage().Update(func(tx kv.Txn) error {
 			for range min(images, monthUsed) {
 				used = (used + 7919) % images

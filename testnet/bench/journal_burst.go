@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/audit/watch"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -92,7 +92,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 		path = filepath.Join(dir, "policy")
 		var text, names strings.Builder
 		for i, n := range three {
-			fmt.Fprintf(&text, "witness w%d %s %s%s\n", i, n.WitnessKey(), exchange.PeerScheme, n.ID())
+			fmt.Fprintf(&text, "witness w%d %s %s%s\n", i, n.WitnessKey(), authorlog.PeerScheme, n.ID())
 			fmt.Fprintf(&names, " w%d", i)
 		}
 		fmt.Fprintf(&text, "group all 2%s\nquorum all\n", &names)

@@ -15,7 +15,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 )
 
@@ -118,10 +119,10 @@ func (c *laggingNode) run(ctx context.Context, dir string) (_ int64, err error) 
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, answerer.Close()) }()
-	answerer.Handle(exchange.OpReconcile, 1<<20, func(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	answerer.Handle(peers.OpReconcile, 1<<20, func(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 		return c.theirs.Respond(req)
 	})
-	answerer.Handle(exchange.OpLog, 4<<20, c.answerLog)
+	answerer.Handle(peers.OpLog, 4<<20, c.answerLog)
 	asker, err := newHost(ctx, dir+"-asker.key")
 	if err != nil {
 		return 0, err
@@ -185,7 +186,7 @@ func (c *laggingNode) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID
 	s := reconcile.New(c.mine)
 	caught := 0
 	for req, done := s.First(), false; !done; {
-		answer, err := asker.Request(ctx, from, exchange.OpReconcile, req)
+		answer, err := asker.Request(ctx, from, peers.OpReconcile, req)
 		if err != nil {
 			return 0, err
 		}
@@ -206,7 +207,7 @@ func (c *laggingNode) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID
 
 // pull requests the missing entries of the logs in heads, and returns how many logs the single response covered.
 func (c *laggingNode) pull(ctx context.Context, asker *p2p.Host, from peer.ID, heads []reconcile.Head) (int, error) {
-	q := reconcile.Pull{MaxBytes: exchange.ManyParts}
+	q := reconcile.Pull{MaxBytes: authorlog.MultiPartSize}
 	for _, h := range heads {
 		known, _ := c.mine.Get(h.Author)
 		q.Wants = append(q.Wants, reconcile.Want{Author: h.Author, From: known.Size})
@@ -215,7 +216,7 @@ func (c *laggingNode) pull(ctx context.Context, asker *p2p.Host, from peer.ID, h
 	if err != nil {
 		return 0, err
 	}
-	b, err := asker.Request(ctx, from, exchange.OpLog, req)
+	b, err := asker.Request(ctx, from, peers.OpLog, req)
 	if err != nil {
 		return 0, err
 	}

@@ -7,7 +7,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -16,7 +16,7 @@ func TestPageShowsChanges(t *testing.T) {
 	alice, reader := pair(t)
 	for _, tag := range []string{"1.0", "1.1"} {
 		img := testnet.Image{Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, tag)}}}
-		reader.AwaitSearch("app", publish(t, alice, exchange.PublishRequest{As: "me/app:" + tag}, img).Digest)
+		reader.AwaitSearch("app", publish(t, alice, api.PublishRequest{As: "me/app:" + tag}, img).Digest)
 	}
 	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("app:1.")

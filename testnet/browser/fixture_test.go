@@ -18,7 +18,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -26,7 +26,7 @@ import (
 type scene struct {
 	reader, bob, dalia, stranger *testnet.Node
 	shared                       string // name in another registry
-	images                       map[string]exchange.Published
+	images                       map[string]api.Published
 }
 
 const arabic = "خادم ويب صغير مع إعدادات عربية"
@@ -44,13 +44,13 @@ func newScene(t *testing.T) *scene {
 			cfg.UploadLimit = 500_000 // fetches from the stranger take their time
 		}
 	}).Start().Connect().AwaitPeers(3)
-	s := &scene{reader: nodes.Node(0), bob: nodes.Node(1), dalia: nodes.Node(2), stranger: nodes.Node(3), images: map[string]exchange.Published{}}
+	s := &scene{reader: nodes.Node(0), bob: nodes.Node(1), dalia: nodes.Node(2), stranger: nodes.Node(3), images: map[string]api.Published{}}
 	for name, n := range map[string]*testnet.Node{"bob": s.bob, "dalia": s.dalia} {
-		if err := s.reader.Exchange().SetAlias(t.Context(), exchange.Alias{Name: name, Author: string(n.Exchange().Me.ID)}); err != nil {
+		if err := s.reader.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: name, Author: string(n.Services().Deps.Me.ID)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := s.reader.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: "bob", Keys: []string{string(s.bob.Exchange().Me.ID)}}); err != nil {
+	if _, err := s.reader.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{string(s.bob.Services().Deps.Me.ID)}}); err != nil {
 		t.Fatal(err)
 	}
 	run := ocispec.ImageConfig{User: "nobody", ExposedPorts: map[string]struct{}{"8080/tcp": {}}, Cmd: []string{"serve", "--quietly and well"}}
@@ -62,7 +62,7 @@ func newScene(t *testing.T) *scene {
 		{s.reader, "kit-own:1.29", "nginx, built from source with HTTP/3"}, {s.bob, "kit-web:1.5", "Figures of a web server for Prometheus"}, {s.bob, "kit-web:1.4", "Figures of a web server for Prometheus"},
 		{s.dalia, "kit-arabic:latest", arabic}, {s.stranger, "kit-debug:1.29", ""}, {s.dalia, "kit-bad:1", "It leaks"},
 	} {
-		s.images[one.name] = publish(t, one.by, exchange.PublishRequest{As: "me/" + one.name, Description: one.description, Readme: "# Start\n\nRun `serve`.\n\n" + arabic + "\n"},
+		s.images[one.name] = publish(t, one.by, api.PublishRequest{As: "me/" + one.name, Description: one.description, Readme: "# Start\n\nRun `serve`.\n\n" + arabic + "\n"},
 			testnet.Image{Seed: uint64(200 + i), Layers: []int64{300_000, 40_000}, Run: run, Steps: steps, Platforms: []string{"linux/amd64", "linux/arm64"}})
 		s.reader.AwaitSearch(strings.Split(one.name, ":")[0], s.images[one.name].Digest)
 	}
@@ -70,7 +70,7 @@ func newScene(t *testing.T) *scene {
 	t.Cleanup(server.Close)
 	s.shared = strings.TrimPrefix(server.URL, "http://") + "/org/kit-shared:1.0"
 	push(t, testnet.Image{Seed: 231, Layers: []int64{200_000}, Steps: []string{"RUN make known"}}.Lay(t), s.shared)
-	shared, err := s.bob.Exchange().Share(t.Context(), exchange.ShareRequest{Name: s.shared}, nil)
+	shared, err := s.bob.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: s.shared}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,11 +82,11 @@ func newScene(t *testing.T) *scene {
 func (s *scene) revoke(t *testing.T, reason string) {
 	t.Helper()
 	bad := s.images["kit-bad:1"]
-	if _, err := s.dalia.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: bad.Digest, Reason: reason}); err != nil {
+	if _, err := s.dalia.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: bad.Digest, Reason: reason}); err != nil {
 		t.Fatal(err)
 	}
 	testnet.Await(t, "the reader to hear of it", func() bool {
-		shown, err := s.reader.Exchange().Show(t.Context(), "dalia/kit-bad@"+bad.Digest)
+		shown, err := s.reader.Services().Actions.Images.Show(t.Context(), "dalia/kit-bad@"+bad.Digest)
 		return err == nil && shown.Revoked != ""
 	})
 }

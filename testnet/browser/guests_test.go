@@ -11,7 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -21,11 +20,11 @@ func TestPageOfGuests(t *testing.T) {
 		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:0"}
 	}).Start().Node(0)
 	const evil = `<img src=x onerror="window.pwned=1"><script>window.pwned=1</script>`
-	publish(t, alice, exchange.PublishRequest{
+	publish(t, alice, api.PublishRequest{
 		As: "me/evil:1", Description: "about " + evil,
 		Readme: "# head\n\nread `" + evil + "`\n\n" + evil + "\n\n[go](javascript:window.pwned=1) [out](https://example.org/)\n\n|a|b|\n|-|-|\n|1|2|\n\n```\ncode " + evil + "\n```\n",
 	}, testnet.Image{Seed: 8, Platforms: []string{"linux/amd64", "linux/arm64"}, Run: ocispec.ImageConfig{Cmd: []string{"run", evil}}})
-	publish(t, alice, exchange.PublishRequest{As: "me/other:1"}, testnet.Image{Seed: 9, Layers: []int64{10}})
+	publish(t, alice, api.PublishRequest{As: "me/other:1"}, testnet.Image{Seed: 9, Layers: []int64{10}})
 	s, err := api.NewLocalClient(alice.Handler()).Status(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -12,12 +12,11 @@ import (
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
-
-	"github.com/dockchains/dockchain/node/exchange"
-	testnet "github.com/dockchains/dockchain/testnet/harness"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/testenv"
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // insertText enters text in one step. Typing it could start a search for each prefix, whose rows look like the final
@@ -61,8 +60,8 @@ func TestCopiedCommands(t *testing.T) {
 		t.Fatalf("this test needs a running Docker Engine: %v: %s", err, out)
 	}
 	alice, reader := pair(t)
-	p := publish(t, alice, exchange.PublishRequest{As: "me/clipped:1.0"}, testnet.Image{Seed: 9, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "copied")}}})
-	other := publish(t, alice, exchange.PublishRequest{As: "me/pasted:2.0"}, testnet.Image{Seed: 10, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "other")}}})
+	p := publish(t, alice, api.PublishRequest{As: "me/clipped:1.0"}, testnet.Image{Seed: 9, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "copied")}}})
+	other := publish(t, alice, api.PublishRequest{As: "me/pasted:2.0"}, testnet.Image{Seed: 10, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "other")}}})
 	reader.AwaitSearch("clipped", p.Digest)
 	reader.AwaitSearch("pasted", other.Digest)
 	b := openImages(t, browser(t, desk), desk, link(t, reader))

@@ -9,7 +9,6 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -30,7 +29,7 @@ func TestNames(t *testing.T) {
 		cfg.Names = node.NamesConfig{Check: true, Roots: web.Roots(), Dial: web.Dial}
 	}).Start().Connect()
 	reader, stranger := api.NewLocalClient(nodes.Node(0).Handler()), api.NewLocalClient(nodes.Node(1).Handler())
-	pub := publish(t, nodes.Node(1), exchange.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 450, Layers: []int64{1000}})
+	pub := publish(t, nodes.Node(1), api.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 450, Layers: []int64{1000}})
 	web.Put("", "# <img src=x onerror=alert(1)>\n"+pub.Author)
 	if _, err := stranger.Claim(t.Context(), api.ClaimRequest{Name: "<b>x</b>.example"}); err == nil {
 		t.Error("markup can be claimed")

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -41,14 +41,14 @@ func newOfficeWith(t *testing.T, configure func(*node.Config), names ...string) 
 		url := s.origin.Server.URL
 		cfg.Upstream.Instead = map[string]string{"registry.example": url, "hub.example": url}
 		if len(names) > 1 {
-			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, AnswerWithin: patience}
+			cfg.Site = site.Config{Name: "office", SecretFile: secret, AnswerWithin: patience}
 		}
 		cfg.Site.Machine = names[i]
 		configure(cfg)
 	}).Start().Connect()
 	for _, n := range s.Nodes() {
 		testnet.Await(t, "the members to meet", func() bool {
-			return fixture.Services(n.Exchange()).Site.Status().Members == len(names)-1
+			return n.Services().Site.Status().Members == len(names)-1
 		})
 	}
 	return s

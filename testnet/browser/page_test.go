@@ -20,7 +20,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -36,11 +36,11 @@ func pair(t *testing.T) (alice, reader *testnet.Node) {
 		}
 	}).Start().Connect().AwaitPeers(1)
 	alice, reader = nodes.Node(0), nodes.Node(1)
-	me, err := alice.Exchange().Author(t.Context(), "me")
+	me, err := alice.Services().Signer.Author(t.Context(), "me")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := reader.Exchange().SetAlias(t.Context(), exchange.Alias{Name: "alice", Author: me.Author}); err != nil {
+	if err := reader.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: "alice", Author: me.Author}); err != nil {
 		t.Fatal(err)
 	}
 	return alice, reader
@@ -64,10 +64,10 @@ func freePort(t *testing.T) string {
 }
 
 // publish releases an image with what people write about one.
-func publish(t *testing.T, n *testnet.Node, req exchange.PublishRequest, img testnet.Image) exchange.Published {
+func publish(t *testing.T, n *testnet.Node, req api.PublishRequest, img testnet.Image) api.Published {
 	t.Helper()
 	req.Source = "oci:" + img.Lay(t).Dir
-	p, err := n.Exchange().Publish(t.Context(), req, nil)
+	p, err := n.Services().Actions.Images.Publish(t.Context(), req, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestFetch(t *testing.T) {
 	alice, reader := pair(t)
 	for i, s := range []size{phone, desk} {
 		name := "app" + fmt.Sprint(i)
-		p := publish(t, alice, exchange.PublishRequest{As: "me/" + name + ":1.0", Description: "Tells the time"},
+		p := publish(t, alice, api.PublishRequest{As: "me/" + name + ":1.0", Description: "Tells the time"},
 			testnet.Image{Seed: uint64(i), Layers: []int64{24 << 20, 100}, Run: ocispec.ImageConfig{User: "nobody", Cmd: []string{"date"}}, Steps: []string{"ADD base", "/bin/sh -c apt-get update"}})
 		reader.AwaitSearch(name, p.Digest)
 		chromium := browser(t, s)
@@ -107,7 +107,7 @@ func TestFetch(t *testing.T) {
 		used.says("opened before")
 		used.says("dockchain web")
 		testnet.Await(t, "the image to arrive", func() bool {
-			return slices.ContainsFunc(reader.Search(name), func(f exchange.Found) bool { return f.Digest == p.Digest && f.Local })
+			return slices.ContainsFunc(reader.Search(name), func(f api.Found) bool { return f.Digest == p.Digest && f.Local })
 		})
 		b = openImages(t, chromium, s, link(t, reader)+"")
 		b.says("alice/" + name)
@@ -122,7 +122,7 @@ func TestFetch(t *testing.T) {
 // The first view counts images that arrive while the tab is open.
 func TestCounts(t *testing.T) {
 	alice, reader := pair(t)
-	p := publish(t, alice, exchange.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 9, Layers: []int64{100}})
+	p := publish(t, alice, api.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 9, Layers: []int64{100}})
 	reader.AwaitSearch("app", p.Digest)
 	b := openImages(t, browser(t, phone), phone, link(t, reader))
 	b.says("0 images stored")
@@ -134,9 +134,9 @@ func TestCounts(t *testing.T) {
 	b.says("1 image stored")
 
 	// Another program fetches one, which is over before the page looks again.
-	p = publish(t, alice, exchange.PublishRequest{As: "me/small:1"}, testnet.Image{Seed: 10, Layers: []int64{100}})
+	p = publish(t, alice, api.PublishRequest{As: "me/small:1"}, testnet.Image{Seed: 10, Layers: []int64{100}})
 	reader.AwaitSearch("small", p.Digest)
-	if _, err := reader.Exchange().AskFetch(t.Context(), exchange.FetchAsked{Target: "alice/small:1"}); err != nil {
+	if _, err := reader.Services().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: "alice/small:1"}); err != nil {
 		t.Fatal(err)
 	}
 	b.says("2 images stored")
@@ -146,7 +146,7 @@ func TestCounts(t *testing.T) {
 func TestThreatStrangersWriteMarkup(t *testing.T) {
 	alice, reader := pair(t)
 	const evil = `<img src=x onerror="window.pwned=1"><script>window.pwned=1</script>`
-	p := publish(t, alice, exchange.PublishRequest{
+	p := publish(t, alice, api.PublishRequest{
 		As: "me/evil:1", Title: "title " + evil, Description: "about " + evil, Labels: map[string]string{"org.opencontainers.image.licenses": "licence " + evil, "org.opencontainers.image.source": `javascript:window.pwned=1`},
 		Readme: "# head " + evil + "\n\nread " + evil + "\n\n<div onclick=x>raw</div>\n\n[go](javascript:window.pwned=1) [out](https://example.org/)\n\n```\ncode " + evil + "\n```\n",
 	}, testnet.Image{Seed: 7, Layers: []int64{10, 20}, Run: ocispec.ImageConfig{User: evil, Cmd: []string{evil}}, Steps: []string{"RUN " + evil, ""}})
@@ -176,10 +176,10 @@ func TestLongAndMany(t *testing.T) {
 		layers = append(layers, testnet.Blob{MediaType: ocispec.MediaTypeImageLayer, Data: []byte("the same")})
 		steps = append(steps, fmt.Sprint("RUN step-", i))
 	}
-	publish(t, alice, exchange.PublishRequest{As: "me/" + long + ":" + strings.Repeat("t", 120), Description: strings.Repeat("wordwithoutspace", 60)}, testnet.Image{Seed: 1, Layers: []int64{1}, Steps: []string{strings.Repeat("x", 3000)}})
-	publish(t, alice, exchange.PublishRequest{As: "me/none:1"}, testnet.Image{Seed: 2})
-	publish(t, alice, exchange.PublishRequest{As: "me/several:1"}, testnet.Image{Seed: 3, Layers: []int64{1}, Platforms: []string{"linux/amd64", "linux/arm64", "linux/riscv64"}})
-	last := publish(t, alice, exchange.PublishRequest{As: "me/many:1"}, testnet.Image{Seed: 4, Blobs: layers, Steps: steps})
+	publish(t, alice, api.PublishRequest{As: "me/" + long + ":" + strings.Repeat("t", 120), Description: strings.Repeat("wordwithoutspace", 60)}, testnet.Image{Seed: 1, Layers: []int64{1}, Steps: []string{strings.Repeat("x", 3000)}})
+	publish(t, alice, api.PublishRequest{As: "me/none:1"}, testnet.Image{Seed: 2})
+	publish(t, alice, api.PublishRequest{As: "me/several:1"}, testnet.Image{Seed: 3, Layers: []int64{1}, Platforms: []string{"linux/amd64", "linux/arm64", "linux/riscv64"}})
+	last := publish(t, alice, api.PublishRequest{As: "me/many:1"}, testnet.Image{Seed: 4, Blobs: layers, Steps: steps})
 	reader.AwaitSearch("many", last.Digest)
 	for _, s := range []size{phone, desk} {
 		b := openImages(t, browser(t, s), s, link(t, reader))
@@ -279,7 +279,7 @@ const read = async (path, how) => { const r = await fetch("%[1]s" + path, how); 
 	}
 	has[bool](f, `(() => { window.w = open(`+quote(api+"/#/mine")+`); return true })()`)
 	f.holds("the opened page to be out of reach", `w.closed || (() => { try { return !w.document } catch { return true } })()`)
-	if aliases, err := reader.Exchange().Aliases(t.Context()); err != nil || len(aliases) != 1 {
+	if aliases, err := reader.Services().Catalog.Aliases(t.Context()); err != nil || len(aliases) != 1 {
 		t.Errorf("a foreign page changed something: %v, %v", aliases, err)
 	}
 }
@@ -287,9 +287,9 @@ const read = async (path, how) => { const r = await fetch("%[1]s" + path, how); 
 // The Remove button asks for confirmation, and explains the effect on others if the image is published or shared.
 func TestRemove(t *testing.T) {
 	alice, reader := pair(t)
-	fetched := publish(t, alice, exchange.PublishRequest{As: "me/fetched:1"}, testnet.Image{Seed: 81, Layers: []int64{100}})
+	fetched := publish(t, alice, api.PublishRequest{As: "me/fetched:1"}, testnet.Image{Seed: 81, Layers: []int64{100}})
 	reader.Fetch(fetched.Magnet)
-	own := publish(t, reader, exchange.PublishRequest{As: "me/own:1"}, testnet.Image{Seed: 82, Layers: []int64{100}})
+	own := publish(t, reader, api.PublishRequest{As: "me/own:1"}, testnet.Image{Seed: 82, Layers: []int64{100}})
 	for _, s := range []size{phone, desk} {
 		b := open(t, browser(t, s), s, link(t, reader)+"")
 		b.press("Storage")
@@ -320,8 +320,8 @@ func TestRemove(t *testing.T) {
 	has[bool](b, `[...document.querySelectorAll("dialog button")].at(-1).click() ?? true`)
 	b.holds("the question to go", `!document.querySelector("dialog")`)
 	b.onlyHere(reader)
-	for _, p := range []exchange.Published{fetched, own} {
-		if s, err := reader.Exchange().Show(t.Context(), p.Magnet); err != nil || s.Local {
+	for _, p := range []api.Published{fetched, own} {
+		if s, err := reader.Services().Actions.Images.Show(t.Context(), p.Magnet); err != nil || s.Local {
 			t.Errorf("%s is still here: %t (%v)", p.Ref, s.Local, err)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // Every peer has an address, but only members of a site see each other's host names.
@@ -30,8 +29,8 @@ func TestPeerHostNames(t *testing.T) {
 	}).Start().Connect().AwaitPeers(2)
 	member, stranger := nodes.Node(0), nodes.Node(2)
 	testnet.Await(t, "the members to meet", func() bool {
-		return fixture.Services(member.Exchange()).Site.Status().Members == 1 &&
-			fixture.Services(nodes.Node(1).Exchange()).Site.Status().Members == 1
+		return member.Services().Site.Status().Members == 1 &&
+			nodes.Node(1).Services().Site.Status().Members == 1
 	})
 	const twoAddresses = `document.querySelector("tbody").innerText.match(/127\.0\.0\.1:\d+/g).length === 2`
 	chromium := browser(t, desk)

@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -59,19 +59,19 @@ func TestOverviewWithKeeper(t *testing.T) {
 	laptop := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Keeper, cfg.Storage.CheckEvery = []string{server.Addr()}, 2*time.Second
 	}).Start().Node(0)
-	alice := string(laptop.Exchange().Me.ID)
+	alice := string(laptop.Services().Deps.Me.ID)
 	refused := func(name string) {
 		t.Helper()
-		req := exchange.PublishRequest{As: name, Source: "oci:" + smallImage(9).Lay(t).Dir}
-		if _, err := laptop.Exchange().Publish(t.Context(), req, nil); err == nil {
+		req := api.PublishRequest{As: name, Source: "oci:" + smallImage(9).Lay(t).Dir}
+		if _, err := laptop.Services().Actions.Images.Publish(t.Context(), req, nil); err == nil {
 			t.Fatalf("%s was published", name)
 		}
 	}
 	refused("me/app:1")
-	if err := server.Exchange().SetAlias(t.Context(), exchange.Alias{Name: "alice", Author: alice}); err != nil {
+	if err := server.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: "alice", Author: alice}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := server.Exchange().Pin(t.Context(), exchange.PinRequest{Target: "alice/app:*", Follow: true}, nil); err != nil {
+	if _, err := server.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: "alice/app:*", Follow: true}, nil); err != nil {
 		t.Fatal(err)
 	}
 	laptop.Publish("app:1", smallImage(1))
@@ -83,7 +83,7 @@ func TestOverviewWithKeeper(t *testing.T) {
 
 	refused("me/web:1")
 	refused("me/web:1")
-	unkept := exchange.PublishRequest{As: "me/web:1"}
+	unkept := api.PublishRequest{As: "me/web:1"}
 	unkept.Keeper = "none"
 	publish(t, laptop, unkept, smallImage(3))
 
@@ -151,7 +151,7 @@ func TestNamesOfRolesStayText(t *testing.T) {
 
 func TestEnterOpensPastedLink(t *testing.T) {
 	n := testnet.New(t, 1).Start().Node(0)
-	p := publish(t, n, exchange.PublishRequest{As: "me/app:1", Readme: "Only in the README"}, smallImage(1))
+	p := publish(t, n, api.PublishRequest{As: "me/app:1", Readme: "Only in the README"}, smallImage(1))
 	b := open(t, browser(t, desk), desk, link(t, n))
 	b.says(works)
 	b.do("pasting", chromedp.KeyEvent(kb.Escape), insertText(p.Magnet))

@@ -23,7 +23,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -137,7 +137,7 @@ func publishSamples(t *testing.T, n *testnet.Node) {
 		{"web:1.4", "Example front end"},
 		{"worker:0.7", "Example worker for background jobs"},
 	} {
-		req := exchange.PublishRequest{
+		req := api.PublishRequest{
 			As:          "me/" + sample.name,
 			Description: sample.description,
 			Readme:      "# Usage\n\nStart the server:\n\n```\nserve --port 8080\n```\n",

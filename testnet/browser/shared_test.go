@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -29,7 +29,7 @@ func TestSharedImage(t *testing.T) {
 	at := strings.TrimPrefix(server.URL, "http://") + "/org/known:1.0"
 	l := testnet.Image{Seed: 31, Layers: []int64{300_000}, Steps: []string{"RUN make known"}}.Lay(t)
 	push(t, l, at)
-	s, err := alice.Exchange().Share(t.Context(), exchange.ShareRequest{Name: at}, nil)
+	s, err := alice.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: at}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,10 +48,10 @@ func TestSharedImage(t *testing.T) {
 		t.Errorf("it stands by being shared: %s", text)
 	}
 
-	if _, err := reader.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: "alice", Keys: []string{string(alice.Exchange().Me.ID)}}); err != nil {
+	if _, err := reader.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{string(alice.Services().Deps.Me.ID)}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := alice.Exchange().Endorse(t.Context(), exchange.EndorseRequest{Target: at + "@" + s.Digest}); err != nil {
+	if _, err := alice.Services().Endorse(t.Context(), api.EndorseRequest{Target: at + "@" + s.Digest}); err != nil {
 		t.Fatal(err)
 	}
 	testnet.Await(t, "search to tell how it stands", func() bool {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/cache/site"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // On request, the Activity view covers all members of the site and names those that do not respond.
@@ -23,12 +23,12 @@ func TestActivityOfSite(t *testing.T) {
 		t.Fatal(err)
 	}
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
-		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
+		cfg.Site = site.Config{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
 	}).Start().Connect().AwaitPeers(1)
 	reader, other := net.Node(0), net.Node(1)
-	publish(t, reader, exchange.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 240, Layers: []int64{5000}})
-	pulled(t, other, string(reader.Exchange().Me.ID)+"/app", "1")
-	testnet.Await(t, "the members to meet", func() bool { return fixture.Services(reader.Exchange()).Site.Status().Members == 1 })
+	publish(t, reader, api.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 240, Layers: []int64{5000}})
+	pulled(t, other, string(reader.Services().Deps.Me.ID)+"/app", "1")
+	testnet.Await(t, "the members to meet", func() bool { return reader.Services().Site.Status().Members == 1 })
 	b := open(t, browser(t, desk), desk, link(t, reader))
 	b.press("Activity")
 	b.says("No pulls yet.")

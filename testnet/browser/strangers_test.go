@@ -5,13 +5,13 @@ package browser_test
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 func TestImpostorWithoutHolder(t *testing.T) {
 	s := newScene(t)
-	req := exchange.PublishRequest{As: "me/kit-wbe:1", Description: "signed by bob, whom you trust"}
+	req := api.PublishRequest{As: "me/kit-wbe:1", Description: "signed by bob, whom you trust"}
 	img := publish(t, s.stranger, req, testnet.Image{Seed: 1010, Layers: []int64{100}, Steps: []string{"RUN \u202eevil"}})
 	s.reader.AwaitSearch("kit-wbe", img.Digest)
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -19,7 +19,7 @@ func TestOtherTags(t *testing.T) {
 	s.revoke(t, "it leaks keys")
 	next := strings.TrimSuffix(s.shared, "1.0") + "1.1"
 	push(t, img.Lay(t), next)
-	shared, err := s.bob.Exchange().Share(t.Context(), exchange.ShareRequest{Name: next}, nil)
+	shared, err := s.bob.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: next}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

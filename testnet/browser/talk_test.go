@@ -6,14 +6,13 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // A user asks a question on the page and alice replies from her inbox. Both posts are rendered as plain text.
 func TestTalkOnThePage(t *testing.T) {
 	alice, reader := pair(t)
-	reader.AwaitSearch("app", publish(t, alice, exchange.PublishRequest{As: "me/app:1.0"}, testnet.Image{Seed: 51, Layers: []int64{10}}).Digest)
+	reader.AwaitSearch("app", publish(t, alice, api.PublishRequest{As: "me/app:1.0"}, testnet.Image{Seed: 51, Layers: []int64{10}}).Digest)
 	const evil = `<img src=x onerror="window.pwned=1"> ![picture](https://example.org/p.png) [go](javascript:window.pwned=1) [your bank](https://example.org/phish)`
 	write := func(b *tab, text, button string) {
 		b.holds("a field", `document.querySelector(".write textarea")`)
@@ -43,7 +42,7 @@ func TestTalkOnThePage(t *testing.T) {
 	write(author, "Fixed in *1.2*", "Answer in thread")
 	author.says("Your inbox is empty")
 
-	reader.AwaitSearch("app", publish(t, alice, exchange.PublishRequest{As: "me/app:1.2"}, testnet.Image{Seed: 52, Layers: []int64{10}}).Digest)
+	reader.AwaitSearch("app", publish(t, alice, api.PublishRequest{As: "me/app:1.2"}, testnet.Image{Seed: 52, Layers: []int64{10}}).Digest)
 	has[string](asker, `location.hash = "#/image/alice%2Fapp%3A1.2"`)
 	asker.says("written for 1.0; this is 1.2")
 	asker.says("Fixed in 1.2")

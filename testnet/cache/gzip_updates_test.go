@@ -120,7 +120,7 @@ func TestWrongGzipListCostsOnlyTime(t *testing.T) {
 			t.Errorf("the wrong list was not used: %d bytes up, %d down", p.BytesSent, got.BytesFromPeers)
 		}
 		user.Skopeo().Pull(p.Name).WantImage(img)
-		if score := user.Node.Exchange().PeerScore(x.server.Node.Host().ID()); score < 0 {
+		if score := user.Node.Services().Peers.PeerScore(x.server.Node.Host().ID()); score < 0 {
 			t.Errorf("the holder's score is %v", score)
 		}
 	})

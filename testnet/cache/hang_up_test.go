@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/simnet"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -25,8 +25,8 @@ func TestHangingUpIsNormal(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		containerd.InRanges(4).Pull(app.Name).WantImage(app)
 		time.Sleep(time.Minute)
-		pulls, err := m.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 1})
-		if err != nil || pulls[0].State != exchange.PullDone || pulls[0].FromDisk < 4<<20 || pulls[0].FromDisk > app.Size() {
+		pulls, err := m.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
+		if err != nil || pulls[0].State != api.PullDone || pulls[0].FromDisk < 4<<20 || pulls[0].FromDisk > app.Size() {
 			t.Errorf("a cached pull of %d bytes is listed as %+v, %v", app.Size(), pulls, err)
 		}
 	})

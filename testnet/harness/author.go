@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 )
 
@@ -256,16 +257,16 @@ func mustJSON(v any) []byte {
 // Serve makes a hostile peer serve this version of the log. The peer responds to every release request with the given
 // releases.
 func (h *History) Serve(peer *Hostile, releases ...*ledger.Proved) *History {
-	peer.Answer(exchange.OpReconcile, func(req []byte) ([]byte, error) {
+	peer.Answer(peers.OpReconcile, func(req []byte) ([]byte, error) {
 		head, err := h.Head(h.author.ID)
 		if err != nil {
 			return nil, err
 		}
 		return AnswerHead(head.Author, head.Size, head.Root)(req)
 	})
-	peer.Answer(exchange.OpLog, h.LogAnswer)
-	peer.Answer(exchange.OpHead, func([]byte) ([]byte, error) { return h.HeadAnswer() })
-	peer.Answer(exchange.OpGrowth, h.GrowthAnswer)
+	peer.Answer(peers.OpLog, h.LogAnswer)
+	peer.Answer(peers.OpHead, func([]byte) ([]byte, error) { return h.HeadAnswer() })
+	peer.Answer(peers.OpGrowth, h.GrowthAnswer)
 	answer := func([]byte) ([]byte, error) {
 		if len(releases) == 0 {
 			return nil, p2p.ErrNotFound
@@ -276,8 +277,8 @@ func (h *History) Serve(peer *Hostile, releases ...*ledger.Proved) *History {
 		}
 		return EncodeReleases(all...), nil
 	}
-	peer.Answer(exchange.OpReleases, answer)
-	peer.Answer(exchange.OpRelease, answer)
+	peer.Answer(peers.OpReleases, answer)
+	peer.Answer(peers.OpRelease, answer)
 	return h
 }
 
@@ -289,11 +290,11 @@ func (n *Node) Refuses(target, rule string) string {
 	AwaitNil(n.t, fmt.Sprintf("%s to refuse %s", n, target), func() error {
 		ctx, cancel := Deadline(n.t)
 		defer cancel()
-		_, err := n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: target, Timeout: Short}, nil)
+		_, err := n.Services().Fetch(ctx, api.FetchRequest{Target: target, Timeout: Short}, nil)
 		if err == nil {
 			n.t.Fatalf("%s accepted %s", n, target)
 		}
-		if _, refused := errors.AsType[*exchange.RejectedError](err); !refused {
+		if _, refused := errors.AsType[*api.RejectedError](err); !refused {
 			return err
 		}
 		verdict = err
@@ -306,7 +307,7 @@ func (n *Node) Refuses(target, rule string) string {
 // is a rejection by that rule.
 func Accused(t testing.TB, err error, rule string) string {
 	t.Helper()
-	var refused *exchange.RejectedError
+	var refused *api.RejectedError
 	if !errors.As(err, &refused) {
 		t.Fatalf("got %v, want a refusal with a verdict", err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
@@ -138,18 +138,18 @@ func (o *Offer) Magnet() string { return "magnet:?xt=urn:btih:" + o.Release.Info
 
 // Serve makes a hostile peer serve the offer's blobs and torrents.
 func (o *Offer) Serve(peer *Hostile) *Offer {
-	peer.Answer(exchange.OpBlob, func(req []byte) ([]byte, error) {
+	peer.Answer(peers.OpBlob, func(req []byte) ([]byte, error) {
 		var q struct{ Digest digest.Digest }
 		if err := json.Unmarshal(req, &q); err != nil {
 			return nil, err
 		}
 		b, ok := o.docs[q.Digest]
-		if !ok || len(b) > exchange.MaxDirectBlob {
+		if !ok || len(b) > peers.MaxDirectBlob {
 			return nil, fmt.Errorf("%w: %s", p2p.ErrNotFound, q.Digest)
 		}
 		return b, nil
 	})
-	peer.Answer(exchange.OpInfo, func(req []byte) ([]byte, error) {
+	peer.Answer(peers.OpInfo, func(req []byte) ([]byte, error) {
 		var q struct{ Infohash string }
 		if err := json.Unmarshal(req, &q); err != nil {
 			return nil, err
@@ -189,7 +189,7 @@ func InfohashOf(t testing.TB, link string) swarm.Infohash {
 // Torrents returns the info dict and data of each blob torrent that the node seeds for the image target.
 func (n *Node) Torrents(target string) map[swarm.Infohash]Torrent {
 	n.t.Helper()
-	shown, err := n.Exchange().Show(n.t.Context(), target)
+	shown, err := n.Services().Actions.Images.Show(n.t.Context(), target)
 	if err != nil {
 		n.t.Fatalf("describing %s on %s: %v", target, n, err)
 	}
@@ -199,7 +199,7 @@ func (n *Node) Torrents(target string) map[swarm.Infohash]Torrent {
 		if err != nil {
 			continue // an empty blob has no torrent
 		}
-		if info, files, ok := n.Exchange().ResolveTorrent(ih); ok {
+		if info, files, ok := n.Services().Seeder.ResolveTorrent(ih); ok {
 			out[ih] = Torrent{info, files}
 		}
 	}

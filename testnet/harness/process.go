@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 )
 
 // Build builds the dockchain binary in dir. With the tag e2e it is static, like a release, because those tests put it
@@ -41,7 +40,7 @@ func Build(dir string) (binary string, err error) {
 // Process is a node in a process of its own.
 type Process struct {
 	*api.Client
-	Addresses exchange.Addresses
+	Addresses api.Addresses
 
 	t      testing.TB
 	home   string

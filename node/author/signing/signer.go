@@ -49,7 +49,6 @@ type Signer struct {
 	log         *slog.Logger
 	appendMu    iolock.Lock // serializes appends to this node's log
 	identity    atomic.Pointer[currentIdentity]
-	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by appendMu
 	quickChecks quickChecks
 	knownHead   knownHead
 	lastCheck   fullCheck // guarded by appendMu
@@ -75,14 +74,4 @@ func New(deps Deps, log *slog.Logger) *Signer {
 // setKey replaces the signing key after a rotation. The caller holds appendMu.
 func (signer *Signer) setKey(key ledger.Key) {
 	signer.deps.Me.Key = key
-	for _, notify := range signer.onKeyChange {
-		notify(key)
-	}
-}
-
-// OnKeyChange subscribes f to new signing keys. It is called with appendMu held.
-func (signer *Signer) OnKeyChange(f func(ledger.Key)) {
-	signer.appendMu.Lock()
-	defer signer.appendMu.Unlock()
-	signer.onKeyChange = append(signer.onKeyChange, f)
 }

@@ -1,5 +1,5 @@
 // Package actions implements the user's requests that take steps in several services, such as publishing an image
-// and making it visible in the registry. The Go API forwards to it, and the HTTP API calls the Go API.
+// and making it visible in the registry.
 package actions
 
 import (
@@ -25,22 +25,4 @@ type Node interface {
 	ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (authorlog.ExportedLog, error)
 	// Status returns the status from r, together with that of the node's other parts.
 	Status(ctx context.Context, r *views.StatusReader) (views.Status, error)
-}
-
-// Standalone is the Node of services that run without package node. It has no registry and owns no peer ID.
-type Standalone struct{}
-
-func (Standalone) Undelete(string, digest.Digest) error              { return nil }
-func (Standalone) CheckAlias(context.Context, authorlog.Alias) error { return nil }
-func (Standalone) SharesPeerID() bool                                { return false }
-func (Standalone) ResetPeerID() error                                { return nil }
-
-func (Standalone) ExportLog(
-	ctx context.Context, logs *authorlog.Reader, name, dir string,
-) (authorlog.ExportedLog, error) {
-	return logs.ExportLog(ctx, name, dir)
-}
-
-func (Standalone) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
-	return r.Status(ctx)
 }

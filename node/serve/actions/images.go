@@ -61,15 +61,13 @@ func (x *Images) Show(ctx context.Context, target string) (authorlog.Shown, erro
 	if err != nil {
 		return s, err
 	}
-	if x.deps.Comparer != nil {
-		x.deps.Comparer.Describe(ctx, &s)
-	}
+	x.deps.Comparer.Describe(ctx, &s)
 	x.countTalk(&s.Found)
 	return s, nil
 }
 
 func (x *Images) countTalk(f *authorlog.Found) {
-	if f.Shared == nil && f.Cached == nil && x.deps.Talk != nil {
+	if f.Shared == nil && f.Cached == nil {
 		f.Talk = x.deps.Talk.Count(f.Ref)
 	}
 }
@@ -106,9 +104,6 @@ func (x *Images) undelete(ref, image string) {
 func (x *Images) Pin(
 	ctx context.Context, req retention.PinRequest, report func(transfers.Progress),
 ) (got retention.Pin, err error) {
-	if x.deps.Names == nil {
-		return x.deps.Pinner.Pin(ctx, req, report)
-	}
 	err = x.deps.Names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = x.deps.Pinner.Pin(ctx, req, report)
 		return err

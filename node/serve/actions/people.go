@@ -38,9 +38,6 @@ func NewPeople(deps PeopleDeps, log *slog.Logger) *People { return &People{deps,
 // SetAlias gives an author a local name, which must not be in use in the registry. a.Author may be a name that the
 // author claims, such as a domain. It may be empty if the alias itself is the claimed name.
 func (p *People) SetAlias(ctx context.Context, a authorlog.Alias) error {
-	if p.deps.Names == nil {
-		return p.setAlias(ctx, a)
-	}
 	claimed := a.Name
 	if a.Author == "" && strings.Contains(a.Name, ".") {
 		a.Author = a.Name
@@ -80,7 +77,7 @@ func (p *People) setAlias(ctx context.Context, a authorlog.Alias) error {
 // has begun to run a registry, the node also forgets which author it meant.
 func (p *People) RemoveAlias(ctx context.Context, name string) error {
 	err := p.deps.Syncer.RemoveAlias(ctx, name)
-	if p.deps.Names == nil || (err != nil && !errors.Is(err, errdefs.ErrNoAlias)) {
+	if err != nil && !errors.Is(err, errdefs.ErrNoAlias) {
 		return err
 	}
 	if forgot := p.deps.Names.Forget(ctx, name); forgot {
@@ -92,7 +89,7 @@ func (p *People) RemoveAlias(ctx context.Context, name string) error {
 // Trust adds a person's keys to the trust policy, and makes the person's name an alias of their author ID. If req has
 // no keys and names a domain that is not an alias, Trust looks up the domain's author.
 func (p *People) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trustpolicy.TrustStatus, error) {
-	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 && p.deps.Names != nil {
+	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 {
 		if nameproof.KindOf(domain) != nameproof.Domain {
 			return trustpolicy.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; "+
 				"give one with dockchain alias add NAME %s, and trust NAME", errdefs.ErrBadRequest, domain)
@@ -134,9 +131,6 @@ func (p *People) SyncTrusted(ctx context.Context) {
 // aliasTrusted makes the name of each trusted person an alias of their author ID, so that alice/app resolves to
 // Alice's image. It returns a note for each name that is already taken.
 func (p *People) aliasTrusted(ctx context.Context) (notes []string) {
-	if p.deps.Names == nil {
-		return nil // the owner of a standalone Exchange sets them, with Exchange.Unnamed
-	}
 	for _, a := range p.deps.Approver.Unnamed() {
 		p.deps.Names.CheckSoon(ledger.AuthorID(a.Author))
 		switch err := p.setAlias(ctx, a); {

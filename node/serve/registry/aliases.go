@@ -20,7 +20,7 @@ func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
 	if a.Force || !authorRegexp().MatchString(a.Name) {
 		return nil
 	}
-	if o, err := r.Exchange.OwnerOf(a.Name); err != nil || o != authorlog.OwnerNone {
+	if o, err := r.Authors.OwnerOf(a.Name); err != nil || o != authorlog.OwnerNone {
 		return err
 	}
 	if isHost(a.Name) {

@@ -18,7 +18,7 @@ import (
 
 // rangeRecorder is an exchange with one downloading blob, which records its calls.
 type rangeRecorder struct {
-	*fakeExchange
+	*fakeServices
 	*bytes.Reader
 	calls []string
 }
@@ -41,8 +41,8 @@ func (r *rangeRecorder) Close() error { return nil }
 func TestRangeIsAnnouncedBeforeFirstRead(t *testing.T) {
 	t.Parallel()
 	d := digest.FromString("blob")
-	blob := &rangeRecorder{fakeExchange: newFakeExchange()}
-	h := newFixture(t, withExchange(blob)).registry.Handler()
+	blob := &rangeRecorder{fakeServices: newFakeServices()}
+	h := newFixture(t, withServices(blob)).registry.Handler()
 	for _, tt := range []struct {
 		method, ranges, ifRange string
 		size, from, to          int64

@@ -27,19 +27,19 @@ func TestNewNamesMissingServices(t *testing.T) {
 	}
 }
 
-// testExchange is a *fakeExchange, or a type that embeds one to override some of its methods.
-type testExchange interface {
-	Exchange
+// testServices is a *fakeServices, or a type that embeds one to override some of its methods.
+type testServices interface {
+	Authors
 	Lists
 	Pull(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
 	OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 	UpstreamTags(ctx context.Context, name string, query url.Values) ([]string, url.Values, error)
 }
 
-// withExchange makes x the source of all content that was not pushed.
-func withExchange(x testExchange) func(*Config) {
+// withServices makes x the source of all content that was not pushed.
+func withServices(x testServices) func(*Config) {
 	return func(c *Config) {
-		c.Exchange = x
+		c.Authors = x
 		c.Lists = x
 		c.Pulls = fakePuller{x}
 		c.Releases = fakeReleases{x}
@@ -53,25 +53,25 @@ func withExchange(x testExchange) func(*Config) {
 func withReferrers(others fakeReferrers) func(*Config) {
 	return func(c *Config) {
 		c.Referrers = others
-		c.Requesters = fakeRequesters{c.Exchange.(testExchange), others}
+		c.Requesters = fakeRequesters{c.Authors.(testServices), others}
 	}
 }
 
-func (*fakeExchange) Tags(_ context.Context, name, _ string, _ int) ([]string, error) {
+func (*fakeServices) Tags(_ context.Context, name, _ string, _ int) ([]string, error) {
 	return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, name)
 }
 
-func (*fakeExchange) UpstreamTags(_ context.Context, name string, _ url.Values) ([]string, url.Values, error) {
+func (*fakeServices) UpstreamTags(_ context.Context, name string, _ url.Values) ([]string, url.Values, error) {
 	return nil, nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, name)
 }
 
-func (*fakeExchange) TagsOf(context.Context, string, digest.Digest) ([]string, error) {
+func (*fakeServices) TagsOf(context.Context, string, digest.Digest) ([]string, error) {
 	return nil, nil
 }
-func (*fakeExchange) Repositories(context.Context, string, int) ([]string, error) { return nil, nil }
-func (*fakeExchange) Aliases(context.Context) ([]authorlog.Alias, error)          { return nil, nil }
+func (*fakeServices) Repositories(context.Context, string, int) ([]string, error) { return nil, nil }
+func (*fakeServices) Aliases(context.Context) ([]authorlog.Alias, error)          { return nil, nil }
 
-type fakePuller struct{ exchange testExchange }
+type fakePuller struct{ exchange testServices }
 
 func (p fakePuller) Pull(ctx context.Context, req transfers.PullRequest, _ pull.Options) (transfers.Pulled, error) {
 	return p.exchange.Pull(ctx, req)
@@ -92,7 +92,7 @@ func (noCounter) Gives(string, bool) func(int64) { return func(int64) {} }
 
 // fakeRequesters treats all requesters alike, and starts nothing early.
 type fakeRequesters struct {
-	exchange  testExchange
+	exchange  testServices
 	referrers fakeReferrers
 }
 
@@ -117,7 +117,7 @@ func (f fakeRequesters) Referrers(
 }
 
 // fakeReleases has the releases of an exchange, and no revocations.
-type fakeReleases struct{ exchange testExchange }
+type fakeReleases struct{ exchange testServices }
 
 func (e fakeReleases) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, bool, error) {
 	if isReleased, err := e.exchange.Released(ctx, name+":"+tag); err != nil || !isReleased {

@@ -31,8 +31,8 @@ import (
 // myID is this node's author in tests, and alice a petname.
 const myID = "bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy"
 
-// fakeExchange has released what is in its map, and publishes what it is told to.
-type fakeExchange struct {
+// fakeServices has released what is in its map, and publishes what it is told to.
+type fakeServices struct {
 	mu         sync.Mutex
 	released   map[string]image.Descriptor // by reference, without a digest
 	content    map[digest.Digest][]byte
@@ -44,13 +44,13 @@ type fakeExchange struct {
 	publishing func()        // called by Publish, if set
 }
 
-func newFakeExchange() *fakeExchange {
-	return &fakeExchange{
+func newFakeServices() *fakeServices {
+	return &fakeServices{
 		released: map[string]image.Descriptor{}, content: map[digest.Digest][]byte{}, signal: make(chan struct{}, 100),
 	}
 }
 
-func (f *fakeExchange) OwnerOf(first string) (authorlog.Owner, error) {
+func (f *fakeServices) OwnerOf(first string) (authorlog.Owner, error) {
 	switch first {
 	case "me", myID:
 		return authorlog.OwnerMe, nil
@@ -60,12 +60,12 @@ func (f *fakeExchange) OwnerOf(first string) (authorlog.Owner, error) {
 	return authorlog.OwnerNone, nil
 }
 
-func (f *fakeExchange) Released(_ context.Context, ref string) (bool, error) {
+func (f *fakeServices) Released(_ context.Context, ref string) (bool, error) {
 	_, err := f.find(ref)
 	return err == nil, nil
 }
 
-func (f *fakeExchange) find(ref string) (image.Descriptor, error) {
+func (f *fakeServices) find(ref string) (image.Descriptor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if d, ok := f.released[ref]; ok {
@@ -80,7 +80,7 @@ func (f *fakeExchange) find(ref string) (image.Descriptor, error) {
 	return image.Descriptor{}, fmt.Errorf("%w: %s", errdefs.ErrNotFound, ref)
 }
 
-func (f *fakeExchange) Publish(_ context.Context, req publish.PublishRequest, _ func(transfers.Progress)) (publish.Published, error) {
+func (f *fakeServices) Publish(_ context.Context, req publish.PublishRequest, _ func(transfers.Progress)) (publish.Published, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	defer func() { f.signal <- struct{}{} }()
@@ -94,7 +94,7 @@ func (f *fakeExchange) Publish(_ context.Context, req publish.PublishRequest, _ 
 	return publish.Published{Ref: req.As}, nil
 }
 
-func (f *fakeExchange) Pull(_ context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
+func (f *fakeServices) Pull(_ context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
 	ref := req.Target
 	f.mu.Lock()
 	f.pulled = append(f.pulled, ref)
@@ -112,7 +112,7 @@ func (f *fakeExchange) Pull(_ context.Context, req transfers.PullRequest) (trans
 	return transfers.Pulled{Root: d, Stale: stale}, err
 }
 
-func (f *fakeExchange) OpenContent(_ context.Context, _ string, d digest.Digest) (transfers.Content, error) {
+func (f *fakeServices) OpenContent(_ context.Context, _ string, d digest.Digest) (transfers.Content, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	b, ok := f.content[d]
@@ -138,7 +138,7 @@ func (c *fakeContent) Size() int64                                  { return c.r
 func (c *fakeContent) Close() error                                 { return nil }
 
 // release makes an image be released under names.
-func (f *fakeExchange) release(img testImage, refs ...string) {
+func (f *fakeServices) release(img testImage, refs ...string) {
 	maps.Copy(f.content, img.blobs)
 	f.content[img.digest] = img.manifest
 	for _, ref := range refs {
@@ -172,7 +172,7 @@ type fixture struct {
 	t        testing.TB
 	dir      string
 	bucket   kv.Bucket
-	exchange *fakeExchange
+	exchange *fakeServices
 	events   *recorder
 	registry *Registry
 	server   *httptest.Server
@@ -180,7 +180,7 @@ type fixture struct {
 
 func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 	t.Helper()
-	f := &fixture{t: t, dir: t.TempDir(), bucket: &kv.Mem{}, exchange: newFakeExchange(), events: &recorder{}}
+	f := &fixture{t: t, dir: t.TempDir(), bucket: &kv.Mem{}, exchange: newFakeServices(), events: &recorder{}}
 	f.start(configure...)
 	return f
 }
@@ -193,7 +193,7 @@ func (f *fixture) start(configure ...func(*Config)) {
 		f.t.Fatal(err)
 	}
 	cfg := Config{Blobs: store, Bucket: f.bucket, Observer: f.events}
-	withExchange(f.exchange)(&cfg)
+	withServices(f.exchange)(&cfg)
 	for _, c := range configure {
 		c(&cfg)
 	}

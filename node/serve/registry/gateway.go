@@ -32,7 +32,7 @@ func (r *Registry) CheckGateway(patterns gateway.Patterns, networks []string) er
 			return fmt.Errorf("%w: %s/… already means the private network %[2]s here; push under another name",
 				sentinel.ErrGateway, root)
 		}
-		owner, err := r.Exchange.OwnerOf(root)
+		owner, err := r.Authors.OwnerOf(root)
 		if err != nil {
 			return err
 		}

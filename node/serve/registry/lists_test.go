@@ -20,7 +20,7 @@ import (
 
 // listing is an exchange that knows names.
 type listing struct {
-	*fakeExchange
+	*fakeServices
 	tags    map[string][]string // by repository, in order
 	aliases []authorlog.Alias
 	asked   []string // queries to quay.io
@@ -74,8 +74,8 @@ func listOf(all []string) sortedLister {
 }
 
 func newListing(t *testing.T, tags map[string][]string) (*fixture, *listing) {
-	l := &listing{fakeExchange: newFakeExchange(), tags: tags}
-	return newFixture(t, withExchange(l)), l
+	l := &listing{fakeServices: newFakeServices(), tags: tags}
+	return newFixture(t, withServices(l)), l
 }
 
 // pages follows the links from a path, and gives what all pages list.

@@ -189,7 +189,7 @@ func (r *Registry) mayBeReleased(x *requestState, target string, ref reference) 
 // isReleasedHere reports whether the locally stored author logs list target (NAME:TAG or NAME@DIGEST) as published.
 // ref is target's tag or digest; a digest may also name a part of a published image.
 func (r *Registry) isReleasedHere(x *requestState, target string, ref reference) (bool, error) {
-	here, err := r.Exchange.Released(x.req.Context(), target)
+	here, err := r.Authors.Released(x.req.Context(), target)
 	if here || err != nil || ref.tag != "" {
 		return here, err
 	}

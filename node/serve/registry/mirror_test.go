@@ -22,7 +22,7 @@ import (
 
 // troubled is an exchange whose images of other registries fail.
 type troubled struct {
-	*fakeExchange
+	*fakeServices
 	pull error // of manifests; nil: they come
 	open error // of blobs
 	at   int64 // read fails there, with read
@@ -33,14 +33,14 @@ func (f *troubled) Pull(ctx context.Context, req transfers.PullRequest) (transfe
 	if f.pull != nil {
 		return transfers.Pulled{}, f.pull
 	}
-	return f.fakeExchange.Pull(ctx, req)
+	return f.fakeServices.Pull(ctx, req)
 }
 
 func (f *troubled) OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
 	if f.open != nil {
 		return nil, f.open
 	}
-	c, err := f.fakeExchange.OpenContent(ctx, name, d)
+	c, err := f.fakeServices.OpenContent(ctx, name, d)
 	if err != nil || f.read == nil {
 		return c, err
 	}
@@ -108,8 +108,8 @@ func TestMirrorClientsFallBack(t *testing.T) {
 	} {
 		t.Run(tt.err.Error(), func(t *testing.T) {
 			t.Parallel()
-			ex := &troubled{fakeExchange: newFakeExchange(), pull: fmt.Errorf("pulling: %w", tt.err), open: tt.err}
-			f := newFixture(t, withExchange(ex))
+			ex := &troubled{fakeServices: newFakeServices(), pull: fmt.Errorf("pulling: %w", tt.err), open: tt.err}
+			f := newFixture(t, withServices(ex))
 			for door, url := range doors(f) {
 				manifests, blob := tt.manifests, tt.blob
 				if door == "name" {
@@ -151,10 +151,10 @@ func TestBlobBeginsOrIsRefused(t *testing.T) {
 	for _, err := range []error{errdefs.ErrUpstreamDenied, errHangs} {
 		t.Run(err.Error(), func(t *testing.T) {
 			t.Parallel()
-			ex := &troubled{fakeExchange: newFakeExchange(), read: err}
+			ex := &troubled{fakeServices: newFakeServices(), read: err}
 			ex.release(img, "quay.io/org/app:1.0")
 			for _, door := range []string{"ns", "mirror"} {
-				f := newFixture(t, func(c *Config) { c.First = 100 * time.Millisecond }, withExchange(ex))
+				f := newFixture(t, func(c *Config) { c.First = 100 * time.Millisecond }, withServices(ex))
 				blob := doors(f)[door]("blobs/" + layer.String())
 				get := func(ranges string, want int) {
 					t.Helper()
@@ -185,9 +185,9 @@ func TestConcurrentRangesAreAborted(t *testing.T) {
 	t.Parallel()
 	content := bytes.Repeat([]byte("part"), 1000)
 	d := digest.FromBytes(content)
-	ex := &troubled{fakeExchange: newFakeExchange(), at: 1000, read: errdefs.ErrUpstream}
+	ex := &troubled{fakeServices: newFakeServices(), at: 1000, read: errdefs.ErrUpstream}
 	ex.content[d] = content
-	f := newFixture(t, withExchange(ex))
+	f := newFixture(t, withServices(ex))
 	url := f.server.URL + "/v2/org/app/blobs/" + d.String() + "?ns=quay.io"
 	f.want(f.do("GET", url, nil, "Range", "bytes=0-999"), 206)
 	if n, cut := f.cut(url, "bytes=2000-"); !cut || n != 0 {

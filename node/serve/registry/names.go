@@ -64,7 +64,7 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 		return repo, nil
 	}
 	if authorRegexp().MatchString(first) {
-		o, err := r.Exchange.OwnerOf(first)
+		o, err := r.Authors.OwnerOf(first)
 		if err != nil {
 			return repo, err
 		}

@@ -97,7 +97,7 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	}
 	name, subject, isReferrer := strings.Cut(ref, ":@")
 	if !isReferrer {
-		_, err := r.Exchange.Publish(ctx, publish.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
+		_, err := r.Authors.Publish(ctx, publish.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
 		return err
 	}
 	if err := r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject)); err != nil || ref == p.ref {
@@ -137,7 +137,7 @@ func (r *Registry) deferToSubject(ctx context.Context, ref string, d digest.Dige
 	if err != nil || !isPushed {
 		return ref, err
 	}
-	if isReleased, err := r.Exchange.Released(ctx, name+"@"+subject.String()); err != nil || isReleased {
+	if isReleased, err := r.Authors.Released(ctx, name+"@"+subject.String()); err != nil || isReleased {
 		return ref, err
 	}
 	return name + ":@" + subject.String(), nil

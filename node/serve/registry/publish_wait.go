@@ -118,7 +118,7 @@ func (r *Registry) publishOrHold(ctx context.Context, name, what string, d diges
 	if !image.IsBesideTag(what) || (err != nil && !errors.Is(err, publish.ErrSubjectNotKept)) {
 		return err
 	}
-	if isReleased, err := r.Exchange.Released(ctx, name+":"+what); err != nil || isReleased {
+	if isReleased, err := r.Authors.Released(ctx, name+":"+what); err != nil || isReleased {
 		return err
 	}
 	return r.repositories.writes.update(func(tx kv.Txn) error {

@@ -25,8 +25,8 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// Exchange is the registry's interface to the rest of the node, for names and publishing.
-type Exchange interface {
+// Authors is the registry's interface to the rest of the node, for names and publishing.
+type Authors interface {
 	// OwnerOf returns who owns the repository names that start with the given component.
 	OwnerOf(first string) (authorlog.Owner, error)
 	// Released reports whether the local ledger has a release for ref.
@@ -62,7 +62,7 @@ type Config struct {
 	// The fields of this group are required.
 	Blobs      *blobs.Store
 	Bucket     kv.Bucket
-	Exchange   Exchange
+	Authors    Authors
 	Pulls      puller
 	Blocks     blockChecker
 	Lists      Lists
@@ -124,7 +124,7 @@ func (c Config) checkRequired() error {
 	for name, isSet := range map[string]bool{
 		"Blobs":      c.Blobs != nil,
 		"Bucket":     c.Bucket != nil,
-		"Exchange":   c.Exchange != nil,
+		"Authors":    c.Authors != nil,
 		"Pulls":      c.Pulls != nil,
 		"Blocks":     c.Blocks != nil,
 		"Lists":      c.Lists != nil,

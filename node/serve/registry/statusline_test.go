@@ -17,8 +17,8 @@ import (
 // containerd sends a HEAD first and shows users only the status line, so that must have the reason.
 func TestRefusedHeadTellsWhy(t *testing.T) {
 	t.Parallel()
-	x := &troubled{fakeExchange: newFakeExchange()}
-	f := newFixture(t, withExchange(x))
+	x := &troubled{fakeServices: newFakeServices()}
+	f := newFixture(t, withServices(x))
 	reason := ledger.Reason{Rule: "trusted", Text: "ein Schlüssel fehlt\r\nX-Made-Up: 1\r\n\r\n" + strings.Repeat("é", 2*statusline.MaxReason)}
 	x.pull = &errdefs.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 	for name, url := range doors(f) {
@@ -38,7 +38,7 @@ func TestRefusedHeadTellsWhy(t *testing.T) {
 
 // counting counts how often it was asked for what nobody has.
 type counting struct {
-	*fakeExchange
+	*fakeServices
 	pulls atomic.Int64
 }
 
@@ -50,8 +50,8 @@ func (c *counting) Pull(context.Context, transfers.PullRequest) (transfers.Pulle
 // docker sends a HEAD and then a GET. Only the HEAD waits for an unavailable image.
 func TestFailedHeadIsCached(t *testing.T) {
 	t.Parallel()
-	x := &counting{fakeExchange: newFakeExchange()}
-	f := newFixture(t, withExchange(x))
+	x := &counting{fakeServices: newFakeServices()}
+	f := newFixture(t, withServices(x))
 	for i, step := range []struct {
 		method string
 		asked  int64

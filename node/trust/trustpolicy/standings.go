@@ -263,7 +263,3 @@ func (rt *Rater) Circle() []ledger.AuthorID {
 
 // LastCircle is like Circle, but never recomputes it. It returns nil until Run has done so once.
 func (rt *Rater) LastCircle() []ledger.AuthorID { return rt.scores.Load().circle }
-
-// SetJournal replaces the source of container run history. It exists only to support Exchange.CountRuns, which is part
-// of the published API. Call it before Run.
-func (rt *Rater) SetJournal(j Journal) { rt.deps.Journal = j }

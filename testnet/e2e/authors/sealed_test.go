@@ -254,7 +254,7 @@ func TestEncryptedImage(t *testing.T) {
 func sayRaw(t *testing.T, n *testnet.Node, subject, kind, predicate string) uint64 {
 	t.Helper()
 	a := &ledger.Attest{Name: "raw", Subject: digest.FromString(subject), PredicateType: "https://github.com/dockchains/dockchain/" + kind, Predicate: []byte(predicate)}
-	said, err := fixture.Services(n.Exchange()).Signing.AppendStatement(t.Context(), a, api.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	said, err := n.Services().Signer.AppendStatement(t.Context(), a, api.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func TestAskAnswerRead(t *testing.T) {
 		t.Error("a stranger's question is on other disks than two")
 	}
 
-	spam, err := testnet.MakeUp(t.Context(), alice.Exchange()) // it is in the thread when she answers
+	spam, err := testnet.MakeUp(t.Context(), alice.Services()) // it is in the thread when she answers
 	if err == nil {
 		doc := ledger.TalkText{By: spam.ID, Repo: alice.id() + "/app", Text: "spam"}
 		err = spam.Talks(t.Context(), ledger.Talk{Repo: doc.Repo, Thread: bob.id() + "/1", Reply: bob.id() + "/1"}, doc.Encode())
@@ -239,7 +239,7 @@ func (f *flooder) gives(document []byte) {
 
 // says has a new author sign a document in the logs of some nodes.
 func (f *flooder) says(t *testing.T, at *testnet.Node, repo string, document func(by ledger.AuthorID) []byte) {
-	m, err := testnet.MakeUp(t.Context(), at.Exchange())
+	m, err := testnet.MakeUp(t.Context(), at.Services())
 	if err == nil {
 		b := document(m.ID)
 		f.gives(b)
@@ -299,7 +299,7 @@ func TestBadTexts(t *testing.T) {
 	alice.types("dockchain talk me/app", 0, "| abcdef me/app | alice (the image's author)")
 
 	// A stranger holds his second text back, in the hope that the answer to the third publishes it.
-	m, err := testnet.MakeUp(t.Context(), alice.Exchange())
+	m, err := testnet.MakeUp(t.Context(), alice.Services())
 	for i, text := range []string{"first", "held back", "third"} {
 		b, said := ledger.TalkText{By: m.ID, Repo: repo, Text: text}.Encode(), ledger.Talk{Repo: repo}
 		if i > 0 {

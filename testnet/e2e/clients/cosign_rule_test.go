@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -36,8 +36,8 @@ func TestCosignUnderRule(t *testing.T) {
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Upstream.Instead = map[string]string{"example.com": origin.Host}
 	}).Start().Node(0)
-	bob := exchange.TrustRequest{Name: "bob", Keys: []string{string(public)}}
-	if _, err := n.Exchange().Trust(t.Context(), bob); err != nil {
+	bob := api.TrustRequest{Name: "bob", Keys: []string{string(public)}}
+	if _, err := n.Services().Actions.People.Trust(t.Context(), bob); err != nil {
 		t.Fatal(err)
 	}
 	fixture.Trust(t, n, nil).Require(1, "example.com/org/*")

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -77,7 +77,7 @@ func TestDockerPushPullRun(t *testing.T) {
 
 	on := true
 	repo := "me/" + unique
-	if _, err := pusher.Registry().SetRepo(t.Context(), repo, exchange.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := pusher.Registry().SetRepo(t.Context(), repo, api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	pushed := pusher.Addresses().Registry + "/" + repo + ":1"
@@ -96,7 +96,7 @@ func TestDockerPushPullRun(t *testing.T) {
 		return err
 	})
 
-	author := string(pusher.Exchange().Me.ID)
+	author := string(pusher.Services().Deps.Me.ID)
 	pulled := puller.Addresses().Registry + "/" + author + "/" + unique + ":1"
 	mustDocker(t, "rmi", pushed)
 	mustDocker(t, "pull", pulled)

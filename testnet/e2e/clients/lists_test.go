@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -29,7 +29,7 @@ func TestListsOfAuthors(t *testing.T) {
 	skopeo.Must("inspect", "--tls-verify=false", repo+":1") // which lists the tags too
 
 	for _, tag := range []string{"2", "3"} {
-		if _, err := other.TryFetch(name+":"+tag, ""); !errors.Is(err, exchange.ErrNotFound) {
+		if _, err := other.TryFetch(name+":"+tag, ""); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("%s before its release: %v, want ErrNotFound", tag, err)
 		}
 		author.Publish("app:"+tag, img)

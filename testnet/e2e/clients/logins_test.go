@@ -17,7 +17,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -89,8 +89,8 @@ func TestCtrLogin(t *testing.T) {
 		if !fixture.NewPuller(t, n).HasAll(l) {
 			t.Errorf("the node has not cached the image of %s", registry)
 		}
-		pulls, err := n.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
-		if err != nil || len(pulls) != len(images) || pulls[0].State == exchange.PullFailed {
+		pulls, err := n.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+		if err != nil || len(pulls) != len(images) || pulls[0].State == api.PullFailed {
 			t.Errorf("pulls: %+v, %v", pulls, err)
 		}
 		for _, image := range images {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -88,11 +88,11 @@ func TestMovingTag(t *testing.T) {
 			case !s.away && !isNew:
 				t.Errorf("%s, registry %s: it has an image that was replaced: %s", who, s.name, out)
 			case s.away && !isNew:
-				all, err := n.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 1})
+				all, err := n.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
 				if err != nil || len(all) != 1 || !strings.Contains(all[0].Why, "does not answer") {
 					t.Errorf("%s, registry %s: it has an older image, and the list says %+v, %v", who, s.name, all, err)
 				}
-				now, err := n.Exchange().Status(t.Context())
+				now, err := n.Services().Status(t.Context())
 				if err != nil || len(now.RegistriesAway) != 1 || now.RegistriesAway[0].Host != "quay.io" || now.RegistriesAway[0].Old == 0 {
 					t.Errorf("%s, registry %s: the node says of registries %+v, %v", who, s.name, now.RegistriesAway, err)
 				}

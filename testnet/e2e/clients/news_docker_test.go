@@ -12,7 +12,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -32,16 +31,16 @@ func TestNewsOfDocker(t *testing.T) {
 	importSleeper(t, repo+":made")
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	if _, err := alice.Exchange().Publish(ctx, exchange.PublishRequest{Source: "docker-daemon:" + repo + ":made", As: "me/" + repo + ":1.0"}, nil); err != nil {
+	if _, err := alice.Services().Actions.Images.Publish(ctx, api.PublishRequest{Source: "docker-daemon:" + repo + ":made", As: "me/" + repo + ":1.0"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	docker.Must("rmi", repo+":made")
-	got, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: "alice/" + repo + ":1.0", Load: true}, nil)
+	got, err := bob.Services().Fetch(ctx, api.FetchRequest{Target: "alice/" + repo + ":1.0", Load: true}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	docker.Must("run", "--detach", "--name", container, "--network", "none", got.Loaded)
-	if _, err := alice.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: "me/" + repo + ":1.0", Reason: "a hole"}); err != nil {
+	if _, err := alice.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/" + repo + ":1.0", Reason: "a hole"}); err != nil {
 		t.Fatal(err)
 	}
 	is := func(i api.NewsItem) bool { return i.Kind == api.NewsRevoked && slices.Contains(i.RunsAs, container) }

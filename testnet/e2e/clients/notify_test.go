@@ -24,7 +24,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -50,7 +50,7 @@ func TestDockerRegistryNotifies(t *testing.T) {
 
 	// Events come in the order of what happened: after this one, all are here.
 	fixture.PushImage(t, host+"/sentinel:1", fixture.RandomImage(t))
-	fixture.AwaitStats(t, p, "sentinel", func(d exchange.RepositoryDetail) bool { return d.Pushes == 1 })
+	fixture.AwaitStats(t, p, "sentinel", func(d api.RepositoryDetail) bool { return d.Pushes == 1 })
 
 	d, err := p.Repository(t.Context(), "org/app")
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -47,7 +47,7 @@ func TestSkopeoGetsOnePlatform(t *testing.T) {
 	copied(n, ":1.0")
 	fixture.WantPlatforms(t, n, layout, "arm64")
 	testnet.Await(t, "the platform to be held", func() bool {
-		s, err := n.Exchange().Status(t.Context())
+		s, err := n.Services().Status(t.Context())
 		return err == nil && s.Images == 1
 	})
 	fixture.WantOnlyARM64(t, n, pub)
@@ -67,7 +67,7 @@ func TestSkopeoGetsOnePlatform(t *testing.T) {
 	net.Node(2).Stop()
 	n.Restart()
 	copied(n, ":1.0") // with nobody else there
-	if _, err := (fixture.NewPuller(t, n)).Try(pub.Author + "/app@" + digest.FromString("nothing").String()); !errors.Is(err, exchange.ErrNotFound) {
+	if _, err := (fixture.NewPuller(t, n)).Try(pub.Author + "/app@" + digest.FromString("nothing").String()); !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("a digest that no release has: %v", err)
 	}
 }

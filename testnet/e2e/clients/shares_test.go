@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
@@ -31,7 +31,7 @@ func TestDockerPullsShared(t *testing.T) {
 	word := importImage(t, docker, 3<<20, there)
 	docker.Must("push", there)
 	docker.Must("rmi", there)
-	got := fixture.Share(t, first, exchange.ShareRequest{Name: "registry.example/" + repo + ":1"})
+	got := fixture.Share(t, first, api.ShareRequest{Name: "registry.example/" + repo + ":1"})
 	o.Server.Close()
 	for _, n := range net.Nodes()[1:] {
 		fixture.AwaitLogApplied(t, n, first)

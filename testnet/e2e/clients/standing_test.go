@@ -7,7 +7,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -28,15 +27,15 @@ func TestSharedRanHere(t *testing.T) {
 	for _, as := range []string{name, lookalike} {
 		docker.Must("tag", name, as)
 		docker.Must("push", as)
-		fixture.Share(t, n, exchange.ShareRequest{Name: as})
+		fixture.Share(t, n, api.ShareRequest{Name: as})
 	}
 	loaded := o.Host + "/org/loaded:1.0"
 	importImage(t, docker, 2000, loaded)
 	docker.Must("push", loaded)
-	fixture.Share(t, n, exchange.ShareRequest{Name: loaded})
+	fixture.Share(t, n, api.ShareRequest{Name: loaded})
 	docker.Must("rmi", "-f", name, lookalike, loaded)
 	docker.Must("pull", name)
-	if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: loaded, Load: true}, nil); err != nil {
+	if _, err := n.Services().Fetch(t.Context(), api.FetchRequest{Target: loaded, Load: true}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, as := range []string{name, loaded} {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -65,10 +65,10 @@ func newGuarded(t *testing.T) *guarded {
 func (g *guarded) require(signatures int) {
 	g.T.Helper()
 	const carol = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
-	x, ctx := g.n.Exchange(), g.T.Context()
-	_, err := x.Trust(ctx, exchange.TrustRequest{Name: "carol", Keys: []string{carol}})
+	x, ctx := g.n.Services(), g.T.Context()
+	_, err := x.Actions.People.Trust(ctx, api.TrustRequest{Name: "carol", Keys: []string{carol}})
 	if err == nil {
-		_, err = x.Require(ctx, exchange.TrustRule{Images: "*", Signatures: signatures, Of: []string{"carol"}})
+		_, err = x.Approver.Require(ctx, api.TrustRule{Images: "*", Signatures: signatures, Of: []string{"carol"}})
 	}
 	if err != nil {
 		g.T.Fatal(err)

@@ -16,7 +16,7 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 	"golang.org/x/time/rate"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -110,7 +110,7 @@ func (l *meetingLab) sentFromPeerPort(n *roadNode) int {
 
 // offer is a published image.
 type offer struct {
-	exchange.Published
+	api.Published
 	layout *testnet.Layout
 }
 

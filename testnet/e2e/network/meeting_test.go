@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -120,7 +120,7 @@ func TestMeetingAfterAMove(t *testing.T) {
 	for range 5 {
 		reader := lab.start(lab.newHome(netns.Cone))
 		fetches.Go(func() {
-			if _, err := reader.Fetch(t.Context(), exchange.FetchRequest{Target: image.Magnet, Timeout: testnet.Patience}, nil); err != nil {
+			if _, err := reader.Fetch(t.Context(), api.FetchRequest{Target: image.Magnet, Timeout: testnet.Patience}, nil); err != nil {
 				t.Error(err)
 			}
 		})

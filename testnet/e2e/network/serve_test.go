@@ -20,7 +20,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/dockchains/dockchain/internal/testenv"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -171,7 +171,7 @@ func TestServedMachines(t *testing.T) {
 	own := tool.New(t, l.at.Within()[0], append(l.at.Within()[1:], testenv.Program(t, "skopeo"), "--insecure-policy")...)
 	own.Must("copy", "--preserve-digests", "--dest-tls-verify=false", "--dest-creds", "alice:secret", "oci:"+secret.Dir, "docker://"+l.private+"/team/api:1")
 	own.Must("copy", "--preserve-digests", "--dest-tls-verify=false", "oci:"+pushed.Dir, "docker://localhost:5000/me/draft:1")
-	if _, err := l.node.Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + released.Dir, As: "me/app:1"}, nil); err != nil {
+	if _, err := l.node.Publish(t.Context(), api.PublishRequest{Source: "oci:" + released.Dir, As: "me/app:1"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	// This node's user has the image of the team: it is on the disk.

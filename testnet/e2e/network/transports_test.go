@@ -11,7 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -115,11 +114,11 @@ func (n *roadNode) peer(other *roadNode) api.PeerStatus {
 	return api.PeerStatus{}
 }
 
-func (n *roadNode) publish(name string, l *testnet.Layout) exchange.Published {
+func (n *roadNode) publish(name string, l *testnet.Layout) api.Published {
 	n.lab.t.Helper()
 	ctx, cancel := testnet.Deadline(n.lab.t)
 	defer cancel()
-	pub, err := n.Publish(ctx, exchange.PublishRequest{Source: "oci:" + l.Dir, As: "me/" + name}, nil)
+	pub, err := n.Publish(ctx, api.PublishRequest{Source: "oci:" + l.Dir, As: "me/" + name}, nil)
 	if err != nil {
 		n.lab.t.Fatalf("publishing: %v", err)
 	}
@@ -127,12 +126,12 @@ func (n *roadNode) publish(name string, l *testnet.Layout) exchange.Published {
 }
 
 // fetch fetches, and compares every byte of what it exports.
-func (n *roadNode) fetch(target string, want *testnet.Layout, progress func(exchange.Progress)) exchange.Fetched {
+func (n *roadNode) fetch(target string, want *testnet.Layout, progress func(api.Progress)) api.Fetched {
 	n.lab.t.Helper()
 	ctx, cancel := testnet.Deadline(n.lab.t)
 	defer cancel()
 	dir := n.lab.t.TempDir()
-	got, err := n.Fetch(ctx, exchange.FetchRequest{Target: target, Timeout: testnet.Patience, Export: "oci:" + dir + "/layout"}, progress)
+	got, err := n.Fetch(ctx, api.FetchRequest{Target: target, Timeout: testnet.Patience, Export: "oci:" + dir + "/layout"}, progress)
 	if err != nil {
 		n.lab.t.Fatalf("fetching: %v", err)
 	}
@@ -340,7 +339,7 @@ func TestTransportsCut(t *testing.T) {
 	fetcher.awaitRoad(one, "tcp", false)
 	fetcher.awaitRoad(two, "tcp", false)
 	cut := false
-	got := fetcher.fetch(pub.Magnet, layout, func(p exchange.Progress) {
+	got := fetcher.fetch(pub.Magnet, layout, func(p api.Progress) {
 		if !cut && p.Done > 2<<20 && p.Done < 10<<20 {
 			cut = true
 			one.place.Cut()
@@ -365,10 +364,10 @@ func TestTransportsPartition(t *testing.T) {
 	fetcher := lab.public(netns.Link{})
 	cut := make(chan bool, 1)
 	told := false
-	fetched := make(chan exchange.Fetched, 1)
+	fetched := make(chan api.Fetched, 1)
 	go func() {
 		defer close(fetched)
-		fetched <- fetcher.fetch(pub.Magnet, layout, func(p exchange.Progress) {
+		fetched <- fetcher.fetch(pub.Magnet, layout, func(p api.Progress) {
 			if !told && p.Done > 2<<20 && p.Done < 10<<20 {
 				told = true
 				seed.place.Cut()

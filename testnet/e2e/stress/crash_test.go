@@ -17,7 +17,8 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/services"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -46,7 +47,7 @@ func TestKillDuringPublish(t *testing.T) {
 	p := testnet.Run(t, bin, home)
 	for round := range rounds() + 1 {
 		layout := testnet.Image{Seed: uint64(100 + round), Layers: []int64{6 << 20, 1 << 20, 40 << 10}}.Lay(t)
-		req := exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:" + tag(round)}
+		req := api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:" + tag(round)}
 		if round == 0 { // how long a publish takes here
 			start := time.Now()
 			if _, err := p.Publish(t.Context(), req, nil); err != nil {
@@ -112,7 +113,7 @@ func inspect(t *testing.T, home string) uint64 {
 			t.Errorf("closing the data: %v", err)
 		}
 	}()
-	l := n.Exchange().Ledger
+	l := n.Services().Deps.Ledger
 	heads, err := l.Heads("", 100)
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +129,7 @@ func inspect(t *testing.T, home string) uint64 {
 			}
 		}
 	}
-	status, err := n.Exchange().Status(t.Context())
+	status, err := n.Services().Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,16 +137,16 @@ func inspect(t *testing.T, home string) uint64 {
 	if err != nil {
 		t.Fatalf("the node's own log is gone: %v", err)
 	}
-	inspectReleases(t, n.Exchange(), status.Author)
+	inspectReleases(t, n.Services(), status.Author)
 	return head.Size
 }
 
 // inspectReleases wants that what the node has signed is in its index, is here
 // whole, and is accepted.
-func inspectReleases(t *testing.T, x *exchange.Exchange, author string) {
+func inspectReleases(t *testing.T, x *services.Services, author string) {
 	t.Helper()
 	for i := uint64(1); ; i++ {
-		p, err := x.Ledger.Prove(t.Context(), ledger.AuthorID(author), i)
+		p, err := x.Deps.Ledger.Prove(t.Context(), ledger.AuthorID(author), i)
 		if errors.Is(err, ledger.ErrNotFound) {
 			return
 		}
@@ -157,7 +158,7 @@ func inspectReleases(t *testing.T, x *exchange.Exchange, author string) {
 			t.Fatal(err)
 		}
 		ref := "me/" + e.Release.Repo + ":" + e.Release.Tag
-		v, err := x.Verify(t.Context(), ref, nil)
+		v, err := x.Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: ref}, nil)
 		if err != nil || !v.Local || !v.Verdict.Accepted {
 			t.Errorf("after a kill %s, which is signed, is: here %t, %+v (%v)", ref, v.Local, v.Verdict, err)
 		}
@@ -179,7 +180,7 @@ func TestKillDuringFetch(t *testing.T) {
 		stop := rnd.Float64()
 		hit, cancel := context.WithCancel(t.Context())
 		done := map[string]int64{}
-		_, err := p.Fetch(hit, exchange.FetchRequest{Target: pub.Magnet}, func(pr exchange.Progress) {
+		_, err := p.Fetch(hit, api.FetchRequest{Target: pub.Magnet}, func(pr api.Progress) {
 			if pr.Step == "fetch" {
 				done[pr.Item] = pr.Done
 			}
@@ -194,7 +195,7 @@ func TestKillDuringFetch(t *testing.T) {
 
 		out := filepath.Join(t.TempDir(), "out")
 		p = testnet.Run(t, bin, home, "--bootstrap", net.Node(0).Addr())
-		got, err2 := p.Fetch(t.Context(), exchange.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}, nil)
+		got, err2 := p.Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}, nil)
 		if err2 != nil {
 			t.Fatalf("round %d: fetching after a kill at %.2f (%v): %v", round, stop, err, err2)
 		}

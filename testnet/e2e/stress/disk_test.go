@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -42,20 +42,20 @@ func fillDisk(t *testing.T, mib int) {
 
 	p := testnet.Run(t, bin, filepath.Join(dir, "home"), "--keep-free", "0", "--bootstrap", net.Node(0).Addr())
 	out := filepath.Join(t.TempDir(), "out")
-	req := exchange.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}
+	req := api.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
 	_, err := p.Fetch(ctx, req, nil)
-	if !errors.Is(err, exchange.ErrNoSpace) {
-		t.Fatalf("fetching onto a full disk: %v, want %v", err, exchange.ErrNoSpace)
+	if !errors.Is(err, api.ErrNoSpace) {
+		t.Fatalf("fetching onto a full disk: %v, want %v", err, api.ErrNoSpace)
 	}
 	testnet.WholeBlobs(t, p.Home())
 	if _, err := p.Status(ctx); err != nil {
 		t.Errorf("the node does not answer any more: %v", err)
 	}
 	// The disk is still full: still an error, no more than that.
-	if _, err := p.Fetch(ctx, req, nil); !errors.Is(err, exchange.ErrNoSpace) {
-		t.Errorf("fetching onto a full disk again: %v, want %v", err, exchange.ErrNoSpace)
+	if _, err := p.Fetch(ctx, req, nil); !errors.Is(err, api.ErrNoSpace) {
+		t.Errorf("fetching onto a full disk again: %v, want %v", err, api.ErrNoSpace)
 	}
 
 	resize(256)
@@ -82,9 +82,9 @@ func TestDiskFullDuringPublish(t *testing.T) {
 	p := testnet.Run(t, bin, filepath.Join(dir, "home"), "--keep-free", "0")
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	req := exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/big:1"}
-	if _, err := p.Publish(ctx, req, nil); !errors.Is(err, exchange.ErrNoSpace) {
-		t.Fatalf("publishing onto a full disk: %v, want %v", err, exchange.ErrNoSpace)
+	req := api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/big:1"}
+	if _, err := p.Publish(ctx, req, nil); !errors.Is(err, api.ErrNoSpace) {
+		t.Fatalf("publishing onto a full disk: %v, want %v", err, api.ErrNoSpace)
 	}
 	testnet.WholeBlobs(t, p.Home())
 	resize(256)

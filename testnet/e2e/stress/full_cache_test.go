@@ -12,7 +12,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -80,12 +79,12 @@ func TestPullsOnFullDisk(t *testing.T) {
 				m.Pull(held.Name).WantImage(held).WantWarning()
 				undo()
 				_, err := m.API().Pin(t.Context(), api.PinRequest{Target: held.Name}, nil)
-				if !errors.Is(err, exchange.ErrNoSpace) {
-					t.Errorf("pin: %v, want %v", err, exchange.ErrNoSpace)
+				if !errors.Is(err, api.ErrNoSpace) {
+					t.Errorf("pin: %v, want %v", err, api.ErrNoSpace)
 				}
 				_, err = m.API().Fetch(t.Context(), api.FetchRequest{Target: held.Name}, nil)
-				if !errors.Is(err, exchange.ErrNoSpace) {
-					t.Errorf("fetch: %v, want %v", err, exchange.ErrNoSpace)
+				if !errors.Is(err, api.ErrNoSpace) {
+					t.Errorf("fetch: %v, want %v", err, api.ErrNoSpace)
 				}
 
 				empty()

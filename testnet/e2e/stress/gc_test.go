@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -23,7 +23,7 @@ func TestCollectWhileFetching(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Configure(fixture.WithStorage(node.Storage{Quota: 5_000_000})).Start().Connect().AwaitPeers(2)
 	base := testnet.Image{Seed: 1, Layers: []int64{400_000}}
-	var pubs []exchange.Published
+	var pubs []api.Published
 	var layouts []*testnet.Layout
 	for i := range 6 {
 		img := base
@@ -71,7 +71,7 @@ func TestCollectWhileFetching(t *testing.T) {
 	for _, n := range net.Nodes()[1:] {
 		testnet.WholeBlobs(t, n.Home())
 		fixture.Collect(t, n, 0)
-		if s, err := n.Exchange().Status(t.Context()); err != nil || s.Images != 0 || s.Blobs != 0 || s.Storage.Used != 0 || s.Storage.Evicted == 0 {
+		if s, err := n.Services().Status(t.Context()); err != nil || s.Images != 0 || s.Blobs != 0 || s.Storage.Used != 0 || s.Storage.Evicted == 0 {
 			t.Errorf("%s: %+v, %+v (%v)", n, s, s.Storage, err)
 		}
 	}
@@ -84,7 +84,7 @@ func TestKillWhileCollecting(t *testing.T) {
 	bin, home := fixture.Program(t), testnet.Home(t)
 	net := testnet.New(t, 1).Start()
 	from := net.Node(0)
-	var pubs []exchange.Published
+	var pubs []api.Published
 	for i := range 5 {
 		pubs = append(pubs, from.Publish(fmt.Sprintf("app:%d", i), testnet.Image{Seed: uint64(i), Layers: []int64{200_000, 100_000, 30_000}}))
 	}
@@ -94,19 +94,19 @@ func TestKillWhileCollecting(t *testing.T) {
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
 	p := run()
-	if _, err := p.Pin(ctx, exchange.PinRequest{Target: pubs[0].Magnet, Timeout: testnet.Patience}, nil); err != nil {
+	if _, err := p.Pin(ctx, api.PinRequest{Target: pubs[0].Magnet, Timeout: testnet.Patience}, nil); err != nil {
 		t.Fatal(err)
 	}
-	fetch := func(pub exchange.Published) exchange.Fetched {
+	fetch := func(pub api.Published) api.Fetched {
 		t.Helper()
-		got, err := p.Fetch(ctx, exchange.FetchRequest{Target: pub.Magnet, Timeout: testnet.Patience}, nil)
+		got, err := p.Fetch(ctx, api.FetchRequest{Target: pub.Magnet, Timeout: testnet.Patience}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return got
 	}
 	grace, to := time.Duration(0), int64(0)
-	everything := exchange.CollectRequest{Grace: &grace, To: &to}
+	everything := api.CollectRequest{Grace: &grace, To: &to}
 	var took time.Duration
 	partly := 0
 	rnd := rand.New(rand.NewPCG(3, 4))
@@ -168,15 +168,15 @@ func TestCollectOnAFullDisk(t *testing.T) {
 	p := testnet.Run(t, bin, filepath.Join(dir, "home"), "--keep-free", "0", "--gc-settle", "1ns", "--bootstrap", net.Node(0).Addr())
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	if _, err := p.Fetch(ctx, exchange.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); err != nil {
+	if _, err := p.Fetch(ctx, api.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); err != nil {
 		t.Fatal(err)
 	}
-	req := exchange.FetchRequest{Target: second.Magnet, Timeout: testnet.Patience}
-	if _, err := p.Fetch(ctx, req, nil); !errors.Is(err, exchange.ErrNoSpace) {
+	req := api.FetchRequest{Target: second.Magnet, Timeout: testnet.Patience}
+	if _, err := p.Fetch(ctx, req, nil); !errors.Is(err, api.ErrNoSpace) {
 		t.Fatalf("fetching onto a full disk: %v", err)
 	}
 	grace, to := time.Duration(0), int64(0)
-	if res, err := p.Collect(ctx, exchange.CollectRequest{Grace: &grace, To: &to}, nil); err != nil || res.Images != 1 {
+	if res, err := p.Collect(ctx, api.CollectRequest{Grace: &grace, To: &to}, nil); err != nil || res.Images != 1 {
 		t.Fatalf("collecting on a full disk: %+v (%v)", res, err)
 	}
 	if _, err := p.Fetch(ctx, req, nil); err != nil {
@@ -186,7 +186,7 @@ func TestCollectOnAFullDisk(t *testing.T) {
 	// And a guard refuses before anything is written.
 	p.Stop()
 	p = testnet.Run(t, bin, filepath.Join(dir, "home"), "--keep-free", "36MiB", "--bootstrap", net.Node(0).Addr())
-	if _, err := p.Fetch(ctx, exchange.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); !errors.Is(err, exchange.ErrNoSpace) {
+	if _, err := p.Fetch(ctx, api.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); !errors.Is(err, api.ErrNoSpace) {
 		t.Errorf("fetching into what is kept free: %v", err)
 	}
 	p.Stop()

@@ -22,7 +22,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -51,10 +52,10 @@ func TestKillWhilePublishingWithWitnesses(t *testing.T) {
 		return testnet.Run(t, bin, home, args...)
 	}
 	layout := testnet.Image{Seed: 900, Layers: []int64{10 << 10}}.Lay(t)
-	publish := func(ctx context.Context, p *testnet.Process, tag string) (exchange.Published, error) {
-		return p.Publish(ctx, exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:" + tag}, nil)
+	publish := func(ctx context.Context, p *testnet.Process, tag string) (api.Published, error) {
+		return p.Publish(ctx, api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:" + tag}, nil)
 	}
-	var pub exchange.Published
+	var pub api.Published
 	published := func(p *testnet.Process, tag string) {
 		t.Helper()
 		testnet.AwaitNil(t, "witnesses to answer", func() (err error) {
@@ -102,18 +103,18 @@ func TestKillWhilePublishingWithWitnesses(t *testing.T) {
 // it was shown no other, and that what it cosigned is of this one.
 func oneHistory(t *testing.T, n *testnet.Node, author ledger.AuthorID, size uint64) {
 	t.Helper()
-	x := n.Exchange()
+	x := n.Services()
 	var head ledger.Head
 	testnet.AwaitNil(t, n.String()+" to have the log", func() (err error) {
-		if head, err = x.Ledger.Head(author); err == nil && head.Size < size {
+		if head, err = x.Deps.Ledger.Head(author); err == nil && head.Size < size {
 			err = fmt.Errorf("%d entries of %d", head.Size, size)
 		}
 		return err
 	})
-	if f, err := x.Ledger.Fault(author); err == nil {
+	if f, err := x.Deps.Ledger.Fault(author); err == nil {
 		t.Errorf("%s has seen %s", n, f.Kind)
 	}
-	status, err := x.WitnessStatus(t.Context(), exchange.CosignedRequest{})
+	status, err := x.Witnesses.WitnessStatus(t.Context(), api.CosignedRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,7 @@ func oneHistory(t *testing.T, n *testnet.Node, author ledger.AuthorID, size uint
 		if err != nil || len(raw) != tlog.HashSize {
 			t.Fatalf("%s: root %q: %v", n, c.Root, err)
 		}
-		proof, err := x.Ledger.ProveConsistency(t.Context(), author, c.Size, head.Size)
+		proof, err := x.Deps.Ledger.ProveConsistency(t.Context(), author, c.Size, head.Size)
 		if err == nil {
 			err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: c.Size, Root: tlog.Hash(raw)}, ledger.Checkpoint{Size: head.Size, Root: head.Root})
 		}
@@ -143,7 +144,7 @@ type overHost struct {
 
 // AddCheckpoint implements witness.Transport.
 func (o overHost) AddCheckpoint(ctx context.Context, body []byte) (witness.Answer, error) {
-	b, err := o.ask.Host.Request(ctx, o.witness, exchange.OpCosign, body)
+	b, err := o.ask.Host.Request(ctx, o.witness, peers.OpCosign, body)
 	if err != nil {
 		return witness.Answer{}, err
 	}
@@ -229,7 +230,7 @@ type peerClient struct {
 // the log.
 func meet(t *testing.T, p *testnet.Process, asker *testnet.Hostile, author ledger.AuthorID) peerClient {
 	t.Helper()
-	status, err := p.WitnessStatus(t.Context(), exchange.CosignedRequest{})
+	status, err := p.WitnessStatus(t.Context(), api.CosignedRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +238,7 @@ func meet(t *testing.T, p *testnet.Process, asker *testnet.Hostile, author ledge
 	if err != nil {
 		t.Fatal(err)
 	}
-	id, err := peer.Decode(status.Address[len(exchange.PeerScheme):])
+	id, err := peer.Decode(status.Address[len(authorlog.PeerScheme):])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,12 +291,12 @@ func TestKillWhileCatchingUp(t *testing.T) {
 			p = testnet.Run(t, bin, home, "--bootstrap", source.Addr())
 		}
 		for _, a := range authors {
-			want, err := source.Exchange().Ledger.Head(a)
+			want, err := source.Services().Deps.Ledger.Head(a)
 			if err != nil {
 				t.Fatal(err)
 			}
 			testnet.AwaitNil(t, "the logs to be caught up with", func() error {
-				got, err := p.Client.Log(t.Context(), exchange.LogRequest{Author: string(a)})
+				got, err := p.Client.Log(t.Context(), api.LogRequest{Author: string(a)})
 				if err == nil && got.Root != want.Root.String() {
 					err = fmt.Errorf("%d entries of %d", got.Size, want.Size)
 				}
@@ -327,7 +328,7 @@ func give(t *testing.T, n *testnet.Node, entries int) ledger.AuthorID {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.Exchange().Ledger.Extend(t.Context(), author.ID, 0, leaves, head.Checkpoint); err != nil {
+	if _, err := n.Services().Deps.Ledger.Extend(t.Context(), author.ID, 0, leaves, head.Checkpoint); err != nil {
 		t.Fatal(err)
 	}
 	return author.ID
@@ -347,16 +348,16 @@ func prefixes(t *testing.T, home string, source *testnet.Node, authors []ledger.
 		}
 	}()
 	for _, a := range authors {
-		head, err := nd.Exchange().Ledger.Head(a)
+		head, err := nd.Services().Deps.Ledger.Head(a)
 		if err != nil {
 			continue
 		}
 		n++
-		whole, err := source.Exchange().Ledger.Head(a)
+		whole, err := source.Services().Deps.Ledger.Head(a)
 		if err != nil {
 			t.Fatal(err)
 		}
-		proof, err := source.Exchange().Ledger.ProveConsistency(t.Context(), a, head.Size, whole.Size)
+		proof, err := source.Services().Deps.Ledger.ProveConsistency(t.Context(), a, head.Size, whole.Size)
 		if err == nil {
 			err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: head.Size, Root: head.Root}, ledger.Checkpoint{Size: whole.Size, Root: whole.Root})
 		}

@@ -16,7 +16,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -32,7 +31,7 @@ func useHome(t *testing.T, home string, size int64) (p *testnet.Process) {
 		p = testnet.Run(t, bin, home, "--keep-free", "1MB", "--bootstrap", seed.Addr())
 		p.Client = api.NewSocketClient(p.Addresses.Socket) // which may be outside home
 		out := filepath.Join(t.TempDir(), "out")
-		req := exchange.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}
+		req := api.FetchRequest{Target: pub.Magnet, Export: "oci:" + out}
 		if _, err := p.Fetch(t.Context(), req, nil); err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -22,7 +21,7 @@ func TestRemoveOnAFullDisk(t *testing.T) {
 	p := testnet.Run(t, fixture.Program(t), filepath.Join(dir, "home"), "--keep-free", "0", "--bootstrap", net.Node(0).Addr())
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	if _, err := p.Fetch(ctx, exchange.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); err != nil {
+	if _, err := p.Fetch(ctx, api.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "others"), make([]byte, 60<<20), 0o600); err == nil {
@@ -31,7 +30,7 @@ func TestRemoveOnAFullDisk(t *testing.T) {
 	if got, err := p.Remove(ctx, api.RemoveRequest{Image: first.Digest}); err != nil || got.Freed < 14<<20 {
 		t.Fatalf("removing from a full disk: %+v (%v)", got, err)
 	}
-	if _, err := p.Fetch(ctx, exchange.FetchRequest{Target: second.Magnet, Timeout: testnet.Patience}, nil); err != nil {
+	if _, err := p.Fetch(ctx, api.FetchRequest{Target: second.Magnet, Timeout: testnet.Patience}, nil); err != nil {
 		t.Errorf("fetching when there is room again: %v", err)
 	}
 	p.Stop()

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -32,7 +32,7 @@ func TestKillDuringCatchUp(t *testing.T) {
 	l := fixture.NewLongLog(t, 4_000, 1<<40)
 	addr := l.Cutter.AddrOf(l.Source.ID())
 	p := testnet.Run(t, bin, home)
-	l.Follow(t, func(a exchange.Alias) error { return p.SetAlias(t.Context(), a) })
+	l.Follow(t, func(a api.Alias) error { return p.SetAlias(t.Context(), a) })
 	if err := p.Connect(t.Context(), addr); err != nil {
 		t.Fatal(err)
 	}
@@ -71,11 +71,11 @@ func stagedAfter(t *testing.T, home string, author ledger.AuthorID) ledger.Stage
 			t.Errorf("closing the data: %v", err)
 		}
 	}()
-	st, err := n.Exchange().Ledger.Staged(author)
+	st, err := n.Services().Deps.Ledger.Staged(author)
 	if err == nil {
 		return st
 	}
-	if head, herr := n.Exchange().Ledger.Head(author); herr == nil { // it was quicker than the kill
+	if head, herr := n.Services().Deps.Ledger.Head(author); herr == nil { // it was quicker than the kill
 		return ledger.Stage{Size: head.Size, Bytes: 0}
 	}
 	t.Fatalf("nothing of the log was kept: %v", err)

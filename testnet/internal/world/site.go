@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // A Site is a group of members on one local network. Slice it to let only some of them act.
@@ -88,7 +87,7 @@ func (s Site) AwaitMembers() {
 	for _, m := range running {
 		m.w.t.Helper()
 		testnet.Await(m.w.t, m.name+" to meet its site", func() bool {
-			status := fixture.Services(m.Node.Exchange()).Site.Status()
+			status := m.Node.Services().Site.Status()
 			return status.Neighbours >= len(running)-1 && (m.Config.Site.Name == "" || status.Members >= len(withSecret)-1)
 		})
 	}

@@ -7,13 +7,14 @@ import (
 	"github.com/dockchains/dockchain/node/query/imagesearch"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/serve/actions"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // apiBackend connects the API's main routes to their services.
-func apiBackend(s *services.Services) api.Backend {
-	return api.Backend{
+func apiBackend(s *services.Services) httpapi.Backend {
+	return httpapi.Backend{
 		Node:      s,
 		Images:    s.Actions.Images,
 		Verifier:  s.Verifier,
@@ -30,7 +31,7 @@ func apiBackend(s *services.Services) api.Backend {
 	}
 }
 
-// trustAPI implements [api.Trust]. Trusting a person also sets her alias and fetches her log, which the Approver does not.
+// trustAPI implements [httpapi.Trust]. Trusting a person also sets her alias and fetches her log, which the Approver does not.
 type trustAPI struct {
 	*trustpolicy.Approver
 	people *actions.People
@@ -44,7 +45,7 @@ func (t trustAPI) Trust(ctx context.Context, req api.TrustRequest) (api.TrustSta
 
 func (t trustAPI) TrustText(ctx context.Context) ([]byte, error) { return t.PolicyText(ctx) }
 
-// lookerAPI implements [api.Looker].
+// lookerAPI implements [httpapi.Looker].
 type lookerAPI struct {
 	imagesearch.Service
 	reader *fetch.ContentsReader

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/release/delta"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
@@ -138,10 +139,10 @@ func (n *Node) checkNotPaused(op string) error {
 	return nil
 }
 
-// limitsAPI implements [api.Limits], which shows and changes the node's bandwidth limits.
+// limitsAPI implements [httpapi.Limits], which shows and changes the node's bandwidth limits.
 type limitsAPI struct{ n *Node }
 
-func (n *Node) apiLimits() api.Limits {
+func (n *Node) apiLimits() httpapi.Limits {
 	if n.bandwidth == nil {
 		return nil
 	}

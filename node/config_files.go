@@ -6,9 +6,9 @@ import (
 	"log/slog"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // CheckFiles parses the certificates, user lists, secrets and witness policy that c names, and returns all problems as
@@ -29,9 +29,9 @@ func (c Config) CheckFiles() error {
 		checkKeyPair("api-cert", c.APICert, c.APIKey),
 		checkKeyPair("events-cert", c.EventsCert, c.EventsKey),
 		checkKeyPair("guests-cert", c.Guests.Cert, c.Guests.Key),
-		checkFile("registry-htpasswd", c.RegistryHtpasswd, api.LoadUsers),
-		checkFile("registry-readers", c.RegistryReaders, api.LoadUsers),
-		checkFile("guests-htpasswd", c.Guests.Htpasswd, api.LoadUsers),
+		checkFile("registry-htpasswd", c.RegistryHtpasswd, httpapi.LoadUsers),
+		checkFile("registry-readers", c.RegistryReaders, httpapi.LoadUsers),
+		checkFile("guests-htpasswd", c.Guests.Htpasswd, httpapi.LoadUsers),
 		checkFile("events-token-file", c.EventsTokenFile, typed.ReadToken),
 		checkFile("site-secret", c.Site.SecretFile, site.ReadSecret),
 	)
@@ -49,7 +49,7 @@ func checkFile[T any](setting, path string, load func(path string) (T, error)) e
 }
 
 func checkKeyPair(setting, certFile, keyFile string) error {
-	return checkFile(setting, certFile, func(string) (*api.Certificate, error) {
-		return api.NewCertificate(certFile, keyFile, slog.New(slog.DiscardHandler))
+	return checkFile(setting, certFile, func(string) (*httpapi.Certificate, error) {
+		return httpapi.NewCertificate(certFile, keyFile, slog.New(slog.DiscardHandler))
 	})
 }

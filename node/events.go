@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/serve/notify"
 )
@@ -67,7 +67,7 @@ func (n *Node) openEvents() error {
 	if err != nil {
 		return err
 	}
-	door := api.Door{Hosts: []string{host}}
+	door := httpapi.Door{Hosts: []string{host}}
 	if door.Certificate, err = n.certificate(n.cfg.EventsCert, n.cfg.EventsKey); err != nil {
 		return err
 	}

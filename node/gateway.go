@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/release/gateway"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // gateway returns the patterns of PublishPushes.
@@ -100,7 +100,7 @@ func (n *Node) confineLogins(h http.Handler) http.Handler {
 	}
 	confined := n.registry.Confined()
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if api.IsLoader(req.Context()) {
+		if httpapi.IsLoader(req.Context()) {
 			h.ServeHTTP(w, req)
 			return
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
-// stockAPI implements [api.Stock].
+// stockAPI implements [httpapi.Stock].
 type stockAPI struct{ node *Node }
 
 // Images lists the local images. The disk usage totals include unfinished downloads and the database.

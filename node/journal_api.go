@@ -10,12 +10,13 @@ import (
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
-// journalAPI implements [api.Journal].
+// journalAPI implements [httpapi.Journal].
 type journalAPI struct{ n *Node }
 
-var _ api.Journal = journalAPI{}
+var _ httpapi.Journal = journalAPI{}
 
 // disabledReason returns why the journal is disabled, or "" if it is enabled.
 func (d journalAPI) disabledReason() (string, error) {

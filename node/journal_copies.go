@@ -44,7 +44,7 @@ func (c Config) validateJournalCopies() error {
 	return errors.Join(errs...)
 }
 
-// AllJournals implements [api.Journal].
+// AllJournals implements [httpapi.Journal].
 func (d journalAPI) AllJournals(ctx context.Context, req api.JournalRequest) (api.HostEntries, error) {
 	f := journal.Filter{Image: req.Image, Container: req.Container, Since: req.Since, Until: req.Until}
 	page, err := d.n.services.Copier.All(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)

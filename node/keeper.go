@@ -163,7 +163,7 @@ func (k keeperNetwork) OpenStream(ctx context.Context, p peer.ID) (net.Conn, err
 	return c, err
 }
 
-// keeperAPI implements api.Options.ViaKeeper.
+// keeperAPI implements httpapi.Options.ViaKeeper.
 type keeperAPI struct {
 	services *services.Services
 	registry *registry.Registry

@@ -8,7 +8,7 @@ import (
 	"net"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/listeners"
 )
 
@@ -63,7 +63,7 @@ func (n *Node) servedCertificates() map[string]*x509.Certificate {
 		return n.primary.servedCertificates()
 	}
 	all := map[string]*x509.Certificate{}
-	for setting, guard := range map[string]api.Door{"registry_cert": n.registryGuard, "api_cert": n.apiGuard} {
+	for setting, guard := range map[string]httpapi.Door{"registry_cert": n.registryGuard, "api_cert": n.apiGuard} {
 		if guard.Certificate == nil {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upkeep/loader"
 )
@@ -12,7 +13,7 @@ import (
 // loadsAPI hands out jobs for loading images into Docker, and adds the local registry's password to each.
 type loadsAPI struct {
 	api.Loads
-	guard *api.Door
+	guard *httpapi.Door
 }
 
 // NextLoad implements api.Loads.

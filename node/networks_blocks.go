@@ -19,7 +19,7 @@ func (n *Node) syncBlocks() error {
 	return multinet.SyncBlocks(context.Background(), stores)
 }
 
-// blocksAPI implements [api.Blocks] across all networks. It resolves names in the network of node.
+// blocksAPI implements [httpapi.Blocks] across all networks. It resolves names in the network of node.
 type blocksAPI struct{ node *Node }
 
 func (b blocksAPI) Blocks(context.Context) ([]api.Block, error) {

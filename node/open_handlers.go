@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/imageio"
 	"github.com/dockchains/dockchain/node/serve/registry"
 	"github.com/dockchains/dockchain/node/serve/web"
@@ -61,7 +61,7 @@ func (n *Node) openHandlers() error {
 	metrics := n.metrics()
 	options := n.apiOptions()
 	options.Metrics = metrics
-	n.handler = api.Handler(apiBackend(n.services), options)
+	n.handler = httpapi.Handler(apiBackend(n.services), options)
 	if !n.online {
 		return nil
 	}
@@ -76,9 +76,9 @@ func (n *Node) openHandlers() error {
 }
 
 // apiOptions connects each group of routes to its service.
-func (n *Node) apiOptions() api.Options {
+func (n *Node) apiOptions() httpapi.Options {
 	s := n.services
-	options := api.Options{
+	options := httpapi.Options{
 		Version:      n.cfg.Version,
 		Log:          n.log,
 		Checks:       n.readinessChecks(),
@@ -86,7 +86,7 @@ func (n *Node) apiOptions() api.Options {
 		Shelf:        n.registry,
 		IsRegistry:   n.isRegistry,
 		Witness:      n.witness.Handler(func(err error) { n.log.Warn("cannot cosign a checkpoint", "err", err) }),
-		Page:         &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
+		Page:         &httpapi.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
 		Looker:       lookerAPI{s.Images, s.ContentsReader},
 		BriefStatus:  n.briefStatus,
 		CacheDetails: s.Images.CacheDetails,

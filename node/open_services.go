@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
 	"github.com/dockchains/dockchain/node/audit/news"
 	"github.com/dockchains/dockchain/node/audit/sealing"
@@ -17,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/serve/guests"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/imageio"
 	"github.com/dockchains/dockchain/node/serve/registry"
 	"github.com/dockchains/dockchain/node/services"
@@ -227,14 +227,14 @@ func (n *Node) guestsEnvironment() (*guests.Environment, error) {
 		Observe: n.notify.Observe,
 	}
 	if cfg.Cert != "" {
-		cert, err := api.NewCertificate(cfg.Cert, cfg.Key, n.log.With("component", "guests"))
+		cert, err := httpapi.NewCertificate(cfg.Cert, cfg.Key, n.log.With("component", "guests"))
 		if err != nil {
 			return nil, fmt.Errorf("guests-cert: %w", err)
 		}
 		env.Certificate = cert.Current
 	}
 	if cfg.Htpasswd != "" {
-		users, err := api.LoadUsers(cfg.Htpasswd)
+		users, err := httpapi.LoadUsers(cfg.Htpasswd)
 		if err != nil {
 			return nil, fmt.Errorf("guests-htpasswd: %w", err)
 		}

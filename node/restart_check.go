@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/serve/ports"
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
@@ -105,7 +106,7 @@ func (n *Node) checkGroupSocket(path string) error {
 	if path == "" {
 		return nil
 	}
-	l, err := api.ListenGroupSocket(path)
+	l, err := httpapi.ListenGroupSocket(path)
 	if err == nil {
 		return l.Close()
 	}

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
@@ -70,10 +70,10 @@ func (n *Node) tasks() []services.Task {
 func (n *Node) httpTasks() (tasks []services.Task) {
 	serve := func(l net.Listener, h http.Handler) { tasks = append(tasks, serveHTTP(l, h)) }
 	if n.apiSocket != nil {
-		serve(n.apiSocket, api.GuardSocket(withProfiles(n.handler)))
+		serve(n.apiSocket, httpapi.GuardSocket(withProfiles(n.handler)))
 	}
 	if n.groupSocket != nil {
-		serve(n.groupSocket, api.GuardSocket(n.handler))
+		serve(n.groupSocket, httpapi.GuardSocket(n.handler))
 	}
 	if n.apiTCP != nil {
 		serve(n.apiTCP, n.apiGuard.API(n.handler, n.token))
@@ -104,9 +104,9 @@ func (n *Node) serveClients(l net.Listener, h http.Handler) services.Task {
 	if n.accounts == nil {
 		return serveHTTP(l, h)
 	}
-	return func(ctx context.Context) error { return api.ServeConns(ctx, l, h, n.accounts.ConnContext) }
+	return func(ctx context.Context) error { return httpapi.ServeConns(ctx, l, h, n.accounts.ConnContext) }
 }
 
 func serveHTTP(l net.Listener, h http.Handler) services.Task {
-	return func(ctx context.Context) error { return api.Serve(ctx, l, h) }
+	return func(ctx context.Context) error { return httpapi.Serve(ctx, l, h) }
 }

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"os"
 
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -56,8 +56,8 @@ func (n *Node) statusForMetrics(ctx context.Context) (views.Status, error) {
 }
 
 // readinessChecks returns the checks that the API's readiness probe runs.
-func (n *Node) readinessChecks() []api.Check {
-	return []api.Check{
+func (n *Node) readinessChecks() []httpapi.Check {
+	return []httpapi.Check{
 		{Name: "data", Run: func(context.Context) error {
 			_, err := os.Stat(n.cfg.Home)
 			return err

@@ -16,7 +16,7 @@ type topImages struct {
 	catalog *authorlog.Catalog
 }
 
-// Top implements api.Top.
+// Top implements httpapi.Top.
 func (t topImages) Top(_ context.Context, req api.TopRequest) (api.TopImages, error) {
 	images, total := t.Tally.Top(req)
 	for i := range images {

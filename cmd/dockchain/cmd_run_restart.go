@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // programTimeout limits the trial run of the program that a restart would execute.
@@ -30,7 +30,7 @@ type restarter struct {
 // serve handles requests in the background, and calls stopNode when it accepts a restart. The returned function waits
 // for that or for the end of ctx, and returns the client that asked for the restart, or nil.
 func (r restarter) serve(ctx context.Context, stopNode func()) (wait func() *nodectl.Waiter, err error) {
-	ln, err := api.ListenSocket(nodectl.Path(r.node.Addresses().Socket))
+	ln, err := httpapi.ListenSocket(nodectl.Path(r.node.Addresses().Socket))
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // editors are what becomes of a text file when people save it.
@@ -82,11 +83,11 @@ func TestFileEncodings(t *testing.T) {
 		{"users", "alice:$2y$04$dv9.joiXpQgHSZjgLJ6E2ObFJRhVseOYiGkEdXEFSSCm248vsCHRe\n", usersIn},
 		{"token", "s3cret\n", func(f string) (any, error) { return typed.ReadToken(f) }},
 		{"certificate", cert, func(f string) (any, error) {
-			_, err := api.NewCertificate(f, filepath.Join(dir, "key"), slog.New(slog.DiscardHandler))
+			_, err := httpapi.NewCertificate(f, filepath.Join(dir, "key"), slog.New(slog.DiscardHandler))
 			return nil, err
 		}},
 		{"key of a certificate", key, func(f string) (any, error) {
-			_, err := api.NewCertificate(filepath.Join(dir, "cert"), f, slog.New(slog.DiscardHandler))
+			_, err := httpapi.NewCertificate(filepath.Join(dir, "cert"), f, slog.New(slog.DiscardHandler))
 			return nil, err
 		}},
 		{"files of an endpoint", cert, func(f string) (any, error) {
@@ -182,14 +183,14 @@ func proofIn(file string) (any, error) {
 
 // usersIn tells how alice is answered.
 func usersIn(file string) (any, error) {
-	users, err := api.LoadUsers(file)
+	users, err := httpapi.LoadUsers(file)
 	if err != nil {
 		return nil, err
 	}
 	r := httptest.NewRequest(http.MethodGet, "http://localhost/v2/", nil)
 	r.SetBasicAuth("alice", "secret")
 	w := httptest.NewRecorder()
-	api.Door{Users: users}.Clients(http.NotFoundHandler()).ServeHTTP(w, r)
+	httpapi.Door{Users: users}.Clients(http.NotFoundHandler()).ServeHTTP(w, r)
 	if w.Code != http.StatusNotFound {
 		err = fmt.Errorf("alice is answered %d", w.Code)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/trust/archive"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
@@ -73,7 +74,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 		"ErrUnproven": api.ErrUnproven, "ErrChangedHands": api.ErrChangedHands,
 		"ErrNotMember": api.ErrNotMember, "ErrReadOnlyMember": api.ErrReadOnlyMember, "ErrNotFounder": api.ErrNotFounder, "ErrNoMember": api.ErrNoMember, "ErrMemberExists": api.ErrMemberExists,
 		"ErrNoNetwork": api.ErrNoNetwork, "ErrNetworkTaken": api.ErrNetworkTaken, "ErrBadInvitation": api.ErrBadInvitation, "ErrFromPrivate": api.ErrFromPrivate,
-		"ErrBadCertificate": api.ErrBadCertificate, "ErrBadUsers": api.ErrBadUsers, "ErrSiteSecret": api.ErrSiteSecret,
+		"ErrBadCertificate": httpapi.ErrBadCertificate, "ErrBadUsers": httpapi.ErrBadUsers, "ErrSiteSecret": api.ErrSiteSecret,
 	}
 	for _, file := range []string{"../../node/internal/errdefs/errors.go", "../../node/api/errors.go", "../../node/api/certificate.go", "../../node/api/limits.go", "../../node/api/users.go"} {
 		for _, name := range sentinelsIn(t, file) {

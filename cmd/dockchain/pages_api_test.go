@@ -92,7 +92,7 @@ func (p *typesPage) route(r routedoc.Route) []string {
 
 // body names a type, or shows it where it has no name for others.
 func (p *typesPage) body(typ reflect.Type) string {
-	if ast.IsExported(typ.Name()) {
+	if !isBody(typ) {
 		return p.kind(typ)
 	}
 	return p.fields(typ)
@@ -326,3 +326,6 @@ func (p *typesPage) eachType(dir string, do func(s *ast.TypeSpec, doc string)) {
 		}
 	}
 }
+
+// isBody reports whether typ only wraps the body of one request or response, and so needs no name in the manual.
+func isBody(typ reflect.Type) bool { return typ.Name() == "" || strings.HasSuffix(typ.Name(), "Body") }

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // notifySocketEnv is the variable in which systemd passes the readiness socket to Type=notify services. See
@@ -52,7 +53,7 @@ func (e permanentError) Unwrap() error { return e.error }
 // disk.
 func isPermanent(err error) bool {
 	return slices.ContainsFunc([]error{
-		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, api.ErrBadCertificate, api.ErrBadUsers, api.ErrBadPolicy, api.ErrSiteSecret,
+		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, api.ErrBadPolicy, api.ErrSiteSecret,
 		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, people.ErrBadFile, fs.ErrPermission, fs.ErrNotExist,
 		sentinel.ErrGateway,
 	}, func(lasting error) bool { return errors.Is(err, lasting) })

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/gpg"
 	"github.com/dockchains/dockchain/node/early/mounts"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/trust/archive"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
@@ -177,8 +178,8 @@ func hints() []errorHint {
 			"until they have seen it, others may be shown a different log"},
 		{node.ErrBadKey, "--key takes the NAME.key of dockchain author key, --key-of the NAME.pub"},
 		{node.ErrProposed, "have the others run dockchain author sign FILE, then run dockchain ledger append FILE"},
-		{api.ErrBadCertificate, "give --registry-cert the certificate with its chain, and --registry-key its key, both PEM"},
-		{api.ErrBadUsers, "each line is NAME:HASH; htpasswd -B users NAME writes one"},
+		{httpapi.ErrBadCertificate, "give --registry-cert the certificate with its chain, and --registry-key its key, both PEM"},
+		{httpapi.ErrBadUsers, "each line is NAME:HASH; htpasswd -B users NAME writes one"},
 		{node.ErrOtherNetwork, "leave out --network, or choose another directory with --home DIR"},
 		{node.ErrNewerData, "run the newer program that wrote it, or restore an older copy of the directory; nothing was changed"},
 		{node.ErrHasData, "move it away (mv DIR DIR-old) if nothing uses it, or restore to another directory with --home DIR. " +

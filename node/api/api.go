@@ -6,7 +6,7 @@
 // comments link to the types that have their fields.
 //
 // The API is served on a unix socket (<home>/api.sock, mode 0600, no token needed) and on a loopback TCP address. Over
-// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [Door.API]) need the token in
+// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [httpapi.Door.API]) need the token in
 // <home>/api.token:
 //
 //	curl --unix-socket ~/.local/share/dockchain/api.sock 'http://localhost/api/v1/search?q=debian'
@@ -291,18 +291,18 @@ type (
 
 // Request and response bodies that only this package uses.
 type (
-	peersResponse struct {
+	PeersResponseBody struct {
 		Peers []PeerStatus `json:"peers"`
 	}
-	aliasesResponse struct {
+	AliasesResponseBody struct {
 		Aliases []Alias `json:"aliases"`
 	}
-	versionResponse struct {
+	VersionResponseBody struct {
 		Version string `json:"version"`
 		// Revision grows when clients can rely on new behaviour of the node.
 		Revision int `json:"revision"`
 	}
-	aliasRequest struct {
+	AliasRequestBody struct {
 		// Author is the author that the alias points to: an author ID, or a domain or account that the author has
 		// claimed. It may be empty if the alias itself is such a domain.
 		Author string `json:"author"`
@@ -310,19 +310,19 @@ type (
 		// registry.
 		Force bool `json:"force,omitempty"`
 	}
-	connectRequest struct {
+	ConnectRequestBody struct {
 		Addr string `json:"addr"`
 	}
-	exportRequest struct {
+	ExportRequestBody struct {
 		Author string `json:"author"`
 		Dir    string `json:"dir"`
 	}
-	appendRequest struct {
+	AppendRequestBody struct {
 		Proposal string `json:"proposal"`
 	}
-	emptyRequest    struct{}
-	rebuildRequest  struct{}
-	rebuildResponse struct {
+	EmptyRequestBody    struct{}
+	RebuildRequestBody  struct{}
+	RebuildResponseBody struct {
 		Entries int `json:"entries"`
 	}
 )

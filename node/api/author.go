@@ -6,47 +6,6 @@ import (
 	"net/url"
 )
 
-func (s *server) author(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (AuthorStatus, error) {
-		return s.backend.Signer.Author(ctx, r.URL.Query().Get("author"))
-	})
-}
-
-func (s *server) rotate(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.Keys.RotateKeys(ctx) })
-}
-
-func (s *server) recoverKeys(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, req RecoverRequest) (Recovered, error) {
-		return s.backend.Keys.RecoverKeys(ctx, req)
-	})
-}
-
-// Restored lets the user confirm, after restoring a backup, that no other node has a copy of the author's log.
-// [Client] implements it.
-type Restored interface {
-	NobodyElse(context.Context) (AuthorStatus, error)
-}
-
-func (s *server) confirmSoleWriter(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) {
-		if s.Restored == nil {
-			return AuthorStatus{}, ErrNotFound
-		}
-		return s.Restored.NobodyElse(ctx)
-	})
-}
-
-func (s *server) retire(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) {
-		return s.backend.Signer.RetireAuthor(ctx)
-	})
-}
-
-func (s *server) revoke(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.Revoke)
-}
-
 // Author returns an author's keys and the state of the author's log.
 func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) {
 	var res AuthorStatus
@@ -57,7 +16,7 @@ func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) 
 // RotateKeys replaces the signing key of the node's author with the successor key that was prepared in advance.
 func (c *Client) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
-	err := c.call(ctx, http.MethodPost, "author/rotate", emptyRequest{}, &res)
+	err := c.call(ctx, http.MethodPost, "author/rotate", EmptyRequestBody{}, &res)
 	return res, err
 }
 
@@ -72,14 +31,14 @@ func (c *Client) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered
 // peers for newer entries.
 func (c *Client) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
-	err := c.call(ctx, http.MethodPost, "author/restored", emptyRequest{}, &res)
+	err := c.call(ctx, http.MethodPost, "author/restored", EmptyRequestBody{}, &res)
 	return res, err
 }
 
 // RetireAuthor permanently closes the log of the node's author.
 func (c *Client) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
-	err := c.call(ctx, http.MethodPost, "author/retire", emptyRequest{}, &res)
+	err := c.call(ctx, http.MethodPost, "author/retire", EmptyRequestBody{}, &res)
 	return res, err
 }
 

@@ -20,38 +20,13 @@ type Block = authorlog.Block
 // See [retention.BlockRequest] for its fields.
 type BlockRequest = retention.BlockRequest
 
-// Blocks manages the blocklist of images, repositories and authors. [Client] implements it.
-type Blocks interface {
-	Blocks(context.Context) ([]Block, error)
-	Block(context.Context, BlockRequest) (Block, error)
-	Unblock(ctx context.Context, target string) (Block, error)
-}
-
-type blocksResponse struct {
+type BlocksResponseBody struct {
 	Blocks []Block `json:"blocks"`
 }
 
-func (s *server) blocksRoutes(mux *router) {
-	if s.Blocks == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (blocksResponse, error) {
-			all, err := s.Blocks.Blocks(ctx)
-			return blocksResponse{orEmpty(all)}, err
-		})
-	})
-	mux.HandleFunc("PUT /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Blocks.Block) })
-	mux.HandleFunc("DELETE /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Block, error) { return s.Blocks.Unblock(ctx, r.URL.Query().Get("target")) })
-	})
-}
-
-var _ Blocks = (*Client)(nil)
-
 // Blocks returns the blocklist, newest first.
 func (c *Client) Blocks(ctx context.Context) ([]Block, error) {
-	var res blocksResponse
+	var res BlocksResponseBody
 	err := c.call(ctx, http.MethodGet, "blocks", nil, &res)
 	return res.Blocks, err
 }

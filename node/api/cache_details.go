@@ -16,32 +16,20 @@ import (
 // See [authorlog.CacheDetails] for its fields.
 type CacheDetails = authorlog.CacheDetails
 
-type cacheDetailsRequest struct {
+type CacheDetailsRequestBody struct {
 	Images []string `json:"images"` // HOST/REPO@DIGEST
 }
 
-type cacheDetailsResponse struct {
+type CacheDetailsResponseBody struct {
 	Details []CacheDetails `json:"details"` // in the order of the request
-}
-
-func (s *server) cacheDetailsRoutes(mux *router) {
-	if s.CacheDetails == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/cache/details", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, req cacheDetailsRequest) (cacheDetailsResponse, error) {
-			all, err := s.CacheDetails(ctx, req.Images)
-			return cacheDetailsResponse{orEmpty(all)}, err
-		})
-	})
 }
 
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The node asks all members of its site.
 func (c *Client) CacheDetails(ctx context.Context, names []string) ([]CacheDetails, error) {
 	var all []CacheDetails
 	for batch := range slices.Chunk(names, imagesearch.MaxCacheDetails) {
-		var res cacheDetailsResponse
-		if err := c.call(ctx, http.MethodPost, "cache/details", cacheDetailsRequest{batch}, &res); err != nil {
+		var res CacheDetailsResponseBody
+		if err := c.call(ctx, http.MethodPost, "cache/details", CacheDetailsRequestBody{batch}, &res); err != nil {
 			return nil, err
 		}
 		if len(res.Details) != len(batch) {

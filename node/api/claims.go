@@ -32,52 +32,20 @@ type (
 	ChangedName = claims.ChangedName
 )
 
-// Claims manages the names, such as domains, that the node's author claims. [Client] implements it.
-type Claims interface {
-	Claims(context.Context) ([]OwnClaim, error)
-	CheckClaim(ctx context.Context, name string) ([]OwnClaim, error)
-	Claim(context.Context, ClaimRequest) (Claimed, error)
-	EndClaim(context.Context, ClaimRequest) (Said, error)
-}
-
-type claimsResponse struct {
+type ClaimsResponseBody struct {
 	Claims []OwnClaim `json:"claims"`
 }
 
-func (s *server) claimsRoutes(mux *router) {
-	if s.Claims == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (claimsResponse, error) {
-			if name := r.URL.Query().Get("check"); name != "" {
-				all, err := s.Claims.CheckClaim(ctx, name)
-				return claimsResponse{orEmpty(all)}, err
-			}
-			all, err := s.Claims.Claims(ctx)
-			return claimsResponse{orEmpty(all)}, err
-		})
-	})
-	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Claims.Claim) })
-	mux.HandleFunc("DELETE /api/v1/author/claims/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Said, error) {
-			return s.Claims.EndClaim(ctx, ClaimRequest{Name: r.PathValue("name"), Way: wayOf(r)})
-		})
-	})
-}
-
-var _ Claims = (*Client)(nil)
-
 // Claims lists the domains and accounts that the node's author claims to own.
 func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
-	var res claimsResponse
+	var res ClaimsResponseBody
 	err := c.call(ctx, http.MethodGet, "author/claims", nil, &res)
 	return res.Claims, err
 }
 
 // CheckClaim is like [Client.Claims], but first checks the proof of name if the author claims it. It signs nothing.
 func (c *Client) CheckClaim(ctx context.Context, name string) ([]OwnClaim, error) {
-	var res claimsResponse
+	var res ClaimsResponseBody
 	err := c.call(ctx, http.MethodGet, "author/claims?check="+url.QueryEscape(name), nil, &res)
 	return res.Claims, err
 }

@@ -32,7 +32,7 @@ type Client struct {
 // NewSocketClient returns a client for a node's unix socket. It connects on first use.
 func NewSocketClient(path string) *Client {
 	t := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return dialSocket(ctx, path)
+		return DialSocket(ctx, path)
 	}}
 	return newClient("http://localhost", "", t)
 }
@@ -62,8 +62,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-func dialSocket(ctx context.Context, path string) (net.Conn, error) {
-	short, release, err := shortPath(path)
+func DialSocket(ctx context.Context, path string) (net.Conn, error) {
+	short, release, err := ShortSocketPath(path)
 	if err != nil {
 		return nil, err
 	}
@@ -88,8 +88,8 @@ func (c *Client) Fetch(ctx context.Context, req FetchRequest, progress func(Prog
 
 // RebuildIndex rebuilds the search index and returns the number of ledger entries read.
 func (c *Client) RebuildIndex(ctx context.Context, progress func(Progress)) (int, error) {
-	var res rebuildResponse
-	err := c.stream(ctx, "index/rebuild", rebuildRequest{}, progress, &res)
+	var res RebuildResponseBody
+	err := c.stream(ctx, "index/rebuild", RebuildRequestBody{}, progress, &res)
 	return res.Entries, err
 }
 
@@ -109,7 +109,7 @@ func (c *Client) Show(ctx context.Context, target string) (Shown, error) {
 
 // Aliases lists the local short names for authors.
 func (c *Client) Aliases(ctx context.Context) ([]Alias, error) {
-	var res aliasesResponse
+	var res AliasesResponseBody
 	err := c.call(ctx, http.MethodGet, "aliases", nil, &res)
 	return res.Aliases, err
 }
@@ -119,7 +119,7 @@ func (c *Client) SetAlias(ctx context.Context, a Alias) error {
 	if a.Name == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
 	}
-	return c.call(ctx, http.MethodPut, "aliases/"+url.PathEscape(a.Name), aliasRequest{a.Author, a.Force}, nil)
+	return c.call(ctx, http.MethodPut, "aliases/"+url.PathEscape(a.Name), AliasRequestBody{a.Author, a.Force}, nil)
 }
 
 // RemoveAlias deletes an author's local short name.
@@ -132,14 +132,14 @@ func (c *Client) RemoveAlias(ctx context.Context, name string) error {
 
 // Peers lists the peers that the node knows.
 func (c *Client) Peers(ctx context.Context) ([]PeerStatus, error) {
-	var res peersResponse
+	var res PeersResponseBody
 	err := c.call(ctx, http.MethodGet, "peers", nil, &res)
 	return res.Peers, err
 }
 
 // Connect dials a peer.
 func (c *Client) Connect(ctx context.Context, multiaddr string) error {
-	return c.call(ctx, http.MethodPost, "connect", connectRequest{multiaddr}, nil)
+	return c.call(ctx, http.MethodPost, "connect", ConnectRequestBody{multiaddr}, nil)
 }
 
 // Status returns a summary of the node's state.
@@ -159,7 +159,7 @@ func (c *Client) BriefStatus(ctx context.Context) (Status, error) {
 
 // Version returns the node's version, which may differ from the client's.
 func (c *Client) Version(ctx context.Context) (string, error) {
-	var res versionResponse
+	var res VersionResponseBody
 	err := c.call(ctx, http.MethodGet, "version", nil, &res)
 	return res.Version, err
 }
@@ -189,10 +189,10 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 		req.Header.Set(NetworkHeader, c.network)
 	}
 	if c.engine != "" {
-		req.Header.Set(engineHeader, c.engine)
+		req.Header.Set(EngineHeader, c.engine)
 	}
 	if c.files != "" {
-		req.Header.Set(filesHeader, c.files)
+		req.Header.Set(FilesHeader, c.files)
 	}
 	res, err := c.http.Do(req)
 	if err != nil {
@@ -222,7 +222,7 @@ func dialError(err error) error {
 }
 
 func responseError(res *http.Response) error {
-	var l streamLine
+	var l StreamLine
 	b, err := io.ReadAll(io.LimitReader(res.Body, maxResponseSize))
 	if err == nil {
 		err = json.Unmarshal(b, &l)
@@ -259,7 +259,7 @@ func (c *Client) stream(ctx context.Context, path string, body any, progress fun
 	lines := bufio.NewScanner(res.Body)
 	lines.Buffer(make([]byte, 0, 64<<10), maxResponseSize)
 	for lines.Scan() {
-		var l streamLine
+		var l StreamLine
 		switch err := json.Unmarshal(lines.Bytes(), &l); {
 		case err != nil:
 			return truncatedError(ctx, err)

@@ -17,20 +17,8 @@ import (
 // package lent, which passes file descriptors and so needs a unix socket.
 const (
 	filesPath   = "files/"
-	filesHeader = "Dockchain-Files"
+	FilesHeader = "Dockchain-Files"
 )
-
-type filesKey struct{}
-
-// LentFiles returns a function that connects to the API client of the request in ctx, so that the node can ask it to
-// open the user's files. ok is false if the client does not offer that.
-func LentFiles(ctx context.Context) (dial func(context.Context) (net.Conn, error), ok bool) {
-	e, ok := ctx.Value(filesKey{}).(*clientEngine)
-	if !ok {
-		return nil, false
-	}
-	return e.dial, true
-}
 
 // FilesConn is the client's end of a connection that passes file descriptors to the node.
 type FilesConn struct {
@@ -79,7 +67,7 @@ func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesCon
 	}()
 	u, ok := conn.(*net.UnixConn)
 	if !ok {
-		return nil, errNoClientConn
+		return nil, ErrNoClientConn
 	}
 	defer context.AfterFunc(ctx, func() { _ = u.Close() })()
 	_, err = io.WriteString(u, "POST /api/v1/"+filesPath+c.files+" HTTP/1.1\r\nHost: localhost\r\n"+
@@ -94,7 +82,7 @@ func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesCon
 		return nil, err
 	}
 	if res.StatusCode != http.StatusSwitchingProtocols {
-		return nil, errors.Join(errNoClientConn, res.Body.Close())
+		return nil, errors.Join(ErrNoClientConn, res.Body.Close())
 	}
 	return &FilesConn{u, r}, nil
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/query/imagediff"
 )
@@ -43,30 +42,6 @@ const (
 	SameButForLogs = imagediff.SameButForLogs
 	Different      = imagediff.Different
 )
-
-// Comparer compares images and generates rebuild scripts. [Client] implements it.
-type Comparer interface {
-	Diff(context.Context, DiffRequest, func(Progress)) (Diff, error)
-	Rebuild(context.Context, RebuildRequest, func(Progress)) (Rebuild, error)
-}
-
-func (s *server) compareRoutes(mux *router) {
-	if s.Comparer == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/diff", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withClientResources(r)
-		defer done()
-		stream(s, w, r, s.Comparer.Diff)
-	})
-	mux.HandleFunc("POST /api/v1/rebuild", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withClientResources(r)
-		defer done()
-		stream(s, w, r, s.Comparer.Rebuild)
-	})
-}
-
-var _ Comparer = (*Client)(nil)
 
 // Diff compares two images, file by file. A difference is not an error.
 func (c *Client) Diff(ctx context.Context, req DiffRequest, progress func(Progress)) (Diff, error) {

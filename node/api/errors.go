@@ -1,10 +1,8 @@
 package api
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
@@ -149,49 +147,9 @@ func (e *Error) Unwrap() error {
 	return nil
 }
 
-// wireError maps an error to its code and HTTP status.
-func wireError(err error) (*Error, int) {
-	e := &Error{Code: CodeInternal, Message: err.Error()}
-	status := http.StatusInternalServerError
-	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {
-		e.Code, status = p.Code, p.Status
-		if general, _ := errdefs.Lookup(p.Err); p.Hint != general.Hint {
-			e.Hint = p.Hint
-		}
-	}
-	if errors.Is(err, context.Canceled) {
-		e.Message = ErrBroken.Error()
-	}
-	var rejected *RejectedError
-	if errors.As(err, &rejected) {
-		e.Ref, e.Verdict = rejected.Ref, &rejected.Verdict
-	}
-	return e, status
-}
-
-// streamLine is one line of a streaming response. Plain error responses use it too, with only Error set.
-type streamLine struct {
+// StreamLine is one line of a streaming response. Plain error responses use it too, with only Error set.
+type StreamLine struct {
 	Progress *Progress       `json:"progress,omitempty"`
 	Result   json.RawMessage `json:"result,omitempty"`
 	Error    *Error          `json:"error,omitempty"`
-}
-
-func writeError(w http.ResponseWriter, err error) {
-	e, status := wireError(err)
-	writeJSON(w, status, streamLine{Error: e})
-}
-
-// writeJSON writes v as a JSON response. It ignores write errors, which mean that the client has disconnected.
-func writeJSON(w http.ResponseWriter, status int, v any) {
-	b, err := json.Marshal(v)
-	if err != nil {
-		status = http.StatusInternalServerError
-		b = []byte(`{"error":{"code":"internal","message":"encoding the answer"}}`)
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
-	resetWriteDeadline(w)
-	w.WriteHeader(status)
-	_, _ = w.Write(append(b, '\n'))
 }

@@ -34,27 +34,9 @@ type Fetches interface {
 	StopFetch(ctx context.Context, which string) error
 }
 
-type fetchesResponse struct {
+type FetchesResponseBody struct {
 	Fetches []FetchRecord `json:"fetches"`
 }
-
-func (s *server) fetchesRoutes(mux *router) {
-	if s.Fetches == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/fetches", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Fetches.AskFetch) })
-	mux.HandleFunc("GET /api/v1/fetches", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (fetchesResponse, error) {
-			list, err := s.Fetches.Fetches(ctx)
-			return fetchesResponse{orEmpty(list)}, err
-		})
-	})
-	mux.HandleFunc("DELETE /api/v1/fetches/{id}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Fetches.StopFetch(r.Context(), r.PathValue("id")))
-	})
-}
-
-var _ Fetches = (*Client)(nil)
 
 // AskFetch queues a background fetch, and returns once the node has stored the request.
 func (c *Client) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, error) {
@@ -65,7 +47,7 @@ func (c *Client) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, err
 
 // Fetches lists the background fetches, newest first.
 func (c *Client) Fetches(ctx context.Context) ([]FetchRecord, error) {
-	var res fetchesResponse
+	var res FetchesResponseBody
 	err := c.call(ctx, http.MethodGet, "fetches", nil, &res)
 	return res.Fetches, err
 }

@@ -45,51 +45,6 @@ type (
 // MissingReleases describes the user's own releases that are not on the disk.
 type MissingReleases = views.MissingReleases
 
-// Stock lists the local images and their disk usage. [Client] implements it.
-type Stock interface {
-	Images(context.Context, ImagesRequest) (ImagesHere, error)
-}
-
-// Remover removes images from the node's disk. [Client] implements it.
-type Remover interface {
-	Remove(context.Context, RemoveRequest) (RemovedImage, error)
-}
-
-func (s *server) removeRoutes(mux *router) {
-	if s.Remover == nil {
-		return
-	}
-	mux.HandleFunc("DELETE /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (RemovedImage, error) {
-			q := r.URL.Query()
-			if q.Has("preview") {
-				return s.Remover.Remove(ctx, RemoveRequest{Image: q.Get("preview"), DryRun: true})
-			}
-			return s.Remover.Remove(ctx, RemoveRequest{Image: q.Get("image"), Yes: q.Get("yes") == "true"})
-		})
-	})
-}
-
-func (s *server) imageRoutes(mux *router) {
-	if s.Stock == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (ImagesHere, error) {
-			q, err := searchRequest(r.URL.Query())
-			if err != nil {
-				return ImagesHere{}, err
-			}
-			return s.Stock.Images(ctx, ImagesRequest{Kind: r.URL.Query().Get("kind"), Limit: q.Limit, Offset: q.Offset})
-		})
-	})
-}
-
-var (
-	_ Stock   = (*Client)(nil)
-	_ Remover = (*Client)(nil)
-)
-
 // Remove removes an image from the node's disk.
 func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, error) {
 	if req.Image == "" {

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -41,13 +40,6 @@ const MaxJournalProof = journal.MaxProof
 
 // CheckJournalProof verifies a proof from ProveJournal offline, and returns the proven entry.
 func CheckJournalProof(b []byte) (JournalProved, error) { return journal.CheckProof(b) }
-
-// Default and limits for journal requests.
-const (
-	defaultJournalPage = 100
-	maxJournalPage     = 1000
-	maxJournalWait     = time.Minute
-)
 
 // JournalRequest selects a page of journal entries: the latest, those before Before, or those starting at From.
 type JournalRequest struct {
@@ -98,87 +90,6 @@ type JournalCheck struct {
 	Refused    string         `json:"refused,omitempty"`
 }
 
-// Journal reads, proves and verifies a node's journal. [Client] implements it.
-type Journal interface {
-	JournalEntries(context.Context, JournalRequest) (JournalPage, error)
-	ProveJournal(ctx context.Context, entry uint64) (JournalProof, error)
-	VerifyJournal(context.Context) (JournalCheck, error)
-	// ProveStretch proves all entries in a time range.
-	ProveStretch(context.Context, StretchRequest) (Stretch, error)
-	// AllJournals returns the latest entries of this node's event journal and its replicas of other machines'
-	// journals, in time order. If the request has a cursor in Ends, it resumes there. It ignores From and Before.
-	AllJournals(context.Context, JournalRequest) (HostEntries, error)
-}
-
-func (s *server) journalRoutes(mux *router) {
-	if s.Journal == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/journal", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (JournalPage, error) {
-			req, err := journalRequest(r.URL.Query())
-			if err != nil {
-				return JournalPage{}, err
-			}
-			page, err := s.Journal.JournalEntries(ctx, req)
-			page.Entries = orEmpty(page.Entries)
-			return page, err
-		})
-	})
-	mux.HandleFunc("GET /api/v1/journal/proof", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (JournalProof, error) {
-			n, err := indexOf(r.URL.Query(), "entry")
-			if err != nil {
-				return JournalProof{}, err
-			}
-			return s.Journal.ProveJournal(ctx, n)
-		})
-	})
-	mux.HandleFunc("GET /api/v1/journal/verify", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (JournalCheck, error) {
-			c, err := s.Journal.VerifyJournal(ctx)
-			c.Faults, c.Witnesses = orEmpty(c.Faults), orEmpty(c.Witnesses)
-			return c, err
-		})
-	})
-}
-
-func journalRequest(q url.Values) (req JournalRequest, err error) {
-	req.Image, req.Container = q.Get("image"), q.Get("container")
-	for name, at := range map[string]*time.Time{"since": &req.Since, "until": &req.Until} {
-		if text := q.Get(name); text != "" {
-			if *at, err = time.Parse(time.RFC3339Nano, text); err != nil {
-				return req, fmt.Errorf("%w: %s must be a time such as 2026-12-21T14:00:00Z: %q", ErrBadRequest, name, text)
-			}
-		}
-	}
-	if q.Has("before") {
-		if req.Before, err = indexOf(q, "before"); err != nil {
-			return req, err
-		}
-	}
-	if q.Has("from") {
-		from, err := indexOf(q, "from")
-		if err != nil {
-			return req, err
-		}
-		req.From = &from
-	}
-	if text := q.Get("wait"); text != "" {
-		if req.Wait, err = time.ParseDuration(text); err != nil || req.Wait < 0 {
-			return req, fmt.Errorf("%w: wait must be a time such as 30s: %q", ErrBadRequest, text)
-		}
-	}
-	if req.Limit, err = limitOf(q); err != nil {
-		return req, err
-	}
-	if req.Limit == 0 {
-		req.Limit = defaultJournalPage
-	}
-	req.Limit, req.Wait = min(req.Limit, maxJournalPage), min(req.Wait, maxJournalWait)
-	return req, nil
-}
-
 func (r JournalRequest) query() url.Values {
 	q := url.Values{}
 	set := func(name, value string, there bool) {
@@ -198,8 +109,6 @@ func (r JournalRequest) query() url.Values {
 	}
 	return q
 }
-
-var _ Journal = (*Client)(nil)
 
 // JournalEntries returns a page of the node's journal.
 func (c *Client) JournalEntries(ctx context.Context, req JournalRequest) (JournalPage, error) {

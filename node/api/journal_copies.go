@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
@@ -22,31 +21,6 @@ type (
 	JournalCopy     = views.JournalCopy
 	HostEntry       = journalcopies.HostEntry
 )
-
-func (s *server) allJournalsRoutes(mux *router) {
-	if s.Journal == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/journal/all", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (HostEntries, error) {
-			q := r.URL.Query()
-			from := q.Get("from")
-			q.Del("from")
-			req, err := journalRequest(q)
-			if err == nil && from != "" {
-				if json.Unmarshal([]byte(from), &req.Ends) != nil || req.Ends == nil {
-					err = fmt.Errorf("%w: from must be the next field of an earlier response", ErrBadRequest)
-				}
-			}
-			if err != nil {
-				return HostEntries{}, err
-			}
-			page, err := s.Journal.AllJournals(ctx, req)
-			page.Entries = orEmpty(page.Entries)
-			return page, err
-		})
-	})
-}
 
 // AllJournals returns the latest entries of the node's event journal and its replicas of other machines' journals. If
 // req.Ends holds the cursor from an earlier call, it returns the entries added since.

@@ -6,9 +6,6 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/release/publish"
 )
@@ -28,24 +25,10 @@ type Synced = publish.Synced
 // KeeperStatus describes the releases that a keeper stores for others.
 type KeeperStatus = views.KeeperStatus
 
-func (s *server) sync(w http.ResponseWriter, r *http.Request) {
-	if s.Sync == nil {
-		writeError(w, ErrNotFound)
-		return
-	}
-	handleJSON(w, r, s.Sync)
-}
-
 // Sync exchanges the entries of the author's log with the keeper. Without one, it asks whether a peer has them.
 func (c *Client) Sync(ctx context.Context, req SyncRequest) (res Synced, err error) {
 	err = c.call(ctx, http.MethodPost, "author/sync", req, &res)
 	return res, err
-}
-
-// keeperRoutes has the calls for which a request can name a keeper.
-type keeperRoutes interface {
-	AppendProposal(ctx context.Context, proposal string, way Way) (Said, error)
-	AttachProof(ctx context.Context, name string, subject image.Descriptor, proof []byte, way Way) (digest.Digest, error)
 }
 
 // WithKeeper returns a client whose AppendProposal and AttachProof use a keeper, written as in [Way].
@@ -65,9 +48,4 @@ func wayQuery(way Way) string {
 		q.Set("keeper", way.Keeper)
 	}
 	return strings.TrimSuffix("?"+q.Encode(), "?")
-}
-
-func wayOf(r *http.Request) Way {
-	q := r.URL.Query()
-	return Way{Propose: q.Get("propose") == "true", Keeper: q.Get("keeper")}
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -42,36 +41,6 @@ type Activity struct {
 	Transfers []Transfer   `json:"transfers"`
 	Limits    LimitsStatus `json:"limits"`
 }
-
-// Limits reads and sets the bandwidth limits on peer traffic. [Client] implements it.
-type Limits interface {
-	LimitsStatus(context.Context) (LimitsStatus, error)
-	SetLimits(context.Context, LimitsRequest) (LimitsStatus, error)
-	Activity(context.Context) (Activity, error)
-}
-
-func (s *server) limitsRoutes(mux *router) {
-	if s.Limits == nil {
-		offline := func(w http.ResponseWriter, _ *http.Request) {
-			writeError(w, fmt.Errorf("%w: it has no traffic with peers", ErrOffline))
-		}
-		mux.HandleFunc("GET /api/v1/limits", offline)
-		mux.HandleFunc("POST /api/v1/limits", offline)
-		mux.HandleFunc("GET /api/v1/activity", offline)
-		return
-	}
-	mux.HandleFunc("GET /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Limits.LimitsStatus) })
-	mux.HandleFunc("POST /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Limits.SetLimits) })
-	mux.HandleFunc("GET /api/v1/activity", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Activity, error) {
-			a, err := s.Limits.Activity(ctx)
-			a.Transfers = orEmpty(a.Transfers)
-			return a, err
-		})
-	})
-}
-
-var _ Limits = (*Client)(nil)
 
 // LimitsStatus returns the current bandwidth limits and traffic.
 func (c *Client) LimitsStatus(ctx context.Context) (LimitsStatus, error) {

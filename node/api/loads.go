@@ -54,23 +54,6 @@ type Loads interface {
 	ReportLoad(context.Context, LoadReport) error
 }
 
-var _ Loads = (*Client)(nil)
-
-func (s *server) loadsRoutes(mux *router) {
-	if s.Loads == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/loads/next", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Loads.NextLoad) })
-	mux.HandleFunc("POST /api/v1/loads/report", func(w http.ResponseWriter, r *http.Request) {
-		var report LoadReport
-		err := readJSON(r, &report)
-		if err == nil {
-			err = s.Loads.ReportLoad(r.Context(), report)
-		}
-		respondEmpty(w, err)
-	})
-}
-
 // NextLoad waits for the next image that the caller should load into Docker. by holds the address at which that Docker
 // reaches the node's registry. NextLoad returns an empty job if the long poll times out.
 func (c *Client) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {

@@ -65,41 +65,8 @@ const (
 	MountReleased = lazypull.Released
 )
 
-// Mounts is the node's interface to the service that mounts layers for lazy pulls. [Client] implements it.
-type Mounts interface {
-	Mounts(context.Context) (MountsStatus, error)
-	SyncMounts(context.Context, MountsReport) (MountsPlan, error)
-	MountSource(ctx context.Context, id string) (MountSource, error)
-	ReadPiece(context.Context, PieceRequest) error
-	MountChain(context.Context, ChainRequest) (Mount, error)
-}
-
 // ErrDownloading means that no peer sends a piece, but its layer is on its way. The read should be retried.
 var ErrDownloading = errdefs.ErrDownloading
-
-var _ Mounts = (*Client)(nil)
-
-func (s *server) mountsRoutes(mux *router) {
-	if s.Mounts == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/mounts", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Mounts.Mounts) })
-	mux.HandleFunc("POST /api/v1/mounts/sync", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Mounts.SyncMounts) })
-	mux.HandleFunc("GET /api/v1/mounts/{id}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (MountSource, error) { return s.Mounts.MountSource(ctx, r.PathValue("id")) })
-	})
-	mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, s.Mounts.MountChain)
-	})
-	mux.HandleFunc("POST /api/v1/mounts/read", func(w http.ResponseWriter, r *http.Request) {
-		var req PieceRequest
-		err := readJSON(r, &req)
-		if err == nil {
-			err = s.Mounts.ReadPiece(r.Context(), req)
-		}
-		respondEmpty(w, err)
-	})
-}
 
 // Mounts lists the layers that are mounted for early starts.
 func (c *Client) Mounts(ctx context.Context) (MountsStatus, error) {

@@ -112,76 +112,16 @@ type Networks interface {
 	RemoveMember(ctx context.Context, network string, req RemoveMemberRequest) (Said, error)
 }
 
-type networksResponse struct {
+type NetworksResponseBody struct {
 	Networks []Network `json:"networks"`
 }
 
-type networkMembersResponse struct {
+type NetworkMembersResponseBody struct {
 	Members []NetworkMember `json:"members"`
 }
 
 // NetworkHeader selects the network that a request applies to. The default is the node's primary network.
 const NetworkHeader = "Dockchain-Network"
-
-// routeToNetwork returns a handler that dispatches each request to the network named in its NetworkHeader. Requests
-// without the header, and those that concern the whole process, go to first, the handler of the primary network.
-func (s *server) routeToNetwork(first http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")
-		route, _, _ = strings.Cut(route, "/")
-		name := members.NormalizeName(r.Header.Get(NetworkHeader))
-		if name == "" || s.Further == nil || !isAPI || route == "networks" || route == "page" || route == "stop" {
-			first.ServeHTTP(w, r)
-			return
-		}
-		switch h, err := s.Further(name); {
-		case err != nil:
-			writeError(w, err)
-		case h == nil:
-			first.ServeHTTP(w, r)
-		default:
-			h.ServeHTTP(w, r)
-		}
-	})
-}
-
-func (s *server) networksRoutes(mux *router) {
-	if s.Networks == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/networks", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (networksResponse, error) {
-			all, err := s.Networks.Networks(ctx)
-			return networksResponse{all}, err
-		})
-	})
-	mux.HandleFunc("POST /api/v1/networks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Networks.AddNetwork) })
-	mux.HandleFunc("DELETE /api/v1/networks/{name}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Left, error) {
-			q := r.URL.Query()
-			return s.Networks.Leave(ctx, LeaveRequest{Name: r.PathValue("name"), Remove: q.Get("remove") == "true", Force: q.Get("force") == "true"})
-		})
-	})
-	mux.HandleFunc("GET /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (networkMembersResponse, error) {
-			all, err := s.Networks.Members(ctx, r.PathValue("name"))
-			return networkMembersResponse{orEmpty(all)}, err
-		})
-	})
-	mux.HandleFunc("POST /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, req InviteRequest) (Invited, error) {
-			return s.Networks.Invite(ctx, r.PathValue("name"), req)
-		})
-	})
-	mux.HandleFunc("DELETE /api/v1/networks/{name}/members/{member}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Said, error) {
-			req := RemoveMemberRequest{Name: r.PathValue("member"), Way: wayOf(r)}
-			return s.Networks.RemoveMember(ctx, r.PathValue("name"), req)
-		})
-	})
-}
-
-var _ Networks = (*Client)(nil)
 
 // In returns a copy of c whose requests apply to the named network; "" is the primary network.
 func (c *Client) In(network string) *Client {
@@ -192,7 +132,7 @@ func (c *Client) In(network string) *Client {
 
 // Networks lists the node's networks, starting with the primary one.
 func (c *Client) Networks(ctx context.Context) ([]Network, error) {
-	var res networksResponse
+	var res NetworksResponseBody
 	err := c.call(ctx, http.MethodGet, "networks", nil, &res)
 	return res.Networks, err
 }
@@ -227,7 +167,7 @@ func (c *Client) Leave(ctx context.Context, req LeaveRequest) (Left, error) {
 
 // Members lists all who were invited to a private network.
 func (c *Client) Members(ctx context.Context, network string) ([]NetworkMember, error) {
-	var res networkMembersResponse
+	var res NetworkMembersResponseBody
 	err := c.callNetwork(ctx, http.MethodGet, network, "/members", nil, &res)
 	return res.Members, err
 }

@@ -28,21 +28,3 @@ func (c *Client) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 	err := c.call(ctx, http.MethodPost, "outage", req, &res)
 	return res, err
 }
-
-func (s *server) overviewRoutes(mux *router) {
-	if s.Forecast != nil {
-		mux.HandleFunc("POST /api/v1/outage", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Forecast) })
-	}
-	if s.Overview == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/overview", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Overview, error) {
-			wholeSite, err := s.isSiteRequest(r.URL.Query())
-			if err != nil {
-				return Overview{}, err
-			}
-			return s.Overview(ctx, wholeSite)
-		})
-	})
-}

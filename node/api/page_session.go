@@ -2,21 +2,10 @@ package api
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
-	"fmt"
-	"net"
 	"net/http"
 	"net/url"
-	"strconv"
-	"strings"
-	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
@@ -29,34 +18,6 @@ import (
 // them. A session token is an expiry time and its HMAC under the API token. Sessions therefore survive a restart, and
 // a new api.token ends them all.
 
-// Page is the node's web page.
-type Page struct {
-	Files http.Handler  // serves the static files, which need no token
-	Token func() string // returns the token of the API's TCP listener; "": no listener
-	URL   func() string // returns the page's URL
-}
-
-const (
-	codeTTL       = time.Minute
-	sessionTTL    = 30 * 24 * time.Hour
-	maxCodes      = 100
-	sessionPath   = "/api/v1/page/session"
-	sessionPrefix = "page."
-)
-
-var (
-	errNoPage            = errors.New("this node has no web page, because its API does not listen on any address")
-	errCodeExpired error = expiredCodeError{}
-)
-
-// expiredCodeError wraps ErrUnauthorized with a message for users of the web page, who never see a token.
-type expiredCodeError struct{}
-
-func (expiredCodeError) Unwrap() error { return ErrUnauthorized }
-func (expiredCodeError) Error() string {
-	return "This link was opened before, or is older than a minute. Get a new one:"
-}
-
 // PageLink is a one-time login link for the web page.
 type PageLink struct {
 	URL     string    `json:"url"`
@@ -66,166 +27,17 @@ type PageLink struct {
 
 // Request and response bodies of the routes that log a user in to the node's web page.
 type (
-	pageCode struct {
+	PageCodeBody struct {
 		Code string `json:"code"`
 	}
-	pageOpened struct {
+	PageOpenedBody struct {
 		Opened bool `json:"opened"`
 	}
-	pageSession struct {
+	PageSessionBody struct {
 		Token   string    `json:"token"`
 		Expires time.Time `json:"expires"`
 	}
 )
-
-// pageCodes holds the most recent one-time login codes of the page.
-type pageCodes struct {
-	mu     sync.Mutex // held while a login code is checked and used up, so that it works only once
-	byCode *lru.LRU[string, *pageCodeState]
-}
-
-func newPageCodes() *pageCodes {
-	return &pageCodes{byCode: lru.New[string, *pageCodeState](maxCodes)}
-}
-
-type pageCodeState struct {
-	until time.Time
-	used  chan struct{}
-}
-
-// add creates a one-time login code for the web page, and returns it with its expiry. If there are more than maxCodes
-// codes, the oldest stops working.
-func (c *pageCodes) add(now time.Time) (string, time.Time) {
-	code, until := rand.Text(), now.Add(codeTTL)
-	c.byCode.Set(code, &pageCodeState{until, make(chan struct{})})
-	return code, until
-}
-
-// redeem marks code as used, and reports whether it was valid and unused.
-func (c *pageCodes) redeem(code string, now time.Time) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	s, ok := c.byCode.Peek(code)
-	if !ok || now.After(s.until) {
-		return false
-	}
-	select {
-	case <-s.used:
-		return false
-	default:
-		close(s.used)
-		return true
-	}
-}
-
-// await waits until code is redeemed or expires, and reports whether it was redeemed.
-func (c *pageCodes) await(ctx context.Context, code string) bool {
-	s, ok := c.byCode.Peek(code)
-	if !ok {
-		return false
-	}
-	ctx, cancel := context.WithDeadline(ctx, s.until)
-	defer cancel()
-	select {
-	case <-s.used:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// pageRoutes registers the web page's files, its login routes, and the routes that only the page uses.
-func (s *server) pageRoutes(mux *router) {
-	if s.Looker != nil {
-		mux.HandleFunc("GET /api/v1/contents", s.contents)
-	}
-	if s.Page == nil {
-		return
-	}
-	for _, path := range pageFiles {
-		mux.Handle("GET "+path, s.Page.Files)
-	}
-	mux.HandleFunc("POST /api/v1/page/link", s.pageLink)
-	mux.HandleFunc("POST /api/v1/page/opened", s.pageOpened)
-	mux.HandleFunc("POST "+sessionPath, s.pageSession)
-}
-
-// pageFiles are the ServeMux patterns of the web page's static files.
-var pageFiles = []string{"/{$}", "/page.js", "/page.css", "/favicon.ico"}
-
-func isPageFile(path string) bool {
-	switch path {
-	case "/", "/page.js", "/page.css", "/favicon.ico", sessionPath:
-		return true
-	}
-	return false
-}
-
-// requireSocket returns an error unless the request came over the unix socket or in process. It guards the creation of
-// web login links, so that a TCP client cannot use its token to obtain further tokens.
-func requireSocket(ctx context.Context) error {
-	switch ctx.Value(connKey{}).(type) {
-	case *net.UnixConn:
-		return nil
-	case nil:
-		if ctx.Value(http.LocalAddrContextKey) == nil { // in this process
-			return nil
-		}
-	}
-	return fmt.Errorf("%w: only the node's socket provides links to the page", ErrRefused)
-}
-
-func (s *server) pageLink(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (PageLink, error) {
-		if err := requireSocket(ctx); err != nil {
-			return PageLink{}, err
-		}
-		at := s.Page.URL()
-		if at == "" {
-			return PageLink{}, fmt.Errorf("%w: %w", ErrNotFound, errNoPage)
-		}
-		code, until := s.codes.add(time.Now())
-		return PageLink{URL: at + "#code=" + code, Code: code, Expires: until}, nil
-	})
-}
-
-func (s *server) pageOpened(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, c pageCode) (pageOpened, error) {
-		if err := requireSocket(ctx); err != nil {
-			return pageOpened{}, err
-		}
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // unsupported in process
-		return pageOpened{s.codes.await(ctx, c.Code)}, nil
-	})
-}
-
-func (s *server) pageSession(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(_ context.Context, c pageCode) (pageSession, error) {
-		now := time.Now()
-		token := s.Page.Token()
-		if !s.codes.redeem(strings.TrimSpace(c.Code), now) || token == "" {
-			return pageSession{}, errCodeExpired
-		}
-		until := now.Add(sessionTTL).Truncate(time.Second)
-		return pageSession{sessionToken(token, until), until}, nil
-	})
-}
-
-// sessionToken returns a web session token that expires at until. The token is signed with apiToken as the HMAC key.
-func sessionToken(apiToken string, until time.Time) string {
-	date := strconv.FormatInt(until.Unix(), 10)
-	m := hmac.New(sha256.New, []byte(apiToken))
-	fmt.Fprintf(m, "dockchain page session until %s", date)
-	return sessionPrefix + date + "." + hex.EncodeToString(m.Sum(nil))
-}
-
-// isSession reports whether given is a valid, unexpired web session token.
-func isSession(apiToken, given string, now time.Time) bool {
-	date, _, ok := strings.Cut(strings.TrimPrefix(given, sessionPrefix), ".")
-	seconds, err := strconv.ParseInt(date, 10, 64)
-	until := time.Unix(seconds, 0)
-	return ok && err == nil && apiToken != "" && now.Before(until) && hmac.Equal([]byte(given), []byte(sessionToken(apiToken, until)))
-}
 
 // Contents is the result of [Client.Contents]: the layers and runtime settings of one platform of an image.
 //
@@ -238,20 +50,6 @@ type Contents = fetch.Contents
 // See [fetch.ContentsRequest] for its fields.
 type ContentsRequest = fetch.ContentsRequest
 
-// Looker looks up images that may not be stored locally.
-type Looker interface {
-	Contents(context.Context, ContentsRequest) (Contents, error)
-	// Look queries peers for an image that the node does not know.
-	Look(ctx context.Context, target string) error
-}
-
-func (s *server) contents(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (Contents, error) {
-		q := r.URL.Query()
-		return s.Looker.Contents(ctx, ContentsRequest{Target: q.Get("ref"), Platform: q.Get("platform")})
-	})
-}
-
 // PageLink creates a one-time login link for the node's web page.
 func (c *Client) PageLink(ctx context.Context) (PageLink, error) {
 	var res PageLink
@@ -261,8 +59,8 @@ func (c *Client) PageLink(ctx context.Context) (PageLink, error) {
 
 // PageOpened waits until l is opened or expires, and reports whether it was opened.
 func (c *Client) PageOpened(ctx context.Context, l PageLink) (bool, error) {
-	var res pageOpened
-	err := c.call(ctx, http.MethodPost, "page/opened", pageCode{l.Code}, &res)
+	var res PageOpenedBody
+	err := c.call(ctx, http.MethodPost, "page/opened", PageCodeBody{l.Code}, &res)
 	return res.Opened, err
 }
 

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -29,44 +28,10 @@ const (
 	PullFailed  = transfers.PullFailed
 )
 
-type pullsResponse struct {
+type PullsResponseBody struct {
 	Pulls  []PullRecord `json:"pulls"`
 	Silent []SiteMember `json:"silent,omitempty"` // the members whose pulls are missing
 	Missed int          `json:"missed,omitempty"` // their number
-}
-
-func (s *server) pulls(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (pullsResponse, error) {
-		req, err := pullsRequest(r.URL.Query())
-		if err != nil {
-			return pullsResponse{}, err
-		}
-		site, err := s.isSiteRequest(r.URL.Query())
-		if err != nil {
-			return pullsResponse{}, err
-		}
-		if site {
-			list, silent, err := s.Site.SitePulls(ctx, req)
-			return pullsResponse{orEmpty(list), silent, len(silent)}, err
-		}
-		list, err := s.backend.Transfers.Pulls(ctx, req)
-		return pullsResponse{Pulls: orEmpty(list)}, err
-	})
-}
-
-func pullsRequest(q url.Values) (req PullsRequest, err error) {
-	if q.Has("after") {
-		if req.After, err = indexOf(q, "after"); err != nil {
-			return req, err
-		}
-	}
-	if q.Has("running") {
-		if req.Running, err = strconv.ParseBool(q.Get("running")); err != nil {
-			return req, fmt.Errorf("%w: running must be true or false: %.100q", ErrBadRequest, q.Get("running"))
-		}
-	}
-	req.Limit, err = limitOf(q)
-	return req, err
 }
 
 func pullsQuery(req PullsRequest) url.Values {
@@ -85,7 +50,7 @@ func pullsQuery(req PullsRequest) url.Values {
 
 // Pulls lists what clients pulled through the node's registry, the newest first.
 func (c *Client) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, error) {
-	var res pullsResponse
+	var res PullsResponseBody
 	err := c.call(ctx, http.MethodGet, "pulls?"+pullsQuery(req).Encode(), nil, &res)
 	return res.Pulls, err
 }

@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -26,53 +24,13 @@ type RepositorySettings = views.RepositorySettings
 // RepositoryTag is a tag of a [Repository].
 type RepositoryTag = views.RepositoryTag
 
-// Shelf manages the repositories of the local registry.
-type Shelf interface {
-	Repos(ctx context.Context) ([]Repository, error)
-	Repo(ctx context.Context, name string) (Repository, error)
-	SetRepo(ctx context.Context, name string, s RepositorySettings) (Repository, error)
-	RemoveRepo(ctx context.Context, name string) error
-}
-
-type repositoriesResponse struct {
+type RepositoriesResponseBody struct {
 	Repositories []Repository `json:"repositories"`
-}
-
-func (s *server) repositoriesRoutes(mux *router) {
-	if s.Shelf == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/repositories", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (repositoriesResponse, error) {
-			all, err := s.Shelf.Repos(ctx)
-			return repositoriesResponse{orEmpty(all)}, err
-		})
-	})
-	mux.HandleFunc("GET /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Repository, error) { return s.Shelf.Repo(ctx, s.repositoryName(r)) })
-	})
-	mux.HandleFunc("PUT /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, set RepositorySettings) (Repository, error) {
-			return s.Shelf.SetRepo(ctx, s.repositoryName(r), set)
-		})
-	})
-	mux.HandleFunc("DELETE /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Shelf.RemoveRepo(r.Context(), s.repositoryName(r)))
-	})
-}
-
-// repositoryName returns the normalized repository name from r's path, without the local registry's host.
-func (s *server) repositoryName(r *http.Request) string {
-	name := image.Meant(r.PathValue("name"))
-	if host, rest, ok := strings.Cut(name, "/"); ok && s.IsRegistry != nil && s.IsRegistry(host) {
-		return rest
-	}
-	return name
 }
 
 // Repos lists the repositories of the local registry.
 func (c *Client) Repos(ctx context.Context) ([]Repository, error) {
-	var res repositoriesResponse
+	var res RepositoriesResponseBody
 	err := c.call(ctx, http.MethodGet, "repositories", nil, &res)
 	return res.Repositories, err
 }

@@ -2,10 +2,8 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -26,54 +24,12 @@ type FiguresRequest = transfers.FiguresRequest
 // PullFigures holds the pull statistics in a [RegistryFigures], including the traffic saved at upstream registries.
 type PullFigures = transfers.PullFigures
 
-// Savings reports pull statistics by upstream registry and day. [Client] implements it.
-type Savings interface {
-	Savings(context.Context, FiguresRequest) ([]RegistryFigures, error)
-}
-
-type savingsResponse struct {
+type SavingsResponseBody struct {
 	Registries []RegistryFigures `json:"registries"`
 	// Silent lists the members whose figures are missing.
 	Silent []SiteMember `json:"silent,omitempty"`
 	Missed int          `json:"missed,omitempty"` // their number
 }
-
-func (s *server) savingsRoutes(mux *router) {
-	if s.Savings == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/stats/registries", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (savingsResponse, error) {
-			req, err := savingsRequest(r.URL.Query())
-			if err != nil {
-				return savingsResponse{}, err
-			}
-			site, err := s.isSiteRequest(r.URL.Query())
-			if err != nil {
-				return savingsResponse{}, err
-			}
-			if site {
-				list, silent, err := s.Site.SiteFigures(ctx, req)
-				return savingsResponse{orEmpty(list), silent, len(silent)}, err
-			}
-			list, err := s.Savings.Savings(ctx, req)
-			return savingsResponse{Registries: orEmpty(list)}, err
-		})
-	})
-}
-
-func savingsRequest(q url.Values) (FiguresRequest, error) {
-	req := FiguresRequest{From: q.Get("from"), To: q.Get("to")}
-	if daily := q.Get("daily"); daily != "" {
-		var err error
-		if req.Daily, err = strconv.ParseBool(daily); err != nil {
-			return req, fmt.Errorf("%w: daily must be true or false: %q", ErrBadRequest, daily)
-		}
-	}
-	return req, nil
-}
-
-var _ Savings = (*Client)(nil)
 
 func savingsQuery(req FiguresRequest) url.Values {
 	q := url.Values{}
@@ -90,7 +46,7 @@ func savingsQuery(req FiguresRequest) url.Values {
 
 // Savings returns pull statistics by upstream registry.
 func (c *Client) Savings(ctx context.Context, req FiguresRequest) ([]RegistryFigures, error) {
-	var res savingsResponse
+	var res SavingsResponseBody
 	err := c.call(ctx, http.MethodGet, "stats/registries?"+savingsQuery(req).Encode(), nil, &res)
 	return res.Registries, err
 }

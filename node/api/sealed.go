@@ -85,37 +85,6 @@ func CheckStretch(b []byte, keys JournalKeys) ([]ProvedStretch, error) {
 	return journal.CheckStretch(b, keys)
 }
 
-// Sealer encrypts documents for chosen readers, decrypts them, and adds readers. [Client] implements it.
-type Sealer interface {
-	ReaderKey(context.Context, ReaderKeyRequest) (Said, error)
-	Seal(context.Context, SealRequest) (Said, error)
-	Open(context.Context, OpenRequest) (Opened, error)
-	Disclose(context.Context, DiscloseRequest) (Disclosed, error)
-}
-
-func (s *server) sealedRoutes(mux *router) {
-	if s.Journal != nil {
-		mux.HandleFunc("GET /api/v1/journal/stretch", func(w http.ResponseWriter, r *http.Request) {
-			respond(w, r, func(ctx context.Context) (Stretch, error) {
-				req, err := journalRequest(r.URL.Query())
-				if err != nil {
-					return Stretch{}, err
-				}
-				return s.Journal.ProveStretch(ctx, StretchRequest{Host: r.URL.Query().Get("host"), Since: req.Since, Until: req.Until})
-			})
-		})
-	}
-	if s.Sealer == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/author/reader-key", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.ReaderKey) })
-	mux.HandleFunc("POST /api/v1/seal", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Seal) })
-	mux.HandleFunc("POST /api/v1/open", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Open) })
-	mux.HandleFunc("POST /api/v1/disclose", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Disclose) })
-}
-
-var _ Sealer = (*Client)(nil)
-
 // ReaderKey generates an encryption key pair for the node's author and publishes the public key, so that others can
 // encrypt documents for this author.
 func (c *Client) ReaderKey(ctx context.Context, req ReaderKeyRequest) (res Said, err error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
@@ -50,30 +49,14 @@ type AttachedProof struct {
 	Size    int    `json:"size"`    // size of the proof, in bytes
 }
 
-type attachRequest struct {
+type AttachRequestBody struct {
 	Ref string `json:"ref"`
-}
-
-func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, req attachRequest) (out AttachedProof, err error) {
-		p, err := s.backend.Logs.ProveSignatures(ctx, req.Ref)
-		if err != nil {
-			return out, err
-		}
-		subject, err := authorlog.ProvedImage(p)
-		if err != nil {
-			return out, err
-		}
-		name, _, _ := strings.Cut(p.Ref, ":")
-		d, err := s.ViaKeeper.AttachProof(ctx, name, subject, []byte(p.Proof), wayOf(r))
-		return AttachedProof{p.Ref, subject.Digest.String(), d.String(), len(p.Proof)}, err
-	})
 }
 
 // AttachProof creates a signature proof for an image of this node's author, and attaches it to the image as a
 // referrer.
 func (c *Client) AttachProof(ctx context.Context, ref string) (AttachedProof, error) {
 	var res AttachedProof
-	err := c.call(ctx, http.MethodPost, "ledger/attach"+wayQuery(Way{Keeper: c.keeper}), attachRequest{ref}, &res)
+	err := c.call(ctx, http.MethodPost, "ledger/attach"+wayQuery(Way{Keeper: c.keeper}), AttachRequestBody{ref}, &res)
 	return res, err
 }

@@ -2,10 +2,7 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"net/url"
-	"strconv"
 
 	"github.com/dockchains/dockchain/node/cache/site"
 )
@@ -24,37 +21,12 @@ type MemberStatus = site.MemberStatus
 // RateLimit describes a registry's rate limit, as a [MemberStatus] reports it.
 type RateLimit = site.RateLimit
 
-// SiteView aggregates data from all nodes of the site. Where a method has a result named silent, it lists the members
-// that were missed. [Client] implements it.
-type SiteView interface {
-	SitePulls(context.Context, PullsRequest) (list []PullRecord, silent []SiteMember, err error)
-	SiteFigures(context.Context, FiguresRequest) (list []RegistryFigures, silent []SiteMember, err error)
-	SiteMembers(context.Context) ([]MemberStatus, error)
-}
-
-var _ SiteView = (*Client)(nil)
-
-// isSiteRequest reports whether the query q asks for data from the whole site, rather than from this node alone.
-func (s *server) isSiteRequest(q url.Values) (bool, error) {
-	if !q.Has("site") {
-		return false, nil
-	}
-	is, err := strconv.ParseBool(q.Get("site"))
-	if err != nil {
-		return false, fmt.Errorf("%w: site must be true or false: %.100q", ErrBadRequest, q.Get("site"))
-	}
-	if is && s.Site == nil {
-		return false, fmt.Errorf("%w: no node is running that could ask the members of its site", ErrBadRequest)
-	}
-	return is, nil
-}
-
 // SitePulls lists the image pulls served by all nodes of the site, newest first. It also returns the nodes that did not
 // respond.
 func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord, []SiteMember, error) {
 	q := pullsQuery(req)
 	q.Set("site", "true")
-	var res pullsResponse
+	var res PullsResponseBody
 	err := c.call(ctx, http.MethodGet, "pulls?"+q.Encode(), nil, &res)
 	return res.Pulls, res.Silent, err
 }
@@ -64,7 +36,7 @@ func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord,
 func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]RegistryFigures, []SiteMember, error) {
 	q := savingsQuery(req)
 	q.Set("site", "true")
-	var res savingsResponse
+	var res SavingsResponseBody
 	err := c.call(ctx, http.MethodGet, "stats/registries?"+q.Encode(), nil, &res)
 	return res.Registries, res.Silent, err
 }

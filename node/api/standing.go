@@ -42,31 +42,6 @@ type (
 	RanReport          = trustpolicy.RanReport
 )
 
-// Judgements manages whose opinion of images the user trusts, and the node's own reports on how images ran. [Client]
-// implements it.
-type Judgements interface {
-	TrustJudgement(context.Context, JudgementRequest) (Said, error)
-	Standings(ctx context.Context, author string) (Standings, error)
-	Reports(context.Context) (Reports, error)
-	ShareReports(context.Context, ReportsRequest) (Reports, error)
-}
-
-func (s *server) standingRoutes(mux *router) {
-	if s.Judgements == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/standing", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (Standings, error) {
-			return s.Judgements.Standings(ctx, r.URL.Query().Get("author"))
-		})
-	})
-	mux.HandleFunc("GET /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Judgements.Reports) })
-	mux.HandleFunc("POST /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Judgements.ShareReports) })
-	mux.HandleFunc("POST /api/v1/judgement", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Judgements.TrustJudgement) })
-}
-
-var _ Judgements = (*Client)(nil)
-
 // TrustJudgement signs a statement that the node's author trusts another author's opinion of images.
 func (c *Client) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {
 	return c.postStatement(ctx, "judgement", req)

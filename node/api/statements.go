@@ -5,30 +5,6 @@ import (
 	"net/http"
 )
 
-func (s *server) endorse(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Node.Endorse)
-}
-func (s *server) attest(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Node.Attest)
-}
-func (s *server) vouch(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.Vouch)
-}
-func (s *server) transfer(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.Transfer)
-}
-func (s *server) proposeKeys(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.ProposeKeys)
-}
-func (s *server) appendProposal(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, req appendRequest) (Said, error) {
-		return s.ViaKeeper.AppendProposal(ctx, req.Proposal, wayOf(r))
-	})
-}
-func (s *server) accept(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.AcceptRepository)
-}
-
 // Endorse signs an endorsement of an image.
 func (c *Client) Endorse(ctx context.Context, req EndorseRequest) (Said, error) {
 	return c.postStatement(ctx, "endorse", req)
@@ -62,7 +38,7 @@ func (c *Client) ProposeKeys(ctx context.Context, req KeyChange) (Said, error) {
 
 // AppendProposal appends a proposed entry that has enough signatures to the log of the node's author.
 func (c *Client) AppendProposal(ctx context.Context, proposal string) (Said, error) {
-	return c.postStatement(ctx, "ledger/append"+wayQuery(Way{Keeper: c.keeper}), appendRequest{proposal})
+	return c.postStatement(ctx, "ledger/append"+wayQuery(Way{Keeper: c.keeper}), AppendRequestBody{proposal})
 }
 
 func (c *Client) postStatement(ctx context.Context, route string, req any) (Said, error) {

@@ -3,10 +3,8 @@ package api
 import (
 	"context"
 	"fmt"
-	"mime"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,14 +36,6 @@ type (
 	StatsActor      = views.StatsActor
 )
 
-// Statistics provides repository statistics collected from registry notifications. [Client] implements it.
-type Statistics interface {
-	Repositories(context.Context, StatsRequest) (StatsPage, error)
-	Repository(ctx context.Context, name string) (RepositoryDetail, error)
-	Star(ctx context.Context, name string, on bool) error
-	KeptEvents(context.Context, KeptEventsRequest) (KeptEventsPage, error)
-}
-
 // DRECType is the media type for statistics with the field names of the docker registry event collector. Accepting it
 // is equivalent to ?format=drec.
 const DRECType = "application/vnd.dockchain.stats.drec+json"
@@ -68,90 +58,9 @@ type DRECStats struct {
 func AsDREC(r RepositoryStats) DRECStats {
 	return DRECStats{
 		RepositoryName: r.Name, FirstPushed: r.FirstPush, LastPushed: r.LastPush, FirstPulled: r.FirstPull, LastPulled: r.LastPull,
-		NumPulls: r.Pulls, NumPushs: r.Pushes, NumStars: r.Stars, Actors: orEmpty(r.ActorNames),
+		NumPulls: r.Pulls, NumPushs: r.Pushes, NumStars: r.Stars, Actors: append([]string{}, r.ActorNames...),
 	}
 }
-
-type drecPage struct {
-	Total        int         `json:"total"`
-	Repositories []DRECStats `json:"repositories"`
-	Next         string      `json:"next,omitempty"`
-}
-
-func (s *server) statsRoutes(mux *router) {
-	if s.Statistics == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/stats/repositories", s.statsRepositories)
-	mux.HandleFunc("GET /api/v1/stats/repositories/{name...}", s.statsRepository)
-	mux.HandleFunc("GET /api/v1/events/{kind}", s.storedEvents)
-	mux.HandleFunc("PUT /api/v1/stats/stars/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Statistics.Star(r.Context(), r.PathValue("name"), true))
-	})
-	mux.HandleFunc("DELETE /api/v1/stats/stars/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Statistics.Star(r.Context(), r.PathValue("name"), false))
-	})
-}
-
-func (s *server) statsRepositories(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (any, error) {
-		req, drec, err := readStatsRequest(r)
-		if err != nil {
-			return nil, err
-		}
-		page, err := s.Statistics.Repositories(ctx, req)
-		page.Repositories = orEmpty(page.Repositories)
-		if err != nil || !drec {
-			return page, err
-		}
-		old := drecPage{Total: page.Total, Repositories: []DRECStats{}, Next: page.Next}
-		for _, r := range page.Repositories {
-			old.Repositories = append(old.Repositories, AsDREC(r))
-		}
-		return old, nil
-	})
-}
-
-func (s *server) statsRepository(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (any, error) {
-		_, drec, err := readStatsRequest(r)
-		if err != nil {
-			return nil, err
-		}
-		d, err := s.Statistics.Repository(ctx, r.PathValue("name"))
-		if err != nil || !drec {
-			return d, err
-		}
-		return AsDREC(d.RepositoryStats), nil
-	})
-}
-
-// readStatsRequest parses r's query. drec reports whether the client wants the [DRECStats] format.
-func readStatsRequest(r *http.Request) (req StatsRequest, drec bool, err error) {
-	q := r.URL.Query()
-	req = StatsRequest{Sort: q.Get("sort"), Order: q.Get("order"), Last: q.Get("last"), Query: q.Get("q")}
-	if n := q.Get("n"); n != "" {
-		if req.Limit, err = strconv.Atoi(n); err != nil || req.Limit < 1 {
-			return req, false, fmt.Errorf("%w: n must be a number, 1 or more: %q", ErrBadRequest, n)
-		}
-	}
-	switch format := q.Get("format"); format {
-	case "drec":
-		drec = true
-	case "":
-		drec = slices.ContainsFunc(strings.Split(r.Header.Get("Accept"), ","), func(t string) bool {
-			mediaType, _, err := mime.ParseMediaType(t)
-			return err == nil && mediaType == DRECType
-		})
-	case "json":
-	default:
-		return req, false, fmt.Errorf("%w: format must be json or drec, not %q", ErrBadRequest, format)
-	}
-	req.Actors = drec || q.Get("actors") == "true"
-	return req, drec, nil
-}
-
-var _ Statistics = (*Client)(nil)
 
 // Repositories returns a page of repository statistics.
 func (c *Client) Repositories(ctx context.Context, req StatsRequest) (StatsPage, error) {

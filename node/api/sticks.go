@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/upkeep/stick"
 )
@@ -28,28 +27,6 @@ type StickImportRequest = stick.ImportRequest
 //
 // See [stick.Result] for its fields.
 type StickResult = stick.Result
-
-// sticks serves /api/v1/sticks.
-type sticks interface {
-	Export(context.Context, StickExportRequest, func(Progress)) (StickResult, error)
-	Import(context.Context, StickImportRequest, func(Progress)) (StickResult, error)
-}
-
-func (s *server) sticksRoutes(mux *router) {
-	if s.Sticks == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/sticks/export", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withClientResources(r)
-		defer done()
-		stream(s, w, r, s.Sticks.Export)
-	})
-	mux.HandleFunc("POST /api/v1/sticks/import", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withClientResources(r)
-		defer done()
-		stream(s, w, r, s.Sticks.Import)
-	})
-}
 
 // ExportStick fetches images, and writes them to a stick. An image that fails is no error, but has one in the result.
 func (c *Client) ExportStick(ctx context.Context, req StickExportRequest, progress func(Progress)) (res StickResult, err error) {

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -30,21 +29,6 @@ const (
 	OddEvents  = views.OddEvents
 	DeadEvents = views.DeadEvents
 )
-
-// storedEvents answers GET /api/v1/events/{odd|dead}?after=ID&n=LIMIT. It lists the registry notifications that were
-// not recognized (odd) or could not be delivered (dead).
-func (s *server) storedEvents(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (page KeptEventsPage, err error) {
-		q := r.URL.Query()
-		req := KeptEventsRequest{Kind: r.PathValue("kind"), After: q.Get("after")}
-		if n := q.Get("n"); n != "" {
-			if req.Limit, err = strconv.Atoi(n); err != nil || req.Limit < 1 {
-				return page, fmt.Errorf("%w: n must be a number, 1 or more: %q", ErrBadRequest, n)
-			}
-		}
-		return s.Statistics.KeptEvents(ctx, req)
-	})
-}
 
 // KeptEvents returns a page of the registry notifications that were not recognized or could not be delivered.
 func (c *Client) KeptEvents(ctx context.Context, req KeptEventsRequest) (KeptEventsPage, error) {

@@ -54,62 +54,11 @@ var ErrNoQuestions = errdefs.ErrNoQuestions
 // invalid UTF-8.
 func TidyTalk(text string) (string, error) { return talk.NormalizeText(text) }
 
-// Talk reads and writes discussion threads about repositories. [Client] implements it.
-type Talk interface {
-	Threads(context.Context, TalkRequest) (Threads, error)
-	Say(context.Context, SayRequest) (TalkDone, error)
-	Reply(ctx context.Context, thread string, req ReplyRequest) (TalkDone, error)
-	TakeBack(ctx context.Context, thread string, way Way) (TalkDone, error)
-}
-
-// threadsResponse is a list of threads, optionally with parsed Markdown for a web page.
-type threadsResponse struct {
+// ThreadsResponseBody is a list of threads, optionally with parsed Markdown for a web page.
+type ThreadsResponseBody struct {
 	Threads
 	Nodes map[string][]markdown.Node `json:"nodes,omitempty"` // with nodes=true: each message's Markdown tree, by message id
 }
-
-func (s *server) talkRoutes(mux *router) {
-	if s.Talk == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/talk", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (threadsResponse, error) { return s.threads(ctx, r.URL.Query()) })
-	})
-	mux.HandleFunc("POST /api/v1/talk", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Talk.Say) })
-	mux.HandleFunc("POST /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, req ReplyRequest) (TalkDone, error) {
-			return s.Talk.Reply(ctx, r.PathValue("thread"), req)
-		})
-	})
-	mux.HandleFunc("DELETE /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (TalkDone, error) {
-			return s.Talk.TakeBack(ctx, r.PathValue("thread"), wayOf(r))
-		})
-	})
-}
-
-func (s *server) threads(ctx context.Context, q url.Values) (out threadsResponse, err error) {
-	req := TalkRequest{Repo: q.Get("repo"), Thread: q.Get("thread")}
-	waiting, err := journalRequest(url.Values{"wait": {q.Get("wait")}})
-	if req.Wait = waiting.Wait; err == nil && q.Has("after") {
-		req.After, err = indexOf(q, "after")
-	}
-	if err != nil {
-		return out, err
-	}
-	if out.Threads, err = s.Talk.Threads(ctx, req); q.Get("nodes") != "true" {
-		return out, err
-	}
-	out.Nodes = map[string][]markdown.Node{}
-	for _, th := range out.Threads.Threads {
-		for _, text := range th.Texts {
-			out.Nodes[text.ID] = orEmpty(markdown.Parse(text.Text))
-		}
-	}
-	return out, err
-}
-
-var _ Talk = (*Client)(nil)
 
 // Threads returns discussion threads: those about req.Repo, the one named req.Thread, or else the user's inbox.
 func (c *Client) Threads(ctx context.Context, req TalkRequest) (res Threads, err error) {

@@ -45,49 +45,6 @@ var (
 	ErrBadName       = people.ErrBadName
 )
 
-// Trust manages the user's trusted people and signature rules. [Client] implements it.
-type Trust interface {
-	Trusted(context.Context) (TrustStatus, error)
-	TrustText(context.Context) ([]byte, error)
-	Trust(context.Context, TrustRequest) (TrustStatus, error)
-	Distrust(ctx context.Context, name string, keys ...string) (TrustStatus, error)
-	Require(context.Context, TrustRule) (TrustStatus, error)
-	Unrequire(ctx context.Context, images string) (TrustStatus, error)
-	UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error)
-}
-
-func (s *server) trustRoutes(mux *router) {
-	if s.Trust == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/trust", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Trust.Trusted) })
-	mux.HandleFunc("GET /api/v1/trust/file", func(w http.ResponseWriter, r *http.Request) {
-		text, err := s.Trust.TrustText(r.Context())
-		if err != nil {
-			writeError(w, err)
-			return
-		}
-		w.Header().Set("Content-Type", "application/toml")
-		_, _ = w.Write(text) // fails only if the client has disconnected
-	})
-	mux.HandleFunc("POST /api/v1/trust/people", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Trust) })
-	mux.HandleFunc("DELETE /api/v1/trust/people/{name}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (TrustStatus, error) {
-			return s.Trust.Distrust(ctx, r.PathValue("name"), r.URL.Query()["key"]...)
-		})
-	})
-	mux.HandleFunc("POST /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Require) })
-	mux.HandleFunc("DELETE /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (TrustStatus, error) {
-			images, role := r.URL.Query().Get("images"), r.URL.Query().Get("as")
-			if role == "" {
-				return s.Trust.Unrequire(ctx, images)
-			}
-			return s.Trust.UnrequireAs(ctx, images, role)
-		})
-	})
-}
-
 // Trusted returns the user's trusted people and signature rules.
 func (c *Client) Trusted(ctx context.Context) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodGet, "trust", nil)

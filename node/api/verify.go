@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
@@ -21,20 +20,6 @@ type CheckedAll = trustpolicy.CheckedAll
 // Checked is the verification result for one image of a [CheckedAll].
 type Checked = trustpolicy.Checked
 
-func (s *server) verify(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withClientResources(r)
-	defer done()
-	stream(s, w, r, s.backend.Verifier.VerifyImage)
-}
-
-func (s *server) verifyAll(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withClientResources(r)
-	defer done()
-	stream(s, w, r, func(ctx context.Context, _ emptyRequest, progress func(Progress)) (CheckedAll, error) {
-		return s.backend.Verifier.VerifyAll(ctx, progress)
-	})
-}
-
 // Verify returns the verdict on target: a reference, a magnet link, or any image source that Publish accepts.
 func (c *Client) Verify(ctx context.Context, target string, progress func(Progress)) (Verified, error) {
 	return c.VerifyImage(ctx, VerifyRequest{Target: target}, progress)
@@ -50,6 +35,6 @@ func (c *Client) VerifyImage(ctx context.Context, req VerifyRequest, progress fu
 // VerifyAll checks every image in the Docker Engine against the trust policy.
 func (c *Client) VerifyAll(ctx context.Context, progress func(Progress)) (CheckedAll, error) {
 	var res CheckedAll
-	err := c.stream(ctx, "verify/all", emptyRequest{}, progress, &res)
+	err := c.stream(ctx, "verify/all", EmptyRequestBody{}, progress, &res)
 	return res, err
 }

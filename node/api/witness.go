@@ -9,17 +9,6 @@ import (
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
-func (s *server) witness(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (WitnessStatus, error) {
-		q := r.URL.Query()
-		limit, err := limitOf(q)
-		if err != nil {
-			return WitnessStatus{}, err
-		}
-		return s.backend.Witnesses.WitnessStatus(ctx, CosignedRequest{After: q.Get("after"), Limit: limit})
-	})
-}
-
 // WitnessStatus reports which logs the node has cosigned as a witness, and which witnesses cosign the node's own log.
 func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (WitnessStatus, error) {
 	q := url.Values{}
@@ -32,16 +21,6 @@ func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (Witnes
 	var res WitnessStatus
 	err := c.call(ctx, http.MethodGet, "witness?"+q.Encode(), nil, &res)
 	return res, err
-}
-
-func (s *server) sighting(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (Sighted, error) {
-		return s.backend.Witnesses.Observe(ctx, r.URL.Query().Get("target"))
-	})
-}
-
-func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Witnesses.ExplainPolicy)
 }
 
 // Outcomes of asking a witness to cosign the author's log, as reported in a PolicyStatus.

@@ -6,8 +6,8 @@ import (
 
 func authorRouteDocs() []Route {
 	return []Route{
-		{Pattern: "GET /api/v1/aliases", Does: "Lists your names for authors.", Answer: api.Bodies.AliasesResponse},
-		{Pattern: "PUT /api/v1/aliases/{name}", Does: "Gives an author a short name.", Body: api.Bodies.AliasRequest},
+		{Pattern: "GET /api/v1/aliases", Does: "Lists your names for authors.", Answer: api.AliasesResponseBody{}},
+		{Pattern: "PUT /api/v1/aliases/{name}", Does: "Gives an author a short name.", Body: api.AliasRequestBody{}},
 		{Pattern: "DELETE /api/v1/aliases/{name}", Does: "Removes an author's short name."},
 		{
 			Pattern: "GET /api/v1/author",
@@ -19,7 +19,7 @@ func authorRouteDocs() []Route {
 			Pattern: "GET /api/v1/author/claims",
 			Does:    "Lists the names that the node's author claims. With check, it first checks that claim's proof.",
 			Query:   "check=NAME",
-			Answer:  api.Bodies.ClaimsResponse,
+			Answer:  api.ClaimsResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/author/claims",
@@ -37,7 +37,7 @@ func authorRouteDocs() []Route {
 		{
 			Pattern: "POST /api/v1/author/rotate",
 			Does:    "Replaces the keys of the node's author with new ones.",
-			Body:    api.Bodies.EmptyRequest,
+			Body:    api.EmptyRequestBody{},
 			Answer:  api.AuthorStatus{},
 		},
 		{
@@ -56,13 +56,13 @@ func authorRouteDocs() []Route {
 			Pattern: "POST /api/v1/author/restored",
 			Does: "Confirms that no other node has the author's log, so that a restored node can sign without " +
 				"checking for newer entries.",
-			Body:   api.Bodies.EmptyRequest,
+			Body:   api.EmptyRequestBody{},
 			Answer: api.AuthorStatus{},
 		},
 		{
 			Pattern: "POST /api/v1/author/retire",
 			Does:    "Ends the log of the node's author permanently.",
-			Body:    api.Bodies.EmptyRequest,
+			Body:    api.EmptyRequestBody{},
 			Answer:  api.AuthorStatus{},
 		},
 		{
@@ -192,7 +192,7 @@ func statementRouteDocs() []Route {
 			Pattern: "POST /api/v1/ledger/append",
 			Does:    "Adds a proposal to the log, once enough people have signed it.",
 			Query:   "keeper=ADDRESS",
-			Body:    api.Bodies.AppendRequest,
+			Body:    api.AppendRequestBody{},
 			Answer:  api.Said{},
 		},
 	}
@@ -224,13 +224,13 @@ func ledgerRouteDocs() []Route {
 			Pattern: "POST /api/v1/ledger/attach",
 			Does:    "Proves who signed an image of yours, and attaches the proof to the image in the registry.",
 			Query:   "keeper=ADDRESS",
-			Body:    api.Bodies.AttachRequest,
+			Body:    api.AttachRequestBody{},
 			Answer:  api.AttachedProof{},
 		},
 		{
 			Pattern: "POST /api/v1/ledger/export",
 			Does:    "Writes a log as files for any web server, into a directory of the node's machine.",
-			Body:    api.Bodies.ExportRequest,
+			Body:    api.ExportRequestBody{},
 			Answer:  api.ExportedLog{},
 			Stream:  true,
 		},

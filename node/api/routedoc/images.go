@@ -36,7 +36,7 @@ func imageRouteDocs() []Route {
 				"accepts short names. Even a single match may come from an untrusted author, so let the user " +
 				"choose.",
 			Query:  "ref=NAME look=true author=SHORT-ID",
-			Answer: api.Bodies.FullNamesResponse,
+			Answer: api.FullNamesResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/contents",
@@ -52,7 +52,7 @@ func imageRouteDocs() []Route {
 				"parsed Markdown tree. `digest` is the digest of the text, and `entry` signs it. Links in " +
 				"the tree are absolute, with `http`, `https`, `mailto` or `magnet`.",
 			Query:  "ref=TARGET",
-			Answer: api.Bodies.ReadmeResponse,
+			Answer: api.ReadmeResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/publish",
@@ -85,7 +85,7 @@ func imageRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/fetches",
 			Does:    "Lists the background fetches, newest first, including those that ended in the last day.",
-			Answer:  api.Bodies.FetchesResponse,
+			Answer:  api.FetchesResponseBody{},
 		},
 		{
 			Pattern: "DELETE /api/v1/fetches/{id}",
@@ -134,7 +134,7 @@ func imageRouteDocs() []Route {
 			Pattern: "POST /api/v1/verify/all",
 			Does: "Checks every image in the Docker Engine: `trusted`, `refused`, `unknown`, `altered`, or " +
 				"`unread` if its bytes could not be read.",
-			Body:   api.Bodies.EmptyRequest,
+			Body:   api.EmptyRequestBody{},
 			Answer: api.CheckedAll{},
 			Stream: true,
 		},
@@ -146,7 +146,7 @@ func shareRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/shares",
 			Does:    "Lists the images of other registries that the node shares.",
-			Answer:  api.Bodies.SharesResponse,
+			Answer:  api.SharesResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/shares",
@@ -171,7 +171,7 @@ func talkRouteDocs() []Route {
 			Does: "Lists a repository's threads, one thread or, by default, your inbox. To wait for a change, " +
 				"set `after` to the `version` of an earlier response.",
 			Query:  "repo=AUTHOR/REPO&thread=ID&nodes=true&after=VERSION&wait=30s",
-			Answer: api.Bodies.ThreadsResponse,
+			Answer: api.ThreadsResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/talk",

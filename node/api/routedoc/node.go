@@ -12,7 +12,7 @@ func networkRouteDocs() []Route {
 				"primary network, unless the header `Dockchain-Network` names another. Without the header, a " +
 				"statement about a digest or an author's id goes to the network that has it. Blocks apply to " +
 				"all networks.",
-			Answer: api.Bodies.NetworksResponse,
+			Answer: api.NetworksResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/networks/locate",
@@ -36,7 +36,7 @@ func networkRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/networks/{name}/members",
 			Does:    "Lists everyone who was invited to the network.",
-			Answer:  api.Bodies.NetworkMembersResponse,
+			Answer:  api.NetworkMembersResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/networks/{name}/members",
@@ -47,7 +47,7 @@ func networkRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/networks/{name}/members/{member}/missing",
 			Does:    "Lists a member's images that the founder's node lacks. Pin them before you remove the member.",
-			Answer:  api.Bodies.MissingImagesResponse,
+			Answer:  api.MissingImagesResponseBody{},
 		},
 		{
 			Pattern: "DELETE /api/v1/networks/{name}/members/{member}",
@@ -144,7 +144,7 @@ func nodeRouteDocs() []Route {
 			Query:  "order=worst image=IMAGE limit=20",
 			Answer: api.TopImages{},
 		},
-		{Pattern: "GET /api/v1/version", Does: "Returns the version of the program.", Answer: api.Bodies.VersionResponse},
+		{Pattern: "GET /api/v1/version", Does: "Returns the version of the program.", Answer: api.VersionResponseBody{}},
 		{Pattern: "GET /api/v1/activity", Does: "Shows what the node is doing now.", Answer: api.Activity{}},
 		{
 			Pattern: "GET /api/v1/clock",
@@ -154,12 +154,12 @@ func nodeRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/peers",
 			Does:    "Lists the peers that the node knows, and their reputation.",
-			Answer:  api.Bodies.PeersResponse,
+			Answer:  api.PeersResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/connect",
 			Does:    "Connects to a node by its multiaddr, which ends in `/p2p/ID`.",
-			Body:    api.Bodies.ConnectRequest,
+			Body:    api.ConnectRequestBody{},
 		},
 		{
 			Pattern: "GET /api/v1/limits",
@@ -196,13 +196,13 @@ func nodeRouteDocs() []Route {
 			Pattern: "POST /api/v1/push-listener",
 			Does: "Opens the loopback listener that redirects pushes over TLS for `dockchain setup --strict`, and " +
 				"returns its certificate. The listener stays open, also after a restart.",
-			Answer: api.Bodies.PushListenerResponse,
+			Answer: api.PushListenerResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/index/rebuild",
 			Does:    "Rebuilds the search index from the logs.",
-			Body:    api.Bodies.RebuildRequest,
-			Answer:  api.Bodies.RebuildResponse,
+			Body:    api.RebuildRequestBody{},
+			Answer:  api.RebuildResponseBody{},
 			Stream:  true,
 		},
 	}
@@ -223,15 +223,15 @@ func pageRouteDocs() []Route {
 		{
 			Pattern: "POST /api/v1/page/opened",
 			Does:    "Waits until a login link was opened or has expired. Only the unix socket has this route.",
-			Body:    api.Bodies.PageCode,
-			Answer:  api.Bodies.PageOpened,
+			Body:    api.PageCodeBody{},
+			Answer:  api.PageOpenedBody{},
 		},
 		{
 			Pattern: "POST /api/v1/page/session",
 			Does: "Exchanges the code of a login link for a token that is valid for 30 days. This route needs " +
 				"no token.",
-			Body:   api.Bodies.PageCode,
-			Answer: api.Bodies.PageSession,
+			Body:   api.PageCodeBody{},
+			Answer: api.PageSessionBody{},
 		},
 	}
 }

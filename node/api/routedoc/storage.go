@@ -28,14 +28,14 @@ func storageRouteDocs() []Route {
 			Pattern: "POST /api/v1/cache/details",
 			Does: "Counts the stored signatures of up to 1,000 cached images, and asks the site which members have " +
 				"them. The lists of images, pins and search results leave both out.",
-			Body:   api.Bodies.CacheDetailsRequest,
-			Answer: api.Bodies.CacheDetailsResponse,
+			Body:   api.CacheDetailsRequestBody{},
+			Answer: api.CacheDetailsResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/blocks",
 			Does: "Lists the images, repositories and authors that the node neither serves nor fetches, newest " +
 				"first.",
-			Answer: api.Bodies.BlocksResponse,
+			Answer: api.BlocksResponseBody{},
 		},
 		{
 			Pattern: "PUT /api/v1/blocks",
@@ -53,7 +53,7 @@ func storageRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/kept-releases",
 			Does:    "Lists the current releases that a keeper's rules and pins keep. Other nodes list none.",
-			Answer:  api.Bodies.RefsResponse,
+			Answer:  api.RefsResponseBody{},
 		},
 		{
 			Pattern: "POST /api/v1/pins",
@@ -137,12 +137,12 @@ func registryRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/unpublished",
 			Does:    "Lists the pushes that no release contains, if the node has a key for CI.",
-			Answer:  api.Bodies.RefsResponse,
+			Answer:  api.RefsResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/repositories",
 			Does:    "Lists the repositories pushed to this node, without tags.",
-			Answer:  api.Bodies.RepositoriesResponse,
+			Answer:  api.RepositoriesResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/repositories/{name...}",
@@ -165,7 +165,7 @@ func registryRouteDocs() []Route {
 				"pulls through all members of the site. With `running=true`, it lists only running pulls, " +
 				"with their progress and rate.",
 			Query:  "limit=20 after=ID running=true site=true",
-			Answer: api.Bodies.PullsResponse,
+			Answer: api.PullsResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/stats/registries",
@@ -173,7 +173,7 @@ func registryRouteDocs() []Route {
 				"are written like `2026-12-21`, in UTC; the default is the last 30. With `daily=true`, each " +
 				"day has its own rows. With `site=true`, the figures are sums over all members of the site.",
 			Query:  "from=DAY to=DAY daily=true site=true",
-			Answer: api.Bodies.SavingsResponse,
+			Answer: api.SavingsResponseBody{},
 		},
 		{
 			Pattern: "GET /api/v1/stats/repositories",

@@ -3,7 +3,7 @@ package imageio
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/transport/lent"
 )
@@ -11,7 +11,7 @@ import (
 // withClientFiles returns a context in which files are opened through the API client instead of by the node's process,
 // if the client supports that.
 func withClientFiles(ctx context.Context) context.Context {
-	if dial, ok := api.LentFiles(ctx); ok {
+	if dial, ok := httpapi.LentFiles(ctx); ok {
 		ctx = transport.On(ctx, lent.Disk{Dial: dial})
 	}
 	return ctx

@@ -7,11 +7,11 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -73,7 +73,7 @@ func (Engine) Names(ctx context.Context, ref string) (id string, names []string,
 // OpenEngine connects to the API client's Docker Engine if the client provides a connection, and otherwise to the
 // Engine that the docker command would use.
 func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
-	if dial, ok := api.LentEngine(ctx); ok {
+	if dial, ok := httpapi.LentEngine(ctx); ok {
 		e, err = engine.Over(ctx, dial) // only the client sees why this fails
 	} else {
 		e, err = engine.Open(ctx)

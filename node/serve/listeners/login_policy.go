@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // LoginPolicy decides which registry clients may use this node's logins to other registries. The rest are guests.
@@ -39,7 +39,7 @@ func ParseLoginPolicy(loginsFor string, hasUsers bool) (*LoginPolicy, error) {
 
 // IsGuest reports whether the client of req is barred from using this node's credentials for upstream registries.
 func (p *LoginPolicy) IsGuest(req *http.Request) bool {
-	return !api.IsLoader(req.Context()) && (p.denyAll || !slices.Contains(p.allowed, api.UserOf(req.Context())))
+	return !httpapi.IsLoader(req.Context()) && (p.denyAll || !slices.Contains(p.allowed, httpapi.UserOf(req.Context())))
 }
 
 // AdmitGuest admits every request: local users may name any registry, and package access checks each blob. With

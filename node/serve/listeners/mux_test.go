@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // A Mux separates local from remote clients, and closes both listeners when it stops.
@@ -29,8 +29,8 @@ func TestMux(t *testing.T) {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, word) })
 	}
 	go func() { ended <- s.Run(ctx) }()
-	go func() { ended <- api.Serve(ctx, s.local, says("user")) }()
-	go func() { ended <- api.Serve(ctx, s.remote, says("other")) }()
+	go func() { ended <- httpapi.Serve(ctx, s.local, says("user")) }()
+	go func() { ended <- httpapi.Serve(ctx, s.remote, says("other")) }()
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	res, err := client.Get("http://" + l.Addr().String())
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
 // maxRefused limits how many distinct IP addresses of rejected registry clients are logged.
@@ -39,12 +40,12 @@ func (f *RangeFilter) Guard(next http.Handler) http.Handler {
 		from := client.Addr().Unmap().WithZone("")
 		if err != nil || !f.isServed(r, from) {
 			f.logRefusal(from)
-			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can add that "+
+			httpapi.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can add that "+
 				"to the setting serve (--serve %[2]s), and run dockchain restart", api.ErrRefused, from))
 			return
 		}
 		if isBrowser(r) {
-			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve browsers", api.ErrRefused))
+			httpapi.RefuseClient(w, fmt.Errorf("%w: this node does not serve browsers", api.ErrRefused))
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -258,7 +258,7 @@ func (r *Registry) Run(ctx context.Context) error {
 	}
 }
 
-// Handler returns the handler for /v2/. It has no access control: wrap it with api.Door.Clients.
+// Handler returns the handler for /v2/. It has no access control: wrap it with httpapi.Door.Clients.
 func (r *Registry) Handler() http.Handler { return r.handler("") }
 
 // Mirror returns a /v2/ handler that treats all names as repositories of one upstream registry, such as "docker.io".

@@ -1,6 +1,0 @@
-package api
-
-import "net/http"
-
-// RefuseClient rejects a request with err in the registry error format, which clients display.
-func RefuseClient(w http.ResponseWriter, err error) { refuseClient(w, err) }

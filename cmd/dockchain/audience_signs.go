@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // This file collects the signs from which package audiencerule decides whether an image may go to an open network.
@@ -101,7 +102,7 @@ func (g *global) invitationSign() (audiencerule.Sign, bool) {
 		return audiencerule.Sign{}, false
 	}
 	text, _ := g.peekInvitation(value) // it is a sign all the same
-	return audiencerule.InvitationSign(source, where+" gives", api.InvitedTo(text).Network), true
+	return audiencerule.InvitationSign(source, where+" gives", members.InvitedTo(text).Network), true
 }
 
 // peekInvitation returns the text of an invitation's file, and any other value as it is. It reads no pipe, because that

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/keyadvice"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/private/members"
 )
 
 const (
@@ -194,7 +195,7 @@ func (g *global) checkKeyNetwork() error {
 	if k == nil || named == "" {
 		return nil
 	}
-	if named == k.Network || named == api.InvitedTo(k.Invitation).Network {
+	if named == k.Network || named == members.InvitedTo(k.Invitation).Network {
 		return nil
 	}
 	return &nameError{

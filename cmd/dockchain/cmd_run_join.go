@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/api/revision"
+	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // adoptRunningNode gives a node that is already running the signs of cfg, and has it join the invitation of cfg. The
@@ -40,7 +41,7 @@ func (g *global) startOf(cfg node.Config, text string, readErr error) audienceru
 	start := audiencerule.Start{
 		Names:         cfg.AudienceSigns,
 		HasInvitation: cfg.Invitation != "",
-		InvitedTo:     api.InvitedTo(text).Network,
+		InvitedTo:     members.InvitedTo(text).Network,
 		Empty:         cfg.EmptySetting,
 	}
 	if errors.Is(readErr, node.ErrEmptyInvitation) && !g.hasChosenNetwork(cfg) { // a new node would not even start
@@ -105,7 +106,7 @@ func (g *global) joinUnlessMember(ctx context.Context, c *api.Client, text strin
 		return fmt.Errorf("listing the networks: %w", err)
 	}
 	var own api.Network // zero if the node lacks the network
-	invited := api.InvitedTo(text)
+	invited := members.InvitedTo(text)
 	for _, n := range networks {
 		if n.Private && n.Network == invited.Network && n.Founder == invited.Founder {
 			own = n

@@ -180,7 +180,7 @@ type Said = signing.Appended
 // entry for other key holders to sign, instead of adding it. Set Keeper to the address of the node that must store the
 // entry first, or to "none".
 //
-// See [signing.SignOptions] for its fields.
+// See [signing.Way] for its fields.
 type Way = signing.Way
 
 // EndorseRequest asks [Client.Endorse] to sign your approval of an image. Set Target to the image, and optionally Role

@@ -65,16 +65,6 @@ func NetworkOfLink(link string) string {
 	return m.Network
 }
 
-// InvitedTo describes the private network that the invitation in text is for. Only Network, Founder and Member are set,
-// and they are "" if text has no whole invitation.
-func InvitedTo(text string) Network {
-	i, err := members.Parse(text)
-	if err != nil {
-		return Network{}
-	}
-	return Network{Network: i.Network, Founder: string(i.Founder), Member: i.Member}
-}
-
 // NetworkRequest joins a private network, or creates one if there is no invitation.
 type NetworkRequest struct {
 	Name       string `json:"name,omitempty"`       // the network's name on this machine; default: the name in the invitation

@@ -128,7 +128,7 @@ type Deps struct {
 	InviteAddresses func() []string
 
 	LayerOpener   fetch.LayerOpener // nil if the node is offline
-	Importers     map[string]publish.LeasingImporter
+	Importers     map[string]publish.Importer
 	Exporters     map[string]fetch.Exporter
 	Engine        fetch.Engine
 	ImageReader   trustpolicy.Reader

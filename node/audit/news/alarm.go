@@ -15,7 +15,7 @@ import (
 // cached.
 type alarmCache struct {
 	mu      iolock.Lock
-	items   []Item
+	items   []item
 	expires time.Time
 }
 
@@ -23,6 +23,11 @@ type alarmCache struct {
 // list, it hides nothing. It includes images whose notifications are muted, read, turned off, or replaced by a
 // notification that the author's log is frozen.
 func (n *News) RevokedRunning(ctx context.Context) ([]Item, error) {
+	items, err := n.revokedRunning(ctx)
+	return publicItems(items), err
+}
+
+func (n *News) revokedRunning(ctx context.Context) ([]item, error) {
 	c := &n.alarms
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,7 +43,7 @@ func (n *News) RevokedRunning(ctx context.Context) ([]Item, error) {
 	for at := range items {
 		i := &items[at]
 		i.complete(record{DedupKey: Revoked + " " + i.dedupKey, Since: now}, now)
-		if old := slices.IndexFunc(c.items, func(old Item) bool { return old.ID == i.ID }); old >= 0 {
+		if old := slices.IndexFunc(c.items, func(old item) bool { return old.ID == i.ID }); old >= 0 {
 			i.Since = c.items[old].Since
 		}
 	}
@@ -46,7 +51,7 @@ func (n *News) RevokedRunning(ctx context.Context) ([]Item, error) {
 	return slices.Clone(items), nil
 }
 
-func (n *News) findRevokedRunning(ctx context.Context) (items []Item, _ error) {
+func (n *News) findRevokedRunning(ctx context.Context) (items []item, _ error) {
 	running, err := n.runningInventory(ctx)
 	if err != nil {
 		return nil, err

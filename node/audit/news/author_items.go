@@ -18,7 +18,7 @@ import (
 
 // authorItem returns the most urgent notification about list, the local images of an author's repository repo. It
 // returns nil if there is nothing to report.
-func (n *News) authorItem(ctx context.Context, repo seed.Repo, list []*localImage) (*Item, error) {
+func (n *News) authorItem(ctx context.Context, repo seed.Repo, list []*localImage) (*item, error) {
 	var revoked, retagged []imageStatus
 	for _, h := range list {
 		s, err := n.statusOf(ctx, repo, h)
@@ -148,9 +148,9 @@ func (n *News) tagsOf(ctx context.Context, repo seed.Repo) (all []string, err er
 
 // revokedItem returns one notification for all revoked local images of repo; there must be at least one. newer is the
 // tag to recommend instead, or "".
-func (n *News) revokedItem(repo seed.Repo, revoked []imageStatus, newer string) *Item {
+func (n *News) revokedItem(repo seed.Repo, revoked []imageStatus, newer string) *item {
 	first := revoked[0]
-	i := &Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest(), subject: repo.String()}
+	i := &item{Item: Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest()}, subject: repo.String()}
 	var what []string
 	for _, s := range revoked {
 		i.setContainers(s.image)
@@ -194,7 +194,7 @@ func revocationReason(why string) string {
 
 // newerItem returns a notification that tags contains a newer version of a local image in list, or nil if it does not.
 // It compares with the running images or, if none is running, with the newest local ones.
-func (n *News) newerItem(ctx context.Context, repo seed.Repo, list []*localImage, tags []string) (*Item, error) {
+func (n *News) newerItem(ctx context.Context, repo seed.Repo, list []*localImage, tags []string) (*item, error) {
 	for at, h := range list {
 		if at > 0 && len(h.containers) == 0 && (len(list[0].containers) > 0 || !isFirstOfKind(list[:at], h)) {
 			continue
@@ -228,11 +228,10 @@ func isFirstOfKind(before []*localImage, h *localImage) bool {
 	})
 }
 
-func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *Item {
-	i := &Item{
+func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *item {
+	i := &item{Item: Item{
 		Kind: Newer, Ref: n.refOf(repo, h.tag), Digest: h.digest(), Newer: n.refOf(repo, rec.Tag),
-		subject: repo.String(), dedupKey: rec.Tag + "@" + rec.Digest.String(),
-	}
+	}, subject: repo.String(), dedupKey: rec.Tag + "@" + rec.Digest.String()}
 	i.setContainers(h)
 	text := "you have " + h.tag
 	if len(h.containers) > 0 {
@@ -251,13 +250,12 @@ func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *Item 
 
 // retaggedItem returns a notification that the author has published another image under a local image's tag. Its kind
 // is Newer if the local image was revoked, and Moved otherwise.
-func (n *News) retaggedItem(repo seed.Repo, s imageStatus) *Item {
+func (n *News) retaggedItem(repo seed.Repo, s imageStatus) *item {
 	ref := n.refOf(repo, s.image.tag)
-	i := &Item{
+	i := &item{Item: Item{
 		Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref,
 		Command: n.updateCommand(repo, s.image, s.image.tag),
-		subject: repo.String(), dedupKey: s.current.Digest.String(),
-	}
+	}, subject: repo.String(), dedupKey: s.current.Digest.String()}
 	i.setContainers(s.image)
 	text := movedText
 	if s.revokedReason != "" {

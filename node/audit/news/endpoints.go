@@ -70,8 +70,8 @@ func (n *News) deliver(ctx context.Context, e *endpoint) {
 		n.mu.Lock()
 		came, items := n.changed, slices.Clone(n.current)
 		n.mu.Unlock()
-		items = slices.DeleteFunc(items, func(i Item) bool { return i.number < e.next || i.Read })
-		slices.SortFunc(items, func(a, b Item) int { return cmp.Compare(a.number, b.number) })
+		items = slices.DeleteFunc(items, func(i item) bool { return i.number < e.next || i.Read })
+		slices.SortFunc(items, func(a, b item) int { return cmp.Compare(a.number, b.number) })
 		if len(items) == 0 {
 			select {
 			case <-ctx.Done():
@@ -88,7 +88,7 @@ func (n *News) deliver(ctx context.Context, e *endpoint) {
 }
 
 // message converts i to a webhook message.
-func (i Item) message() forward.Message {
+func (i item) message() forward.Message {
 	return forward.Message{
 		ID: i.ID, Kind: "news." + i.Kind, Subject: i.Ref, Time: i.Since, Data: i,
 		Line: i.Line(), Warning: i.Kind == Revoked || i.Kind == Frozen,

@@ -32,6 +32,11 @@ type Item struct {
 	Command string    `json:"command"` // suggested command
 	Since   time.Time `json:"since"`   // when this node noticed the change
 	Read    bool      `json:"read,omitempty"`
+}
+
+// An item is an [Item], with what identifies it from one scan to the next.
+type item struct {
+	Item
 
 	number   uint64 // sequence number, in reporting order
 	subject  string // what the item is about: AUTHOR-ID/REPO, HOST/REPO or AUTHOR-ID
@@ -86,4 +91,11 @@ func sanitizeLine(text string) string {
 		}
 	}
 	return string(out)
+}
+
+func publicItems(items []item) (all []Item) {
+	for _, i := range items {
+		all = append(all, i.Item)
+	}
+	return all
 }

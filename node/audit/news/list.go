@@ -42,7 +42,7 @@ func (n *News) list(req Request) List {
 	for _, i := range n.items() {
 		l.Next = max(l.Next, i.number+1)
 		if i.number >= req.From && !i.Since.Before(req.Since) {
-			l.News = append(l.News, i)
+			l.News = append(l.News, i.Item)
 		}
 	}
 	for _, name := range n.state.allMuted() {
@@ -53,7 +53,7 @@ func (n *News) list(req Request) List {
 }
 
 // items returns a copy of the notifications from the last scan of the local images.
-func (n *News) items() []Item {
+func (n *News) items() []item {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.current)
@@ -70,11 +70,11 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 			return nil, err
 		}
 	}
-	alarms, err := n.RevokedRunning(ctx)
+	alarms, err := n.revokedRunning(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c := Counts{Kinds: map[string]int{}, Running: map[string]int{}, RevokedRunning: alarms}
+	c := Counts{Kinds: map[string]int{}, Running: map[string]int{}}
 	for _, i := range n.items() {
 		for at := range alarms {
 			if a := &alarms[at]; a.subject == i.subject && i.Kind == Revoked {
@@ -89,6 +89,7 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 			c.Running[i.Kind]++
 		}
 	}
+	c.RevokedRunning = publicItems(alarms)
 	if len(c.Kinds) == 0 && len(c.RevokedRunning) == 0 {
 		return nil, nil
 	}

@@ -85,14 +85,14 @@ type News struct {
 	scanned bool
 
 	mu      sync.Mutex
-	current []Item        // the latest notifications; nil until they are first computed
+	current []item        // the latest notifications; nil until they are first computed
 	changed chan struct{} // closed and replaced when a new item is reported
 }
 
 // A finding caches the news of a repository until its author's log or its local images change.
 type finding struct {
 	fingerprint string // changes when the repository's local images or containers change
-	item        *Item
+	item        *item
 }
 
 // New returns a News with the reported, read and muted items saved in deps.Store. It makes no requests.

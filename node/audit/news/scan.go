@@ -14,10 +14,10 @@ import (
 
 // findItems returns the notifications for the local images in have, most urgent first. It may reuse a repository's
 // cached result unless the repository is in stale.
-func (n *News) findItems(ctx context.Context, have inventory, stale map[seed.Repo]bool) (now []Item, err error) {
-	now = []Item{}
+func (n *News) findItems(ctx context.Context, have inventory, stale map[seed.Repo]bool) (now []item, err error) {
+	now = []item{}
 	found := make(map[seed.Repo]finding, len(have))
-	frozen := map[ledger.AuthorID]*Item{}
+	frozen := map[ledger.AuthorID]*item{}
 	for repo, list := range have {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -83,8 +83,8 @@ func inUseFirst(a, b *localImage) int {
 	return cmp.Or(cmp.Compare(a.tag, b.tag), slices.Compare(a.roots, b.roots))
 }
 
-func urgentFirst(a, b Item) int {
-	runs := func(i Item) int { return min(len(i.RunsAs), 1) }
+func urgentFirst(a, b item) int {
+	runs := func(i item) int { return min(len(i.RunsAs), 1) }
 	return cmp.Or(
 		cmp.Compare(slices.Index(Kinds(), a.Kind), slices.Index(Kinds(), b.Kind)),
 		cmp.Compare(runs(b), runs(a)),
@@ -94,18 +94,17 @@ func urgentFirst(a, b Item) int {
 
 // addFrozen adds list, the local images of repo, to the notification that their author's log is frozen (no longer
 // accepted) for the reason why. frozen holds one such notification per author.
-func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo seed.Repo, list []*localImage, why string) {
+func (n *News) addFrozen(frozen map[ledger.AuthorID]*item, repo seed.Repo, list []*localImage, why string) {
 	i := frozen[repo.Author]
 	if i == nil || (len(i.RunsAs) == 0 && len(list[0].containers) > 0) {
 		runs := []string(nil)
 		if i != nil {
 			runs = i.RunsAs
 		}
-		i = &Item{
+		i = &item{Item: Item{
 			Kind: Frozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
 			Command: "dockchain author show " + n.deps.Names.NameOf(repo.Author),
-			subject: string(repo.Author), dedupKey: why,
-		}
+		}, subject: string(repo.Author), dedupKey: why}
 		frozen[repo.Author] = i
 	}
 	i.setContainers(list...)
@@ -113,7 +112,7 @@ func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo seed.Repo, list 
 }
 
 // setContainers adds the containers of the given images to i.RunsAs.
-func (i *Item) setContainers(list ...*localImage) {
+func (i *item) setContainers(list ...*localImage) {
 	for _, h := range list {
 		i.RunsAs = append(i.RunsAs, h.containers...)
 	}
@@ -128,7 +127,7 @@ func (i *Item) setContainers(list ...*localImage) {
 const maxContainers = 10
 
 // runningText names the containers that run the item's image, or returns "" if there are none.
-func (i *Item) runningText() string {
+func (i *item) runningText() string {
 	if len(i.RunsAs) == 0 {
 		return ""
 	}

@@ -85,7 +85,7 @@ func (k *stateStore) load() error {
 
 // report saves the notifications in items that are new, and reports whether there were any. It fills in every
 // notification's id, time and read state.
-func (k *stateStore) report(items []Item, now time.Time) (some bool) {
+func (k *stateStore) report(items []item, now time.Time) (some bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	changes := map[string]*record{}
@@ -108,7 +108,7 @@ func (k *stateStore) report(items []Item, now time.Time) (some bool) {
 	return some
 }
 
-func (i *Item) complete(r record, now time.Time) {
+func (i *item) complete(r record, now time.Time) {
 	i.ID = digest.FromString(i.subject + " " + r.DedupKey).Encoded()[:16]
 	i.number, i.Since, i.Read = r.Number, r.Since, r.Read
 	if i.Kind == Moved {
@@ -132,7 +132,7 @@ func formatDay(at, now time.Time) string {
 
 // prune forgets the older half of the past notifications, except those about the same repository or author as one of
 // items. It notes each deletion as a nil value in changes, for the caller to save. The caller must hold mu.
-func (k *stateStore) prune(items []Item, changes map[string]*record) {
+func (k *stateStore) prune(items []item, changes map[string]*record) {
 	open := map[string]bool{}
 	for _, i := range items {
 		open[i.subject] = true

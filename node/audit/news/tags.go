@@ -113,7 +113,7 @@ func (n *News) recordTag(name string, d digest.Digest) {
 
 // movedItem returns a notification if the tag of an image in list now points to another digest in its registry, and
 // nil otherwise. list holds the local images of repo.
-func (n *News) movedItem(repo seed.Repo, list []*localImage) *Item {
+func (n *News) movedItem(repo seed.Repo, list []*localImage) *item {
 	for _, h := range list {
 		now := n.currentDigest(repo, h.tag)
 		if now == "" || slices.Contains(h.roots, now) {
@@ -124,10 +124,9 @@ func (n *News) movedItem(repo seed.Repo, list []*localImage) *Item {
 			continue // the new image is already pulled, and the old one is not running
 		}
 		ref := n.refOf(repo, h.tag)
-		i := &Item{
+		i := &item{Item: Item{
 			Kind: Moved, Ref: ref, Digest: h.digest(), Newer: ref, Command: "docker pull " + ref,
-			subject: repo.String(), dedupKey: h.tag + "@" + now.String(),
-		}
+		}, subject: repo.String(), dedupKey: h.tag + "@" + now.String()}
 		i.setContainers(h)
 		return i
 	}

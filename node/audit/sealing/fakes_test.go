@@ -124,7 +124,7 @@ func (n *testNode) runFor(d time.Duration) {
 }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ signing.SignOptions, exists func() (uint64, bool, error),
+	_ context.Context, st ledger.Statement, _ signing.Way, exists func() (uint64, bool, error),
 ) (signing.Appended, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {

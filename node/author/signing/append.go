@@ -22,19 +22,16 @@ type Appended struct {
 	Text     string `json:"text,omitempty"`     // the text to sign with an OpenPGP key, if requested
 }
 
-// SignOptions are the options common to all signing requests.
-type SignOptions struct {
+// Way are the options common to all signing requests.
+type Way struct {
 	Propose bool `json:"propose,omitempty"` // makes a proposal for others to sign, and adds nothing to the log
 	// Keeper is the address of the node that must store the entry first, or "none". The default is the node's setting.
 	Keeper string `json:"keeper,omitempty"`
 }
 
-// Way is an alias of SignOptions. Requests embed it under this name, which is part of the public API.
-type Way = SignOptions
-
 // AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if
 // that returns the index of an equivalent entry.
-func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error)) (Appended, error) {
+func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts Way, findExisting func() (uint64, bool, error)) (Appended, error) {
 	out, p, err := signer.appendAndProve(ctx, st, opts, findExisting)
 	if p != nil && !out.Existed {
 		signer.Gossip(ctx, p)
@@ -45,7 +42,7 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 // appendAndProve is AppendStatement for entries that the caller announces. It also returns the new or existing entry
 // with its proof, or nil for a proposal.
 func (signer *Signer) appendAndProve(
-	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
+	ctx context.Context, st ledger.Statement, opts Way, findExisting func() (uint64, bool, error),
 ) (Appended, *ledger.Proved, error) {
 	out := Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
 	p := &Pending{Statement: st, FindExisting: findExisting}

@@ -38,7 +38,7 @@ type KeeperConfig struct {
 
 // OpenKeeper connects to the keeper that opts or the setting names, and makes both copies of the log equal. It returns
 // nil if there is no keeper.
-func (signer *Signer) OpenKeeper(ctx context.Context, opts SignOptions) (*keeper.Session, error) {
+func (signer *Signer) OpenKeeper(ctx context.Context, opts Way) (*keeper.Session, error) {
 	signer.deps.Syncer.Deferred.End()
 	return signer.openKeeper(ctx, opts, false)
 }
@@ -51,7 +51,7 @@ func (signer *Signer) ConfirmKeeper(ctx context.Context, address string) error {
 	case signer.deps.Me.Restored.Unsure():
 		return fmt.Errorf("%w: %s", errdefs.ErrRestored, signer.deps.Me.Restored.Lacks())
 	}
-	s, err := signer.openKeeper(ctx, SignOptions{Keeper: address}, true)
+	s, err := signer.openKeeper(ctx, Way{Keeper: address}, true)
 	s.Close()
 	return err
 }
@@ -64,16 +64,16 @@ func (signer *Signer) isSoleSigner() bool {
 }
 
 // HasKeeper reports whether opts or the setting names a keeper.
-func (signer *Signer) HasKeeper(opts SignOptions) bool {
+func (signer *Signer) HasKeeper(opts Way) bool {
 	address, err := signer.keeperAddress(opts)
 	return err == nil && address != keeper.NoKeeper
 }
 
-func (signer *Signer) keeperAddress(opts SignOptions) (string, error) {
+func (signer *Signer) keeperAddress(opts Way) (string, error) {
 	return keeper.NormalizeSetting(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keeper.NoKeeper))
 }
 
-func (signer *Signer) openKeeper(ctx context.Context, opts SignOptions, nobodyElse bool) (*keeper.Session, error) {
+func (signer *Signer) openKeeper(ctx context.Context, opts Way, nobodyElse bool) (*keeper.Session, error) {
 	address, err := signer.keeperAddress(opts)
 	switch {
 	case err != nil:

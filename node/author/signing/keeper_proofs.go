@@ -26,7 +26,7 @@ func (signer *Signer) mayDeferLog() bool {
 
 // OpenKeeperToPublish is [Signer.OpenKeeper], but may leave the log at the keeper. The caller must call
 // [Signer.Settle] or [Signer.FetchLog] before each use of the local log.
-func (signer *Signer) OpenKeeperToPublish(ctx context.Context, opts SignOptions) (*keeper.Session, error) {
+func (signer *Signer) OpenKeeperToPublish(ctx context.Context, opts Way) (*keeper.Session, error) {
 	return signer.openKeeper(ctx, opts, false)
 }
 

@@ -101,7 +101,7 @@ type Upload func(s *keeper.Session, r *ledger.Release) error
 // AppendProposal adds this node's signature to an entry that enough other key holders have signed, and appends it. Once
 // the entry is in the log it is returned, even with an error. The caller announces it.
 func (signer *Signer) AppendProposal(
-	ctx context.Context, prop *ledger.Proposal, opts SignOptions, upload Upload,
+	ctx context.Context, prop *ledger.Proposal, opts Way, upload Upload,
 ) (_ Appended, proved *ledger.Proved, _ error) {
 	said, err := prop.Verify()
 	if err != nil {
@@ -115,7 +115,7 @@ func (signer *Signer) AppendProposal(
 	if changesKeys {
 		opts.Keeper = keeper.NoKeeper
 	}
-	s, err := signer.OpenKeeper(ctx, SignOptions{Keeper: opts.Keeper})
+	s, err := signer.OpenKeeper(ctx, Way{Keeper: opts.Keeper})
 	if err != nil {
 		return out, nil, err
 	}

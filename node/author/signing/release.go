@@ -9,7 +9,7 @@ import (
 
 // ProposeRelease returns r as a proposal for the author's other key holders to sign.
 func (signer *Signer) ProposeRelease(ctx context.Context, r ledger.Release) (Appended, error) {
-	return signer.AppendStatement(ctx, &r, SignOptions{Propose: true}, func() (uint64, bool, error) {
+	return signer.AppendStatement(ctx, &r, Way{Propose: true}, func() (uint64, bool, error) {
 		return 0, false, nil
 	})
 }

@@ -15,7 +15,7 @@ const maxPriorShares = 64
 // Share appends s to this node's log, and returns the entry with its inclusion proof. s states which digest an
 // upstream tag had on a given day. With opts.Propose, nothing is appended and the proof is nil. An equal earlier entry
 // is reused (Appended.Existed) if the tag has not changed since, or if it has the same date.
-func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (Appended, *ledger.Proved, error) {
+func Share(ctx context.Context, x *Signer, s *ledger.Share, opts Way) (Appended, *ledger.Proved, error) {
 	st, err := s.Attest()
 	if err != nil {
 		return Appended{}, nil, WrapBadEntry(err)

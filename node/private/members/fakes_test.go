@@ -49,7 +49,7 @@ type testNode struct {
 func (n *testNode) MemberKeys() map[peer.ID]ed25519.PublicKey { return n.connected }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ signing.SignOptions, exists func() (uint64, bool, error),
+	_ context.Context, st ledger.Statement, _ signing.Way, exists func() (uint64, bool, error),
 ) (signing.Appended, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {

@@ -222,3 +222,13 @@ func parseLine(body string) (i Invitation, err error) {
 	i.key = ed25519.NewKeyFromSeed(seed)
 	return i, nil
 }
+
+// InvitedTo describes the private network that the invitation in text is for. Only Network, Founder and Member are set,
+// and they are "" if text has no whole invitation.
+func InvitedTo(text string) Network {
+	i, err := Parse(text)
+	if err != nil {
+		return Network{}
+	}
+	return Network{Network: i.Network, Founder: string(i.Founder), Member: i.Member}
+}

@@ -24,7 +24,7 @@ type Host interface {
 // A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts signing.SignOptions, exists func() (uint64, bool, error),
+		ctx context.Context, st ledger.Statement, opts signing.Way, exists func() (uint64, bool, error),
 	) (signing.Appended, error)
 }
 

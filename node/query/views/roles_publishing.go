@@ -49,7 +49,8 @@ type OwnKeeper struct {
 	// Unreachable means that the last command could not reach it, and that it has not answered since.
 	Unreachable bool `json:"unreachable,omitempty"`
 
-	lacksNewest []string // those that it lacks among the newest releases of all repositories
+	// LacksNewest names those that it lacks among the newest releases of all repositories. It is not sent to clients.
+	LacksNewest []string `json:"-"`
 }
 
 // Publishing returns nil unless the node's author has a release.
@@ -120,7 +121,7 @@ func ownKeeperOf(tags []retention.TagCopies, c signing.KeeperContact, isConnecte
 		if t.IsAtKeeper {
 			k.Has++
 		} else if keeperLacks(t) && !hasNewer[t.Repo] {
-			k.lacksNewest = append(k.lacksNewest, ownName(t.Repo)+":"+t.Tag)
+			k.LacksNewest = append(k.LacksNewest, ownName(t.Repo)+":"+t.Tag)
 		}
 		hasNewer[t.Repo] = true
 		if k.Checked.IsZero() || (!t.KeeperAsked.IsZero() && t.KeeperAsked.Before(k.Checked)) {
@@ -139,5 +140,5 @@ func KeeperProblem(p *Publishing) *health.Problem {
 	if p == nil || p.Keeper == nil {
 		return nil
 	}
-	return health.OwnKeeper(p.Keeper.Host, p.Keeper.Unreachable, p.Keeper.lacksNewest)
+	return health.OwnKeeper(p.Keeper.Host, p.Keeper.Unreachable, p.Keeper.LacksNewest)
 }

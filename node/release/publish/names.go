@@ -91,7 +91,7 @@ func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo
 	if err != nil || len(tags) > 0 || address == keeper.NoKeeper {
 		return repo, len(tags) > 0, err
 	}
-	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{Keeper: address}, nil)
+	pub, err := p.begin(ctx, []image.Ref{ref}, signing.Way{Keeper: address}, nil)
 	if err != nil {
 		return repo, false, err
 	}

@@ -15,7 +15,7 @@ import (
 // AppendProposal adds this node's signature to a proposed entry that enough other key holders have signed, and appends
 // the entry to the author's log.
 func (p *Publisher) AppendProposal(
-	ctx context.Context, proposal string, opts signing.SignOptions,
+	ctx context.Context, proposal string, opts signing.Way,
 ) (signing.Appended, error) {
 	prop, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {

@@ -51,7 +51,7 @@ func (r plannedRelease) isStored() bool { return r.torrents.Info != nil }
 
 // begin starts a publication. The caller must close it.
 func (p *Publisher) begin(
-	ctx context.Context, refs []image.Ref, opts signing.SignOptions, report func(transfers.Progress),
+	ctx context.Context, refs []image.Ref, opts signing.Way, report func(transfers.Progress),
 ) (*publication, error) {
 	s, err := p.deps.Signer.OpenKeeperToPublish(ctx, opts)
 	if err != nil {

@@ -46,8 +46,9 @@ func (p *Publisher) Publish(
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	others := referrerSources{pushed: req.Pushed, imported: newImportedReferrers(&req, pub.lease)}
-	src, err := p.readSource(ctx, pub, req)
+	toImport := ImportRequest{PublishRequest: req}
+	others := referrerSources{pushed: req.Pushed, imported: newImportedReferrers(&toImport, pub.lease)}
+	src, err := p.readSource(ctx, pub, toImport)
 	if err != nil {
 		return Published{}, err
 	}

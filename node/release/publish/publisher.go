@@ -39,7 +39,7 @@ type PublisherDeps struct {
 	// Unclaimed returns the stored blobs whose database records were lost to damage, so that their origin is unknown.
 	// It may be nil.
 	Unclaimed   func() (map[digest.Digest]bool, error)
-	Importers   map[string]LeasingImporter // read images to publish; keyed by transport name, such as "oci"
+	Importers   map[string]Importer // read images to publish; keyed by transport name, such as "oci"
 	Blocks      *authorlog.Blocks
 	Catalog     *authorlog.Catalog
 	Signer      *signing.Signer
@@ -77,7 +77,7 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 func (p *Publisher) Import(
 	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(transfers.Progress),
 ) (image.Descriptor, error) {
-	return p.importImage(ctx, lease, PublishRequest{Source: source, Insecure: insecure}, report)
+	return p.importImage(ctx, lease, ImportRequest{PublishRequest: PublishRequest{Source: source, Insecure: insecure}}, report)
 }
 
 // ImportPlatform copies the image source into the blob store, adds it to lease, and returns the manifest of one
@@ -85,5 +85,5 @@ func (p *Publisher) Import(
 func (p *Publisher) ImportPlatform(
 	ctx context.Context, lease *blobs.Lease, source, platform string, report func(transfers.Progress),
 ) (image.Descriptor, error) {
-	return p.importImage(ctx, lease, PublishRequest{Source: source, Platform: platform}, report)
+	return p.importImage(ctx, lease, ImportRequest{PublishRequest: PublishRequest{Source: source, Platform: platform}}, report)
 }

@@ -27,7 +27,7 @@ type importedReferrers struct {
 }
 
 // newImportedReferrers sets req.Attach, so that the returned value collects the referrers that the importer finds.
-func newImportedReferrers(req *PublishRequest, lease *blobs.Lease) *importedReferrers {
+func newImportedReferrers(req *ImportRequest, lease *blobs.Lease) *importedReferrers {
 	b := &importedReferrers{bySubject: map[digest.Digest]Attached{}}
 	req.Attach = func(subject digest.Digest, a Attached) {
 		a.addTo(lease)

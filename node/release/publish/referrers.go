@@ -93,7 +93,7 @@ type attachment struct {
 // such referrers at once, and the keeper decides whether it takes them without their image. Without a keeper, it
 // releases them at once, unless the image was pushed to this repository too.
 func (p *Publisher) PublishReferrers(
-	ctx context.Context, name string, subject digest.Digest, opts signing.SignOptions,
+	ctx context.Context, name string, subject digest.Digest, opts signing.Way,
 ) error {
 	ref, err := p.ownRef(name + ":" + image.ReferrersTag(subject))
 	if err != nil || p.deps.Pushed == nil {
@@ -138,9 +138,9 @@ func explainNotKept(err error, ref image.Ref) error {
 }
 
 func (p *Publisher) releaseReferrers(
-	ctx context.Context, ref image.Ref, subject digest.Digest, opts signing.SignOptions,
+	ctx context.Context, ref image.Ref, subject digest.Digest, opts signing.Way,
 ) error {
-	pub, err := p.begin(ctx, []image.Ref{ref}, signing.SignOptions{Keeper: opts.Keeper}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, []image.Ref{ref}, signing.Way{Keeper: opts.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}

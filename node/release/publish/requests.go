@@ -12,16 +12,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Importer reads an image into the blob store and returns its root.
+// An Importer copies the image ref into the blob store, and returns its root. It adds each blob to lease before it stores
+// it, so that no collection removes the blob meanwhile.
 type Importer func(
-	ctx context.Context, ref string, req PublishRequest, report func(item string, done, total int64),
-) (image.Descriptor, error)
-
-// A LeasingImporter is an Importer that adds the image's blobs to the given lease, so that garbage collection does not
-// delete them during the publish.
-type LeasingImporter func(
-	ctx context.Context, lease *blobs.Lease, ref string, req PublishRequest, report func(item string, done,
-		total int64),
+	ctx context.Context, lease *blobs.Lease, ref string, req ImportRequest, report func(item string, done, total int64),
 ) (image.Descriptor, error)
 
 // PublishRequest asks to release an image under a name of this node's author.
@@ -49,11 +43,6 @@ type PublishRequest struct {
 	// Pushed is the repository, "me/NAME", that a "blobs:" source was pushed to, if it differs from the one in As. The
 	// image's referrers in that repository are published too.
 	Pushed string `json:"pushed,omitempty"`
-	// Attach is called by an Importer for each manifest that has referrers in the source, after storing their blobs.
-	Attach func(subject digest.Digest, a Attached) `json:"-"`
-	// ResolveTag is called by an Importer that reads a tag from a registry. It returns the digest to sign, or "" for
-	// the one that the Importer got.
-	ResolveTag func(context.Context, upstream.Ref) (digest.Digest, error) `json:"-"`
 	signing.Way
 }
 
@@ -125,4 +114,14 @@ type Beside struct {
 	// Referrers is the number of signatures, SBOMs and attestations published with the image, including those attached
 	// to its platforms or to other referrers.
 	Referrers int `json:"referrers,omitempty"`
+}
+
+// An ImportRequest is a request to publish, as an [Importer] gets it.
+type ImportRequest struct {
+	PublishRequest
+	// Attach is called by an Importer for each manifest that has referrers in the source, after storing their blobs.
+	Attach func(subject digest.Digest, a Attached)
+	// ResolveTag is called by an Importer that reads a tag from a registry. It returns the digest to sign, or "" for
+	// the one that the Importer got.
+	ResolveTag func(context.Context, upstream.Ref) (digest.Digest, error)
 }

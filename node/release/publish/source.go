@@ -35,7 +35,7 @@ type source struct {
 // readSource imports the image of req, and checks that it may be published: it must be well-formed, must not be
 // blocked, and must not leak layers of a private network. Layers that the author has released before need not be stored
 // here.
-func (p *Publisher) readSource(ctx context.Context, pub *publication, req PublishRequest) (src source, _ error) {
+func (p *Publisher) readSource(ctx context.Context, pub *publication, req ImportRequest) (src source, _ error) {
 	root, entry, err := p.findSource(ctx, pub, req)
 	if err != nil {
 		return src, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
@@ -61,7 +61,7 @@ func (p *Publisher) readSource(ctx context.Context, pub *publication, req Publis
 // it uses the author's release of that name instead, and returns that entry too. It then downloads the release's
 // manifests and configs, but not its layers.
 func (p *Publisher) findSource(
-	ctx context.Context, pub *publication, req PublishRequest,
+	ctx context.Context, pub *publication, req ImportRequest,
 ) (image.Descriptor, *ledger.Entry, error) {
 	root, importErr := p.importImage(ctx, pub.lease, req, pub.report)
 	_, name := splitSource(req.Source, p.deps.Importers)
@@ -132,7 +132,7 @@ func (p *Publisher) guardSource(r plannedRelease, src source) {
 // importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
 // set.
 func (p *Publisher) importImage(
-	ctx context.Context, lease *blobs.Lease, req PublishRequest, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, req ImportRequest, report func(transfers.Progress),
 ) (image.Descriptor, error) {
 	transport, name := splitSource(req.Source, p.deps.Importers)
 	imp, ok := p.deps.Importers[transport]
@@ -168,7 +168,7 @@ func (p *Publisher) selectPlatform(
 
 // splitSource splits "transport:name"; a source without a known transport is the
 // Docker Engine's.
-func splitSource(source string, known map[string]LeasingImporter) (transport, name string) {
+func splitSource(source string, known map[string]Importer) (transport, name string) {
 	if t, rest, ok := strings.Cut(source, ":"); ok {
 		if _, ok := known[t]; ok {
 			return t, strings.TrimPrefix(rest, "//")

@@ -55,7 +55,7 @@ func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
 	if err != nil {
 		return Synced{}, err
 	}
-	pub, err := p.begin(ctx, nil, signing.SignOptions{Keeper: req.Keeper}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, nil, signing.Way{Keeper: req.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return Synced{}, err
 	}

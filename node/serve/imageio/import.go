@@ -28,9 +28,9 @@ type progressFunc = func(item string, done, total int64)
 // logins, mirrors and limits as pulls through this node.
 func Importers(
 	store *blobs.Store, registries *upstream.Client, newStore func(*blobs.Lease) *seed.ImportStore,
-) map[string]publish.LeasingImporter {
+) map[string]publish.Importer {
 	im := importer{store, registries, newStore}
-	return map[string]publish.LeasingImporter{
+	return map[string]publish.Importer{
 		"oci":                   im.fromLayout,
 		"oci-archive":           im.fromOCIArchive,
 		"docker-archive":        im.fromDockerArchive,
@@ -47,7 +47,7 @@ type importer struct {
 }
 
 func (im importer) fromLayout(
-	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.ImportRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, dir, name := resolvePath(ctx, ref)
 	dst := im.newStore(lease)
@@ -59,7 +59,7 @@ func (im importer) fromLayout(
 }
 
 func (im importer) fromOCIArchive(
-	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.ImportRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
 	dst := im.newStore(lease)
@@ -71,21 +71,21 @@ func (im importer) fromOCIArchive(
 }
 
 func (im importer) fromDockerArchive(
-	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.ImportRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	ctx, path, name := resolvePath(ctx, ref)
 	return transport.ReadArchive(ctx, path, name, im.newStore(lease), report)
 }
 
 func (im importer) fromBlobs(
-	_ context.Context, lease *blobs.Lease, ref string, _ publish.PublishRequest, _ progressFunc,
+	_ context.Context, lease *blobs.Lease, ref string, _ publish.ImportRequest, _ progressFunc,
 ) (image.Descriptor, error) {
 	lease.AddImage(digest.Digest(ref))
 	return storedRoot(im.blobs, ref)
 }
 
 func (im importer) fromRegistry(
-	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.ImportRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	opts := transport.RegistryOptions{Insecure: req.Insecure, Upstream: im.registries, Attach: registryAttachFunc(req)}
 	if req.As != "" && im.registries != nil {
@@ -96,7 +96,7 @@ func (im importer) fromRegistry(
 }
 
 func (im importer) fromEngine(
-	ctx context.Context, lease *blobs.Lease, ref string, req publish.PublishRequest, report progressFunc,
+	ctx context.Context, lease *blobs.Lease, ref string, req publish.ImportRequest, report progressFunc,
 ) (image.Descriptor, error) {
 	platform, err := parsePlatform(req.Platform)
 	if err != nil {
@@ -119,7 +119,7 @@ func (im importer) fromEngine(
 }
 
 // attachFunc returns a function that passes an image's attachments to req.Attach, or nil if that is nil.
-func attachFunc(req publish.PublishRequest) transport.Attach {
+func attachFunc(req publish.ImportRequest) transport.Attach {
 	if req.Attach == nil {
 		return nil
 	}
@@ -134,7 +134,7 @@ func attachFunc(req publish.PublishRequest) transport.Attach {
 
 // registryAttachFunc returns a pointer to the callback that passes an image's attachments, such as signatures, to
 // req.Attach. transport.RegistryOptions takes it in this form.
-func registryAttachFunc(req publish.PublishRequest) *transport.Attach {
+func registryAttachFunc(req publish.ImportRequest) *transport.Attach {
 	if attach := attachFunc(req); attach != nil {
 		return &attach
 	}
@@ -143,7 +143,7 @@ func registryAttachFunc(req publish.PublishRequest) *transport.Attach {
 
 // attachLayout imports the attachments of root from the layout at path, if req wants them.
 func attachLayout(
-	ctx context.Context, path string, root image.Descriptor, b transport.Blobs, req publish.PublishRequest,
+	ctx context.Context, path string, root image.Descriptor, b transport.Blobs, req publish.ImportRequest,
 ) error {
 	if attach := attachFunc(req); attach != nil {
 		return transport.AttachLayout(ctx, path, root, b, attach)

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/accounts"
 	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -70,13 +70,13 @@ func (n *Node) byAccount(h http.Handler, mirrored string) http.Handler {
 }
 
 // refusedUsers lists the accounts that the registry has refused.
-func (n *Node) refusedUsers() (users []views.RefusedUser) {
+func (n *Node) refusedUsers() (users []api.RefusedUser) {
 	guard := n.first().accounts
 	if guard == nil {
 		return nil
 	}
 	for _, user := range guard.Refused() {
-		users = append(users, views.RefusedUser{User: user.String(), Fix: guard.Advice(user)})
+		users = append(users, api.RefusedUser{User: user.String(), Fix: guard.Advice(user)})
 	}
 	return users
 }

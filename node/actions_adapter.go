@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/serve/imageio"
 )
@@ -22,9 +22,9 @@ func (n actionsAdapter) Undelete(name string, d digest.Digest) error {
 	return n.registry.Released(name, d)
 }
 
-func (n actionsAdapter) CheckAlias(ctx context.Context, a authorlog.Alias) error {
+func (n actionsAdapter) CheckAlias(ctx context.Context, a api.Alias) error {
 	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || (name != "" && name == n.prefix()) {
-		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", errdefs.ErrBadRequest, name)
+		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", api.ErrBadRequest, name)
 	}
 	if n.services.Names.HasNoRegistry(a.Name) {
 		return nil
@@ -43,6 +43,6 @@ func (n actionsAdapter) ResetPeerID() error {
 
 func (actionsAdapter) ExportLog(
 	ctx context.Context, logs *authorlog.Reader, name, dir string,
-) (authorlog.ExportedLog, error) {
+) (api.ExportedLog, error) {
 	return imageio.ExportLog(ctx, logs, name, dir)
 }

@@ -1,10 +1,10 @@
 package node
 
-import "github.com/dockchains/dockchain/node/query/views"
+import "github.com/dockchains/dockchain/node/api"
 
 // Addresses returns the addresses that the node is listening on.
-func (n *Node) Addresses() views.Addresses {
-	a := views.Addresses{Peer: []string{}}
+func (n *Node) Addresses() api.Addresses {
+	a := api.Addresses{Peer: []string{}}
 	if n.host == nil {
 		return a
 	}

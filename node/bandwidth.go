@@ -9,7 +9,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/release/delta"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/traffic/bandwidth"
@@ -22,8 +21,6 @@ import (
 type (
 	Bandwidth       = bandwidth.Config
 	BandwidthWindow = bandwidth.Window
-	BandwidthChange = bandwidth.Change
-	Budget          = bandwidth.Budget
 	Limits          = swarm.Limits
 	Rates           = swarm.Rates
 )
@@ -89,7 +86,7 @@ const (
 
 // lowWater returns the number of peer connections to keep when the node closes some because it exceeds b.Peers. A
 // result of 0 selects the default.
-func lowWater(b Budget) int { return b.Peers / 3 }
+func lowWater(b api.LimitsBudget) int { return b.Peers / 3 }
 
 // openBandwidth creates the bandwidth governor, which applies the current rate limits.
 func (n *Node) openBandwidth() (err error) {
@@ -122,7 +119,7 @@ func (n *Node) awaitUpload(ctx context.Context, to peer.ID, bytes int) {
 // paused.
 func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error {
 	if n.swarm.Paused() {
-		return errdefs.ErrPaused
+		return api.ErrPaused
 	}
 	return n.swarm.AwaitTurn(ctx, n.swarm.ClientAt(to), bytes)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 )
 
@@ -38,7 +38,7 @@ func (n *Node) leaveSharedPeerID(ctx context.Context) error {
 		case <-n.copyFound:
 		}
 		if n.keeperState().IsUnconfirmedCopy() {
-			return errdefs.ErrOriginalRuns
+			return api.ErrOriginalRuns
 		}
 		if n.needsPeerID(ctx) {
 			continue

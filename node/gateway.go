@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/release/gateway"
@@ -58,7 +59,7 @@ func (n *Node) prepareGateway() error {
 // missingReleases returns the author's releases that belong on this disk but are not there. Those that her keeper has
 // confirmed are not missing. A gateway leaves all releases to its keeper. It misses one only if it has the author's own
 // keys, does not treat the repository as cache, and the keeper has said that it lacks the release too.
-func (n *Node) missingReleases(ctx context.Context, r *views.StatusReader) (*views.MissingReleases, error) {
+func (n *Node) missingReleases(ctx context.Context, r *views.StatusReader) (*api.MissingReleases, error) {
 	patterns := n.cfg.gateway()
 	isGateway := len(patterns) > 0
 	if isGateway && n.ciKey != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -13,7 +14,7 @@ import (
 type stockAPI struct{ node *Node }
 
 // Images lists the local images. The disk usage totals include unfinished downloads and the database.
-func (b stockAPI) Images(ctx context.Context, req retention.ImagesRequest) (retention.ImagesHere, error) {
+func (b stockAPI) Images(ctx context.Context, req api.ImagesRequest) (api.ImagesHere, error) {
 	here, err := b.node.services.Collector.Images(ctx, req)
 	if err != nil {
 		return here, err

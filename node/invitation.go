@@ -19,7 +19,6 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -54,13 +53,13 @@ func ReadInvitation(fileOrLine string) (string, error) {
 	defer f.Close()
 	b, err := typed.ReadRaw(f, 2*members.MaxText)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadInvitation, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, err)
 	}
 	return InvitationText(b)
 }
 
 // ErrEmptyInvitation means that the file or pipe of an invitation is blank, as it is when a script lacks its secret.
-var ErrEmptyInvitation = fmt.Errorf("%w: it is empty", errdefs.ErrBadInvitation)
+var ErrEmptyInvitation = fmt.Errorf("%w: it is empty", api.ErrBadInvitation)
 
 // InvitationText converts the bytes of an invitation file or pipe to UTF-8 text. Blank input is an error.
 func InvitationText(b []byte) (string, error) {
@@ -73,7 +72,7 @@ func InvitationText(b []byte) (string, error) {
 	}
 	if m := filetype.Detect(b); m != "" && !strings.Contains(strings.ToLower(text), members.Scheme) {
 		if _, err := members.Parse(text); err != nil { // an HTML email may have one that is split across lines
-			return "", fmt.Errorf("%w: %w", errdefs.ErrBadInvitation, m)
+			return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, m)
 		}
 	}
 	return text, nil

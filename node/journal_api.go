@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
@@ -64,7 +63,7 @@ func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.Journal
 	}
 	b, err := d.n.journal.Prove(entry, author)
 	if errors.Is(err, journal.ErrNoEntry) || errors.Is(err, journal.ErrGone) {
-		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+		err = fmt.Errorf("%w: %w", api.ErrNotFound, err)
 	}
 	return api.JournalProof{Entry: entry, Proof: string(b)}, err
 }

@@ -4,8 +4,8 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
-	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // JournalEndpoint is a destination that this machine's journal entries are forwarded to.
@@ -36,12 +36,12 @@ func (n *Node) openForwarding() (err error) {
 }
 
 // journalEndpoints returns the backlog and last error of each journal forwarding endpoint.
-func (n *Node) journalEndpoints() (out []views.JournalEndpoint) {
+func (n *Node) journalEndpoints() (out []api.JournalEndpoint) {
 	if n.forwarding == nil {
 		return nil
 	}
 	for _, s := range n.forwarding.Stats() {
-		e := views.JournalEndpoint{Name: s.Name, Behind: s.Behind, Error: s.LastError, Disabled: s.Disabled}
+		e := api.JournalEndpoint{Name: s.Name, Behind: s.Behind, Error: s.LastError, Disabled: s.Disabled}
 		if !s.Oldest.IsZero() {
 			e.Oldest = &s.Oldest
 		}

@@ -12,14 +12,12 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/private/members"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/serve/registry"
 	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -70,7 +68,7 @@ func (n *Node) applyCIKey() error {
 		return err
 	}
 	if !c.authorDir().Accepts(k) {
-		return fmt.Errorf("%w: %s has an author of its own; a key for CI needs another data directory", errdefs.ErrBadRequest, c.Home)
+		return fmt.Errorf("%w: %s has an author of its own; a key for CI needs another data directory", api.ErrBadRequest, c.Home)
 	}
 	n.ciKey, c.Network, c.Bootstrap = &k, k.Network, slices.Concat(c.Bootstrap, []string{k.Keeper})
 	if k.Invitation == "" {
@@ -111,11 +109,11 @@ func (n *Node) dhtMode() p2p.Mode {
 func (n *Node) keeperState() keeperstate.Dir { return keeperstate.In(n.cfg.Home) }
 
 // keeperStatus returns nil unless the node is a keeper.
-func (n *Node) keeperStatus(ctx context.Context) (*views.KeeperStatus, error) {
+func (n *Node) keeperStatus(ctx context.Context) (*api.KeeperStatus, error) {
 	if !n.keeperState().IsKeeper() {
 		return nil, nil
 	}
-	s := views.KeeperStatus{Presumed: n.keeperState().IsPresumed()}
+	s := api.KeeperStatus{Presumed: n.keeperState().IsPresumed()}
 	for _, author := range n.services.Keeper.Unconfirmed() {
 		if author != n.me.ID {
 			s.Unconfirmed = append(s.Unconfirmed, n.services.Catalog.NameOf(author))

@@ -27,7 +27,7 @@ type allFetches struct {
 }
 
 // AskFetch implements api.Fetches.
-func (all allFetches) AskFetch(ctx context.Context, req retention.Request) (retention.Record, error) {
+func (all allFetches) AskFetch(ctx context.Context, req api.FetchAsked) (api.FetchRecord, error) {
 	_ = all.names.WithDomainLookup(ctx, req.Target, func() error { // the fetch record reports any error
 		_, err := all.catalog.ParseTarget(req.Target)
 		return err

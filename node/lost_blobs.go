@@ -9,9 +9,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/serve/registry"
-	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upkeep/healing"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
@@ -67,7 +67,7 @@ func (f lossFinder) LostBlobs(ctx context.Context, damaged map[digest.Digest]boo
 	n := f.node
 	lost, err := n.keptBlobs(ctx, func(d digest.Digest) bool {
 		_, err := n.services.Layers.Stat(d)
-		return damaged[d] || errors.Is(err, blobs.ErrNotFound)
+		return damaged[d] || errors.Is(err, api.ErrNoBlob)
 	}, f.except)
 	if err == nil && len(lost) > 0 { // the user may have removed an image meanwhile
 		lost, err = n.keptBlobs(ctx, func(d digest.Digest) bool { return lost[d] != "" }, f.except)

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/news"
 )
 
 // newsCounts counts this network's alerts about updated and revoked images. On the primary network's node, it adds the
 // revoked images from secondary networks that running containers still use, because dockchain doctor and Prometheus
 // query only the primary.
-func (n *Node) newsCounts(ctx context.Context) (*news.Counts, error) {
+func (n *Node) newsCounts(ctx context.Context) (*api.NewsCounts, error) {
 	counts, err := n.services.News.Counts(ctx)
 	if err != nil {
 		return nil, err
@@ -23,7 +24,7 @@ func (n *Node) newsCounts(ctx context.Context) (*news.Counts, error) {
 		}
 		for _, item := range items {
 			if counts == nil {
-				counts = &news.Counts{Kinds: map[string]int{}}
+				counts = &api.NewsCounts{Kinds: map[string]int{}}
 			}
 			counts.RevokedRunning = append(counts.RevokedRunning, news.InNetwork(item, other.prefix()))
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -80,9 +79,9 @@ func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 
 // private returns the node of the named network, or an error if the network is not private.
 func (all networksAPI) private(name string) (*Node, error) {
-	n, err := all.node(members.NormalizeName(name))
+	n, err := all.node(api.NormalizeNetworkName(name))
 	if err == nil && n.members == nil {
-		err = fmt.Errorf("%w: %s is an open network, which has no members", errdefs.ErrBadRequest, n.cfg.Network)
+		err = fmt.Errorf("%w: %s is an open network, which has no members", api.ErrBadRequest, n.cfg.Network)
 	}
 	return n, err
 }
@@ -170,7 +169,7 @@ func (all networksAPI) checkJoin(
 	was := known.members.Invitation()
 	if known.me.ID == was.Founder && !was.IsSameKey(i) && known.networkStatus().State != members.StateLeft {
 		return nil, met, fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s",
-			errdefs.ErrBadRequest, known.prefix(), i.Member)
+			api.ErrBadRequest, known.prefix(), i.Member)
 	}
 	return known, met, nil
 }
@@ -178,9 +177,9 @@ func (all networksAPI) checkJoin(
 // invitationOf parses req.Invitation, or creates the founder's invitation to a new network if it is empty. It also
 // returns the network's local name.
 func invitationOf(req api.NetworkRequest) (i members.Invitation, localName string, err error) {
-	localName = members.NormalizeName(req.Name)
+	localName = api.NormalizeNetworkName(req.Name)
 	if req.Invitation == "" {
-		i, err = members.NewNetwork(localName, cmp.Or(members.NormalizeName(req.Member), "founder"))
+		i, err = members.NewNetwork(localName, cmp.Or(api.NormalizeNetworkName(req.Member), "founder"))
 		i.Founder = placeholderFounder()
 		return i, localName, err
 	}
@@ -188,7 +187,7 @@ func invitationOf(req api.NetworkRequest) (i members.Invitation, localName strin
 		return i, "", err
 	}
 	localName = cmp.Or(localName, i.Network)
-	return i, localName, members.CheckName(localName)
+	return i, localName, api.CheckNetworkName(localName)
 }
 
 // findByInvitation returns the node of the invitation's network, or nil. The caller holds changeMu.
@@ -216,11 +215,11 @@ func (all networksAPI) checkName(ctx context.Context, name string) error {
 	case err != nil:
 		return err
 	case name == first.networkStatus().Name || all.find(name) != nil:
-		return fmt.Errorf("%w: this node takes part in another network called %s", errdefs.ErrNetworkTaken, name)
+		return fmt.Errorf("%w: this node takes part in another network called %s", api.ErrNetworkTaken, name)
 	case owner != authorlog.OwnerNone:
-		return fmt.Errorf("%w: %s is the name of an author", errdefs.ErrNetworkTaken, name)
+		return fmt.Errorf("%w: %s is the name of an author", api.ErrNetworkTaken, name)
 	case len(all.names()) >= maxSecondaries:
-		return fmt.Errorf("%w: a node takes part in at most %d networks", errdefs.ErrBadRequest, maxSecondaries+1)
+		return fmt.Errorf("%w: a node takes part in at most %d networks", api.ErrBadRequest, maxSecondaries+1)
 	}
 	return first.registry.MayNameNetwork(ctx, name)
 }
@@ -288,7 +287,7 @@ func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
 
 // Leave implements api.Networks.
 func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Left, error) {
-	name := members.NormalizeName(req.Name)
+	name := api.NormalizeNetworkName(req.Name)
 	n, err := all.private(name)
 	isBroken := err != nil && all.find(name) != nil
 	if err != nil && (!isBroken || !req.Remove || !req.Force) {
@@ -298,7 +297,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	defer all.changeMu.Unlock()
 	if !isBroken && !req.Force && n.networkStatus().May == "invite" {
 		return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; "+
-			"back it up, and add --force", errdefs.ErrBadRequest, name)
+			"back it up, and add --force", api.ErrBadRequest, name)
 	}
 	home := FurtherHome(all.primary.cfg.Home, name)
 	if !isBroken {
@@ -337,7 +336,7 @@ func (n *Node) removeImages(ctx context.Context) error {
 	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
 	for _, d := range digests {
 		_, failed := n.services.Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true})
-		if !errdefs.IsNotFound(failed) {
+		if !api.IsNotFound(failed) {
 			err = errors.Join(err, failed)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/private/leakcheck"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
@@ -65,7 +64,7 @@ func (n *Node) eachPushed(ctx context.Context, do func(api.ImageHere)) error {
 	}
 	for _, r := range repos {
 		repo, err := n.registry.Repo(ctx, r.Name)
-		if err != nil && !errdefs.IsNoRelease(err) {
+		if err != nil && !api.IsNoRelease(err) {
 			return err
 		}
 		for _, t := range repo.Tags {

@@ -15,9 +15,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/iolock"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/news"
-	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
@@ -48,7 +47,7 @@ func secondaryNames(home string) ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		if holdsNetwork(FurtherHome(home, e.Name())) && members.CheckName(e.Name()) == nil {
+		if holdsNetwork(FurtherHome(home, e.Name())) && api.CheckNetworkName(e.Name()) == nil {
 			names = append(names, e.Name())
 		}
 	}
@@ -134,7 +133,7 @@ func (f *secondaries) nodeLocked(name string) (*Node, error) {
 		return known.node, nil
 	case known == nil:
 		if names, _ := secondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // it may be newly restored
-			return nil, fmt.Errorf("%w: this node does not take part in %.64q", errdefs.ErrNoNetwork, name)
+			return nil, fmt.Errorf("%w: this node does not take part in %.64q", api.ErrNoNetwork, name)
 		}
 	}
 	return f.open(name)

@@ -13,10 +13,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/news"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/early/lazypull"
@@ -62,7 +61,7 @@ func (n networkAdapter) PeerInfos() []peers.PeerInfo {
 	connected := n.Host.Peers()
 	out := make([]peers.PeerInfo, len(connected))
 	for i, p := range connected {
-		out[i] = peers.PeerInfo{ID: p.ID, Status: peers.PeerStatus{
+		out[i] = peers.PeerInfo{ID: p.ID, Status: api.PeerStatus{
 			ID:        p.ID.String(),
 			Addrs:     p.Addrs,
 			Address:   directAddress(p.Addrs),
@@ -176,16 +175,16 @@ func (u *prefixedConn) SendFile(head []byte, f *os.File, off, n int64) error {
 // copiesAdapter implements [identity.Copies]: it finds other nodes with this node's key.
 type copiesAdapter struct{ host *p2p.Host }
 
-func (c copiesAdapter) Copies() []identity.Copy { return copiesOf(c.host.Copies()) }
+func (c copiesAdapter) Copies() []api.Copy { return copiesOf(c.host.Copies()) }
 
-func (c copiesAdapter) SeekCopies(ctx context.Context) []identity.Copy {
+func (c copiesAdapter) SeekCopies(ctx context.Context) []api.Copy {
 	return copiesOf(c.host.SeekCopies(ctx))
 }
 
-func copiesOf(seen []p2p.Copy) []identity.Copy {
-	out := make([]identity.Copy, len(seen))
+func copiesOf(seen []p2p.Copy) []api.Copy {
+	out := make([]api.Copy, len(seen))
 	for i, c := range seen {
-		out[i] = identity.Copy{Addr: c.Addr, Signs: c.Speaks, Decided: c.Above, Seen: c.Seen}
+		out[i] = api.Copy{Addr: c.Addr, Signs: c.Speaks, Decided: c.Above, Seen: c.Seen}
 		if !c.Near {
 			out[i].SeenBy = c.By.String()
 		}
@@ -240,9 +239,9 @@ func gossipValidator(
 // remoteError converts err to the error that a peer receives.
 func remoteError(err error) error {
 	switch {
-	case errors.Is(err, errdefs.ErrNotFound):
+	case errors.Is(err, api.ErrNotFound):
 		return p2p.ErrNotFound
-	case errors.Is(err, errdefs.ErrMalformed):
+	case errors.Is(err, api.ErrMalformed):
 		return fmt.Errorf("%w: %w", p2p.ErrBadRequest, err)
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/services"
@@ -181,7 +181,7 @@ func FuzzRequests(f *testing.F) {
 		if got, err := x.CopyFinder.HandleCopy(t.Context(), "", b); err == nil {
 			t.Errorf("taken for a copy: %q", got)
 		}
-		if got, err := x.Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, errdefs.ErrMalformed) {
+		if got, err := x.Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, api.ErrMalformed) {
 			t.Errorf("comparing failed: %v", err)
 		} else if err == nil && len(b) == 15 && !bytes.Equal(got, nothing) {
 			t.Errorf("heads given: %q", got)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -118,12 +118,12 @@ func (c Config) checkPrivateOptions() error {
 	} {
 		if option.asked {
 			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are not members",
-				errdefs.ErrBadRequest, option.flag, ErrClosedDoor))
+				api.ErrBadRequest, option.flag, ErrClosedDoor))
 		}
 	}
 	if c.Guests.Name != "" {
 		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are not members",
-			errdefs.ErrBadRequest, ErrClosedDoor))
+			api.ErrBadRequest, ErrClosedDoor))
 	}
 	return errors.Join(errs...)
 }
@@ -138,7 +138,7 @@ func (n *Node) markPrivate() error {
 	if is {
 		return &damage.Error{
 			Path:  n.cfg.Home,
-			Cause: fmt.Errorf("%w: it belongs to a private network, and its file %s is gone", errdefs.ErrBadInvitation, invitationFile),
+			Cause: fmt.Errorf("%w: it belongs to a private network, and its file %s is gone", api.ErrBadInvitation, invitationFile),
 			Fix:   invitationFix,
 		}
 	}

@@ -7,12 +7,12 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/services"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // registryAdapter gives the registry the authors' releases, and counts what it serves.
@@ -38,7 +38,7 @@ func (a registryAdapter) Repositories(_ context.Context, after string, limit int
 	return a.s.Catalog.OwnRepositories(after, limit)
 }
 
-func (a registryAdapter) Aliases(ctx context.Context) ([]authorlog.Alias, error) {
+func (a registryAdapter) Aliases(ctx context.Context) ([]api.Alias, error) {
 	return a.s.Catalog.Aliases(ctx)
 }
 
@@ -47,14 +47,14 @@ func (a registryAdapter) Gives(name string, here bool) (count func(n int64)) {
 }
 
 func (a registryAdapter) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
-	return a.s.Publisher.PublishReferrers(ctx, name, subject, signing.Way{})
+	return a.s.Publisher.PublishReferrers(ctx, name, subject, api.Way{})
 }
 
 // Publish publishes a queued push. It leaves the deletion markers alone: the push has cleared the earlier ones, and a
 // deletion since then must hold.
 func (a registryAdapter) Publish(
-	ctx context.Context, req publish.PublishRequest, report func(transfers.Progress),
-) (publish.Published, error) {
+	ctx context.Context, req api.PublishRequest, report func(api.Progress),
+) (api.Published, error) {
 	return a.s.Publisher.Publish(ctx, req, report)
 }
 

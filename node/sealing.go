@@ -9,12 +9,12 @@ import (
 	"github.com/dockchains/dockchain/node/audit/sealing"
 )
 
-func (c Config) journalTrustees() sealing.Trustees {
-	return sealing.Trustees{Trustees: c.JournalTrustees, Need: c.JournalNeed}
+func (c Config) journalTrustees() api.Trustees {
+	return api.Trustees{Trustees: c.JournalTrustees, Need: c.JournalNeed}
 }
 
 func (c Config) validateTrustees() error {
-	err := c.journalTrustees().Validate()
+	err := sealing.ValidateTrustees(c.journalTrustees())
 	if err == nil && len(c.JournalTrustees) > 0 && len(c.JournalCopy) == 0 {
 		err = errors.New("trustees decrypt copies of the journal, so name a node with --journal-copy too")
 	}

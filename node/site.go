@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
@@ -21,8 +22,8 @@ func (n *Node) siteConfig() site.Config {
 
 // memberStatus returns this node's version and statistics for the other members of its site, a group of nodes that
 // share cached images.
-func (n *Node) memberStatus(ctx context.Context) site.MemberStatus {
-	m := site.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
+func (n *Node) memberStatus(ctx context.Context) api.MemberStatus {
+	m := api.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
 	s, err := n.services.StatusReader.Status(ctx)
 	if err != nil {
 		n.log.Debug("the status sent to site members is incomplete", "err", err)
@@ -38,12 +39,12 @@ func (n *Node) memberStatus(ctx context.Context) site.MemberStatus {
 }
 
 // rateLimits returns the remaining pull allowance at each upstream registry.
-func (n *Node) rateLimits() (all []site.RateLimit) {
+func (n *Node) rateLimits() (all []api.RateLimit) {
 	if n.upstream == nil {
 		return nil
 	}
 	for _, a := range n.upstream.Allowances() {
-		all = append(all, site.RateLimit{
+		all = append(all, api.RateLimit{
 			Registry:  a.Registry,
 			Limit:     a.Limit,
 			Remaining: a.Remaining,

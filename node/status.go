@@ -6,12 +6,13 @@ import (
 	"errors"
 	"os"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (api.Status, error) {
 	s, err := n.statusWithProblems(ctx, r)
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	if err == nil {
@@ -33,7 +34,7 @@ func (n actionsAdapter) Status(ctx context.Context, r *views.StatusReader) (view
 }
 
 // briefStatus answers [api.Client.BriefStatus].
-func (n *Node) briefStatus() (views.Status, error) {
+func (n *Node) briefStatus() (api.Status, error) {
 	s, err := n.services.StatusReader.Brief()
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	s.MeetingOff = n.meetingOff()
@@ -51,7 +52,7 @@ func (n *Node) briefStatus() (views.Status, error) {
 }
 
 // statusForMetrics returns the part of the status that metrics need.
-func (n *Node) statusForMetrics(ctx context.Context) (views.Status, error) {
+func (n *Node) statusForMetrics(ctx context.Context) (api.Status, error) {
 	return n.statusWithProblems(ctx, n.services.StatusReader)
 }
 

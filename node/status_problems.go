@@ -12,7 +12,7 @@ import (
 )
 
 // statusWithProblems returns the node's problems, and the part of its status from which they follow.
-func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (api.Status, error) {
 	s, err := n.problemFacts(ctx, r)
 	publishing, unlisted := n.services.Roles.Publishing(ctx)
 	if s.MissingReleases != nil && publishing != nil && publishing.Keeper != nil {
@@ -45,7 +45,7 @@ func (n *Node) statusWithProblems(ctx context.Context, r *views.StatusReader) (v
 	return s, cmp.Or(err, unlisted)
 }
 
-func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (views.Status, error) {
+func (n *Node) problemFacts(ctx context.Context, r *views.StatusReader) (api.Status, error) {
 	s, err := r.Status(ctx)
 	if err == nil {
 		s.Keeper, err = n.keeperStatus(ctx)

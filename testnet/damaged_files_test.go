@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/store/damage/damagetest"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -223,7 +222,7 @@ func (n *crashedNode) try(t *sim.T, pattern, want string) {
 func (n *crashedNode) outcome(t *sim.T, pattern string) (byte, error) {
 	if err := n.TryStart(); err != nil {
 		_, aside := os.Stat(filepath.Join(n.Config.Home, "db", "records", "damaged"))
-		hasFix := damage.In(err) != nil && damage.In(err).Fix != "" || errors.Is(err, people.ErrBadFile)
+		hasFix := damage.In(err) != nil && damage.In(err).Fix != "" || errors.Is(err, api.ErrBadTrustFile)
 		if !hasFix || !errors.Is(aside, fs.ErrNotExist) {
 			return '!', err
 		}

@@ -219,7 +219,7 @@ func TestGuestsAreCounted(t *testing.T) {
 			t.Errorf("one pull is %+v, and %+v, %v", g, stats, err)
 		}
 
-		limits, err := c.SetLimits(t.Context(), api.LimitsRequest{Change: node.BandwidthChange{Classes: map[string]node.Rates{"guests": {Upload: 2e6}}}, Pause: true})
+		limits, err := c.SetLimits(t.Context(), api.LimitsRequest{LimitsChange: api.LimitsChange{Classes: map[string]node.Rates{"guests": {Upload: 2e6}}}, Pause: true})
 		if last := limits.Classes[len(limits.Classes)-1]; err != nil || last.Name != "guests" || last.Upload != 2e6 {
 			t.Errorf("the limits are %+v, %v", limits, err)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/journal"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -29,7 +30,7 @@ func TestJournalCopyOutlivesTheKeys(t *testing.T) {
 			req := api.StretchRequest{Host: "web", Since: time.Unix(1, 0)}
 			res, err := fixture.APIOf(keeper).ProveStretch(t.Context(), req)
 			wantNoError(t, err)
-			all, err := api.CheckStretch([]byte(res.Proof), nil)
+			all, err := journal.CheckStretch([]byte(res.Proof), nil)
 			wantNoError(t, err)
 			return all[0]
 		}

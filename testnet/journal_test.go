@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -78,7 +79,7 @@ func TestJournalIsCosigned(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := api.CheckJournalProof([]byte(res.Proof))
+		p, err := journal.CheckProof([]byte(res.Proof))
 		if err != nil || p.Name != "web-300" || len(p.Witnesses) == 0 {
 			t.Errorf("%+v, %v", p, err)
 		}

@@ -42,7 +42,7 @@ func TestEarlyStartOfReleaseDownloadsOnce(t *testing.T) {
 		net := onOneLAN(testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Early.Holders = 1 }))
 		alice, n := net.Node(0), net.Node(1)
 		alice.Publish("app:1", testnet.Image{Blobs: []testnet.Blob{blob}})
-		limit := api.LimitsRequest{Change: api.LimitsChange{Upload: new(int64(4 << 20))}}
+		limit := api.LimitsRequest{LimitsChange: api.LimitsChange{Upload: new(int64(4 << 20))}}
 		if _, err := fixture.APIOf(alice).SetLimits(t.Context(), limit); err != nil {
 			t.Fatal(err)
 		}

@@ -26,7 +26,7 @@ func TestEarlyStartTraffic(t *testing.T) {
 		tar := fixture.TarOfFiles(t, 1, func(int) (string, []byte) { return "data", content })
 		layer := digest.FromBytes(tar.Data).String()
 		alice.Publish("app:1", testnet.Image{Blobs: []testnet.Blob{tar}})
-		limit := api.LimitsRequest{Change: api.LimitsChange{Upload: new(int64(1_200_000))}}
+		limit := api.LimitsRequest{LimitsChange: api.LimitsChange{Upload: new(int64(1_200_000))}}
 		if _, err := fixture.APIOf(alice).SetLimits(t.Context(), limit); err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/author/people"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -158,19 +157,19 @@ func TestUnfulfillableRulesAreRefused(t *testing.T) {
 			return err
 		}
 		trustCosignKey(t, n, "bob")
-		if err := require("debian"); !errors.Is(err, people.ErrUnfulfillable) {
+		if err := require("debian"); !errors.Is(err, api.ErrUnfulfillable) {
 			t.Errorf("a role from a cosign key: %v", err)
 		}
 		if _, err := x.Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{id}}); err != nil {
 			t.Fatal(err)
 		}
-		if err := require("bob/*"); !errors.Is(err, people.ErrUnfulfillable) {
+		if err := require("bob/*"); !errors.Is(err, api.ErrUnfulfillable) {
 			t.Errorf("a role from the publisher: %v", err)
 		}
 		if err := require("debian"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := x.Approver.Distrust(t.Context(), "bob", id); !errors.Is(err, people.ErrUnfulfillable) {
+		if _, err := x.Approver.Distrust(t.Context(), "bob", id); !errors.Is(err, api.ErrUnfulfillable) {
 			t.Errorf("removing the only key that has roles: %v", err)
 		}
 	})

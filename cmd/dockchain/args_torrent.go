@@ -10,7 +10,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // readTorrents replaces each .torrent file or magnet link file in targets with its magnet link.
@@ -32,14 +33,14 @@ func resolveTarget(arg string) (string, error) {
 	if !strings.EqualFold(filepath.Ext(arg), ".torrent") {
 		return readLinkFile(arg), nil
 	}
-	b, err := loadFile(nil, arg, api.MaxTorrentFile)
+	b, err := loadFile(nil, arg, metainfo.MaxTorrentFile)
 	if errors.Is(err, fs.ErrNotExist) && strings.Count(arg, "/") == 1 && arg[0] != '.' && arg[0] != '/' {
 		return arg, nil // a repository name may end in .torrent
 	}
 	if err != nil {
 		return "", err
 	}
-	link, err := api.MagnetOf(b)
+	link, err := fetch.MagnetOf(b)
 	if err != nil {
 		return "", fmt.Errorf("reading %s: %w", arg, filetype.Explain(b, err))
 	}

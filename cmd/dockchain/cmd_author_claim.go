@@ -100,7 +100,7 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 		}
 	}
 	if res.Proposal != "" {
-		return g.saveProposal(o.proposeFlag, res.Appended)
+		return g.saveProposal(o.proposeFlag, res.Said)
 	}
 	for told := ""; res.Claim != nil && !res.Claim.Holds && !res.Unchecked && !o.noWait; {
 		if res.Claim.Problem != told {
@@ -148,7 +148,7 @@ func recheckClaim(ctx context.Context, g *global, name string) (*api.OwnClaim, e
 func claimedView(res api.Claimed) view {
 	c := res.Claim
 	if c == nil {
-		return statementView(res.Appended)
+		return statementView(res.Said)
 	}
 	v := view{value: res, names: []string{c.Name}, lines: []string{c.Name + " names you"}}
 	if !c.Holds {

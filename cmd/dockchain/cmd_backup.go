@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
@@ -89,7 +90,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	var s backup.Summary
 	var size int64
 	g.mayActAsOwner = true
-	var lost *api.LostBlobs
+	var lost *health.LostBlobs
 	images := o.selectedImages(cmd)
 	seal := func(w io.Writer) error { // the owner of the data may have no access to file
 		err := g.withData(ctx, func(c *api.Client) (err error) {

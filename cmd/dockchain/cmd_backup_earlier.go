@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
@@ -21,7 +22,7 @@ const keptTimeFormat = "20060102-150405"
 
 // keepEarlierBackup renames file if it has something that the node has lost, so that the backup s does not replace it.
 func (g *global) keepEarlierBackup(
-	ctx context.Context, file, passphrase string, s backup.Summary, lost *api.LostBlobs,
+	ctx context.Context, file, passphrase string, s backup.Summary, lost *health.LostBlobs,
 ) error {
 	s.Lost = lost
 	if err := g.keepBackupFromBefore(s.LostAt, file); err != nil {
@@ -43,7 +44,7 @@ func (g *global) keepEarlierBackup(
 }
 
 // lostBlobsOf returns the blobs that the node has lost, or nil if it reports none.
-func lostBlobsOf(ctx context.Context, c *api.Client) (*api.LostBlobs, error) {
+func lostBlobsOf(ctx context.Context, c *api.Client) (*health.LostBlobs, error) {
 	lost, err := c.LostBlobs(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("looking for lost files: %w", err)

@@ -76,7 +76,7 @@ func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.Jo
 // noteUnlisted prints on stderr each host's period, and how many of its encrypted entries could not be shown.
 func noteUnlisted(u *ui, page api.HostEntries) {
 	for _, p := range page.Periods {
-		notePeriod(u, oneLine(p.Host)+": ", &p.Period)
+		notePeriod(u, oneLine(p.Host)+": ", &p.JournalPeriod)
 	}
 	for _, s := range page.Sealed {
 		u.note("not shown: %s of %s, from %s to %s: %s", formatEntryCount(s.Entries), s.Host,
@@ -88,7 +88,7 @@ func noteUnlisted(u *ui, page api.HostEntries) {
 func allJournalsView(u *ui, list []api.HostEntry) view {
 	entries := make([]api.JournalEntry, len(list))
 	for i, e := range list {
-		entries[i] = e.Entry
+		entries[i] = e.JournalEntry
 	}
 	v := journalView(u, entries)
 	v.value, v.list = list, anyList(list)

@@ -14,7 +14,7 @@ import (
 
 func TestAllJournalsView(t *testing.T) {
 	t.Parallel()
-	v := allJournalsView(newUI(nil, nil), []api.HostEntry{{Host: "web", Author: "bafk", Entry: api.JournalEntry{Number: 7, Event: runs.Event{Kind: runs.Container, Action: runs.Start, Name: "shop"}}}})
+	v := allJournalsView(newUI(nil, nil), []api.HostEntry{{Host: "web", Author: "bafk", JournalEntry: api.JournalEntry{Number: 7, Event: runs.Event{Kind: runs.Container, Action: runs.Start, Name: "shop"}}}})
 	if v.header[0] != "HOST" || len(v.rows[0]) != len(v.header) || v.rows[0][0] != "web" || !strings.Contains(strings.Join(v.rows[0], " "), "shop") {
 		t.Errorf("%q\n%q", v.header, v.rows)
 	}
@@ -25,7 +25,7 @@ func TestFollowedHosts(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer
 	u := &ui{out: &out, err: &errs, format: formatTable}
-	one := []api.HostEntry{{Host: "web", Entry: api.JournalEntry{Event: runs.Event{Kind: runs.Container, Action: runs.Start, Name: "shop"}}}}
+	one := []api.HostEntry{{Host: "web", JournalEntry: api.JournalEntry{Event: runs.Event{Kind: runs.Container, Action: runs.Start, Name: "shop"}}}}
 	for i, list := range [][]api.HostEntry{nil, one, nil, one} {
 		if err := u.printMore(allJournalsView(u, list), i == 0); err != nil {
 			t.Fatal(err)

@@ -55,7 +55,7 @@ func noteProvedPeriod(u *ui, proof api.ProvedStretch) {
 		}
 		u.note("%s: %s", period, verdict)
 	}
-	notePeriod(u, "", &p.Period)
+	notePeriod(u, "", &p.JournalPeriod)
 	noteWholeDays(u, p.Since, p.Until)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
 func runProveRange(ctx context.Context, g *global, host string, o journalOptions) error {
@@ -23,7 +24,7 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 		for _, s := range res.Missing {
 			g.ui.note("missing: nothing is known here of %s", s)
 		}
-		proved, err := api.CheckStretch([]byte(res.Proof), nil)
+		proved, err := journal.CheckStretch([]byte(res.Proof), nil)
 		if err != nil {
 			return fmt.Errorf("checking the new proof: %w", err)
 		}
@@ -52,13 +53,13 @@ func hasPlainEntries(p api.ProvedStretch) bool {
 // runCheckRange verifies b, a proof for a range of journal entries, and prints the entries. It contacts the node only
 // if entries are encrypted, to get the per-day decryption keys.
 func runCheckRange(ctx context.Context, g *global, b []byte) error {
-	all, err := api.CheckStretch(b, nil)
+	all, err := journal.CheckStretch(b, nil)
 	if err != nil {
 		return err
 	}
 	keys, why := rangeKeys(ctx, g, all)
 	if len(keys) > 0 {
-		if all, err = api.CheckStretch(b, keys); err != nil {
+		if all, err = journal.CheckStretch(b, keys); err != nil {
 			return err
 		}
 	}
@@ -89,12 +90,12 @@ func runCheckRange(ctx context.Context, g *global, b []byte) error {
 
 // rangeKeys returns the keys that the user has for decrypting the journal entries in all. Each day's entries have
 // their own key. If some entries stay unreadable, why gives the reason.
-func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys api.JournalKeys, why string) {
+func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys journal.Keys, why string) {
 	req := api.OpenRequest{Author: string(all[0].Author)}
 	for _, p := range all {
 		req.Days = append(req.Days, p.Days...)
 	}
-	keys, why = api.JournalKeys{}, "they are damaged"
+	keys, why = journal.Keys{}, "they are damaged"
 	if req.Days == nil {
 		return keys, why
 	}
@@ -103,7 +104,7 @@ func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys ap
 		res, err := c.Open(ctx, req)
 		for i, d := range res.Days[:min(len(res.Days), len(req.Days))] {
 			if d.Key != nil {
-				keys[req.Days[i].Day] = d.Key
+				keys[req.Days[i].JournalDay] = d.Key
 			} else {
 				reasons = append(reasons, oneLine(d.Why))
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
 // Errors returned by "journal verify".
@@ -239,14 +240,14 @@ func runJournalCheck(ctx context.Context, g *global, stdin io.Reader, name strin
 	if err != nil {
 		return err
 	}
-	if api.IsStretch(b) {
+	if journal.IsStretch(b) {
 		return runCheckRange(ctx, g, b)
 	}
-	p, err := api.CheckJournalProof(b)
+	p, err := journal.CheckProof(b)
 	if err != nil {
 		return explainFile(name, b, err)
 	}
-	v := journalView(g.ui, []api.JournalEntry{p.Entry})
+	v := journalView(g.ui, []api.JournalEntry{p.JournalEntry})
 	v.value, v.list = p, nil
 	v.lines = []string{fmt.Sprintf("the proof holds: this is entry %d of journal %d of author %s", p.Number, p.Journal, p.Author)}
 	v.lines = append(v.lines, cosignedLines(p.Witnesses)...)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // stampVerifiers maps each timestamp format to the command that checks it. %x is the checkpoint's hash.
@@ -22,7 +23,7 @@ func runLedgerExportStamp(ctx context.Context, g *global, target, format string)
 		if err != nil {
 			return fmt.Errorf("proving %s: %w", shorten(target, 80), err)
 		}
-		exported, err := proof.ExportStamp(format)
+		exported, err := authorlog.ExportStamp(proof, format)
 		if err != nil {
 			return fmt.Errorf("exporting the stamp of %s: %w", shorten(target, 80), err)
 		}

@@ -15,7 +15,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/trust/archive"
 )
@@ -75,10 +78,10 @@ code is 12 as well.`,
 
 // loadPolicies loads the trust rules, timestamp roots and witness policy for verifying proofs. An unreadable witness
 // policy is an error only if policyNamed is true, that is, if it was given as a flag.
-func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyNamed bool) (by api.Checking, err error) {
+func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyNamed bool) (by authorlog.Checking, err error) {
 	by.Now = time.Now()
-	by.Dates = &api.DateTrust{}
-	if *by.Dates, err = api.OpenDateTrust(o.roots, o.headers); err != nil {
+	by.Dates = &dated.Trust{}
+	if *by.Dates, err = authorlog.OpenDateTrust(o.roots, o.headers); err != nil {
 		return by, err
 	}
 	name := o.trust
@@ -92,7 +95,7 @@ func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyN
 		name = filepath.Join(g.home, "trust.toml")
 	}
 	if name != "" {
-		text, err = loadFile(o.stdin, name, people.MaxFile)
+		text, err = loadFile(o.stdin, name, api.MaxTrustFile)
 	}
 	switch {
 	case name == "" || (o.trust == "" && errors.Is(err, fs.ErrNotExist)):
@@ -113,7 +116,7 @@ func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyN
 	return by, err
 }
 
-func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Checking, args []string) error {
+func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by authorlog.Checking, args []string) error {
 	if len(args) == 1 && isImage(args[0]) {
 		return verifyAttached(ctx, g, by, args[0])
 	}
@@ -121,7 +124,7 @@ func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Che
 	if err != nil {
 		return err
 	}
-	res, err := api.CheckSignatures(proof, by)
+	res, err := authorlog.CheckSignatures(proof, by)
 	if err != nil {
 		return explainFile(args[0], proof, classifyProofError(err))
 	}
@@ -133,14 +136,14 @@ func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Che
 
 // classifyProofError wraps err in errBadProof, unless it has a more specific cause.
 func classifyProofError(err error) error {
-	if errors.Is(err, api.ErrNoProof) || errors.Is(err, api.ErrBadPolicy) || errors.Is(err, archive.ErrOtherImage) {
+	if errors.Is(err, api.ErrNoProof) || errors.Is(err, policy.ErrMalformed) || errors.Is(err, archive.ErrOtherImage) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errBadProof, err)
 }
 
 // printProof prints a verified proof. It returns an error if the user's trust rules reject the image.
-func (g *global) printProof(res api.CheckedSignatures) error {
+func (g *global) printProof(res authorlog.CheckedSignatures) error {
 	v := signaturesView(res)
 	if res.Kind != api.ProofSignatures {
 		v = checkedView(*res.Release)
@@ -160,7 +163,7 @@ func (g *global) printProof(res api.CheckedSignatures) error {
 
 // readProof reads a proof file, stopping just past the maximum proof size.
 func readProof(stdin io.Reader, name string) ([]byte, error) {
-	return loadFile(stdin, name, api.MaxSignaturesFile)
+	return loadFile(stdin, name, authorlog.MaxSignaturesFile)
 }
 
 // loadFile reads up to max+1 bytes of a file, so that the caller can detect oversized input. "-" means stdin.
@@ -190,7 +193,7 @@ func openFile(stdin io.Reader, name string) (io.ReadCloser, error) {
 	return os.Open(name)
 }
 
-func checkedView(p api.CheckedProof) view {
+func checkedView(p authorlog.CheckedProof) view {
 	says := "the proof holds: the entry is in the log of its author"
 	if p.Kind == api.ProofLatest {
 		says = "the proof holds: this is the latest release of its tag, and not revoked"
@@ -208,7 +211,7 @@ func checkedView(p api.CheckedProof) view {
 	return v
 }
 
-func signaturesView(c api.CheckedSignatures) view {
+func signaturesView(c authorlog.CheckedSignatures) view {
 	v := view{value: c, names: []string{c.Repository + "@" + c.Digest}, header: []string{"STATE", "WHO", "SIGNED IN", "NOTE"}}
 	for _, s := range c.Signatures {
 		note := []string{}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/trust/archive"
@@ -30,12 +31,12 @@ func hashImage(ctx context.Context, source string) (transport.Passed, error) {
 
 // verifyImage judges the image in source with each of the proofs. It prints the first result that accepts the image,
 // or else a refusal.
-func verifyImage(ctx context.Context, g *global, by api.Checking, source string, proofs ...[]byte) error {
+func verifyImage(ctx context.Context, g *global, by authorlog.Checking, source string, proofs ...[]byte) error {
 	img, err := hashImage(ctx, source)
 	if err != nil {
 		return err
 	}
-	var refused *api.CheckedSignatures
+	var refused *authorlog.CheckedSignatures
 	failure := errNoAttachedProof
 	for _, proof := range proofs {
 		res, err := archive.CheckProof(ctx, img, proof, by)
@@ -55,11 +56,11 @@ func verifyImage(ctx context.Context, g *global, by api.Checking, source string,
 }
 
 // printAccepted prints the proof of an accepted image, and warns if only strangers signed it.
-func (g *global) printAccepted(res api.CheckedSignatures) error {
+func (g *global) printAccepted(res authorlog.CheckedSignatures) error {
 	if err := g.printProof(res); err != nil {
 		return err
 	}
-	vouches := func(s api.CheckedSignature) bool { return s.Trusted && s.State == people.Good }
+	vouches := func(s authorlog.CheckedSignature) bool { return s.Trusted && s.State == people.Good }
 	if !slices.ContainsFunc(res.Signatures, vouches) {
 		g.ui.note("nobody you trust vouches for this image, and anyone can use any name; " +
 			"to trust a signer: dockchain trust add NAME AUTHOR")
@@ -69,14 +70,14 @@ func (g *global) printAccepted(res api.CheckedSignatures) error {
 }
 
 // verifyAttached judges the image in source, an OCI layout or archive, with the proofs that are stored beside it.
-func verifyAttached(ctx context.Context, g *global, by api.Checking, source string) error {
+func verifyAttached(ctx context.Context, g *global, by authorlog.Checking, source string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {
 		return err
 	}
 	defer scratch.Close()
 	_, path, _, _ := splitPath(source)
-	all, err := transport.ReadBeside(ctx, path, api.ProofType, api.MaxSignaturesFile, scratch)
+	all, err := transport.ReadBeside(ctx, path, api.ProofType, authorlog.MaxSignaturesFile, scratch)
 	if err != nil {
 		return err
 	}
@@ -97,8 +98,8 @@ func classifyImageError(ctx context.Context, err error) error {
 		return err
 	}
 	for _, other := range []error{
-		transport.ErrNoSuchImage, transport.ErrSeveral, transport.ErrBadArchive, transport.ErrIncomplete,
-		transport.ErrUnreadable, transport.ErrAmbiguous, fs.ErrNotExist,
+		api.ErrNoSuchImage, api.ErrSeveralImages, api.ErrBadArchive, api.ErrIncompleteImage,
+		api.ErrUnreadableFile, transport.ErrAmbiguous, fs.ErrNotExist,
 	} {
 		if errors.Is(err, other) {
 			return err

@@ -116,7 +116,7 @@ func (v *pauseFlag) consumeDuration(cmd *cobra.Command, args []string) error {
 // request builds the API request from the flags. asked is false if they change nothing.
 func (o limitsOptions) request() (r api.LimitsRequest, asked bool, err error) {
 	r = api.LimitsRequest{Pause: o.pause.set, For: o.pause.duration, Resume: o.resume, Reset: o.reset}
-	if r.Change, err = parseRateChange(o.upload, o.download, o.classes); err != nil {
+	if r.LimitsChange, err = parseRateChange(o.upload, o.download, o.classes); err != nil {
 		return r, false, err
 	}
 	switch limited := o.lan == "limited"; o.lan {

@@ -68,7 +68,7 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 			return fmt.Errorf("inviting %s: %w", o.req.Name, err)
 		}
 		if res.Proposal != "" {
-			if err := o.write(res.Appended); err != nil {
+			if err := o.write(res.Said); err != nil {
 				return err
 			}
 			g.ui.note("The invitation works once the others have signed the proposal: dockchain author sign %s --key FILE", o.file)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport/engine"
 )
@@ -47,7 +48,7 @@ type quickstartResult struct {
 	Magnet         string             `json:"magnet"`
 	Digest         string             `json:"digest"`
 	Author         string             `json:"author"`
-	Verdict        api.Verdict        `json:"verdict"`
+	Verdict        ledger.Verdict     `json:"verdict"`
 	BytesFromPeers int64              `json:"bytes_from_peers"`
 	Seconds        map[string]float64 `json:"seconds"` // duration of each step
 	DockerRan      bool               `json:"docker_ran"`

@@ -75,7 +75,7 @@ func runSave(ctx context.Context, g *global, s archive.Saving) error {
 	}
 	s.Signing = g.ui.stopSpinner
 	res, err := archive.Save(ctx, from, s)
-	if errors.Is(err, transport.ErrNoSuchImage) {
+	if errors.Is(err, api.ErrNoSuchImage) {
 		err = &nameError{err, "to sign the file, name an image that it has: dockchain save IMAGE FILE --openpgp KEY"}
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/reputation/runs"
 )
 
 func newStandingCommand(g *global) command {
@@ -106,7 +107,7 @@ func weightText(w float64) string {
 
 // standingLines formats s, an image's reputation score, and each person's contribution to it. author, which may be
 // nil, is the score of all images by the same author. It is shown if it differs.
-func standingLines(u *ui, s, author *api.Standing) []string {
+func standingLines(u *ui, s, author *runs.Standing) []string {
 	if s == nil {
 		return nil
 	}
@@ -129,7 +130,7 @@ func peopleCountText(n int) string {
 }
 
 // contributionText formats one person's usage report and endorsement of an image.
-func contributionText(p api.RanSaid) string {
+func contributionText(p runs.Said) string {
 	var parts []string
 	if days := p.Clean + p.Bad; days > 0 {
 		text := "ran it on " + plural(days, "day")

@@ -7,11 +7,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/reputation/runs"
 )
 
 func TestStandingColumn(t *testing.T) {
 	t.Parallel()
-	one, other := api.Found{Ref: "alice/nginx:1", Standing: &api.Standing{Score: 80, People: 4}}, api.Found{Ref: "bob/nginx:1"}
+	one, other := api.Found{Ref: "alice/nginx:1", Standing: &runs.Standing{Score: 80, People: 4}}, api.Found{Ref: "bob/nginx:1"}
 	u := &ui{}
 	v := searchView(u, []api.Found{one, other})
 	if v.header[1] != "STANDING" || v.rows[0][1] != "80  4 people" || v.rows[1][1] != "-" || len(v.rows[1]) != len(v.header) {
@@ -25,7 +26,7 @@ func TestStandingColumn(t *testing.T) {
 // An upstream repository has no author, so its standing lists each person's contribution instead.
 func TestUpstreamStanding(t *testing.T) {
 	t.Parallel()
-	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: api.Standing{Score: 33, People: 1, Said: []api.RanSaid{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
+	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: runs.Standing{Score: 33, People: 1, Said: []runs.Said{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
 	v := authorStandingView(newUI(t.Output(), t.Output()), s, "postgres")
 	if d := cmp.Diff([]string{"", "standing 33 of 100, based on 1 person:", "  ann  signed it"}, v.lines); d != "" || v.rows[0][0] != "docker.io/library/postgres" || v.rows[0][1] != "33  1 person" {
 		t.Errorf("%q, (-want +got):\n%s", v.rows, d)
@@ -51,7 +52,7 @@ func TestCountedWithoutALog(t *testing.T) {
 
 func TestStandingLines(t *testing.T) {
 	t.Parallel()
-	s := &api.Standing{Score: 73, People: 3, Said: []api.RanSaid{
+	s := &runs.Standing{Score: 73, People: 3, Said: []runs.Said{
 		{Who: "ann", Weight: 1}, {Who: "cyd", Weight: 1, Endorsed: true}, {Who: "dan", Weight: 0.25, VouchedBy: []string{"cyd"}},
 	}}
 	s.Said[0].Clean, s.Said[0].Bad, s.Said[0].Endorsed, s.Said[2].Clean = 55, 1, true, 1
@@ -62,7 +63,7 @@ func TestStandingLines(t *testing.T) {
 		"  dan  ran it on 1 day; counts 25%, as cyd trusts their judgement",
 		"all images of this author: standing 50, based on 1 person",
 	}
-	if d := cmp.Diff(want, standingLines(newUI(t.Output(), t.Output()), s, &api.Standing{Score: 50, People: 1})); d != "" {
+	if d := cmp.Diff(want, standingLines(newUI(t.Output(), t.Output()), s, &runs.Standing{Score: 50, People: 1})); d != "" {
 		t.Error(d)
 	}
 	if got := standingLines(nil, nil, nil); got != nil {

@@ -56,7 +56,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 	for _, m := range all {
 		v.names = append(v.names, m.Peer)
 		if m.Silent {
-			v.rows = append(v.rows, []string{orDash(m.Name), u.missedState(m.Member), "-", "-", "-", "-", "-", m.Peer})
+			v.rows = append(v.rows, []string{orDash(m.Name), u.missedState(m.SiteMember), "-", "-", "-", "-", "-", m.Peer})
 			continue
 		}
 		today := api.PullFigures{}
@@ -88,7 +88,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 func missedMembers(all []api.MemberStatus) (missed []api.SiteMember) {
 	for _, m := range all {
 		if m.Silent {
-			missed = append(missed, m.Member)
+			missed = append(missed, m.SiteMember)
 		}
 	}
 	return missed

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/talk"
 )
 
 type talkOptions struct {
@@ -124,7 +125,7 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 
 func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 	if arg != "-" {
-		return api.TidyTalk(arg)
+		return talk.NormalizeText(arg)
 	}
 	b, err := loadFile(cmd.InOrStdin(), arg, 1<<20)
 	if err == nil {
@@ -133,7 +134,7 @@ func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return api.TidyTalk(string(b))
+	return talk.NormalizeText(string(b))
 }
 
 // confirm prints who will be able to read the message that "dockchain talk" is about to send, and asks for

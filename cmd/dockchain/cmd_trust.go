@@ -96,7 +96,7 @@ func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 	if err := rejectKeyURI(arg); err != nil {
 		return nil, err
 	}
-	text, err := loadFile(cmd.InOrStdin(), expandTilde(arg), people.MaxFile)
+	text, err := loadFile(cmd.InOrStdin(), expandTilde(arg), api.MaxTrustFile)
 	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(arg, "/\\") {
 		if _, err := people.ReadKeys([]byte(arg)); err == nil || (people.CheckName(strings.ToLower(typed.Word(arg))) == nil && !strings.Contains(arg, ".")) {
 			return []string{arg}, nil // an id, or a name that the node knows
@@ -125,10 +125,10 @@ func rejectKeyURI(arg string) error {
 	case !is && !strings.HasPrefix(arg, "pkcs11:"):
 		return nil
 	case strings.EqualFold(scheme, "http"), strings.EqualFold(scheme, "https"):
-		return fmt.Errorf("%w: it is a web address; download the file, compare it with what its owner says, and name the file", people.ErrBadKey)
+		return fmt.Errorf("%w: it is a web address; download the file, compare it with what its owner says, and name the file", api.ErrBadKey)
 	}
 	return fmt.Errorf("%w: it says where the key is; write it to a file with cosign public-key --key %s > "+
-		"cosign.pub, and name that file", people.ErrBadKey, shorten(arg, 80))
+		"cosign.pub, and name that file", api.ErrBadKey, shorten(arg, 80))
 }
 
 // maxKeyBatchBytes is the size at which "trust add" splits keys into another API request.

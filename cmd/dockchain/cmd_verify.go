@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -235,7 +236,7 @@ func copyCheckedLines(v api.Verified) []string {
 
 // untrustedAuthorLines returns a warning for a release that is valid, but is not the user's own and is backed by no
 // trust rule or trusted person.
-func untrustedAuthorLines(u *ui, ref string, v api.Verdict) []string {
+func untrustedAuthorLines(u *ui, ref string, v ledger.Verdict) []string {
 	if !v.Accepted || strings.HasPrefix(ref, "me/") {
 		return nil
 	}
@@ -257,7 +258,7 @@ func foreignLines(n int) []string {
 
 // reasonsForTTY formats an image's verification result for a terminal: a heading, then one line per check, failed
 // checks first.
-func reasonsForTTY(v api.Verdict) []string {
+func reasonsForTTY(v ledger.Verdict) []string {
 	lines := reasonLines(v)
 	if !v.Accepted {
 		lines[0] = "refused:"
@@ -269,7 +270,7 @@ func reasonsForTTY(v api.Verdict) []string {
 }
 
 // reasonLines formats an image's verification result as a heading followed by one line per check.
-func reasonLines(v api.Verdict) []string {
+func reasonLines(v ledger.Verdict) []string {
 	verdict := "accepted"
 	if !v.Accepted {
 		verdict = "rejected"

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -63,7 +64,7 @@ func loadPolicy(stdin io.Reader, name string) (string, error) {
 		err = errors.New("the file is empty")
 	}
 	if err != nil {
-		return "", fmt.Errorf("%w: %s: %w", api.ErrBadPolicy, name, err)
+		return "", fmt.Errorf("%w: %s: %w", policy.ErrMalformed, name, err)
 	}
 	return string(b), nil
 }

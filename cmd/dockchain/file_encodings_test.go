@@ -25,7 +25,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
@@ -174,7 +174,7 @@ func proofIn(file string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	checked, err := api.CheckSignatures(b, api.Checking{})
+	checked, err := authorlog.CheckSignatures(b, authorlog.Checking{})
 	if err != nil {
 		return nil, err
 	}

@@ -139,7 +139,7 @@ type windowConfig struct {
 func (c limitsConfig) apply(n *node.Config) error {
 	var errs []error
 	n.LoopbackLAN = c.LoopbackLAN
-	n.Budget = node.Budget{Connections: c.Connections, ConnectionsPerTorrent: c.ConnectionsPerTorrent, Peers: c.Peers}
+	n.Budget = api.LimitsBudget{Connections: c.Connections, ConnectionsPerTorrent: c.ConnectionsPerTorrent, Peers: c.Peers}
 	if c.RequestMemory != "" {
 		var err error
 		if n.Budget.RequestMemory, err = typed.Size(c.RequestMemory); err != nil {
@@ -162,7 +162,7 @@ func (c windowConfig) window() (node.BandwidthWindow, error) {
 		return w, err
 	}
 	w.Pause = c.Pause
-	w.Change, err = parseRateChange(c.Upload, c.Download, c.Class)
+	w.LimitsChange, err = parseRateChange(c.Upload, c.Download, c.Class)
 	return w, err
 }
 

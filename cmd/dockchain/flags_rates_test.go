@@ -129,8 +129,8 @@ func TestLimitsRequest(t *testing.T) {
 	t.Parallel()
 	up, limited := int64(5_000_000), true
 	for line, want := range map[string]api.LimitsRequest{
-		"--upload 5MB --lan limited":         {Change: api.LimitsChange{Upload: &up, LimitLAN: &limited}},
-		"--class lan=0 --class node=1MB:2MB": {Change: api.LimitsChange{Classes: map[string]node.Rates{"lan": {}, "node": {Upload: 1_000_000, Download: 2_000_000}}}},
+		"--upload 5MB --lan limited":         {LimitsChange: api.LimitsChange{Upload: &up, LimitLAN: &limited}},
+		"--class lan=0 --class node=1MB:2MB": {LimitsChange: api.LimitsChange{Classes: map[string]node.Rates{"lan": {}, "node": {Upload: 1_000_000, Download: 2_000_000}}}},
 		"--pause":                            {Pause: true},
 		"--pause=30m":                        {Pause: true, For: 1800e9},
 		"--resume --reset":                   {Resume: true, Reset: true},

@@ -16,11 +16,14 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/trust/archive"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 func TestExitCodes(t *testing.T) {
@@ -28,7 +31,7 @@ func TestExitCodes(t *testing.T) {
 	for want, errs := range map[int][]error{
 		0:   {nil},
 		1:   {errors.New("x"), api.ErrDamaged, api.ErrNoEngine, api.ErrNoSpace, api.ErrStorageQuota, api.ErrBroken, node.ErrLocked, node.ErrNewerData, syscall.EADDRINUSE},
-		2:   {&usageError{err: errors.New("x")}, api.ErrBadRequest, api.ErrUnknownHash, api.ErrBadLimit},
+		2:   {&usageError{err: errors.New("x")}, api.ErrBadRequest, metainfo.ErrUnknownHash, api.ErrBadLimit},
 		3:   {fmt.Errorf("%w: %w", errPartial, api.ErrNotFound)},
 		4:   {api.ErrNotYours, api.ErrAliasTaken, api.ErrUnauthorized, api.ErrRefused, api.ErrOverQuota, api.ErrPaused, errServiceNeedsRoot, errDataDirOwner, fs.ErrPermission, syscall.EACCES},
 		10:  {api.ErrNotFound, api.ErrNotGiven, api.ErrTimeout, api.ErrNoAlias, fs.ErrNotExist},
@@ -53,21 +56,21 @@ func TestEverySentinelHasAHint(t *testing.T) {
 	t.Parallel()
 	known := map[string]error{
 		"ErrNotFound": api.ErrNotFound, "ErrTimeout": api.ErrTimeout, "ErrNotYours": api.ErrNotYours,
-		"ErrNeedsOthers": api.ErrNeedsOthers, "ErrUnsigned": api.ErrUnsigned, "ErrOutdated": api.ErrOutdated,
+		"ErrNeedsOthers": api.ErrNeedsOthers, "ErrUnsigned": ledger.ErrUnsigned, "ErrOutdated": ledger.ErrConflict,
 		"ErrDownloading":  api.ErrDownloading,
 		"ErrKeeperAbsent": api.ErrKeeperAbsent,
 		"ErrNotGiven":     api.ErrNotGiven,
 		"ErrEngineDenied": api.ErrEngineDenied, "ErrNameTaken": api.ErrNameTaken, "ErrNotLoaded": api.ErrNotLoaded, "ErrElsewhere": api.ErrElsewhere,
-		"ErrBadRequest": api.ErrBadRequest, "ErrUnknownHash": api.ErrUnknownHash, "ErrNoAlias": api.ErrNoAlias, "ErrAliasTaken": api.ErrAliasTaken, "ErrNoEngine": api.ErrNoEngine,
+		"ErrBadRequest": api.ErrBadRequest, "ErrUnknownHash": metainfo.ErrUnknownHash, "ErrNoAlias": api.ErrNoAlias, "ErrAliasTaken": api.ErrAliasTaken, "ErrNoEngine": api.ErrNoEngine,
 		"ErrOffline": api.ErrOffline, "ErrRejected": api.ErrRejected, "ErrNoSpace": api.ErrNoSpace, "ErrOverQuota": api.ErrOverQuota, "ErrStorageQuota": api.ErrStorageQuota,
 		"ErrNotRunning": api.ErrNotRunning, "ErrUnauthorized": api.ErrUnauthorized, "ErrRefused": api.ErrRefused,
 		"ErrNotOpen": api.ErrNotOpen, "ErrUndecided": api.ErrUndecided, "ErrManyFetches": api.ErrManyFetches,
 		"ErrTooLarge": api.ErrTooLarge, "ErrKeysAsked": api.ErrKeysAsked, "ErrNotYourNode": api.ErrNotYourNode, "ErrBroken": api.ErrBroken,
-		"ErrRevoked": api.ErrRevoked, "ErrRetired": api.ErrRetired, "ErrFrozen": api.ErrFrozen,
-		"ErrTransferred": api.ErrTransferred, "ErrWrongState": api.ErrWrongState, "ErrBadSignature": api.ErrBadSignature,
+		"ErrRevoked": ledger.ErrRevoked, "ErrRetired": ledger.ErrRetired, "ErrFrozen": ledger.ErrFrozen,
+		"ErrTransferred": ledger.ErrTransferred, "ErrWrongState": ledger.ErrWrongState, "ErrBadSignature": ledger.ErrBadSignature,
 		"ErrCopied": api.ErrCopied, "ErrReplaced": api.ErrReplaced, "ErrRestored": api.ErrRestored, "ErrOwnFrozen": api.ErrOwnFrozen,
 		"ErrBehind": api.ErrBehind, "ErrDiverged": api.ErrDiverged, "ErrUnwitnessed": api.ErrUnwitnessed,
-		"ErrNoPolicy": api.ErrNoPolicy, "ErrBadPolicy": api.ErrBadPolicy,
+		"ErrNoPolicy": api.ErrNoPolicy, "ErrBadPolicy": policy.ErrMalformed,
 		"ErrUpstream": api.ErrUpstream, "ErrUpstreamDenied": api.ErrUpstreamDenied, "ErrUpstreamLimited": api.ErrUpstreamLimited,
 		"ErrPaused": api.ErrPaused, "ErrDamaged": api.ErrDamaged, "ErrKept": api.ErrKept, "ErrInUse": api.ErrInUse, "ErrBadLimit": api.ErrBadLimit, "ErrNotKept": api.ErrNotKept,
 		"ErrSealed": api.ErrSealed, "ErrNoReaderKey": api.ErrNoReaderKey, "ErrNoQuestions": api.ErrNoQuestions,

@@ -23,7 +23,6 @@ import (
 // Their meaning is that of the comments in the source.
 func apiPage(t *testing.T) string {
 	p := &typesPage{page: newPage(t, "http-api.md"), t: t, source: map[string]map[string]typeComments{}, told: map[reflect.Type]bool{}}
-	p.names = p.aliases()
 	text, err := os.ReadFile("testdata/http-api.md")
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +51,6 @@ func apiPage(t *testing.T) string {
 type typesPage struct {
 	*page
 	t      *testing.T
-	names  map[string]string                  // by "package.Type", where the API calls it otherwise
 	source map[string]map[string]typeComments // by package and type
 	told   map[reflect.Type]bool
 	next   []reflect.Type // to be described
@@ -153,17 +151,10 @@ func (p *typesPage) kind(typ reflect.Type) string {
 			p.told[typ] = true
 			p.next = append(p.next, typ)
 		}
-		name := p.nameOf(typ)
+		name := typ.Name()
 		return "[" + name + "](" + anchor(name) + ")"
 	}
 	return "number"
-}
-
-func (p *typesPage) nameOf(typ reflect.Type) string {
-	if name := p.names[filepath.Base(typ.PkgPath())+"."+typ.Name()]; name != "" {
-		return name
-	}
-	return typ.Name()
 }
 
 // describeNext describes the types that were named, and those that they name.
@@ -178,7 +169,7 @@ func (p *typesPage) describeNext() {
 // describe writes the fields of a type. Those that need no words share a row.
 func (p *typesPage) describe(typ reflect.Type) {
 	comments := p.commentsOf(typ)
-	p.add("### "+p.nameOf(typ), p.marked(capital(withJSONNames(typ, inJSON(comments.doc, typ.Name())))))
+	p.add("### "+typ.Name(), p.marked(capital(withJSONNames(typ, inJSON(comments.doc, typ.Name())))))
 	p.table([]string{"Field", "Value", "Meaning"}, p.rows(typ, nil))
 }
 
@@ -232,7 +223,7 @@ func meanings() map[string]string {
 
 // meaning is the comment of a field, with the names that JSON has.
 func (p *typesPage) meaning(typ reflect.Type, field, comment string) string {
-	if better := meanings()[p.nameOf(typ)+"."+field]; better != "" {
+	if better := meanings()[typ.Name()+"."+field]; better != "" {
 		return p.marked(better)
 	}
 	comment = inJSON(comment, field)
@@ -290,17 +281,6 @@ func (p *typesPage) commentsOf(typ reflect.Type) typeComments {
 	return c
 }
 
-// aliases are the names that package api gives to types of others.
-func (p *typesPage) aliases() map[string]string {
-	names := map[string]string{}
-	p.eachType(filepath.Join("..", "..", "node", "api"), func(s *ast.TypeSpec, _ string) {
-		if of, ok := s.Type.(*ast.SelectorExpr); ok && s.Assign.IsValid() {
-			names[of.X.(*ast.Ident).Name+"."+of.Sel.Name] = s.Name.Name
-		}
-	})
-	return names
-}
-
 func (p *typesPage) eachType(dir string, do func(s *ast.TypeSpec, doc string)) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil || len(files) == 0 {
@@ -321,7 +301,8 @@ func (p *typesPage) eachType(dir string, do func(s *ast.TypeSpec, doc string)) {
 			}
 			for _, s := range g.Specs {
 				s := s.(*ast.TypeSpec)
-				do(s, g.Doc.Text()+s.Doc.Text())
+				doc, _, _ := strings.Cut(g.Doc.Text()+s.Doc.Text(), "\nSee [Client.") // the rest is only for Go programs
+				do(s, doc)
 			}
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
 
@@ -53,8 +53,8 @@ func (e permanentError) Unwrap() error { return e.error }
 // disk.
 func isPermanent(err error) bool {
 	return slices.ContainsFunc([]error{
-		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, api.ErrBadPolicy, api.ErrSiteSecret,
-		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, people.ErrBadFile, fs.ErrPermission, fs.ErrNotExist,
+		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, policy.ErrMalformed, api.ErrSiteSecret,
+		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, api.ErrBadTrustFile, fs.ErrPermission, fs.ErrNotExist,
 		sentinel.ErrGateway,
 	}, func(lasting error) bool { return errors.Is(err, lasting) })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // tabled has a command for each function that makes a table, as it runs in this order. ID stands for
@@ -149,7 +150,7 @@ func TestViewsFitTerminals(t *testing.T) {
 		views := goldenViews(u)
 		long := strings.Repeat("a-name/", 9) + "app:1"
 		views["verify --all"] = imagesView(api.CheckedAll{Images: []api.Checked{{Names: []string{"debian:12", long}, State: "refused", Why: strings.Repeat("revoked ", 20)}}})
-		views["signatures"] = signaturesView(api.CheckedSignatures{Repository: long, Signatures: []api.CheckedSignature{{Name: "ann", State: "good", Why: strings.Repeat("revoked ", 20)}}})
+		views["signatures"] = signaturesView(authorlog.CheckedSignatures{Repository: long, Signatures: []authorlog.CheckedSignature{{Name: "ann", State: "good", Why: strings.Repeat("revoked ", 20)}}})
 		failed := api.FetchRecord{Ref: long, ID: "7"}
 		failed.State, failed.Done, failed.Total, failed.Why = api.FetchFailed, 1e7, 9e9, strings.Repeat("nobody has it ", 9)
 		views["fetches"] = fetchesView(u, []api.FetchRecord{failed})

@@ -18,8 +18,10 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
@@ -52,12 +54,12 @@ func goldenViews(u *ui) map[string]view {
 		d      = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 		magnet = "magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567&dn=alice%2Fdebian%3A12&xl=124000000"
 	)
-	verdict := api.Verdict{Accepted: true}
+	verdict := ledger.Verdict{Accepted: true}
 	if err := json.Unmarshal([]byte(`{"accepted":false,"reasons":[
 		{"rule":"signed","ok":true,"text":"signed by its author"},{"rule":"grown","ok":false,"text":"the log shrank"}]}`), &verdict); err != nil {
 		panic(err)
 	}
-	good := api.Verdict{Accepted: true, Reasons: verdict.Reasons[:1]}
+	good := ledger.Verdict{Accepted: true, Reasons: verdict.Reasons[:1]}
 	found := api.Found{
 		Ref: "alice/debian:12", Digest: d, Magnet: magnet, Author: author, Title: "Debian", Description: "bookworm " + hostile,
 		Labels: map[string]string{"team": "blue", "a": hostile}, Platforms: []string{"linux/amd64", "linux/arm64"},
@@ -142,9 +144,9 @@ func goldenViews(u *ui) map[string]view {
 			{ID: 1, Started: created, Name: "alice/debian:12", State: api.PullFailed, Why: "no peer has it" + hostile},
 		}),
 		"status-site": membersView(u, []api.MemberStatus{
-			{Member: api.SiteMember{Peer: "12D3KooWA", Name: "ci-1"}, Version: "v1.0.0", Started: created, Peers: 2, Images: 3, Bytes: 1_240_000_000, Today: new(pulledOf()),
+			{SiteMember: api.SiteMember{Peer: "12D3KooWA", Name: "ci-1"}, Version: "v1.0.0", Started: created, Peers: 2, Images: 3, Bytes: 1_240_000_000, Today: new(pulledOf()),
 				RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 17, Window: 21600, Checked: created}}},
-			{Member: api.SiteMember{Peer: "12D3KooWB", Name: "ci-2" + hostile, LastContact: created, Reason: "silent"}, Silent: true},
+			{SiteMember: api.SiteMember{Peer: "12D3KooWB", Name: "ci-2" + hostile, LastContact: created, Reason: "silent"}, Silent: true},
 		}),
 		"index-rebuild": reindexView(12),
 		"stats":         statsView([]api.RepositoryStats{statsOf(created), {Name: "empty"}}, false),
@@ -181,8 +183,8 @@ func goldenViews(u *ui) map[string]view {
 		"ledger-log": logView(api.Log{Author: author, Size: 7, Root: "CsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=", Frozen: "fork " + hostile,
 			Entries: []api.LogEntry{inception, released}}),
 		"ledger-show":   entryView(withStatement),
-		"ledger-verify": checkedView(api.CheckedProof{Kind: "latest", Ref: author + "/debian:12", Digest: d, Infohash: "0123456789abcdef0123456789abcdef01234567", Entry: withStatement, Origin: "public/l/" + author, Size: 7, Root: "CsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I="}),
-		"ledger-verify-entry": checkedView(api.CheckedProof{Kind: "entry", Entry: inception, Origin: "public/l/" + author, Size: 7,
+		"ledger-verify": checkedView(authorlog.CheckedProof{Kind: "latest", Ref: author + "/debian:12", Digest: d, Infohash: "0123456789abcdef0123456789abcdef01234567", Entry: withStatement, Origin: "public/l/" + author, Size: 7, Root: "CsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I="}),
+		"ledger-verify-entry": checkedView(authorlog.CheckedProof{Kind: "entry", Entry: inception, Origin: "public/l/" + author, Size: 7,
 			Root: "CsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I="}),
 		"ledger-prove":  proofView(api.LedgerProof{Ref: "alice/debian:12", Author: author, Entry: 4, Kind: "latest", Proof: `{"last":{}}`}),
 		"ledger-export": exportedView(api.ExportedLog{Author: author, Dir: "/srv/log", Size: 7}),

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 func wantPhrases(t *testing.T, shown string, phrases ...string) {
@@ -29,7 +30,7 @@ func TestTablesKeepReasons(t *testing.T) {
 			wantPhrases(t, u.writeFitted(pullsView(u, []api.PullRecord{pull}), width, false), name, "failed registry 21 MB", why)
 			for _, v := range []view{
 				imagesView(api.CheckedAll{Images: []api.Checked{{Names: []string{name}, State: "refused", Why: why}}}),
-				signaturesView(api.CheckedSignatures{Signatures: []api.CheckedSignature{{Name: "ann", Why: why}}}),
+				signaturesView(authorlog.CheckedSignatures{Signatures: []authorlog.CheckedSignature{{Name: "ann", Why: why}}}),
 				repoView(u, repo),
 				trustView(trust),
 			} {

@@ -19,14 +19,8 @@ const (
 	NoImages   BackupImages = "false" // none
 )
 
-// LostBlobs is the result of [Client.LostBlobs]. It describes the blobs of own, kept and pushed images that the node
-// once had, and that are missing.
-//
-// See [health.LostBlobs] for its fields.
-type LostBlobs = health.LostBlobs
-
 // LostBlobs looks for missing blobs. It hashes none.
-func (c *Client) LostBlobs(ctx context.Context) (lost LostBlobs, err error) {
+func (c *Client) LostBlobs(ctx context.Context) (lost health.LostBlobs, err error) {
 	err = c.call(ctx, http.MethodGet, "lost-blobs", nil, &lost)
 	return lost, err
 }

@@ -4,24 +4,39 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"time"
 
-	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
+	"github.com/dockchains/dockchain/ledger"
 )
-
-// Block is an entry of the blocklist: an image, repository or author that the node neither serves nor fetches.
-//
-// See [authorlog.Block] for its fields.
-type Block = authorlog.Block
-
-// BlockRequest asks [Client.Block] to add an entry to the blocklist. Set Target to an image, a repository or an author.
-// Reason is shown to clients whose request is refused.
-//
-// See [retention.BlockRequest] for its fields.
-type BlockRequest = retention.BlockRequest
 
 type BlocksResponseBody struct {
 	Blocks []Block `json:"blocks"`
+}
+
+// Block is a blocklist entry: an image, repository or author that this node neither serves nor fetches.
+type Block struct {
+	Kind string `json:"kind"` // what is blocked: "image", "repository" or "author"
+	// ID identifies what is blocked. For an image, it is the digest, or the infohash if only a magnet link is known.
+	// For a repository, it is AUTHOR-ID/REPO or HOST/REPO. For an author, it is the author's id.
+	ID     string    `json:"id"`
+	Name   string    `json:"name"`   // the name you gave when blocking
+	Reason string    `json:"reason"` // why it is blocked; shown to clients whose request is refused
+	Since  time.Time `json:"since"`
+}
+
+// Refusal returns the error for a request for the image ref that this blocklist entry forbids.
+func (b Block) Refusal(ref string) error {
+	return &RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{BlockedReason(b.Name, b.Reason)}}}
+}
+
+// BlockRequest asks the node to stop serving and fetching an image, a repository or an author's images.
+//
+// See [Client.Block]. Set Target to an image, a repository or an author. Reason is shown to clients whose request is
+// refused.
+type BlockRequest struct {
+	// Target is an image (a name with a tag, a digest or a magnet link), a repository or an author.
+	Target string `json:"target"`
+	Reason string `json:"reason"` // one line of at most 500 characters, which guests can read
 }
 
 // Blocks returns the blocklist, newest first.

@@ -5,16 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-
-	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/query/imagesearch"
 )
-
-// CacheDetails describes a cached image of another registry: how many signatures the node has stored for it, and which
-// members of the site have it. [Client.CacheDetails] returns it.
-//
-// See [authorlog.CacheDetails] for its fields.
-type CacheDetails = authorlog.CacheDetails
 
 type CacheDetailsRequestBody struct {
 	Images []string `json:"images"` // HOST/REPO@DIGEST
@@ -24,10 +15,30 @@ type CacheDetailsResponseBody struct {
 	Details []CacheDetails `json:"details"` // in the order of the request
 }
 
+const (
+	// MaxHolderQuery limits the images in one call of [listing.Cache.Holders].
+	MaxHolderQuery = 500
+)
+
+// CacheDetails are the facts about a cached image that cost too much for every list. Show includes them.
+//
+// See [Client.CacheDetails].
+type CacheDetails struct {
+	// Signatures is the number of cosign signatures that this node has stored, valid or not.
+	Signatures int `json:"signatures,omitempty"`
+	// Members are the members of the site that have a complete platform.
+	Members []CacheHolder `json:"members,omitempty"`
+	// MembersUnknown is the number of members that did not answer, or are too old to. They may have the image too.
+	MembersUnknown int `json:"members_unknown,omitempty"`
+}
+
+// MaxCacheDetails limits the images in one call of [imagesearch.Service.CacheDetails].
+const MaxCacheDetails = 2 * MaxHolderQuery
+
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The node asks all members of its site.
 func (c *Client) CacheDetails(ctx context.Context, names []string) ([]CacheDetails, error) {
 	var all []CacheDetails
-	for batch := range slices.Chunk(names, imagesearch.MaxCacheDetails) {
+	for batch := range slices.Chunk(names, MaxCacheDetails) {
 		var res CacheDetailsResponseBody
 		if err := c.call(ctx, http.MethodPost, "cache/details", CacheDetailsRequestBody{batch}, &res); err != nil {
 			return nil, err

@@ -6,17 +6,22 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/trust/trustpolicy"
+	"github.com/dockchains/dockchain/reputation/runs"
 )
-
-// FullName is an image or author that matches an abbreviated name. [Client.FullImages] and [Client.FullAuthors] return
-// it.
-//
-// See [trustpolicy.FullName] for its fields.
-type FullName = trustpolicy.FullName
 
 type FullNamesResponseBody struct {
 	Names []FullName `json:"names"`
+}
+
+// FullName is one possible expansion of an abbreviated image name or author id.
+//
+// See [Client.FullImages] and [Client.FullAuthors].
+type FullName struct {
+	// Name is the image as search lists it, or the author's id.
+	Name     string         `json:"name"`
+	Author   string         `json:"author"`             // the matching author; "" for an image of Docker Hub
+	Known    bool           `json:"known"`              // the author is you, someone you gave an alias, or someone you trust
+	Standing *runs.Standing `json:"standing,omitempty"` // the image's score
 }
 
 // FullImages returns the images that match name, which lacks an author or has an abbreviated author id. It returns

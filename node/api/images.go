@@ -5,45 +5,117 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
-
-	"github.com/dockchains/dockchain/node/query/views"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
+	"time"
 )
 
-// ImagesHere is the result of [Client.Images]: a page of the images on the node's disk, largest first, with the disk
-// usage of each kind.
+// MissingReleases describes your own releases that are not on this disk, as after restoring a backup without images.
+type MissingReleases struct {
+	Count    int      `json:"count"`
+	Refs     []string `json:"refs"`                // their names, newest first, 100 at most
+	AtKeeper bool     `json:"at_keeper,omitempty"` // your keeper had them all when it was last asked
+}
+
+// RevokedImage is an image on this node that its author revoked.
+type RevokedImage struct {
+	Ref    string `json:"ref"`
+	Digest string `json:"digest"`
+	Reason string `json:"reason"` // why it was revoked, as a sentence fragment
+}
+
+// ImagesRequest selects a page of the local images.
 //
-// See [retention.ImagesHere] for its fields.
-type ImagesHere = retention.ImagesHere
+// See [Client.Images]. The zero value selects the 100 largest. Set Limit and Offset for other pages, or Kind to list
+// only one kind, such as "pinned".
+type ImagesRequest struct {
+	Kind          string // list only images of this kind, such as "pinned"; "" for all
+	Limit, Offset int    // Limit defaults to 100 and is at most 1000
+}
 
-// ImagesRequest selects the page of local images that [Client.Images] returns. The zero value selects the 100 largest.
-// Set Limit and Offset for other pages, or Kind to list only one kind, such as "pinned".
+// ImageHere is an image on this node.
+type ImageHere struct {
+	Ref       string    `json:"ref"`              // its first name, or its digest
+	Signer    string    `json:"signer,omitempty"` // who signed the release named in ref, in the format of search results
+	Names     []string  `json:"names,omitempty"`  // its other names, also in other registries
+	Digest    string    `json:"digest"`
+	Magnet    string    `json:"magnet,omitempty"`
+	Size      int64     `json:"size"` // bytes, including files that other images use too
+	Kind      string    `json:"kind"`
+	Pinned    bool      `json:"pinned,omitempty"`
+	Used      time.Time `json:"used"`                // when it was last used
+	Holders   *int      `json:"holders,omitempty"`   // number of other nodes that have the image, if counted
+	Platforms []string  `json:"platforms,omitempty"` // the platforms on this node, os/arch[/variant]
+	Partial   bool      `json:"partial,omitempty"`   // the image has other platforms too
+	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
+	// RevokedNames are those of ref and names under which the image is revoked.
+	RevokedNames []string `json:"revoked_names,omitempty"`
+	// FormerNames are those of ref and names that are not revoked, but now mean another image.
+	FormerNames []string `json:"former_names,omitempty"`
+	// Cached is set if the image was pulled from another registry.
+	Cached *Cached `json:"cached,omitempty"`
+	// OnlyHere marks the current release of one of your tags, if no other node is known to hold it.
+	OnlyHere bool `json:"only_here,omitempty"`
+}
+
+// KindHere is the disk usage of one kind of content. Files that several images share count once.
+type KindHere struct {
+	Kind   string `json:"kind"`
+	Images int    `json:"images"`
+	Bytes  int64  `json:"bytes"`
+}
+
+// ImagesHere is a page of local images, largest first, with the disk usage of each kind.
 //
-// See [retention.ImagesRequest] for its fields.
-type ImagesRequest = retention.ImagesRequest
+// See [Client.Images].
+type ImagesHere struct {
+	Total  int         `json:"total"` // number of images of the requested kind
+	Bytes  int64       `json:"bytes"` // bytes of these images; without a kind, of the whole data directory
+	Kinds  []KindHere  `json:"kinds"`
+	Images []ImageHere `json:"images"`
+	// ImageBytes is the size of all image files, as in the status; with a kind, of the files of that kind.
+	ImageBytes int64 `json:"image_bytes,omitempty"`
+	// Reserved is the part of the database's bytes that is only set aside, so that the node can start on a full disk.
+	Reserved int64 `json:"reserved,omitempty"`
+}
 
-// RemoveRequest asks [Client.Remove] to delete an image from the node's disk. Set Image to a name, digest or magnet
-// link. Set Yes to confirm the removal of an image that you published, share or pinned.
+// Add adds bytes to the usage of kind and to the total. Use it for data other than image files.
+func (h *ImagesHere) Add(kind string, bytes int64) {
+	if bytes <= 0 {
+		return
+	}
+	h.Bytes += bytes
+	i := slices.IndexFunc(h.Kinds, func(k KindHere) bool { return k.Kind == kind })
+	if i < 0 {
+		h.Kinds = append(h.Kinds, KindHere{Kind: kind})
+		i = len(h.Kinds) - 1
+	}
+	h.Kinds[i].Bytes += bytes
+}
+
+// RemoveRequest asks to delete an image from this node.
 //
-// See [retention.RemoveRequest] for its fields.
-type RemoveRequest = retention.RemoveRequest
+// See [Client.Remove]. Set Image to a name, digest or magnet link. Set Yes to confirm the removal of an image that you
+// published, share or pinned.
+type RemoveRequest struct {
+	Image string // a name, digest or magnet link
+	// Yes confirms the removal of an image that the user published, shares or pinned.
+	Yes bool
+	// DryRun only returns the names that the image would lose and keep.
+	DryRun bool
+}
 
-// RemovedImage is the result of [Client.Remove]: the names that were removed, the names that remain, and the bytes
-// freed.
+// RemovedImage is the result of a removal.
 //
-// See [retention.Removed] for its fields.
-type RemovedImage = retention.Removed
-
-// Types that describe local images and their disk usage.
-type (
-	ImageHere    = retention.ImageHere
-	KindHere     = retention.KindHere
-	RevokedImage = retention.RevokedImage
-)
-
-// MissingReleases describes the user's own releases that are not on the disk.
-type MissingReleases = views.MissingReleases
+// See [Client.Remove].
+type RemovedImage struct {
+	Ref    string   `json:"ref"`             // its name, or its digest
+	Names  []string `json:"names,omitempty"` // other names that were removed with it
+	Digest string   `json:"digest"`          // digest of the manifest or index
+	Freed  int64    `json:"freed"`           // bytes of files that nothing else needs
+	Left   []string `json:"left,omitempty"`  // names that the image still has on this node
+	Notes  []string `json:"notes,omitempty"` // side effects that the user should know about
+}
 
 // Remove removes an image from the node's disk.
 func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, error) {

@@ -2,44 +2,108 @@ package api
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/node/audit/journal"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Types for the journal, the tamper-evident log of events on the node's machine.
-type (
-	JournalEntry   = journal.Entry
-	JournalPeriod  = journal.Period
-	JournalProved  = journal.Proved
-	JournalWitness = journal.ProvedWitness
-	JournalFault   = journal.Fault
-	JournalBefore  = journal.Predecessor
-	JournalSeen    = authorlog.JournalSeen
-	JournalLost    = journal.LostJournal
-)
+// JournalLost is a journal of this author that is missing here, and that this node only knows of
+// because witnesses cosigned it.
+type JournalLost struct {
+	Journal  uint64    `json:"journal,string"`   // random ID of the missing journal
+	Cosigned uint64    `json:"cosigned"`         // number of entries that witnesses had cosigned
+	Last     time.Time `json:"last"`             // time of the last cosignature
+	Noticed  time.Time `json:"noticed,omitzero"` // when the node recorded the loss; omitted if it has not yet
+}
 
-// Results of comparing a journal with a witness's record of it.
+// JournalPeriod holds what the events within a time range do not show.
+type JournalPeriod struct {
+	// Running has an earlier entry for each container that was already running when the range began, with the name
+	// that it had then.
+	Running []JournalEntry `json:"running,omitempty"`
+	// Possible has an entry for each container that may have run in the range, but whose start or end is unknown.
+	Possible []JournalEntry `json:"possible,omitempty"`
+	Gaps     []JournalEntry `json:"gaps,omitempty"`  // the gaps that overlap the range, also those that end after it
+	Lacks    []string       `json:"lacks,omitempty"` // what else may be missing, in words
+}
+
+// JournalBefore describes an earlier journal of this node, which a new one replaced.
+type JournalBefore struct {
+	Journal  uint64 `json:"journal,string"` // random ID of the earlier journal
+	Cosigned uint64 `json:"cosigned"`       // number of its entries that witnesses had cosigned
+	// Restored is true if the journal is gone because the node was restored from a backup, which contains no journal.
+	// Otherwise the journal disappeared.
+	Restored bool      `json:"restored"`
+	Time     time.Time `json:"time"` // when the node noticed that the journal was gone
+}
+
+// ErrBadJournalProof means that a journal proof is malformed or was tampered with.
+var ErrBadJournalProof = errors.New("not a proof of a journal entry")
+
+// JournalProved is a journal entry whose inclusion in an author's journal has been verified.
+type JournalProved struct {
+	JournalEntry
+
+	Author  ledger.AuthorID `json:"author"`
+	Journal uint64          `json:"journal"` // random ID of the journal that has the entry
+	Size    uint64          `json:"size"`    // number of entries under the signed checkpoint
+	// Witnesses lists the keys that cosigned the checkpoint. The proof does not show who owns them.
+	Witnesses []JournalWitness `json:"witnesses"`
+}
+
+// JournalWitness is the key and time of a verified cosignature.
+type JournalWitness struct {
+	Key  string    `json:"key"` // C2SP verifier key
+	Time time.Time `json:"time"`
+}
+
+// JournalEntry is an event with its sequence number in the journal.
+type JournalEntry struct {
+	Number uint64 `json:"number"`
+	runs.Event
+}
+
+// JournalFault is a range of changed or missing journal entries. It includes From and excludes To.
+type JournalFault struct {
+	From uint64 `json:"from"`
+	To   uint64 `json:"to"`
+	What string `json:"what"` // "changed" or "missing"
+}
+
+func (f JournalFault) String() string {
+	if f.To == f.From+1 {
+		return fmt.Sprintf("entry %d is %s", f.From, f.What)
+	}
+	return fmt.Sprintf("entries %d to %d are %s", f.From, f.To-1, f.What)
+}
+
+// JournalSeen is the result of comparing this node's audit journal with what one witness has cosigned.
+type JournalSeen struct {
+	Witness string `json:"witness"` // the witness's name in the policy
+	// State is "same", "ahead" (it cosigned more entries than there are here), "different", "unseen"
+	// or "no answer".
+	State string `json:"state"`
+	Size  uint64 `json:"size"` // number of entries that the witness cosigned
+	Why   string `json:"why,omitempty"`
+}
+
+// Values of JournalSeen.State.
 const (
-	JournalSame      = authorlog.JournalSame
-	JournalAhead     = authorlog.JournalAhead
-	JournalDifferent = authorlog.JournalDifferent
-	JournalUnseen    = authorlog.JournalUnseen
-	JournalNoAnswer  = authorlog.JournalNoAnswer
+	JournalSame      = "same"      // the audit journal entries that the witness cosigned match the local ones
+	JournalAhead     = "ahead"     // the witness cosigned audit journal entries that this node lacks
+	JournalDifferent = "different" // the witness cosigned other audit journal entries than the local ones
+	JournalUnseen    = "unseen"    // the witness does not know the journal
+	JournalNoAnswer  = "no answer"
 )
 
-// ErrBadJournalProof means that a journal proof is invalid.
-var ErrBadJournalProof = journal.ErrBadProof
-
-// MaxJournalProof is the maximum size in bytes of a proof that an entry is in a node's event journal.
-const MaxJournalProof = journal.MaxProof
-
-// CheckJournalProof verifies a proof from ProveJournal offline, and returns the proven entry.
-func CheckJournalProof(b []byte) (JournalProved, error) { return journal.CheckProof(b) }
+// IsBad reports whether the local journal lacks entries that the witness has cosigned, or has different ones.
+func (s JournalSeen) IsBad() bool { return s.State == JournalAhead || s.State == JournalDifferent }
 
 // JournalRequest selects a page of journal entries: the latest, those before Before, or those starting at From.
 type JournalRequest struct {

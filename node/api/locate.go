@@ -4,37 +4,43 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-
-	"github.com/dockchains/dockchain/node/private/multinet"
-)
-
-// LocateRequest asks [Client.Locate] which of the node's networks an image, author or discussion thread belongs to.
-// Most callers set only Target.
-//
-// See [multinet.LocateRequest] for its fields.
-type LocateRequest = multinet.LocateRequest
-
-// Location is the result of [Client.Locate]: the network that the target belongs to, and what the target is called
-// there.
-//
-// See [multinet.Location] for its fields.
-type Location = multinet.Location
-
-// Purpose says what the caller of [Client.Locate] will do with the target.
-type Purpose = multinet.Purpose
-
-// Values of LocateRequest.Purpose, which says what the caller will do with the image or ID that it looks up.
-const (
-	ToRead   = multinet.ToRead
-	ToSign   = multinet.ToSign
-	ToRevoke = multinet.ToRevoke
-	ToRemove = multinet.ToRemove
-	ToTalk   = multinet.ToTalk
 )
 
 // A Locator finds which of the node's networks knows a given image digest or author ID. [Client] implements it.
 type Locator interface {
 	Locate(context.Context, LocateRequest) (Location, error)
+}
+
+// A Purpose is what the caller will do with the image or ID that it looks up. [multinet.Locate] uses it to choose among several
+// networks that know the same image.
+type Purpose string
+
+// The purposes of a lookup.
+const (
+	ToRead   Purpose = "read"
+	ToSign   Purpose = "sign"
+	ToRevoke Purpose = "revoke"
+	ToRemove Purpose = "remove"
+	ToTalk   Purpose = "talk" // to discuss the target, which may also be a discussion thread's ID
+)
+
+// LocateRequest asks which of the node's networks an image, author or discussion thread belongs to.
+//
+// See [Client.Locate]. Most callers set only Target.
+type LocateRequest struct {
+	Target  string
+	Purpose Purpose // what the caller will do with the target; "" means ToRead
+	// Default is the network that the caller would use otherwise. It wins a tie. "" means the primary network.
+	Default string
+}
+
+// Location is the network that an image, author or discussion thread belongs to.
+//
+// See [Client.Locate].
+type Location struct {
+	Network string   `json:"network,omitempty"` // the network's name; "" if the target is a name or no network knows it
+	Target  string   `json:"target"`            // what to call the target in that network
+	Also    []string `json:"also,omitempty"`    // other networks that have the same image
 }
 
 // Locate finds which of the networks that the node has joined contains req.Target, an image digest or an ID.

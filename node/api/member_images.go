@@ -3,18 +3,19 @@ package api
 import (
 	"context"
 	"net/http"
-
-	"github.com/dockchains/dockchain/node/private/members"
 )
-
-// MissingImage is an image that a member of a private network has validly released, but that this node has not fully
-// downloaded. [Client.MissingImages] lists such images.
-//
-// See [members.MissingImage] for its fields.
-type MissingImage = members.MissingImage
 
 type MissingImagesResponseBody struct {
 	Images []MissingImage `json:"images"`
+}
+
+// MissingImage is a member's valid release that is not completely on this node.
+//
+// See [Client.MissingImages].
+type MissingImage struct {
+	Ref    string `json:"ref"` // NAME/REPO:TAG, or NAME/REPO@DIGEST if the tag has moved on
+	Digest string `json:"digest"`
+	Size   int64  `json:"size"`
 }
 
 // MissingImages lists the valid releases by one member of a private network that the network's founder has not fully

@@ -2,56 +2,109 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Network describes a public or private network that the node takes part in, as [Client.Networks] lists it.
+// InviteRequest asks to let somebody into a private network.
 //
-// See [members.Network] for its fields.
-type Network = members.Network
+// See [Client.Invite]. Set Name to what the members will call the newcomer. ReadOnly and Until limit the membership.
+type InviteRequest struct {
+	Name     string    `json:"name"`                // what all members call the newcomer
+	ReadOnly bool      `json:"read_only,omitempty"` // may download and seed, but not publish
+	Until    time.Time `json:"until,omitzero"`      // when the membership ends; default: never
+	// At are up to three addresses by which the newcomer finds the network, as multiaddrs.
+	// Default: this node's.
+	At []string `json:"at,omitempty"`
+	Way
+}
 
-// NetworkMember is somebody who was invited to a private network, as [Client.Members] lists them.
+// Invited is the result of inviting someone to a private network.
 //
-// See [members.Member] for its fields.
-type NetworkMember = members.Member
+// See [Client.Invite].
+type Invited struct {
+	Said
+	Name string `json:"name"`
+	// Invitation is the one-line text that the new member needs to join. It is a secret, and the node does not store
+	// it.
+	Invitation string `json:"invitation"`
+	Addresses  int    `json:"addresses"` // number of addresses in the invitation
+	// NameKeptBy is set if the name stays with an author of an earlier invitation. It is that author's id.
+	NameKeptBy string `json:"name_kept_by,omitempty"`
+}
 
-// InviteRequest asks [Client.Invite] to let somebody into a private network. Set Name to what the members will call the
-// newcomer. ReadOnly and Until limit the membership.
+// RemoveMemberRequest asks to remove a member from a private network.
 //
-// See [members.InviteRequest] for its fields.
-type InviteRequest = members.InviteRequest
+// See [Client.RemoveMember]. Set Name to the member's name.
+type RemoveMemberRequest struct {
+	Name string `json:"name"`
+	Way
+}
 
-// Invited is the result of [Client.Invite]. Its field Invitation is the secret text that the new member needs to join.
-// The node does not store that text.
-//
-// See [members.Invited] for its fields.
-type Invited = members.Invited
+// NormalizeNetworkName returns the canonical form of a member or network name.
+func NormalizeNetworkName(name string) string { return strings.ToLower(typed.Word(name)) }
 
-// RemoveMemberRequest asks [Client.RemoveMember] to remove a member from a private network. Set Name to the member's
-// name.
-//
-// See [members.RemoveRequest] for its fields.
-type RemoveMemberRequest = members.RemoveRequest
-
-// Errors of private networks.
-var (
-	ErrNotMember      = errdefs.ErrNotMember
-	ErrReadOnlyMember = errdefs.ErrReadOnlyMember
-	ErrNotFounder     = errdefs.ErrNotFounder
-	ErrNoMember       = errdefs.ErrNoMember
-	ErrMemberExists   = errdefs.ErrMemberExists
-	ErrNetworkTaken   = errdefs.ErrNetworkTaken
-	ErrNoNetwork      = errdefs.ErrNoNetwork
-	ErrBadInvitation  = errdefs.ErrBadInvitation
-	ErrFromPrivate    = errdefs.ErrFromPrivate
+const (
+	// MaxNetworkName limits the length of a network's name. It leaves room in protocol names for the suffix that
+	// [members.Invitation.WireName] appends.
+	MaxNetworkName = 24
 )
+
+// CheckNetworkName returns an error if name is not a valid name for a private network.
+func CheckNetworkName(name string) error {
+	switch {
+	case name == "public" || name == "me" || name == "localhost":
+		return fmt.Errorf("%w: a private network cannot be called %s", ErrBadRequest, name)
+	case len(name) > MaxNetworkName || ledger.CheckMemberName(name) != nil || ledger.CheckNetwork(name) != nil:
+		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot",
+			ErrBadRequest, MaxNetworkName)
+	}
+	return nil
+}
+
+// Network is a network that a node takes part in.
+//
+// See [Client.Networks].
+type Network struct {
+	Name    string `json:"name"`    // the network's name on this machine
+	Network string `json:"network"` // the name that all members and magnet links use
+	Private bool   `json:"private"`
+	First   bool   `json:"first"` // the default network: its image names need no prefix
+	// State is "open", "member", "waiting" (for the list of members), "refused", "removed", "expired", "left" or "broken".
+	State    string    `json:"state"`
+	Reason   string    `json:"reason,omitempty"`  // why this node is not a member
+	Member   string    `json:"member,omitempty"`  // the name in this node's invitation
+	May      string    `json:"may,omitempty"`     // this node's permission: "invite", "publish" or "read"
+	Until    time.Time `json:"until,omitzero"`    // when this node's membership ends
+	Founder  string    `json:"founder,omitempty"` // author id of the network's founder
+	Members  int       `json:"members,omitempty"` // number of current members
+	Peers    int       `json:"peers"`             // number of peers connected now
+	Listens  []string  `json:"listens,omitempty"` // this node's addresses for peers
+	Location string    `json:"location"`          // the network's data directory
+}
+
+// NetworkMember is somebody whom the founder invited.
+//
+// See [Client.Members].
+type NetworkMember struct {
+	Name    string    `json:"name"`
+	May     string    `json:"may"`   // the member's permission: "invite", "publish" or "read"
+	State   string    `json:"state"` // state of the membership: "member", "removed" or "expired"
+	Until   time.Time `json:"until,omitzero"`
+	Entry   uint64    `json:"entry"`         // index of the member's invitation in the founder's log
+	Me      bool      `json:"me,omitempty"`  // this node has the member's invitation
+	Authors []string  `json:"authors"`       // names of the member's authors, as used in image names
+	Nodes   []string  `json:"nodes"`         // peer ids of the member's nodes, newest first
+	Online  int       `json:"online"`        // number of the member's nodes connected to this node
+	Seen    time.Time `json:"seen,omitzero"` // when a node of the member was last connected
+}
 
 // IsMemberName reports whether name is valid for a private network or one of its members.
 func IsMemberName(name string) bool { return ledger.CheckMemberName(name) == nil }
@@ -136,8 +189,8 @@ func (c *Client) AddNetwork(ctx context.Context, req NetworkRequest) (Joined, er
 
 // callNetwork validates a network name and calls the route "networks/" + name + rest.
 func (c *Client) callNetwork(ctx context.Context, method, name, rest string, body, res any) error {
-	if name = members.NormalizeName(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
-		return members.CheckName(name)
+	if name = NormalizeNetworkName(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
+		return CheckNetworkName(name)
 	}
 	return c.call(ctx, method, "networks/"+url.PathEscape(name)+rest, body, res)
 }

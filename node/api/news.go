@@ -7,34 +7,73 @@ import (
 	"net/url"
 	"strconv"
 	"time"
-
-	"github.com/dockchains/dockchain/node/audit/news"
 )
 
-// NewsList is the result of [Client.News]: the current news about local images, most urgent first.
-//
-// See [news.List] for its fields.
-type NewsList = news.List
+// Line formats i as one line of plain text.
+func (i NewsItem) Line() string {
+	ref := i.Ref
+	if i.Kind == NewsNewer {
+		ref = i.Newer
+	}
+	return i.Kind + ": " + ref + ": " + i.Text + " (" + i.Command + ")"
+}
 
-// NewsRequest selects the items that [Client.News] returns. The zero value selects all current items. To wait for newer
-// ones, set From to the field Next of an earlier [NewsList], and set Wait.
-//
-// See [news.Request] for its fields.
-type NewsRequest = news.Request
-
-// Types for news about local images, such as revocations and newer versions.
-type (
-	NewsItem   = news.Item
-	NewsCounts = news.Counts
-)
-
-// Kinds of news items, which report events such as the revocation or update of a local image.
+// Kinds of news.
 const (
-	NewsRevoked = news.Revoked
-	NewsFrozen  = news.Frozen
-	NewsNewer   = news.Newer
-	NewsMoved   = news.Moved
+	NewsRevoked = "revoked" // the author revoked the image
+	NewsFrozen  = "frozen"  // the author's log is frozen
+	NewsNewer   = "newer"   // there is a newer version
+	NewsMoved   = "moved"   // the tag now points to another image
 )
+
+// NewsItem is a notification about a local image. There is at most one per repository, or per author if the author's log
+// is frozen.
+type NewsItem struct {
+	ID     string `json:"id"`
+	Kind   string `json:"kind"` // revoked, frozen, newer or moved
+	Ref    string `json:"ref"`  // the affected local image
+	Digest string `json:"digest,omitempty"`
+	// Text is a one-line description of what happened.
+	Text   string `json:"text"`
+	Reason string `json:"reason,omitempty"` // the reason for the revocation or freeze
+	Newer  string `json:"newer,omitempty"`  // the image to use instead
+	// RunsAs names up to 10 local containers that run the image.
+	RunsAs  []string  `json:"runs_as,omitempty"`
+	Command string    `json:"command"` // suggested command
+	Since   time.Time `json:"since"`   // when this node noticed the change
+	Read    bool      `json:"read,omitempty"`
+}
+
+// NewsRequest asks for news.
+//
+// See [Client.News]. The zero value selects all current items. To wait for newer ones, set From to the field Next of an
+// earlier [NewsList], and set Wait.
+type NewsRequest struct {
+	Since time.Time // only items noticed at or after this time
+	// From is the Next of an earlier List. Only newer items are returned.
+	From uint64
+	// Wait is how long to wait for a matching notification if there is none yet.
+	Wait time.Duration
+}
+
+// NewsList holds the current news items, most urgent first.
+//
+// See [Client.News].
+type NewsList struct {
+	News  []NewsItem `json:"news"`
+	Muted []string   `json:"muted"` // muted repositories
+	// Next is the value to pass as from in the next request, to get only newer items.
+	Next uint64 `json:"next"`
+}
+
+// NewsCounts summarizes the unread news.
+type NewsCounts struct {
+	// Kinds counts the unread items by kind. Running counts only the items about running images.
+	Kinds   map[string]int `json:"kinds"`
+	Running map[string]int `json:"running,omitempty"`
+	// RevokedRunning are revoked images that run here, even if their news is read, muted or turned off.
+	RevokedRunning []NewsItem `json:"revoked_running,omitempty"`
+}
 
 // News lists revocations and updates that affect local images.
 func (c *Client) News(ctx context.Context, req NewsRequest) (NewsList, error) {

@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"time"
-
-	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
 // Anyone with access to the node's socket can log in to its web page:
@@ -39,16 +37,54 @@ type (
 	}
 )
 
-// Contents is the result of [Client.Contents]: the layers and runtime settings of one platform of an image.
-//
-// See [fetch.Contents] for its fields.
-type Contents = fetch.Contents
+// ContentsRun holds the runtime settings and labels from an image's config.
+type ContentsRun struct {
+	User       string            `json:"user,omitempty"` // the user that the container runs as; empty means root
+	Ports      []string          `json:"ports,omitempty"`
+	Volumes    []string          `json:"volumes,omitempty"`
+	Entrypoint []string          `json:"entrypoint,omitempty"`
+	Command    []string          `json:"command,omitempty"` // arguments to the entrypoint
+	Directory  string            `json:"directory,omitempty"`
+	Env        []string          `json:"env,omitempty"`
+	Labels     map[string]string `json:"labels,omitempty"`
+	Created    *time.Time        `json:"created,omitempty"`
+}
 
-// ContentsRequest selects the image that [Client.Contents] describes. Set Target to the image, and Platform if you want
-// another platform than that of the node's machine.
+// ContentsRequest selects the image and platform to describe. An empty Platform means this machine's platform, or the
+// image's first platform if it lacks this machine's.
 //
-// See [fetch.ContentsRequest] for its fields.
-type ContentsRequest = fetch.ContentsRequest
+// See [Client.Contents]. Set Target to the image, and Platform if you want another platform than that of the node's
+// machine.
+type ContentsRequest struct {
+	Target   string
+	Platform string
+}
+
+// Contents describes the layers and runtime settings of one platform of an image.
+//
+// See [Client.Contents].
+type Contents struct {
+	Digest    string             `json:"digest"`              // digest of the manifest
+	Platform  string             `json:"platform,omitempty"`  // the platform described here
+	Platforms []ContentsPlatform `json:"platforms,omitempty"` // all platforms of the image, if there are several
+	Size      int64              `json:"size"`                // total size of the layers, in bytes
+	Layers    []ContentsLayer    `json:"layers"`
+	ContentsRun
+}
+
+// ContentsPlatform names one platform of a multi-platform image, and the digest of its manifest.
+type ContentsPlatform struct {
+	Platform string `json:"platform"`
+	Digest   string `json:"digest"`
+}
+
+// ContentsLayer describes an image layer, with the build step that created it if the image's history has one.
+type ContentsLayer struct {
+	Digest string `json:"digest"`
+	Size   int64  `json:"size"`
+	Step   string `json:"step,omitempty"`
+	Local  bool   `json:"local"`
+}
 
 // PageLink creates a one-time login link for the node's web page.
 func (c *Client) PageLink(ctx context.Context) (PageLink, error) {

@@ -6,18 +6,25 @@ import (
 	"net/url"
 
 	"github.com/dockchains/dockchain/internal/markdown"
-	"github.com/dockchains/dockchain/node/release/documents"
 )
-
-// Readme is an image's README, signed by the image's author. [Client.Readme] returns it.
-//
-// See [documents.Readme] for its fields.
-type Readme = documents.Readme
 
 // ReadmeResponseBody is a README with its parsed Markdown tree, for rendering in a web page.
 type ReadmeResponseBody struct {
 	Readme
 	Nodes []markdown.Node `json:"nodes"`
+}
+
+// Readme is the README of an image, signed by its author.
+//
+// See [Client.Readme].
+type Readme struct {
+	Digest string `json:"digest"` // digest of the text
+	Author string `json:"author"`
+	Entry  uint64 `json:"entry"` // entry of the author's log that signs the digest
+	Size   int64  `json:"size"`  // length of the text, in bytes
+	Text   string `json:"text"`  // the README's content, in Markdown
+	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
+	Behind string `json:"behind,omitempty"`
 }
 
 // Readme returns the README of an image, which need not be on the node.

@@ -5,27 +5,45 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-
-	"github.com/dockchains/dockchain/node/query/views"
+	"time"
 )
-
-// Repository describes a repository of the node's local registry. [Client.Repo] returns it with its tags, and
-// [Client.Repos] without them.
-//
-// See [views.Repository] for its fields.
-type Repository = views.Repository
-
-// RepositorySettings holds the changes that [Client.SetRepo] makes to a repository. A nil field leaves its setting
-// unchanged. Set PublishOnPush to choose whether the node publishes every tag that is pushed.
-//
-// See [views.RepositorySettings] for its fields.
-type RepositorySettings = views.RepositorySettings
-
-// RepositoryTag is a tag of a [Repository].
-type RepositoryTag = views.RepositoryTag
 
 type RepositoriesResponseBody struct {
 	Repositories []Repository `json:"repositories"`
+}
+
+// Repository is a repository of the local registry.
+//
+// See [Client.Repo] and [Client.Repos].
+type Repository struct {
+	Name    string    `json:"name"`
+	Created time.Time `json:"created"`
+	// PublishOnPush signs and announces every tag that is pushed. Only repositories of this node's
+	// author can have it.
+	PublishOnPush bool            `json:"publish_on_push"`
+	TagCount      int             `json:"tag_count"`
+	Waiting       int             `json:"waiting"`        // number of pushes that are not published yet
+	Tags          []RepositoryTag `json:"tags,omitempty"` // the repository's tags; only in answers about a single repository
+}
+
+// RepositoryTag is a tag of the local registry.
+type RepositoryTag struct {
+	Tag       string    `json:"tag"`
+	Digest    string    `json:"digest"`
+	MediaType string    `json:"media_type"`
+	Size      int64     `json:"size"` // bytes of the manifest
+	Pushed    time.Time `json:"pushed"`
+	Waiting   bool      `json:"waiting,omitempty"` // it is not published yet
+	Tries     int       `json:"tries,omitempty"`   // number of failed attempts to publish it
+	Error     string    `json:"error,omitempty"`   // why the last attempt failed
+}
+
+// RepositorySettings is an update of a repository's settings. Omitted fields stay unchanged.
+//
+// See [Client.SetRepo]. A nil field leaves its setting unchanged. Set PublishOnPush to choose whether the node
+// publishes every tag that is pushed.
+type RepositorySettings struct {
+	PublishOnPush *bool `json:"publish_on_push,omitempty"`
 }
 
 // Repos lists the repositories of the local registry.

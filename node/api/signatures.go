@@ -4,30 +4,13 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-
-	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
-// ProofSignatures is the proof kind that shows who signed an image.
-const ProofSignatures = authorlog.ProofSignatures
+// ProofType is the media type and artifact type of a signature proof that is attached to an image as a referrer.
+const ProofType = "application/vnd.dockchain.proof.v1+json"
 
-// MaxSignaturesFile is the maximum size of a signature proof file, in bytes.
-const MaxSignaturesFile = authorlog.MaxSignaturesFile
-
-// Options and results of [CheckSignatures].
-type (
-	Checking          = authorlog.Checking
-	CheckedSignatures = authorlog.CheckedSignatures
-	CheckedSignature  = authorlog.CheckedSignature
-	CheckedRule       = authorlog.CheckedRule
-	CheckedWitness    = authorlog.CheckedWitness
-)
-
-// CheckSignatures verifies, offline, a proof of who signed an image. It returns the signers and whether they satisfy
-// the trust rules in the parameter by.
-func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
-	return authorlog.CheckSignatures(proof, by)
-}
+// ProofSignatures is the proof kind of a [ledger.Signed], which proves who signed an image.
+const ProofSignatures = "signatures"
 
 // ProveSignatures returns a proof of who signed an image, which can be checked without a node. format is "dockchain",
 // or "sigstore" for one bundle per line.
@@ -37,9 +20,6 @@ func (c *Client) ProveSignatures(ctx context.Context, target, format string) (Le
 	err := c.call(ctx, http.MethodGet, "ledger/prove?"+q.Encode(), nil, &res)
 	return res, err
 }
-
-// ProofType is the media type and artifact type of a signature proof that is attached to an image.
-const ProofType = authorlog.ProofType
 
 // AttachedProof is a signature proof that is attached to its image as an OCI referrer.
 type AttachedProof struct {

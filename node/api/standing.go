@@ -4,43 +4,74 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"time"
 
-	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Standings is the result of [Client.Standings]: the people whose reports about images count for you, and the scores of
-// the requested author's images.
+// JudgementRequest asks to trust another author's judgement of images.
 //
-// See [trustpolicy.Standings] for its fields.
-type Standings = trustpolicy.Standings
+// See [Client.TrustJudgement]. Set Author, and Until to the time when the trust expires.
+type JudgementRequest struct {
+	Author string    `json:"author"` // alias or author id
+	Until  time.Time `json:"until"`  // expiry; a time in the past withdraws the trust
+	Way
+}
 
-// JudgementRequest asks [Client.TrustJudgement] to trust another author's reports about images. Set Author, and Until
-// to the time when the trust expires.
+// Standings lists the people whose image ratings count for you. If you asked about an author, or a repository in
+// another registry, it also has their reputation scores.
 //
-// See [trustpolicy.JudgementRequest] for its fields.
-type JudgementRequest = trustpolicy.JudgementRequest
+// See [Client.Standings].
+type Standings struct {
+	People []Counted      `json:"people"`           // the people whose image ratings count, highest weight first
+	Author *runs.Standing `json:"author,omitempty"` // reputation score of all the requested author's images
+	// Repositories are the author's repositories, best first, or the requested one in another
+	// registry.
+	Repositories []RepositoryStanding `json:"repositories,omitempty"`
+}
 
-// Reports holds the reports about images that ran on the node's machine, and says whether the node publishes them.
-// [Client.Reports] and [Client.ShareReports] return it.
+// Counted is a person whose reports and endorsements contribute to the image reputation scores that you see.
+type Counted struct {
+	Who       string   `json:"who"`    // your name for them
+	Weight    float64  `json:"weight"` // how much the person's ratings count, from 0 to 1
+	VouchedBy []string `json:"vouched_by,omitempty"`
+	Authors   []string `json:"authors"`          // the person's author ids, if any
+	Unread    bool     `json:"unread,omitempty"` // none of the person's logs is on this node yet
+}
+
+// RepositoryStanding is the reputation score of an author's repository, or of a repository in another registry.
+type RepositoryStanding struct {
+	Ref string `json:"ref"` // the repository's name, without a tag
+	runs.Standing
+}
+
+// RanReport is a run report: everything that is published about the use of one image.
+type RanReport struct {
+	Author  string    `json:"author"`  // author of the release; "" for a shared image of another registry
+	Repo    string    `json:"repo"`    // the image's repository; HOST/REPO if it has no author
+	Release uint64    `json:"release"` // index of the release in its author's log
+	Digest  string    `json:"digest"`
+	From    time.Time `json:"from"`            // first day of the four-week period
+	Days    int       `json:"days"`            // approximate number of days on which the image ran
+	Bad     int       `json:"bad"`             // approximate number of days with a failed run
+	Entry   uint64    `json:"entry,omitempty"` // entry in this author's log, once it is signed
+}
+
+// Reports are the statements that this author publishes about the images that ran here.
 //
-// See [trustpolicy.Reports] for its fields.
-type Reports = trustpolicy.Reports
+// See [Client.Reports] and [Client.ShareReports].
+type Reports struct {
+	On      bool        `json:"on"`      // new reports are published every four weeks
+	Next    time.Time   `json:"next"`    // end of the current four-week reporting period
+	Reports []RanReport `json:"reports"` // reports for the last completed period
+}
 
-// ReportsRequest asks [Client.ShareReports] to start or stop publishing reports about the images that ran on the node's
-// machine. Set On to start.
+// ReportsRequest turns the publishing of run reports, every four weeks, on or off.
 //
-// See [trustpolicy.ReportsRequest] for its fields.
-type ReportsRequest = trustpolicy.ReportsRequest
-
-// Types for standing: the score that an image gets from the reports of people whom the user trusts.
-type (
-	Standing           = runs.Standing
-	RanSaid            = runs.Said
-	Counted            = trustpolicy.Counted
-	RepositoryStanding = trustpolicy.RepositoryStanding
-	RanReport          = trustpolicy.RanReport
-)
+// See [Client.ShareReports]. Set On to start.
+type ReportsRequest struct {
+	On bool `json:"on"`
+}
 
 // TrustJudgement signs a statement that the node's author trusts another author's opinion of images.
 func (c *Client) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {

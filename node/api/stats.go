@@ -8,32 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/dockchains/dockchain/node/query/views"
-)
-
-// StatsRequest selects the page of statistics that [Client.Repositories] returns. The zero value selects the 100
-// repositories with the most pulls. Set Sort for another order, Query to filter by name, or Last for further pages.
-//
-// See [views.StatsRequest] for its fields.
-type StatsRequest = views.StatsRequest
-
-// StatsPage is the result of [Client.Repositories]: a page of repositories with their statistics.
-//
-// See [views.StatsPage] for its fields.
-type StatsPage = views.StatsPage
-
-// RepositoryDetail is the result of [Client.Repository]: the statistics of one repository, by day, tag and user.
-//
-// See [views.RepositoryDetail] for its fields.
-type RepositoryDetail = views.RepositoryDetail
-
-// Parts of a [StatsPage] or a [RepositoryDetail].
-type (
-	RepositoryStats = views.RepositoryStats
-	StatsDay        = views.StatsDay
-	StatsTag        = views.StatsTag
-	StatsActor      = views.StatsActor
 )
 
 // DRECType is the media type for statistics with the field names of the docker registry event collector. Accepting it
@@ -52,6 +26,94 @@ type DRECStats struct {
 	NumPushs       int64     `json:"numpushs"`
 	NumStars       int64     `json:"numstars"`
 	Actors         []string  `json:"actors"`
+}
+
+// StatsRequest asks for a page of the statistics of repositories.
+//
+// See [Client.Repositories]. The zero value selects the 100 repositories with the most pulls. Set Sort for another
+// order, Query to filter by name, or Last for further pages.
+type StatsRequest struct {
+	Sort   string // what to sort the repositories by; default SortPulls
+	Order  string // "asc" or "desc"; default: names ascending, all else descending
+	Limit  int    // repositories per page; default 100, at most 1000
+	Last   string // the name after which the page begins
+	Query  string // a substring that names must contain
+	Actors bool   // also list the names of the users who pushed or pulled
+}
+
+// StatsPage is a page of repositories with their statistics.
+//
+// See [Client.Repositories].
+type StatsPage struct {
+	Total        int               `json:"total"` // number of repositories on all pages
+	Repositories []RepositoryStats `json:"repositories"`
+	Next         string            `json:"next,omitempty"` // pass as "last" to get the next page; empty on the last page
+}
+
+// RepositoryStats counts what happened to a repository, here or in a registry that sends
+// notifications. A pushed tag is one push, and a pulled image one pull, however many manifests and
+// blobs were requested.
+type RepositoryStats struct {
+	Name      string    `json:"name"`
+	Pushes    int64     `json:"pushes"`
+	Pulls     int64     `json:"pulls"`
+	Stars     int64     `json:"stars"`
+	Deletes   int64     `json:"deletes"` // deleted tags, manifests and blobs; a manifest with its tags counts once
+	Mounts    int64     `json:"mounts"`
+	Untagged  int64     `json:"untagged_pushes"` // manifests pushed by digest, such as those of an index
+	FirstPush time.Time `json:"first_push,omitzero"`
+	LastPush  time.Time `json:"last_push,omitzero"`
+	FirstPull time.Time `json:"first_pull,omitzero"`
+	LastPull  time.Time `json:"last_pull,omitzero"`
+	// Deleted is when the whole repository was deleted, unless something was pushed since.
+	Deleted     time.Time `json:"deleted,omitzero"`
+	BytesPushed int64     `json:"bytes_pushed"` // total size of the pushed blobs
+	BytesPulled int64     `json:"bytes_pulled"`
+	Actors      int       `json:"actors"`
+	Tags        int       `json:"tags"`
+	ActorNames  []string  `json:"actor_names,omitempty"`
+	// Registry is the host of the repository's registry, or "this-node". It is left out if no event has named one.
+	Registry string `json:"registry,omitempty"`
+}
+
+// RepositoryDetail breaks a repository's statistics down by day, tag and user, newest first.
+//
+// See [Client.Repository].
+type RepositoryDetail struct {
+	RepositoryStats
+	History []StatsDay   `json:"history"`
+	ByTag   []StatsTag   `json:"by_tag"`
+	ByActor []StatsActor `json:"by_actor"`
+}
+
+// StatsDay holds a repository's statistics for one UTC day.
+type StatsDay struct {
+	Day         string `json:"day"` // the date, such as 2026-11-20
+	Pushes      int64  `json:"pushes"`
+	Pulls       int64  `json:"pulls"`
+	Deletes     int64  `json:"deletes"`
+	BytesPushed int64  `json:"bytes_pushed"`
+	BytesPulled int64  `json:"bytes_pulled"`
+}
+
+// StatsTag counts the pushes and pulls of a tag.
+type StatsTag struct {
+	Tag      string    `json:"tag"`
+	Digest   string    `json:"digest,omitempty"` // digest of the last push
+	Pushes   int64     `json:"pushes"`
+	Pulls    int64     `json:"pulls"`
+	LastPush time.Time `json:"last_push,omitzero"`
+	LastPull time.Time `json:"last_pull,omitzero"`
+	Deleted  time.Time `json:"deleted,omitzero"` // when it was deleted, unless it was pushed since
+}
+
+// StatsActor counts one user's pushes and pulls.
+type StatsActor struct {
+	Name   string    `json:"name"`
+	Pushes int64     `json:"pushes"`
+	Pulls  int64     `json:"pulls"`
+	First  time.Time `json:"first,omitzero"`
+	Last   time.Time `json:"last,omitzero"`
 }
 
 // AsDREC converts r to the format of the docker registry event collector.

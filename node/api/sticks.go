@@ -2,31 +2,81 @@ package api
 
 import (
 	"context"
-
-	"github.com/dockchains/dockchain/node/upkeep/stick"
+	"errors"
+	"time"
 )
 
-// StickExportRequest asks [Client.ExportStick] to write images to a stick: an OCI layout that also has their
-// signatures, and the logs of their authors. Set Targets to the images, and Export to "oci:DIR" or "oci-archive:FILE",
-// with an absolute path.
+// StickExportRequest asks to fetch images, and to write them to a stick with their signatures and their authors' logs.
 //
-// See [stick.ExportRequest] for its fields.
-type StickExportRequest = stick.ExportRequest
+// See [Client.ExportStick]. Set Targets to the images, and Export to "oci:DIR" or "oci-archive:FILE", with an absolute
+// path.
+type StickExportRequest struct {
+	Targets []StickTarget `json:"targets"`
+	// Export is "oci:DIR" or "oci-archive:FILE", with an absolute path. An existing stick in DIR is updated.
+	Export string `json:"export"`
+	// Since is the absolute path of an earlier stick, or of its dockchain.json. The layers of its images are left out.
+	Since   string        `json:"since,omitempty"`
+	Timeout time.Duration `json:"timeout,omitempty"` // as in a FetchRequest
+}
 
-// StickTarget is an image in a StickExportRequest.
-type StickTarget = stick.Target
+// StickTarget is an image to export.
+type StickTarget struct {
+	Name string `json:"name"` // as in a FetchRequest
+	// Platform is for an image of another registry; the default is the node's. A release travels with all its platforms.
+	Platform string `json:"platform,omitempty"`
+}
 
-// StickImportRequest asks [Client.ImportStick] to import and pin the images of a stick (see [StickExportRequest]), or
-// of another tool's layout. Most callers set only Source, such as "oci:DIR" with an absolute path.
+// StickImportRequest asks to import and pin the images of a stick, or of a layout or tar that another tool has written.
 //
-// See [stick.ImportRequest] for its fields.
-type StickImportRequest = stick.ImportRequest
+// See [Client.ImportStick]. Most callers set only Source, such as "oci:DIR" with an absolute path.
+type StickImportRequest struct {
+	// Source is "oci:DIR[:NAME]", "oci-archive:FILE[:NAME]" or "docker-archive:FILE[:NAME]", with an absolute path.
+	Source string `json:"source"`
+	// As is HOST/REPO[:TAG], for images that their layout does not name.
+	As string `json:"as,omitempty"`
+	// AllowOlder moves the tags of other registries even if a later stick has set them.
+	AllowOlder bool `json:"allow_older,omitempty"`
+}
 
-// StickResult is the result of [Client.ExportStick] and [Client.ImportStick]. It says which images and logs were
-// written or imported, and why the others were not.
+// StickResult says what an export or import has done.
 //
-// See [stick.Result] for its fields.
-type StickResult = stick.Result
+// See [Client.ExportStick] and [Client.ImportStick].
+type StickResult struct {
+	Images   []StickImage `json:"images"`
+	Logs     []StickLog   `json:"logs"`
+	Warnings []string     `json:"warnings,omitempty"`
+}
+
+// StickImage is the outcome for one image.
+type StickImage struct {
+	Ref        string   `json:"ref"`
+	Digest     string   `json:"digest,omitempty"`
+	Platforms  []string `json:"platforms,omitempty"`
+	Size       int64    `json:"size,omitempty"`
+	Omitted    int64    `json:"omitted,omitempty"`    // bytes of layers that an earlier stick has carried
+	Signatures int      `json:"signatures,omitempty"` // the number of attached manifests: signatures, SBOMs and attestations
+	Private    bool     `json:"private,omitempty"`    // its registry needed a login
+	// SignedBy lists the people you trust who have validly signed the image; "me" is you.
+	SignedBy []string `json:"signed_by,omitempty"`
+	// Older means that the image was not imported, because a newer import has set its tag.
+	Older bool `json:"older,omitempty"`
+	StickFailure
+}
+
+// StickLog is the outcome for one author's log.
+type StickLog struct {
+	Author  string `json:"author"`
+	Name    string `json:"name"`    // your name for the author
+	Entries uint64 `json:"entries"` // on the stick
+	StickFailure
+}
+
+// StickFailure says why an image or log is missing. It is empty after a success.
+type StickFailure struct {
+	Error string `json:"error,omitempty"`
+	Code  string `json:"code,omitempty"` // as in an Error
+	Hint  string `json:"hint,omitempty"`
+}
 
 // ExportStick fetches images, and writes them to a stick. An image that fails is no error, but has one in the result.
 func (c *Client) ExportStick(ctx context.Context, req StickExportRequest, progress func(Progress)) (res StickResult, err error) {
@@ -39,3 +89,13 @@ func (c *Client) ImportStick(ctx context.Context, req StickImportRequest, progre
 	err = c.stream(ctx, "sticks/import", req, progress, &res)
 	return res, err
 }
+
+// The errors of package stick. The Go API has no names for them; clients see their codes.
+var (
+	// ErrStickFull means that an export does not fit on its drive.
+	ErrStickFull = errors.New("the stick is full")
+	// ErrStickDamaged means that a file of a stick or layout is missing, or does not match its digest.
+	ErrStickDamaged = errors.New("the stick is incomplete")
+	// ErrOtherNetworksStick means that the logs of a stick belong to another network.
+	ErrOtherNetworksStick = errors.New("the stick belongs to another network")
+)

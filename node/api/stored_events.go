@@ -2,33 +2,47 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"strconv"
-
-	"github.com/dockchains/dockchain/node/query/views"
+	"time"
 )
 
-// KeptEventsRequest selects the stored registry notifications that [Client.KeptEvents] returns. Set Kind to [OddEvents]
-// for unreadable ones, or to [DeadEvents] for undeliverable ones. Set After for further pages.
-//
-// See [views.KeptEventsRequest] for its fields.
-type KeptEventsRequest = views.KeptEventsRequest
-
-// KeptEventsPage is the result of [Client.KeptEvents]: a page of the registry notifications that the node stored
-// because it could not read or deliver them.
-//
-// See [views.KeptEventsPage] for its fields.
-type KeptEventsPage = views.KeptEventsPage
-
-// KeptEvent is one stored registry notification of a [KeptEventsPage].
-type KeptEvent = views.KeptEvent
-
-// Kinds of stored notifications: unrecognized and undeliverable.
+// Kinds of registry notifications that the node stores for inspection.
 const (
-	OddEvents  = views.OddEvents
-	DeadEvents = views.DeadEvents
+	// OddEvents are incoming registry notifications that the node could not interpret.
+	OddEvents = "odd"
+	// DeadEvents are outgoing notifications that could not be delivered (dead letters).
+	DeadEvents = "dead"
 )
+
+// KeptEventsRequest asks for a page of stored notifications that were unreadable or undeliverable.
+//
+// See [Client.KeptEvents]. Set Kind to [OddEvents] for unreadable ones, or to [DeadEvents] for undeliverable ones. Set
+// After for further pages.
+type KeptEventsRequest struct {
+	Kind  string // OddEvents or DeadEvents
+	After string // the last ID of the previous page; empty to start at the oldest
+	Limit int    // notifications per page; the default and maximum is 100
+}
+
+// KeptEvent is a notification that the node did not understand, or could not deliver.
+type KeptEvent struct {
+	ID       string          `json:"id"` // id of the record on this node
+	At       time.Time       `json:"at"` // when it arrived, or when delivery was abandoned
+	Endpoint string          `json:"endpoint,omitempty"`
+	Reason   string          `json:"reason"`
+	Event    json.RawMessage `json:"event"` // the notification; a string if it was not JSON or was too long
+}
+
+// KeptEventsPage is a page of stored notifications that were unreadable or undeliverable.
+//
+// See [Client.KeptEvents].
+type KeptEventsPage struct {
+	Events []KeptEvent `json:"events"`
+	Next   string      `json:"next,omitempty"` // pass as "after" to get the next page; empty on the last page
+}
 
 // KeptEvents returns a page of the registry notifications that were not recognized or could not be delivered.
 func (c *Client) KeptEvents(ctx context.Context, req KeptEventsRequest) (KeptEventsPage, error) {

@@ -2,57 +2,123 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/markdown"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/talk"
 )
 
-// TalkRequest selects the discussion threads that [Client.Threads] returns. Set Repo for the threads of a repository,
-// or Thread for one thread. The zero value selects your inbox.
+// TalkRequest selects the threads of a repository, or one thread. With neither, it selects the inbox.
 //
-// See [talk.Request] for its fields.
-type TalkRequest = talk.Request
+// See [Client.Threads]. Set Repo for the threads of a repository, or Thread for one thread. The zero value selects your
+// inbox.
+type TalkRequest struct {
+	Repo   string // the repository, as AUTHOR/REPO; a tag may follow
+	Thread string // id of the thread or of a message in it; at least 4 characters
+	After  uint64 // Version of an earlier result; blocks up to Wait for a change
+	Wait   time.Duration
+}
 
-// Threads is the result of [Client.Threads]: the discussion threads that you can see.
+// Threads lists the threads that you can see, newest first. In the inbox, threads of people you trust come first.
 //
-// See [talk.Threads] for its fields.
-type Threads = talk.Threads
+// See [Client.Threads].
+type Threads struct {
+	Threads   []Thread `json:"threads"`
+	More      int      `json:"more,omitempty"`      // questions from untrusted authors that exceed the inbox limit
+	Off       bool     `json:"off,omitempty"`       // the repository's owner has turned questions off
+	Elsewhere string   `json:"elsewhere,omitempty"` // URL where the owner accepts questions instead
+	Muted     []string `json:"muted,omitempty"`     // in the inbox: the people whom you muted
+	HasSpoken bool     `json:"has_spoken"`          // you have posted a public message before
+	Version   uint64   `json:"version"`
+}
 
-// SayRequest asks [Client.Say] to start a discussion thread, or to change which messages you accept. To start a thread,
-// set Repo and Text.
+// Thread is a question with its replies.
+type Thread struct {
+	ID        string     `json:"id"`
+	About     string     `json:"about"`            // the repository, with the tag that the first message is about
+	Newest    string     `json:"newest,omitempty"` // the repository's newest tag, if the thread is about an older image
+	IsYours   bool       `json:"yours,omitempty"`  // you own the repository
+	Published bool       `json:"published"`        // everybody sees the thread
+	Private   bool       `json:"private,omitempty"`
+	Closed    bool       `json:"closed,omitempty"`
+	Hidden    bool       `json:"hidden,omitempty"`
+	Waits     string     `json:"waits,omitempty"` // whose answer is pending, and any reason for a delay
+	Texts     []TalkText `json:"texts"`
+}
+
+// TalkText is one message in a thread.
+type TalkText struct {
+	ID        string    `json:"id"`
+	Author    string    `json:"author"`
+	Name      string    `json:"name"`                // your name for the author
+	ByAuthor  bool      `json:"by_author,omitempty"` // written by the repository's owner
+	Stranger  bool      `json:"stranger,omitempty"`  // the writer is outside your trust circle
+	At        time.Time `json:"at"`                  // time claimed by the writer
+	Published bool      `json:"published"`
+	Unread    bool      `json:"unread,omitempty"`
+	Text      string    `json:"text"` // the message in Markdown; empty if not downloaded yet
+}
+
+// TalkCounts holds the numbers of threads with unread messages.
+type TalkCounts struct {
+	Questions int `json:"questions"` // number of unread threads about your images
+	Answers   int `json:"answers"`   // number of unread threads that you wrote in
+}
+
+// String returns a human-readable summary, or "" if both counts are zero.
+func (c TalkCounts) String() string {
+	var parts []string
+	plural := map[bool]string{false: "s"}
+	if c.Questions > 0 {
+		parts = append(parts, fmt.Sprintf("%d question%s about your images", c.Questions, plural[c.Questions == 1]))
+	}
+	if c.Answers > 0 {
+		parts = append(parts, fmt.Sprintf("%d answer%s for you", c.Answers, plural[c.Answers == 1]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// SayRequest starts a thread or changes discussion settings. Set exactly one of text, off, on, elsewhere, mute and
+// unmute.
 //
-// See [talk.SayRequest] for its fields.
-type SayRequest = talk.SayRequest
+// See [Client.Say]. To start a thread, set Repo and Text.
+type SayRequest struct {
+	Repo    string `json:"repo,omitempty"` // AUTHOR/REPO; a tag or digest says which release the text is for
+	Text    string `json:"text,omitempty"` // the message in Markdown, at most 16 KiB
+	Private bool   `json:"private,omitempty"`
 
-// ReplyRequest asks [Client.Reply] to answer a discussion thread, or to change its state. Set exactly one of Text,
-// Read, Close and Hide.
+	Off       bool   `json:"off,omitempty"`       // stop accepting questions about your repository
+	On        bool   `json:"on,omitempty"`        // accept questions again
+	Elsewhere string `json:"elsewhere,omitempty"` // send people to this URL
+
+	Mute   string `json:"mute,omitempty"` // an author whose texts are deleted here, and no longer fetched
+	Unmute string `json:"unmute,omitempty"`
+	Way
+}
+
+// ReplyRequest replies to a thread or changes its state. Set exactly one of text, read, close and hide.
 //
-// See [talk.ReplyRequest] for its fields.
-type ReplyRequest = talk.ReplyRequest
+// See [Client.Reply]. Set exactly one of Text, Read, Close and Hide.
+type ReplyRequest struct {
+	Text  string `json:"text,omitempty"`
+	Read  bool   `json:"read,omitempty"`  // mark the thread as read
+	Close bool   `json:"close,omitempty"` // close the thread (owner only); deletes a private message
+	Hide  bool   `json:"hide,omitempty"`  // unpublish the thread (owner only)
+	Way
+}
 
-// TalkDone is the result of [Client.Say], [Client.Reply] and [Client.TakeBack]: the discussion thread, and what
-// happened to it.
+// TalkDone is the result of posting or moderating a message.
 //
-// See [talk.Done] for its fields.
-type TalkDone = talk.Done
-
-// Types for discussion threads about repositories.
-type (
-	Thread     = talk.Thread
-	TalkText   = talk.Text
-	TalkCounts = talk.Counts
-)
-
-// ErrNoQuestions means that a repository or thread does not currently accept the user's messages.
-var ErrNoQuestions = errdefs.ErrNoQuestions
-
-// TidyTalk normalizes and validates a message. Call it before sending, because JSON encoding would silently replace
-// invalid UTF-8.
-func TidyTalk(text string) (string, error) { return talk.NormalizeText(text) }
+// See [Client.Say] and [Client.Reply] and [Client.TakeBack].
+type TalkDone struct {
+	Thread string `json:"thread,omitempty"`
+	Says   string `json:"says"` // human-readable outcome
+	Signed *Said  `json:"signed,omitempty"`
+}
 
 // ThreadsResponseBody is a list of threads, optionally with parsed Markdown for a web page.
 type ThreadsResponseBody struct {

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/share"
 	"github.com/dockchains/dockchain/node/image"
@@ -64,7 +64,7 @@ func (n *fakeNames) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	if id, ok := n.authors[name]; ok {
 		return id, nil
 	}
-	return "", errdefs.ErrNoAlias
+	return "", api.ErrNoAlias
 }
 
 func (n *fakeNames) ParseTarget(target string) (t authorlog.Target, err error) {
@@ -75,7 +75,7 @@ func (n *fakeNames) ParseTarget(target string) (t authorlog.Target, err error) {
 }
 
 func (n *fakeNames) WithDomainLookup(_ context.Context, target string, use func() error) error {
-	if err := use(); !errors.Is(err, errdefs.ErrUpstream) || !strings.HasPrefix(target, aliceDomain) {
+	if err := use(); !errors.Is(err, api.ErrUpstream) || !strings.HasPrefix(target, aliceDomain) {
 		return err
 	}
 	n.lookedUp, n.authors[aliceDomain] = true, aliceID
@@ -84,13 +84,13 @@ func (n *fakeNames) WithDomainLookup(_ context.Context, target string, use func(
 
 // fakeBlocks is a list of at most one block, which covers one blob.
 type fakeBlocks struct {
-	block *authorlog.Block
+	block *api.Block
 	blob  digest.Digest
 }
 
 func (b *fakeBlocks) IsEmpty() bool { return b.block == nil }
 
-func (b *fakeBlocks) Of(ids ...string) *authorlog.Block {
+func (b *fakeBlocks) Of(ids ...string) *api.Block {
 	for _, id := range ids {
 		if b.block != nil && b.block.ID == id {
 			return b.block
@@ -99,11 +99,11 @@ func (b *fakeBlocks) Of(ids ...string) *authorlog.Block {
 	return nil
 }
 
-func (b *fakeBlocks) OfRepository(author ledger.AuthorID, repo string) *authorlog.Block {
+func (b *fakeBlocks) OfRepository(author ledger.AuthorID, repo string) *api.Block {
 	return b.Of(string(author), string(author)+"/"+repo)
 }
 
-func (b *fakeBlocks) OfBlob(d digest.Digest) *authorlog.Block {
+func (b *fakeBlocks) OfBlob(d digest.Digest) *api.Block {
 	if d != b.blob {
 		return nil
 	}
@@ -139,7 +139,7 @@ type fakeSources struct {
 
 func (s *fakeSources) deliver(source, target string, refusal error) error {
 	if strings.HasPrefix(target, aliceDomain) && source != "release" {
-		return errdefs.ErrUpstream
+		return api.ErrUpstream
 	}
 	if refusal == nil {
 		s.delivered = source
@@ -156,7 +156,7 @@ func (s *fakeSources) Lookup(target string) (share.SharedName, bool, error) {
 	return share.SharedName{}, s.IsThirdParty(target), s.lookupErr
 }
 
-func (s *fakeSources) CheckDestination(context.Context, fetch.FetchRequest) error {
+func (s *fakeSources) CheckDestination(context.Context, api.FetchRequest) error {
 	return s.engineErr
 }
 
@@ -186,23 +186,23 @@ func (s *fakeSources) OpenUpstream(_ context.Context, _ access.Requester, name s
 }
 
 func (s *fakeSources) FetchReleased(
-	ctx context.Context, req fetch.FetchRequest, check fetch.Approve, _ func(transfers.Progress),
-) (fetch.Fetched, error) {
+	ctx context.Context, req api.FetchRequest, check fetch.Approve, _ func(api.Progress),
+) (api.Fetched, error) {
 	_, err := check(ctx, fetch.Subject{Author: aliceID, Repo: "app", Digest: root})
-	return fetch.Fetched{Magnet: "magnet:?xt=urn:btih:" + infohash}, s.deliver("release", req.Target, err)
+	return api.Fetched{Magnet: "magnet:?xt=urn:btih:" + infohash}, s.deliver("release", req.Target, err)
 }
 
 func (s *fakeSources) FetchShared(
-	ctx context.Context, _ share.SharedName, req fetch.FetchRequest, check fetch.Approve, _ func(transfers.Progress),
-) (fetch.Fetched, error) {
+	ctx context.Context, _ share.SharedName, req api.FetchRequest, check fetch.Approve, _ func(api.Progress),
+) (api.Fetched, error) {
 	_, err := check(ctx, fetch.Subject{Repo: req.Target, Digest: root})
-	return fetch.Fetched{}, s.deliver("shares", req.Target, err)
+	return api.Fetched{}, s.deliver("shares", req.Target, err)
 }
 
 func (s *fakeSources) FetchUpstream(
-	ctx context.Context, ref upstream.Ref, d digest.Digest, _ fetch.FetchRequest,
-	check fetch.Approve, _ func(transfers.Progress),
-) (fetch.Fetched, error) {
+	ctx context.Context, ref upstream.Ref, d digest.Digest, _ api.FetchRequest,
+	check fetch.Approve, _ func(api.Progress),
+) (api.Fetched, error) {
 	_, err := check(ctx, fetch.Subject{Repo: ref.Name(), Digest: d})
-	return fetch.Fetched{}, s.deliver("registry", ref.Name(), err)
+	return api.Fetched{}, s.deliver("registry", ref.Name(), err)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -32,7 +32,7 @@ func (s *Service) repository(blob Blob) (string, error) {
 	}
 	ref, err := image.ParseRef(blob.Name)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	author, err := s.deps.Catalog.ResolveAuthor(ref.Author)
 	if err != nil {

@@ -3,9 +3,8 @@ package pull
 import (
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -21,12 +20,12 @@ type Options struct {
 	// apply.
 	SkipRules Exemption
 	// Progress, if not nil, receives the progress of a fetch or download.
-	Progress func(transfers.Progress)
+	Progress func(api.Progress)
 	// OnFetched, if not nil, is called after a successful fetch of an image that has a torrent.
 	OnFetched func(metainfo.Infohash)
 }
 
-func (o Options) notifyFetched(got fetch.Fetched) {
+func (o Options) notifyFetched(got api.Fetched) {
 	if o.OnFetched == nil {
 		return
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -66,7 +66,7 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 		return nil, b.Refusal(blob.Name)
 	}
 	if err := image.CheckDigest(blob.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	thirdParty := s.deps.Mirror.IsThirdParty(blob.Name)
 	if thirdParty {
@@ -93,8 +93,8 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 //
 // The image's source checks the blocklist, so that a refusal lists the block together with all other validation
 // results.
-func (s *Service) Fetch(ctx context.Context, req fetch.FetchRequest, opts Options) (fetch.Fetched, error) {
-	got, err := resolve(ctx, s.deps.Domains, req.Target, opts, func() (fetch.Fetched, error) {
+func (s *Service) Fetch(ctx context.Context, req api.FetchRequest, opts Options) (api.Fetched, error) {
+	got, err := resolve(ctx, s.deps.Domains, req.Target, opts, func() (api.Fetched, error) {
 		return s.fetch(ctx, req, opts)
 	})
 	if err == nil {
@@ -103,10 +103,10 @@ func (s *Service) Fetch(ctx context.Context, req fetch.FetchRequest, opts Option
 	return got, err
 }
 
-func (s *Service) fetch(ctx context.Context, req fetch.FetchRequest, opts Options) (fetch.Fetched, error) {
+func (s *Service) fetch(ctx context.Context, req api.FetchRequest, opts Options) (api.Fetched, error) {
 	if opts.Interactive {
 		if err := s.deps.Releases.CheckDestination(ctx, req); err != nil {
-			return fetch.Fetched{}, err
+			return api.Fetched{}, err
 		}
 		if !req.Load && req.Export == "" { // loading and exporting verify the blobs anyway
 			ctx = fetch.WithLocalCheck(ctx)
@@ -118,7 +118,7 @@ func (s *Service) fetch(ctx context.Context, req fetch.FetchRequest, opts Option
 	check := s.rules(opts).CheckRelease(req.Target)
 	shared, ok, err := s.deps.Shares.Lookup(req.Target)
 	if err != nil {
-		return fetch.Fetched{}, err
+		return api.Fetched{}, err
 	}
 	if ok {
 		var subject fetch.Subject
@@ -141,7 +141,7 @@ func (s *Service) Download(
 	ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts Options,
 ) error {
 	check := s.rules(opts).CheckRelease(ref.String())
-	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, fetch.FetchRequest{Platform: platform}, check, opts.Progress)
+	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, api.FetchRequest{Platform: platform}, check, opts.Progress)
 	if err == nil && s.deps.OnKept != nil {
 		s.deps.OnKept(ctx, ref.Name(), d, opts.Progress)
 	}

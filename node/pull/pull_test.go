@@ -7,9 +7,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -24,7 +23,7 @@ func (f *fixture) do(t *testing.T, request string, opts Options) (err error) {
 	case "open":
 		_, err = f.service.Open(t.Context(), Blob{Name: target, Digest: root}, opts)
 	case "fetch":
-		_, err = f.service.Fetch(t.Context(), fetch.FetchRequest{Target: target}, opts)
+		_, err = f.service.Fetch(t.Context(), api.FetchRequest{Target: target}, opts)
 	case "download":
 		host, repo, _ := strings.Cut(target, "/")
 		err = f.service.Download(t.Context(), upstream.Ref{Host: host, Repo: repo}, root, "", opts)
@@ -119,7 +118,7 @@ func TestBlocks(t *testing.T) {
 	} {
 		for _, skip := range []Exemption{0, InspectOnly} {
 			f := newFixture()
-			f.blocks.block = &authorlog.Block{ID: tt.block, Reason: "malware"}
+			f.blocks.block = &api.Block{ID: tt.block, Reason: "malware"}
 			err := f.do(t, tt.request, Options{Interactive: true, SkipRules: skip})
 			refused := err != nil && strings.Contains(err.Error(), "malware")
 			if refused != tt.refused || (f.sources.delivered == "") != tt.refused {
@@ -143,7 +142,7 @@ func TestBlockOfPart(t *testing.T) {
 		{authorlog.BlockedRepository, layer, false},
 	} {
 		f := newFixture()
-		f.blocks = fakeBlocks{&authorlog.Block{Kind: tt.kind}, layer}
+		f.blocks = fakeBlocks{&api.Block{Kind: tt.kind}, layer}
 		if got := f.service.BlockOfPart(tt.blob); (got != nil) != tt.want {
 			t.Errorf("%+v: BlockOfPart = %v", tt, got)
 		}
@@ -164,9 +163,9 @@ func TestDomainLookup(t *testing.T) {
 	}{
 		{name: "interactive", opts: interactive, source: "release", lookedUp: true},
 		{name: "rules still apply", opts: interactive, rules: errUnsigned, want: errUnsigned, lookedUp: true},
-		{name: "background", want: errdefs.ErrUpstream},
-		{name: "inspection", opts: Options{SkipRules: InspectOnly}, want: errdefs.ErrUpstream},
-		{name: "without claims", opts: interactive, noDomains: true, want: errdefs.ErrUpstream},
+		{name: "background", want: api.ErrUpstream},
+		{name: "inspection", opts: Options{SkipRules: InspectOnly}, want: api.ErrUpstream},
+		{name: "without claims", opts: interactive, noDomains: true, want: api.ErrUpstream},
 	} {
 		for _, method := range []string{"pull", "fetch"} {
 			t.Run(tt.name+"/"+method, func(t *testing.T) {
@@ -193,9 +192,9 @@ func TestOpenNames(t *testing.T) {
 		{blob: Blob{Name: "alice/app", Digest: root}, want: Blob{Name: aliceID + "/app", Digest: root}},
 		{blob: Blob{Name: "bob/a", Digest: root, Peek: true}, want: Blob{Name: "bob-id/a", Digest: root, Peek: true}},
 		{blob: Blob{Name: "/", Digest: root, Resolved: true}, want: Blob{Name: "/", Digest: root}}, // a magnet link
-		{blob: Blob{Name: "/", Digest: root}, err: errdefs.ErrBadRequest},
-		{blob: Blob{Name: "alice/app", Digest: "sha256:short"}, err: errdefs.ErrBadRequest},
-		{blob: Blob{Name: "carol/app", Digest: root}, err: errdefs.ErrNoAlias},
+		{blob: Blob{Name: "/", Digest: root}, err: api.ErrBadRequest},
+		{blob: Blob{Name: "alice/app", Digest: "sha256:short"}, err: api.ErrBadRequest},
+		{blob: Blob{Name: "carol/app", Digest: root}, err: api.ErrNoAlias},
 	} {
 		f := newFixture()
 		_, err := f.service.Open(t.Context(), tt.blob, Options{})
@@ -213,8 +212,8 @@ func TestFetchFailsBeforeDownload(t *testing.T) {
 		engine, lookup, want error
 		source               string
 	}{
-		{opts: Options{Interactive: true}, engine: errdefs.ErrNoEngine, want: errdefs.ErrNoEngine},
-		{engine: errdefs.ErrNoEngine, source: "release"}, // preheating fills the cache even without Docker
+		{opts: Options{Interactive: true}, engine: api.ErrNoEngine, want: api.ErrNoEngine},
+		{engine: api.ErrNoEngine, source: "release"}, // preheating fills the cache even without Docker
 		{lookup: errIndex, want: errIndex},
 	} {
 		f := newFixture()

@@ -6,6 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/share"
 	"github.com/dockchains/dockchain/node/image"
@@ -35,7 +36,7 @@ type Deps struct {
 	Logs     Logs // may be nil
 	// OnKept, if not nil, is called after a fetch or download of the image root of another registry's HOST/REPO.
 	// It reports and returns a warning if the image still lacks something.
-	OnKept func(ctx context.Context, name string, root digest.Digest, report func(transfers.Progress)) string
+	OnKept func(ctx context.Context, name string, root digest.Digest, report func(api.Progress)) string
 	// OnPull, if not nil, is called before each request for a manifest or index of another registry, and end after it.
 	OnPull func(access.Requester, transfers.PullRequest) (end func(root image.Descriptor, err error))
 }
@@ -61,9 +62,9 @@ type Domains interface {
 // Blocks is the user's block list. See [authorlog.Blocks].
 type Blocks interface {
 	IsEmpty() bool
-	Of(ids ...string) *authorlog.Block
-	OfBlob(d digest.Digest) *authorlog.Block
-	OfRepository(author ledger.AuthorID, repo string) *authorlog.Block
+	Of(ids ...string) *api.Block
+	OfBlob(d digest.Digest) *api.Block
+	OfRepository(author ledger.AuthorID, repo string) *api.Block
 }
 
 // Rules is the user's trust policy. It is implemented by trustpolicy.Approver.
@@ -79,9 +80,9 @@ type Releases interface {
 	OpenReleased(
 		ctx context.Context, who access.Requester, repo string, d digest.Digest, peek bool,
 	) (transfers.Content, error)
-	CheckDestination(ctx context.Context, req fetch.FetchRequest) error
-	FetchReleased(ctx context.Context, req fetch.FetchRequest,
-		check fetch.Approve, report func(transfers.Progress)) (fetch.Fetched, error)
+	CheckDestination(ctx context.Context, req api.FetchRequest) error
+	FetchReleased(ctx context.Context, req api.FetchRequest,
+		check fetch.Approve, report func(api.Progress)) (api.Fetched, error)
 }
 
 // A Mirror serves the manifests and blobs of other registries' images as a client requests them. See [mirror.Puller].
@@ -96,8 +97,8 @@ type Mirror interface {
 // Shares downloads whole images that come from other registries. See [share.Sharer].
 type Shares interface {
 	Lookup(target string) (name share.SharedName, ok bool, err error)
-	FetchShared(ctx context.Context, name share.SharedName, req fetch.FetchRequest,
-		check fetch.Approve, report func(transfers.Progress)) (fetch.Fetched, error)
-	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req fetch.FetchRequest,
-		check fetch.Approve, report func(transfers.Progress)) (fetch.Fetched, error)
+	FetchShared(ctx context.Context, name share.SharedName, req api.FetchRequest,
+		check fetch.Approve, report func(api.Progress)) (api.Fetched, error)
+	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req api.FetchRequest,
+		check fetch.Approve, report func(api.Progress)) (api.Fetched, error)
 }

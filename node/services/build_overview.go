@@ -9,10 +9,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/overview"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
@@ -33,7 +33,7 @@ func (s *Services) buildOverview(cfg Config, deps Deps) error {
 		IsRevoked:      s.isRevoked,
 		CheckRules:     s.checkStoredSignatures,
 		Cache:          s.Cache,
-		Status:         func(ctx context.Context) (views.Status, error) { return deps.Node.Status(ctx, s.StatusReader) },
+		Status:         func(ctx context.Context) (api.Status, error) { return deps.Node.Status(ctx, s.StatusReader) },
 		Certificates:   deps.Certificates,
 		PolicyError:    s.Approver.PolicyError,
 		IsFull:         s.Collector.IsFull,

@@ -10,12 +10,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/query/views"
-	"github.com/dockchains/dockchain/node/release/fetch"
-	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // This file has the calls that go to several services in turn.
@@ -30,7 +27,7 @@ func (s *Services) OnConnect(p peer.ID) {
 }
 
 // ListPeers returns the connected and remembered peers, with their reputation and their role in the site.
-func (s *Services) ListPeers(ctx context.Context) ([]peers.PeerStatus, error) {
+func (s *Services) ListPeers(ctx context.Context) ([]api.PeerStatus, error) {
 	list, err := s.Peers.Peers(ctx)
 	s.Site.AnnotatePeers(list)
 	return list, err
@@ -38,7 +35,7 @@ func (s *Services) ListPeers(ctx context.Context) ([]peers.PeerStatus, error) {
 
 // AppendProposal signs a proposed log entry that needs several signatures, and appends it. If the entry is an
 // attestation it notifies the Sharer, because the entry may share an image that must now be seeded.
-func (s *Services) AppendProposal(ctx context.Context, proposal string, way signing.Way) (signing.Appended, error) {
+func (s *Services) AppendProposal(ctx context.Context, proposal string, way api.Way) (api.Said, error) {
 	out, err := s.Publisher.AppendProposal(ctx, proposal, way)
 	if err == nil && out.Type == "attest" {
 		err = s.Sharer.OnSigned(ctx, out.Entry)
@@ -70,7 +67,7 @@ func (s *Services) handleLog(ctx context.Context, from peer.ID, req []byte) ([]b
 }
 
 // Fetch downloads an image that the user has asked for, and reports who has signed it.
-func (s *Services) Fetch(ctx context.Context, req fetch.FetchRequest, report func(transfers.Progress)) (fetch.Fetched, error) {
+func (s *Services) Fetch(ctx context.Context, req api.FetchRequest, report func(api.Progress)) (api.Fetched, error) {
 	got, err := s.Pulls.Fetch(ctx, req, pull.Options{
 		Interactive: true,
 		Progress:    report,
@@ -83,16 +80,16 @@ func (s *Services) Fetch(ctx context.Context, req fetch.FetchRequest, report fun
 }
 
 // Endorse signs an endorsement of an image, which may be a release, a pushed image, or one of another registry.
-func (s *Services) Endorse(ctx context.Context, req signing.EndorseRequest) (signing.Appended, error) {
+func (s *Services) Endorse(ctx context.Context, req api.EndorseRequest) (api.Said, error) {
 	return s.Signer.Endorse(ctx, req, signing.Sources{Registries: s.Puller, Local: s.Deps.Pushed})
 }
 
 // Attest signs an attestation about an image, which it finds as [Services.Endorse] does.
-func (s *Services) Attest(ctx context.Context, req signing.AttestRequest) (signing.Appended, error) {
+func (s *Services) Attest(ctx context.Context, req api.AttestRequest) (api.Said, error) {
 	return s.Signer.Attest(ctx, req, signing.Sources{Registries: s.Puller, Local: s.Deps.Pushed})
 }
 
 // Status returns the status of the services, together with that of the node's other parts.
-func (s *Services) Status(ctx context.Context) (views.Status, error) {
+func (s *Services) Status(ctx context.Context) (api.Status, error) {
 	return s.Deps.Node.Status(ctx, s.StatusReader)
 }

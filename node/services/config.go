@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
 	"github.com/dockchains/dockchain/node/audit/news"
@@ -147,7 +148,7 @@ type Deps struct {
 	// EngineNames returns the id and all names of an image in the Docker Engine.
 	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
 	// LocalStatus returns the status that this node reports to the other nodes of its site.
-	LocalStatus func(context.Context) site.MemberStatus
+	LocalStatus func(context.Context) api.MemberStatus
 	// Certificates returns those that the listeners serve, by setting. It is nil unless a complete node is running.
 	Certificates func() map[string]*x509.Certificate
 	Sockets      sockets.Stack // nil for the operating system's

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -29,10 +30,10 @@ type archiveItem struct {
 func parseArchive(b []byte) ([]archiveItem, error) {
 	var items []archiveItem
 	if err := decodeJSON(b, &items); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBadArchive, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 	}
 	if len(items) == 0 {
-		return nil, fmt.Errorf("no image in it: %w", ErrBadArchive)
+		return nil, fmt.Errorf("no image in it: %w", api.ErrBadArchive)
 	}
 	if len(items) > maxArchiveItems {
 		return nil, fmt.Errorf("%d images: %w", len(items), image.ErrTooLarge)

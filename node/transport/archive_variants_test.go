@@ -16,6 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -35,7 +36,7 @@ func TestCompressedArchives(t *testing.T) {
 				t.Fatal(err)
 			}
 			assertRoot(t, got, want)
-			if _, _, err := readBoth(t, b[:len(b)/2], ""); !errors.Is(err, ErrBadArchive) {
+			if _, _, err := readBoth(t, b[:len(b)/2], ""); !errors.Is(err, api.ErrBadArchive) {
 				t.Errorf("cut short: %v", err)
 			}
 		})
@@ -121,7 +122,7 @@ func TestLayersWithNonOCICompression(t *testing.T) {
 		assertRoot(t, got, want)
 	}
 	layer.body = string(packed(t, "zeros", nil, xzipped))
-	if _, err := ReadArchive(t.Context(), writeTemp(t, makeTar(t, files...)), "", newStore(t), nil); !errors.Is(err, ErrCorrupt) {
+	if _, err := ReadArchive(t.Context(), writeTemp(t, makeTar(t, files...)), "", newStore(t), nil); !errors.Is(err, api.ErrCorruptFile) {
 		t.Errorf("another layer: %v", err)
 	}
 }
@@ -186,12 +187,12 @@ func TestSeveralImagesSavedByDigest(t *testing.T) {
 	content := hybrid(t, b, []image.Descriptor{one}, item(t, b, one), item(t, b, two))
 	path := writeTemp(t, content)
 	_, err := ReadArchive(t.Context(), path, "", newStore(t), nil)
-	if !errors.Is(err, ErrSeveral) || !strings.Contains(err.Error(), "docker-archive:"+path+":@0, docker-archive:"+path+":@1") {
+	if !errors.Is(err, api.ErrSeveralImages) || !strings.Contains(err.Error(), "docker-archive:"+path+":@0, docker-archive:"+path+":@1") {
 		t.Errorf("without a name: %v", err)
 	}
 	names := []image.Descriptor{call(one, "1", "docker.io/library/a:1"), call(two, "2", "docker.io/library/b:2")}
 	_, _, err = readBoth(t, hybrid(t, b, names, item(t, b, one), item(t, b, two)), "")
-	if !errors.Is(err, ErrSeveral) || !strings.Contains(err.Error(), "docker.io/library/b:2") {
+	if !errors.Is(err, api.ErrSeveralImages) || !strings.Contains(err.Error(), "docker.io/library/b:2") {
 		t.Errorf("named by the layout alone: %v", err)
 	}
 	got, _, err := readBoth(t, content, "@0")
@@ -206,7 +207,7 @@ func TestSeveralImagesSavedByDigest(t *testing.T) {
 	if diff := cmp.Diff(configFrom(t, b, two), configFrom(t, builder{t, s}, got)); diff != "" {
 		t.Error(diff)
 	}
-	if _, _, err := readBoth(t, content, "@2"); !errors.Is(err, ErrNoSuchImage) {
+	if _, _, err := readBoth(t, content, "@2"); !errors.Is(err, api.ErrNoSuchImage) {
 		t.Errorf("a place too far: %v", err)
 	}
 }
@@ -233,7 +234,7 @@ func TestHybridNamesMeanOneImage(t *testing.T) {
 		}
 		assertRoot(t, got, want)
 	}
-	if _, _, err := readBoth(t, good, "1"); !errors.Is(err, ErrSeveral) {
+	if _, _, err := readBoth(t, good, "1"); !errors.Is(err, api.ErrSeveralImages) {
 		t.Errorf("a tag that both have: %v", err)
 	}
 	swapped := hybrid(t, b, index, item(t, b, one, "b:1"), item(t, b, two, "a:1"))
@@ -262,10 +263,10 @@ func TestSelectRoot(t *testing.T) {
 		"one image twice":              {[]image.Descriptor{call(one, "a"), call(one, "b")}, "", one.Digest, nil},
 		"an attestation beside":        {[]image.Descriptor{one, note}, "", one.Digest, nil},
 		"an attestation alone":         {[]image.Descriptor{note}, "", note.Digest, nil},
-		"none said":                    {[]image.Descriptor{one, two}, "", "", ErrSeveral},
-		"a tag of both":                {[]image.Descriptor{call(one, "1", "a:1"), call(two, "1", "b:1")}, "1", "", ErrSeveral},
-		"another":                      {[]image.Descriptor{call(one, "a")}, "b", "", ErrNoSuchImage},
-		"nothing there":                {nil, "", "", ErrNoSuchImage},
+		"none said":                    {[]image.Descriptor{one, two}, "", "", api.ErrSeveralImages},
+		"a tag of both":                {[]image.Descriptor{call(one, "1", "a:1"), call(two, "1", "b:1")}, "1", "", api.ErrSeveralImages},
+		"another":                      {[]image.Descriptor{call(one, "a")}, "b", "", api.ErrNoSuchImage},
+		"nothing there":                {nil, "", "", api.ErrNoSuchImage},
 	} {
 		got, err := sortEntries(t.Context(), tarTree{}, tt.all).selectRoot(tt.ref)
 		if got.Digest != tt.want || !errors.Is(err, tt.err) {
@@ -297,7 +298,7 @@ func TestSuggestedNamesAreAccepted(t *testing.T) {
 func TestUnreadableSource(t *testing.T) {
 	t.Parallel()
 	err := withSourceName(&fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES}, "oci:x")
-	if !errors.Is(err, ErrUnreadable) {
+	if !errors.Is(err, api.ErrUnreadableFile) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -355,19 +356,19 @@ func TestArchiveOfOldDocker(t *testing.T) {
 		}
 	}
 	path := writeTemp(t, content)
-	if _, err := ReadArchive(t.Context(), path, "", newStore(t), nil); !errors.Is(err, ErrSeveral) || !strings.Contains(err.Error(), "docker-archive:"+path+":readingtest/b:2") {
+	if _, err := ReadArchive(t.Context(), path, "", newStore(t), nil); !errors.Is(err, api.ErrSeveralImages) || !strings.Contains(err.Error(), "docker-archive:"+path+":readingtest/b:2") {
 		t.Errorf("without a name: %v", err)
 	}
 	for name, tt := range map[string]struct {
 		files []tarFile
 		want  error
 	}{
-		"no layer":              {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}}, ErrIncomplete},
-		"leads out":             {[]tarFile{{name: "repositories", body: `{"a":{"1":"../x"}}`}}, ErrBadArchive},
-		"no list":               {[]tarFile{{name: "repositories", body: `[]`}}, ErrBadArchive},
-		"none":                  {[]tarFile{{name: "repositories", body: `{}`}}, ErrBadArchive},
+		"no layer":              {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}}, api.ErrIncompleteImage},
+		"leads out":             {[]tarFile{{name: "repositories", body: `{"a":{"1":"../x"}}`}}, api.ErrBadArchive},
+		"no list":               {[]tarFile{{name: "repositories", body: `[]`}}, api.ErrBadArchive},
+		"none":                  {[]tarFile{{name: "repositories", body: `{}`}}, api.ErrBadArchive},
 		"its own child":         {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}, {name: "x/json", body: `{"parent":"x"}`}}, image.ErrTooLarge},
-		"a config that is none": {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}, {name: "x/json", body: `[]`}}, ErrBadArchive},
+		"a config that is none": {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}, {name: "x/json", body: `[]`}}, api.ErrBadArchive},
 	} {
 		if _, _, err := readBoth(t, makeTar(t, tt.files...), ""); !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v", name, err)

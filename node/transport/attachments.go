@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -125,7 +126,7 @@ func forEachParallel[T any](ctx context.Context, all []T, do func(ctx context.Co
 
 // isAbsent reports whether err means that content is missing or invalid.
 func isAbsent(err error) bool {
-	for _, known := range []error{upstream.ErrNotFound, image.ErrNotFound, image.ErrBadManifest, image.ErrTooLarge, fs.ErrNotExist, ErrCorrupt} {
+	for _, known := range []error{api.ErrRegistryNotFound, image.ErrNotFound, image.ErrBadManifest, image.ErrTooLarge, fs.ErrNotExist, api.ErrCorruptFile} {
 		if errors.Is(err, known) {
 			return true
 		}
@@ -150,7 +151,7 @@ func (r *remoteRepo) attachments(ctx context.Context, subject digest.Digest) (At
 		b.Referrers, err = r.c.Referrers(ctx, upstream.Ref{Host: r.ref.Host, Repo: r.ref.Repo, Digest: subject}, "")
 		return err
 	})
-	if errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied) {
+	if errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, api.ErrRegistryDenied) {
 		b.Referrers, err = r.listed(ctx, tag)
 	}
 	for _, end := range cosignTags {
@@ -168,7 +169,7 @@ func (r *remoteRepo) attachments(ctx context.Context, subject digest.Digest) (At
 // tagged returns the descriptor that tag points to, or a zero descriptor if the tag is missing or access is denied.
 func (r *remoteRepo) tagged(ctx context.Context, tag string) (image.Descriptor, error) {
 	d, b, err := r.manifest(ctx, upstream.Ref{Host: r.ref.Host, Repo: r.ref.Repo, Tag: tag})
-	if isAbsent(err) || errors.Is(err, upstream.ErrDenied) {
+	if isAbsent(err) || errors.Is(err, api.ErrRegistryDenied) {
 		return image.Descriptor{}, nil
 	}
 	if err == nil {

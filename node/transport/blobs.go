@@ -10,33 +10,15 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 var (
-	// ErrBadArchive means that a tar or layout is not an image, or is malformed or malicious.
-	ErrBadArchive = errors.New("not a valid image archive")
 	// ErrAmbiguous means that different tools could read different images from a source.
 	ErrAmbiguous = errors.New("image archive can be read in two ways")
-	// ErrNoSuchImage means that a source lacks the requested image.
-	ErrNoSuchImage = errors.New("no such image")
-	// ErrSeveral means that a source has several images and none was named.
-	ErrSeveral = errors.New("source contains several images")
-	// ErrIncomplete means that a source lacks some of the image's files.
-	ErrIncomplete = errors.New("image is incomplete")
-	// ErrMissingBlobs means that Docker has an image's layers only in unpacked form, and that no [Fallback] has the
-	// original blobs. It wraps ErrIncomplete.
-	ErrMissingBlobs = fmt.Errorf("%w: Docker does not have its original layers", ErrIncomplete)
-	// ErrSomePlatforms means that Docker has several of an image's platforms, but not all. It wraps ErrIncomplete.
-	ErrSomePlatforms = fmt.Errorf("%w: Docker has only some of its platforms", ErrIncomplete)
-	// ErrCorrupt means that content does not match its digest.
-	ErrCorrupt = errors.New("content does not match its digest")
-	// ErrArtifact means that the content is an OCI artifact, not a runnable image.
-	ErrArtifact = errors.New("not a container image")
 	// ErrElsewhere means that non-distributable layers, such as Windows base layers, are missing.
 	ErrElsewhere = errors.New("only its vendor distributes it, and it is not here")
-	// ErrUnreadable means that permission to read a source was denied.
-	ErrUnreadable = errors.New("it cannot be read")
 	// ErrDenied means that a registry denied access with the given credentials.
 	ErrDenied = errors.New("registry denied access")
 )
@@ -96,7 +78,7 @@ func readDocument(r io.Reader, size int64) ([]byte, error) {
 		return nil, err
 	}
 	if int64(len(b)) != size {
-		return nil, fmt.Errorf("document is not the %d bytes announced: %w", size, ErrCorrupt)
+		return nil, fmt.Errorf("document is not the %d bytes announced: %w", size, api.ErrCorruptFile)
 	}
 	return b, nil
 }
@@ -126,7 +108,7 @@ func copyVerified(ctx context.Context, w io.Writer, src Source, d image.Descript
 		}
 	}
 	if size != d.Size || !v.Verified() {
-		return fmt.Errorf("copying %s: %w", d.Digest, ErrCorrupt)
+		return fmt.Errorf("copying %s: %w", d.Digest, api.ErrCorruptFile)
 	}
 	r.finish()
 	return nil

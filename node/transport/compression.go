@@ -13,6 +13,7 @@ import (
 	"github.com/xi2/xz"
 
 	"github.com/dockchains/dockchain/internal/inflate"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -113,7 +114,7 @@ func (c *countingReader) classifyError(how compression, err error) error {
 	if errors.Is(err, xz.ErrMemlimit) {
 		return fmt.Errorf("xz with a dictionary of more than %d MiB: %w", maxWindow>>20, image.ErrTooLarge)
 	}
-	return fmt.Errorf("decompressing %s: %w: %w", how, ErrBadArchive, err)
+	return fmt.Errorf("decompressing %s: %w: %w", how, api.ErrBadArchive, err)
 }
 
 type expansionLimiter struct {
@@ -149,7 +150,7 @@ func putUnpacked(ctx context.Context, r io.Reader, c compression, diffID digest.
 		return generatedDescriptor{}, fmt.Errorf("storing: %w", err)
 	}
 	if diffID.Algorithm() == digest.SHA256 && d != diffID {
-		return generatedDescriptor{}, fmt.Errorf("is %s without %s, the config says %s: %w", d, c, diffID, ErrCorrupt)
+		return generatedDescriptor{}, fmt.Errorf("is %s without %s, the config says %s: %w", d, c, diffID, api.ErrCorruptFile)
 	}
 	return generatedDescriptor{MediaType: layerType(uncompressed), Digest: d, Size: n}, nil
 }

@@ -13,6 +13,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -44,10 +45,10 @@ func readDockerTree(ctx context.Context, t tree, items []archiveItem, refName st
 	}
 	diffIDs, err := parseDiffIDs(config)
 	if err != nil {
-		return image.Descriptor{}, fmt.Errorf("reading %.80q: %w: %w", it.Config, ErrBadArchive, err)
+		return image.Descriptor{}, fmt.Errorf("reading %.80q: %w: %w", it.Config, api.ErrBadArchive, err)
 	}
 	if len(diffIDs) != len(it.Layers) {
-		return image.Descriptor{}, fmt.Errorf("%d layers, but the config names %d: %w", len(it.Layers), len(diffIDs), ErrBadArchive)
+		return image.Descriptor{}, fmt.Errorf("%d layers, but the config names %d: %w", len(it.Layers), len(diffIDs), api.ErrBadArchive)
 	}
 	made := generatedManifest{
 		SchemaVersion: 2,
@@ -98,13 +99,13 @@ func putLayers(ctx context.Context, t tree, names []string, diffIDs []digest.Dig
 func readConfig(t tree, it archiveItem) ([]byte, error) {
 	config, err := readFile(t, it.Config)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrIncompleteImage, err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if d := it.configDigest(); d != "" && d.Algorithm().FromBytes(config) != d {
-		return nil, fmt.Errorf("config %s: %w", d, ErrCorrupt)
+		return nil, fmt.Errorf("config %s: %w", d, api.ErrCorruptFile)
 	}
 	return config, nil
 }
@@ -114,7 +115,7 @@ func readConfig(t tree, it archiveItem) ([]byte, error) {
 func putLayer(ctx context.Context, t tree, name string, diffID digest.Digest, dst Blobs, m *meter) (generatedDescriptor, error) {
 	f, err := t.open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return generatedDescriptor{}, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return generatedDescriptor{}, fmt.Errorf("%w: %w", api.ErrIncompleteImage, err)
 	}
 	if err != nil {
 		return generatedDescriptor{}, err
@@ -132,7 +133,7 @@ func putLayer(ctx context.Context, t tree, name string, diffID digest.Digest, ds
 	known := sniff(head) == uncompressed && diffID.Algorithm() == digest.SHA256
 	switch {
 	case f.stored != "" && known && f.stored != diffID:
-		return generatedDescriptor{}, fmt.Errorf("has digest %s, the config says %s: %w", f.stored, diffID, ErrCorrupt)
+		return generatedDescriptor{}, fmt.Errorf("has digest %s, the config says %s: %w", f.stored, diffID, api.ErrCorruptFile)
 	case f.stored != "":
 		return layer, nil
 	case known:

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -166,7 +167,7 @@ func TestSeveralImagesInOneArchive(t *testing.T) {
 		}
 		assertRoot(t, got, want)
 	}
-	for name, want := range map[string]error{"": ErrSeveral, "c:1": ErrNoSuchImage} {
+	for name, want := range map[string]error{"": api.ErrSeveralImages, "c:1": api.ErrNoSuchImage} {
 		if _, err := ReadArchive(t.Context(), writeTemp(t, content), name, newStore(t), nil); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", name, err, want)
 		}
@@ -202,7 +203,7 @@ func TestIncompleteIndexGivesItsOnlyPlatform(t *testing.T) {
 
 	gone := b.manifest("arm64", part{image.Descriptor{MediaType: ocispec.MediaTypeImageLayer, Digest: digest.FromString("gone"), Size: 4}, digest.FromString("gone")})
 	root = b.index(on("arm64", gone))
-	if _, err := ReadArchive(t.Context(), writeTemp(t, tree(gone)), "", newStore(t), nil); !errors.Is(err, ErrIncomplete) {
+	if _, err := ReadArchive(t.Context(), writeTemp(t, tree(gone)), "", newStore(t), nil); !errors.Is(err, api.ErrIncompleteImage) {
 		t.Errorf("index without a whole platform: %v", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -54,7 +55,7 @@ func missingBlob(ctx context.Context, d image.Descriptor, cause error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("%w: found no copy of %.19s: %s", ErrMissingBlobs, d.Digest, cause.Error())
+	return fmt.Errorf("%w: found no copy of %.19s: %s", api.ErrMissingBlobs, d.Digest, cause.Error())
 }
 
 func (f *BlobFinder) open(ctx context.Context, d image.Descriptor) (io.ReadCloser, error) {
@@ -135,7 +136,7 @@ func (v *verifiedReader) Read(p []byte) (int, error) {
 	case v.r.N == 0 && v.verifier.Verified():
 		return n, io.EOF
 	case v.r.N == 0 || errors.Is(err, io.EOF):
-		n, err = 0, ErrCorrupt
+		n, err = 0, api.ErrCorruptFile
 	}
 	v.err = err
 	return n, err

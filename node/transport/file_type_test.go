@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -29,7 +30,7 @@ func TestNonArchivesAreIdentified(t *testing.T) {
 		_, streamed := ReadStream(t.Context(), strings.NewReader(c.text), "", newStore(t), nil)
 		_, read := ReadArchive(t.Context(), writeTemp(t, []byte(c.text)), "", newStore(t), nil)
 		for way, err := range map[string]error{"stream": streamed, "file": read} {
-			if !errors.Is(err, ErrBadArchive) || !strings.Contains(err.Error(), c.want) {
+			if !errors.Is(err, api.ErrBadArchive) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s, %s: %v, want %q", name, way, err, c.want)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -86,9 +87,9 @@ func (h *Hasher) Put(ctx context.Context, d digest.Digest, size int64, r io.Read
 	case err != nil:
 		return err
 	case got != d:
-		return fmt.Errorf("%w: it hashes to %s", ErrCorrupt, got)
+		return fmt.Errorf("%w: it hashes to %s", api.ErrCorruptFile, got)
 	case size >= 0 && n != size:
-		return fmt.Errorf("%w: it has %d bytes, not %d", ErrCorrupt, n, size)
+		return fmt.Errorf("%w: it has %d bytes, not %d", api.ErrCorruptFile, n, size)
 	}
 	return nil
 }

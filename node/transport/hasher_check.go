@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -104,16 +105,16 @@ func (h *Hasher) check(
 // non-distributable ones.
 func (h *Hasher) checkLayers(layers []image.Descriptor, diffIDs []digest.Digest) error {
 	if len(layers) != len(diffIDs) {
-		return fmt.Errorf("%w: %d layers, but the config names %d", ErrCorrupt, len(layers), len(diffIDs))
+		return fmt.Errorf("%w: %d layers, but the config names %d", api.ErrCorruptFile, len(layers), len(diffIDs))
 	}
 	for i, l := range layers {
 		b, ok := h.get(l.Digest)
 		switch {
 		case !ok || diffIDs[i].Algorithm() != digest.SHA256:
 		case b.diffIDErr != nil:
-			return fmt.Errorf("layer %d: %w: %w", i+1, ErrCorrupt, b.diffIDErr)
+			return fmt.Errorf("layer %d: %w: %w", i+1, api.ErrCorruptFile, b.diffIDErr)
 		case b.diffID != diffIDs[i]:
-			return fmt.Errorf("layer %d is %s, the config says %s: %w", i+1, b.diffID, diffIDs[i], ErrCorrupt)
+			return fmt.Errorf("layer %d is %s, the config says %s: %w", i+1, b.diffID, diffIDs[i], api.ErrCorruptFile)
 		}
 	}
 	return nil
@@ -121,7 +122,9 @@ func (h *Hasher) checkLayers(layers []image.Descriptor, diffIDs []digest.Digest)
 
 // IsAltered reports whether err means that an image's content does not match its digests, as opposed to a read
 // failure.
-func IsAltered(err error) bool { return errors.Is(err, ErrCorrupt) || errors.Is(err, image.ErrLayers) }
+func IsAltered(err error) bool {
+	return errors.Is(err, api.ErrCorruptFile) || errors.Is(err, image.ErrLayers)
+}
 
 // Opened is an archive or a layout that is being hashed.
 type Opened struct {

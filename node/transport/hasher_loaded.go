@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -60,12 +61,12 @@ func (o *Opened) checkOnlyImage(ctx context.Context, p Passed, entries []image.D
 	for _, d := range others {
 		for _, name := range entryNames(d.Annotations) {
 			if !strings.HasPrefix(nameAsSaved(name).ref, "sha256-") {
-				return fmt.Errorf("%w: an attachment is named like the image %.100q", ErrSeveral, name)
+				return fmt.Errorf("%w: an attachment is named like the image %.100q", api.ErrSeveralImages, name)
 			}
 		}
 	}
 	if o.hasOtherImage(ctx, p, others...) {
-		return fmt.Errorf("%w: an attachment is an image that can run", ErrSeveral)
+		return fmt.Errorf("%w: an attachment is an image that can run", api.ErrSeveralImages)
 	}
 	items, err := readItems(o)
 	if err != nil {

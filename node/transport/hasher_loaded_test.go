@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Every list of names that some client reads is reported, or makes the archive ambiguous.
@@ -21,7 +23,7 @@ func TestHashListsOfOtherClients(t *testing.T) {
 		}},
 		"index.json without oci-layout": {
 			files: append(savedImage(t, "a"), tarFile{name: indexFile, body: `{"schemaVersion":2,"manifests":[]}`}),
-			err:   ErrNoSuchImage,
+			err:   api.ErrNoSuchImage,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

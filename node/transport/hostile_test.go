@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -24,41 +25,41 @@ func TestHostileArchives(t *testing.T) {
 		change func(files []tarFile) []tarFile
 		want   error
 	}{
-		"CVE-2021-21272 name leads out": {add(tarFile{name: "../../etc/passwd", body: "x"}), ErrBadArchive},
-		"name leads out and back":       {add(tarFile{name: "a/../../b", body: "x"}), ErrBadArchive},
-		"backslashes":                   {add(tarFile{name: `..\..\boot.ini`, body: "x"}), ErrBadArchive},
-		"CVE-2018-15664 link leads out": {add(tarFile{name: "x", kind: tar.TypeSymlink, link: "../etc/passwd"}), ErrBadArchive},
+		"CVE-2021-21272 name leads out": {add(tarFile{name: "../../etc/passwd", body: "x"}), api.ErrBadArchive},
+		"name leads out and back":       {add(tarFile{name: "a/../../b", body: "x"}), api.ErrBadArchive},
+		"backslashes":                   {add(tarFile{name: `..\..\boot.ini`, body: "x"}), api.ErrBadArchive},
+		"CVE-2018-15664 link leads out": {add(tarFile{name: "x", kind: tar.TypeSymlink, link: "../etc/passwd"}), api.ErrBadArchive},
 		"layer by a link to this machine": {replaceBody("1/layer.tar", func(f *tarFile) {
 			*f = tarFile{name: f.name, kind: tar.TypeSymlink, link: "/etc/passwd"}
-		}), ErrIncomplete},
-		"CVE-2020-26279 hard link leads out": {add(tarFile{name: "x", kind: tar.TypeLink, link: "../x"}), ErrBadArchive},
+		}), api.ErrIncompleteImage},
+		"CVE-2020-26279 hard link leads out": {add(tarFile{name: "x", kind: tar.TypeLink, link: "../x"}), api.ErrBadArchive},
 		"CVE-2018-15664 a file through a link": {func(files []tarFile) []tarFile {
 			return append(files, tarFile{name: "x", kind: tar.TypeSymlink, link: "/etc"}, tarFile{name: "x/passwd", body: "x"})
-		}, ErrBadArchive},
-		"device":            {add(tarFile{name: "x", kind: tar.TypeBlock}), ErrBadArchive},
-		"pipe":              {add(tarFile{name: "x", kind: tar.TypeFifo}), ErrBadArchive},
+		}, api.ErrBadArchive},
+		"device":            {add(tarFile{name: "x", kind: tar.TypeBlock}), api.ErrBadArchive},
+		"pipe":              {add(tarFile{name: "x", kind: tar.TypeFifo}), api.ErrBadArchive},
 		"a file twice":      {add(tarFile{name: "manifest.json", body: "[]"}), ErrAmbiguous},
 		"a file and a link": {add(tarFile{name: "./manifest.json", kind: tar.TypeSymlink, link: "x"}), ErrAmbiguous},
 		"layer is a ring of links": {replaceBody("1/layer.tar", func(f *tarFile) {
 			*f = tarFile{name: f.name, kind: tar.TypeSymlink, link: "layer.tar"}
-		}), ErrBadArchive},
+		}), api.ErrBadArchive},
 		"layer by a link to nothing": {replaceBody("1/layer.tar", func(f *tarFile) {
 			*f = tarFile{name: f.name, kind: tar.TypeSymlink, link: "nothing.tar"}
-		}), ErrIncomplete},
+		}), api.ErrIncompleteImage},
 		"layer of the wrong content": {replaceBody("1/layer.tar", func(f *tarFile) { f.body = string(makeTar(t)) }), nil},
-		"config of the wrong digest": {replaceBody(".json", func(f *tarFile) { f.body += " " }), ErrCorrupt},
+		"config of the wrong digest": {replaceBody(".json", func(f *tarFile) { f.body += " " }), api.ErrCorruptFile},
 		"config too large":           {replaceBody(".json", func(f *tarFile) { f.body += strings.Repeat(" ", image.MaxManifest) }), nil},
-		"layer too many":             {manifestJSON(`"Layers":["`, `"Layers":["manifest.json","`), ErrBadArchive},
-		"layer outside":              {manifestJSON(`"Layers":["`, `"Layers":["../../x","`), ErrBadArchive},
-		"config outside":             {manifestJSON(`"Config":"`, `"Config":"../`), ErrBadArchive},
-		"two configs":                {manifestJSON(`"Config":"`, `"config":"y","Config":"`), ErrBadArchive},
-		"two images":                 {manifestJSON(`}]`, `}] []`), ErrBadArchive},
-		"no images":                  {replaceBody("manifest.json", func(f *tarFile) { f.body = "[]" }), ErrBadArchive},
-		"null":                       {replaceBody("manifest.json", func(f *tarFile) { f.body = "null" }), ErrBadArchive},
-		"deep":                       {replaceBody("manifest.json", func(f *tarFile) { f.body = strings.Repeat("[", 100_000) }), ErrBadArchive},
-		"no description":             {replaceBody("manifest.json", func(f *tarFile) { f.name = "manifesto.json" }), ErrBadArchive},
-		"no config":                  {replaceBody(".json", func(f *tarFile) { f.name = "x" }), ErrIncomplete},
-		"empty":                      {func([]tarFile) []tarFile { return nil }, ErrBadArchive},
+		"layer too many":             {manifestJSON(`"Layers":["`, `"Layers":["manifest.json","`), api.ErrBadArchive},
+		"layer outside":              {manifestJSON(`"Layers":["`, `"Layers":["../../x","`), api.ErrBadArchive},
+		"config outside":             {manifestJSON(`"Config":"`, `"Config":"../`), api.ErrBadArchive},
+		"two configs":                {manifestJSON(`"Config":"`, `"config":"y","Config":"`), api.ErrBadArchive},
+		"two images":                 {manifestJSON(`}]`, `}] []`), api.ErrBadArchive},
+		"no images":                  {replaceBody("manifest.json", func(f *tarFile) { f.body = "[]" }), api.ErrBadArchive},
+		"null":                       {replaceBody("manifest.json", func(f *tarFile) { f.body = "null" }), api.ErrBadArchive},
+		"deep":                       {replaceBody("manifest.json", func(f *tarFile) { f.body = strings.Repeat("[", 100_000) }), api.ErrBadArchive},
+		"no description":             {replaceBody("manifest.json", func(f *tarFile) { f.name = "manifesto.json" }), api.ErrBadArchive},
+		"no config":                  {replaceBody(".json", func(f *tarFile) { f.name = "x" }), api.ErrIncompleteImage},
+		"empty":                      {func([]tarFile) []tarFile { return nil }, api.ErrBadArchive},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -93,13 +94,13 @@ func TestTornArchives(t *testing.T) {
 		content []byte
 		want    error
 	}{
-		"second archive behind": {append(bytes.Clone(whole), whole...), ErrBadArchive},
-		"cut in a header":       {whole[:700], ErrBadArchive},
-		"cut in a file":         {whole[:len(whole)/2+100], ErrBadArchive},
-		"not a tar":             {bytes.Repeat([]byte("x"), 2048), ErrBadArchive},
-		"not a gzip":            {[]byte("\x1f\x8bxxxxxxxxxx"), ErrBadArchive},
-		"second archive, later": {append(append(bytes.Clone(whole), make([]byte, 10240)...), whole...), ErrBadArchive},
-		"a zip":                 {[]byte("PK\x03\x04 and more"), ErrBadArchive},
+		"second archive behind": {append(bytes.Clone(whole), whole...), api.ErrBadArchive},
+		"cut in a header":       {whole[:700], api.ErrBadArchive},
+		"cut in a file":         {whole[:len(whole)/2+100], api.ErrBadArchive},
+		"not a tar":             {bytes.Repeat([]byte("x"), 2048), api.ErrBadArchive},
+		"not a gzip":            {[]byte("\x1f\x8bxxxxxxxxxx"), api.ErrBadArchive},
+		"second archive, later": {append(append(bytes.Clone(whole), make([]byte, 10240)...), whole...), api.ErrBadArchive},
+		"a zip":                 {[]byte("PK\x03\x04 and more"), api.ErrBadArchive},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -223,7 +224,7 @@ func TestEndlessInputCVE202325153(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dst := newStore(t)
-			if _, err := ReadStream(t.Context(), r, "", dst, nil); !errors.Is(err, image.ErrTooLarge) && !errors.Is(err, ErrBadArchive) {
+			if _, err := ReadStream(t.Context(), r, "", dst, nil); !errors.Is(err, image.ErrTooLarge) && !errors.Is(err, api.ErrBadArchive) {
 				t.Errorf("got %v", err)
 			}
 			assertEmpty(t, dst)
@@ -267,22 +268,22 @@ func TestHostileLayouts(t *testing.T) {
 		spoil func(dir string, layer string) error
 		want  error
 	}{
-		"layer is a link out":      {func(_, layer string) error { return errors.Join(os.Remove(layer), os.Symlink(secret, layer)) }, ErrBadArchive},
+		"layer is a link out":      {func(_, layer string) error { return errors.Join(os.Remove(layer), os.Symlink(secret, layer)) }, api.ErrBadArchive},
 		"blobs is a link out":      {func(dir, _ string) error { return relocate(dir, "blobs", t.TempDir()) }, nil},
 		"index is a link out":      {func(dir, _ string) error { return relocate(dir, "index.json", t.TempDir()) }, nil},
-		"layer is a pipe":          {func(_, layer string) error { return errors.Join(os.Remove(layer), syscall.Mkfifo(layer, 0o600)) }, ErrBadArchive},
-		"layer is a directory":     {func(_, layer string) error { return errors.Join(os.Remove(layer), os.Mkdir(layer, 0o700)) }, ErrBadArchive},
-		"layer is gone":            {func(_, layer string) error { return os.Remove(layer) }, ErrIncomplete},
-		"layer is short":           {func(_, layer string) error { return os.Truncate(layer, 3) }, ErrCorrupt},
+		"layer is a pipe":          {func(_, layer string) error { return errors.Join(os.Remove(layer), syscall.Mkfifo(layer, 0o600)) }, api.ErrBadArchive},
+		"layer is a directory":     {func(_, layer string) error { return errors.Join(os.Remove(layer), os.Mkdir(layer, 0o700)) }, api.ErrBadArchive},
+		"layer is gone":            {func(_, layer string) error { return os.Remove(layer) }, api.ErrIncompleteImage},
+		"layer is short":           {func(_, layer string) error { return os.Truncate(layer, 3) }, api.ErrCorruptFile},
 		"layer is other content":   {func(_, layer string) error { return scribble(layer) }, nil},
-		"index is gone":            {func(dir, _ string) error { return os.Remove(filepath.Join(dir, "index.json")) }, ErrBadArchive},
-		"index names nothing":      {write("index.json", `{"schemaVersion":2,"manifests":[]}`), ErrNoSuchImage},
+		"index is gone":            {func(dir, _ string) error { return os.Remove(filepath.Join(dir, "index.json")) }, api.ErrBadArchive},
+		"index names nothing":      {write("index.json", `{"schemaVersion":2,"manifests":[]}`), api.ErrNoSuchImage},
 		"index is a manifest too":  {write("index.json", `{"schemaVersion":2,"manifests":[],"layers":[]}`), image.ErrAmbiguous},
 		"index has a path":         {write("index.json", `{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"sha256:../../../etc/passwd","size":4}]}`), image.ErrBadManifest},
 		"index is huge":            {write("index.json", strings.Repeat(" ", image.MaxManifest+1)), image.ErrTooLarge},
-		"version of tomorrow":      {write("oci-layout", `{"imageLayoutVersion":"2.0.0"}`), ErrBadArchive},
-		"two versions":             {write("oci-layout", `{"imageLayoutVersion":"1.0.0","imagelayoutversion":"2"}`), ErrBadArchive},
-		"index within itself gone": {write("index.json", `{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.index.v1+json","digest":"`+digest.FromString("x").String()+`","size":1}]}`), ErrIncomplete},
+		"version of tomorrow":      {write("oci-layout", `{"imageLayoutVersion":"2.0.0"}`), api.ErrBadArchive},
+		"two versions":             {write("oci-layout", `{"imageLayoutVersion":"1.0.0","imagelayoutversion":"2"}`), api.ErrBadArchive},
+		"index within itself gone": {write("index.json", `{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.index.v1+json","digest":"`+digest.FromString("x").String()+`","size":1}]}`), api.ErrIncompleteImage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -353,7 +354,7 @@ func TestDecompressedZstdMatchesDiffID(t *testing.T) {
 	layer := b.layer("honest", zstandard)
 	layer.diffID = digest.FromString("another")
 	err := WriteArchive(t.Context(), io.Discard, b.manifest("amd64", layer), "", nil, b.s, nil)
-	if !errors.Is(err, ErrCorrupt) {
+	if !errors.Is(err, api.ErrCorruptFile) {
 		t.Errorf("got %v", err)
 	}
 	layer = part{b.put(ocispec.MediaTypeImageLayerZstd, []byte("not zstd at all")), digest.FromString("x")}

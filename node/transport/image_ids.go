@@ -7,6 +7,8 @@ import (
 	"io"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // ImageIDs returns the possible Docker IDs of the images in an uncompressed archive: the config digests and, for the
@@ -23,7 +25,7 @@ func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 		}
 		for _, it := range items {
 			if _, ok := l.files[it.Config]; !ok {
-				return nil, fmt.Errorf("%.100q is missing: %w", it.Config, ErrIncomplete)
+				return nil, fmt.Errorf("%.100q is missing: %w", it.Config, api.ErrIncompleteImage)
 			}
 			if d := it.configDigest(); d != "" {
 				all = append(all, d.String())
@@ -33,7 +35,7 @@ func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 	if b, ok := l.documents[indexFile]; ok {
 		var index ocispec.Index
 		if err := decodeJSON(b, &index); err != nil {
-			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, ErrBadArchive, err)
+			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, api.ErrBadArchive, err)
 		}
 		for _, d := range index.Manifests {
 			all = append(all, d.Digest.String())

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -31,12 +32,12 @@ func readLayoutTree(ctx context.Context, t tree, refName string, dst Blobs, m *m
 func readHybrid(ctx context.Context, t tree, items []archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	it, err := selectItem(items, refName)
 	switch {
-	case errors.Is(err, ErrSeveral):
+	case errors.Is(err, api.ErrSeveralImages):
 		img, layoutErr := walkLayout(ctx, t, refName)
 		if layoutErr == nil && arePlatforms(items, refName, img, t) {
 			return img.Root, copyImage(ctx, img, t, dst, m)
 		}
-		if errors.Is(layoutErr, ErrSeveral) && !tagged(items) {
+		if errors.Is(layoutErr, api.ErrSeveralImages) && !tagged(items) {
 			err = layoutErr // ctr images export puts names only in index.json
 		}
 		return image.Descriptor{}, err
@@ -111,7 +112,7 @@ func readHybridItem(ctx context.Context, t tree, it archiveItem, refName string,
 	}
 	for _, d := range all {
 		img, err := walkRoot(ctx, t, d)
-		if errors.Is(err, ErrIncomplete) && !named {
+		if errors.Is(err, api.ErrIncompleteImage) && !named {
 			continue
 		}
 		if err != nil {
@@ -149,7 +150,7 @@ func walkRoot(ctx context.Context, t tree, root image.Descriptor) (*image.Image,
 		if image.IsIndex(root.MediaType) {
 			return walkOnlyPlatform(ctx, t, root)
 		}
-		return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrIncompleteImage, err)
 	}
 	return img, err
 }
@@ -199,7 +200,7 @@ func walkOnlyPlatform(ctx context.Context, t tree, root image.Descriptor) (*imag
 	}
 	switch len(complete) {
 	case 0:
-		return nil, fmt.Errorf("no platform has all its files: %w", ErrIncomplete)
+		return nil, fmt.Errorf("no platform has all its files: %w", api.ErrIncompleteImage)
 	case 1:
 		return complete[0], nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -63,7 +64,7 @@ func parseLayoutIndex(b []byte) (*layoutIndex, error) {
 		err = errors.New("no object")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w: %w", indexFile, ErrBadArchive, err)
+		return nil, fmt.Errorf("reading %s: %w: %w", indexFile, api.ErrBadArchive, err)
 	}
 	return x, nil
 }

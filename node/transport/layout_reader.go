@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -53,7 +54,7 @@ func readIndex(t tree) ([]image.Descriptor, error) {
 	}
 	b, err := readText(t, indexFile)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBadArchive, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 	}
 	doc, err := image.Parse(ocispec.MediaTypeImageIndex, b)
 	if err != nil {
@@ -77,10 +78,10 @@ func checkLayoutVersion(t tree) error {
 	}
 	var layout ocispec.ImageLayout
 	if err := decodeJSON(b, &layout); err != nil {
-		return fmt.Errorf("reading %s: %w: %w", layoutFile, ErrBadArchive, err)
+		return fmt.Errorf("reading %s: %w: %w", layoutFile, api.ErrBadArchive, err)
 	}
 	if layout.Version != ocispec.ImageLayoutVersion {
-		return fmt.Errorf("layout version %.20q: %w", layout.Version, ErrBadArchive)
+		return fmt.Errorf("layout version %.20q: %w", layout.Version, api.ErrBadArchive)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -78,13 +79,13 @@ func readLegacyTree(ctx context.Context, t tree, refName string, dst Blobs, m *m
 
 func readLegacyLayer(t tree, dir string) (b []byte, l legacyLayer, err error) {
 	if b, err = readFile(t, dir+"/json"); errors.Is(err, fs.ErrNotExist) {
-		return nil, l, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return nil, l, fmt.Errorf("%w: %w", api.ErrIncompleteImage, err)
 	}
 	if err != nil {
 		return nil, l, err
 	}
 	if err := decodeJSON(b, &l); err != nil {
-		return nil, l, fmt.Errorf("reading the config of layer %.80q: %w: %w", dir, ErrBadArchive, err)
+		return nil, l, fmt.Errorf("reading the config of layer %.80q: %w: %w", dir, api.ErrBadArchive, err)
 	}
 	return b, l, nil
 }
@@ -97,7 +98,7 @@ func selectLegacy(t tree, ref string) (string, error) {
 	}
 	var repos map[string]map[string]string
 	if err := decodeJSON(b, &repos); err != nil {
-		return "", fmt.Errorf("reading %s: %w: %w", legacyFile, ErrBadArchive, err)
+		return "", fmt.Errorf("reading %s: %w: %w", legacyFile, api.ErrBadArchive, err)
 	}
 	var entries []entry
 	for _, repo := range slices.Sorted(maps.Keys(repos)) {
@@ -106,7 +107,7 @@ func selectLegacy(t tree, ref string) (string, error) {
 		}
 	}
 	if len(entries) == 0 {
-		return "", fmt.Errorf("%s does not name an image: %w", legacyFile, ErrBadArchive)
+		return "", fmt.Errorf("%s does not name an image: %w", legacyFile, api.ErrBadArchive)
 	}
 	i, err := choose(entries, ref)
 	if err != nil {
@@ -120,7 +121,7 @@ func selectLegacy(t tree, ref string) (string, error) {
 func legacyConfig(ctx context.Context, t tree, last []byte, layers []string, history []ocispec.History) ([]byte, error) {
 	var c map[string]json.RawMessage
 	if err := json.Unmarshal(last, &c); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBadArchive, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 	}
 	for _, key := range []string{"id", "parent", "Size", "parent_id", "layer_id", "throwaway"} {
 		delete(c, key)
@@ -147,7 +148,7 @@ func legacyConfig(ctx context.Context, t tree, last []byte, layers []string, his
 func diffIDOf(ctx context.Context, t tree, name string) (digest.Digest, error) {
 	f, err := t.open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return "", fmt.Errorf("%w: %w", api.ErrIncompleteImage, err)
 	}
 	if err != nil {
 		return "", err

@@ -8,6 +8,8 @@ import (
 
 	"github.com/distribution/reference"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // entryNames returns the names that clients may give to an entry of index.json. They disagree on which annotation
@@ -38,7 +40,7 @@ func familiarNames(names []string) (all []string) {
 func legacyNames(b []byte) (map[string]string, error) {
 	var repositories map[string]map[string]string
 	if err := decodeJSON(b, &repositories); err != nil {
-		return nil, fmt.Errorf("reading %s: %w: %w", legacyFile, ErrBadArchive, err)
+		return nil, fmt.Errorf("reading %s: %w: %w", legacyFile, api.ErrBadArchive, err)
 	}
 	all := map[string]string{}
 	for repository, tags := range repositories {

@@ -18,6 +18,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -250,7 +251,7 @@ func TestArchiveNamesOnlyWhatIsInIt(t *testing.T) {
 		root     image.Descriptor
 		loadable error
 	}{
-		"artifact with the config type of images": {b.putJSON(old.MediaType, old), ErrArtifact},
+		"artifact with the config type of images": {b.putJSON(old.MediaType, old), api.ErrArtifact},
 		"layers elsewhere":                        {all["foreign layer"], ErrElsewhere},
 		"foreign layers that are here":            {b.manifest("amd64", foreign), nil},
 	} {

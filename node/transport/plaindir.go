@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -39,7 +40,7 @@ func (t plainDir) open(name string) (file, error) {
 func readPlainDir(ctx context.Context, t tree, dst Blobs, m *meter) (image.Descriptor, error) {
 	b, err := readFile(t, archiveFile)
 	if err != nil {
-		return image.Descriptor{}, fmt.Errorf("%w: %w", ErrBadArchive, err)
+		return image.Descriptor{}, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 	}
 	doc, err := image.Parse("", b)
 	if err != nil {

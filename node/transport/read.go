@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -46,7 +47,7 @@ func read(ctx context.Context, path, refName string, dst Blobs, p Progress) (ima
 // unreadable wraps permission errors in ErrUnreadable.
 func unreadable(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%w: %w", ErrUnreadable, err)
+		return fmt.Errorf("%w: %w", api.ErrUnreadableFile, err)
 	}
 	return err
 }
@@ -183,5 +184,5 @@ func readUnlisted(ctx context.Context, t tree, refName string, dst Blobs, m *met
 	} else if ok {
 		return readLegacyTree(ctx, t, refName, dst, m)
 	}
-	return image.Descriptor{}, fmt.Errorf("both %s and %s are missing%s: %w", indexFile, archiveFile, notSaved, ErrBadArchive)
+	return image.Descriptor{}, fmt.Errorf("both %s and %s are missing%s: %w", indexFile, archiveFile, notSaved, api.ErrBadArchive)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -144,11 +145,11 @@ func (s *referrerSearch) blob(d image.Descriptor, max int64) ([]byte, error) {
 	}
 	defer f.Close()
 	if f.size != d.Size || f.size > max {
-		return nil, fmt.Errorf("%s has %d bytes, %d were expected and the limit is %d: %w", d.Digest, f.size, d.Size, max, ErrCorrupt)
+		return nil, fmt.Errorf("%s has %d bytes, %d were expected and the limit is %d: %w", d.Digest, f.size, d.Size, max, api.ErrCorruptFile)
 	}
 	b, err := io.ReadAll(io.LimitReader(f, max+1))
 	if err == nil && d.Digest.Algorithm().FromBytes(b) != d.Digest {
-		err = fmt.Errorf("%s: %w", d.Digest, ErrCorrupt)
+		err = fmt.Errorf("%s: %w", d.Digest, api.ErrCorruptFile)
 	}
 	return b, err
 }

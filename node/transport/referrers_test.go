@@ -11,6 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -75,7 +76,7 @@ func TestReadBeside(t *testing.T) {
 		}
 	}
 	dir, _ := withProof(t, strings.Repeat("x", 101), func(proof string, _ func(string) string) string { return proof })
-	if found, err := ReadBeside(t.Context(), dir, proofType, 100, scratch); !errors.Is(err, ErrCorrupt) {
+	if found, err := ReadBeside(t.Context(), dir, proofType, 100, scratch); !errors.Is(err, api.ErrCorruptFile) {
 		t.Errorf("a large one: %d, %v", len(found), err)
 	}
 }
@@ -95,7 +96,7 @@ func TestScratch(t *testing.T) {
 	if size, err := scratch.Stat(d); err != nil || size != int64(len(large)) {
 		t.Errorf("%d bytes, %v", size, err)
 	}
-	if err := scratch.Put(t.Context(), digest.FromString("other"), -1, strings.NewReader(large)); !errors.Is(err, ErrCorrupt) {
+	if err := scratch.Put(t.Context(), digest.FromString("other"), -1, strings.NewReader(large)); !errors.Is(err, api.ErrCorruptFile) {
 		t.Errorf("another blob: %v", err)
 	}
 	if _, err := scratch.Open("sha256:../../etc/passwd"); err == nil {

@@ -17,6 +17,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -268,7 +269,7 @@ func (b *blobReader) Read(p []byte) (int, error) {
 			continue
 		}
 		b.tries++
-		final := errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied) || errors.Is(err, upstream.ErrRateLimited)
+		final := errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, api.ErrRegistryDenied) || errors.Is(err, api.ErrRegistryRateLimited)
 		if final || b.tries >= maxResumeAttempts || b.ctx.Err() != nil {
 			return 0, err
 		}
@@ -306,9 +307,9 @@ func (b *blobReader) Close() error {
 // registryError wraps not-found and access errors in ErrNoSuchImage and ErrDenied.
 func registryError(err error) error {
 	switch {
-	case errors.Is(err, upstream.ErrNotFound):
-		return fmt.Errorf("%w: %w", ErrNoSuchImage, err)
-	case errors.Is(err, upstream.ErrDenied):
+	case errors.Is(err, api.ErrRegistryNotFound):
+		return fmt.Errorf("%w: %w", api.ErrNoSuchImage, err)
+	case errors.Is(err, api.ErrRegistryDenied):
 		return fmt.Errorf("%w: %w", ErrDenied, err)
 	}
 	return err

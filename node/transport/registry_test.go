@@ -19,6 +19,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -170,8 +171,8 @@ func TestBadRegistries(t *testing.T) {
 		around func(w http.ResponseWriter, r *http.Request, layer digest.Digest) bool
 		want   error
 	}{
-		"no such tag":        {ref: "/app:2.0", want: ErrNoSuchImage},
-		"no such repository": {ref: "/nothing", want: ErrNoSuchImage},
+		"no such tag":        {ref: "/app:2.0", want: api.ErrNoSuchImage},
+		"no such repository": {ref: "/nothing", want: api.ErrNoSuchImage},
 		"bad reference":      {ref: "/APP:1.0", want: image.ErrBadReference},
 		"wants credentials": {want: ErrDenied, around: func(w http.ResponseWriter, r *http.Request, _ digest.Digest) bool {
 			if hit(r, "/manifests/") {

@@ -12,6 +12,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -105,11 +106,11 @@ func (l *relay) header(h *tar.Header) error {
 		}
 	case tar.TypeSymlink, tar.TypeLink:
 		if namesImages(name) {
-			return fmt.Errorf("%s is a link: %w", name, ErrBadArchive)
+			return fmt.Errorf("%s is a link: %w", name, api.ErrBadArchive)
 		}
 	case tar.TypeDir:
 	default:
-		return fmt.Errorf("file %q is of type %q%s: %w", name, h.Typeflag, notSaved, ErrBadArchive)
+		return fmt.Errorf("file %q is of type %q%s: %w", name, h.Typeflag, notSaved, api.ErrBadArchive)
 	}
 	return l.tar.WriteHeader(plain)
 }
@@ -143,7 +144,7 @@ func (l *relay) names() (all []string, err error) {
 	if b, ok := l.documents[indexFile]; ok {
 		var index ocispec.Index
 		if err := decodeJSON(b, &index); err != nil {
-			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, ErrBadArchive, err)
+			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, api.ErrBadArchive, err)
 		}
 		for _, d := range index.Manifests {
 			names := entryNames(d.Annotations)

@@ -15,6 +15,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -169,7 +170,7 @@ func TestArtifactIsNoDockerArchive(t *testing.T) {
 		{MediaType: artifact.MediaType, Digest: artifact.Digest, Size: artifact.Size},
 	}})
 	for name, root := range map[string]image.Descriptor{"a manifest": artifact, "an index": index} {
-		if err := WriteDockerArchive(t.Context(), io.Discard, root, "1", nil, b.s, nil); !errors.Is(err, ErrArtifact) {
+		if err := WriteDockerArchive(t.Context(), io.Discard, root, "1", nil, b.s, nil); !errors.Is(err, api.ErrArtifact) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -198,7 +199,7 @@ func TestLayoutTakesSeveralImages(t *testing.T) {
 		}
 		assertRoot(t, got, want)
 	}
-	for name, want := range map[string]error{"": ErrSeveral, "c:1": ErrNoSuchImage, one.Digest.String(): ErrNoSuchImage} {
+	for name, want := range map[string]error{"": api.ErrSeveralImages, "c:1": api.ErrNoSuchImage, one.Digest.String(): api.ErrNoSuchImage} {
 		if _, err := ReadLayout(t.Context(), dir, name, newStore(t), nil); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", name, err, want)
 		}
@@ -261,13 +262,13 @@ func TestWritersDetectCorruption(t *testing.T) {
 				t.Fatal(err)
 			}
 			dir := filepath.Join(t.TempDir(), "out")
-			if err := WriteLayout(t.Context(), dir, root, "", b.s, nil); !errors.Is(err, ErrCorrupt) {
+			if err := WriteLayout(t.Context(), dir, root, "", b.s, nil); !errors.Is(err, api.ErrCorruptFile) {
 				t.Errorf("layout: %v", err)
 			}
 			if _, err := os.Stat(filepath.Join(dir, "index.json")); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("layout has an index: %v", err)
 			}
-			if err := WriteArchive(t.Context(), &bytes.Buffer{}, root, "", nil, b.s, nil); !errors.Is(err, ErrCorrupt) {
+			if err := WriteArchive(t.Context(), &bytes.Buffer{}, root, "", nil, b.s, nil); !errors.Is(err, api.ErrCorruptFile) {
 				t.Errorf("archive: %v", err)
 			}
 		})

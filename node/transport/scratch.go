@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -59,7 +60,7 @@ func (s *Scratch) Put(ctx context.Context, d digest.Digest, size int64, r io.Rea
 	}
 	got, n, err := s.Ingest(ctx, d.Algorithm(), r)
 	if err == nil && (got != d || (size >= 0 && n != size)) {
-		err = fmt.Errorf("%s: %w", d, ErrCorrupt)
+		err = fmt.Errorf("%s: %w", d, api.ErrCorruptFile)
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -74,16 +75,16 @@ func choose(all []entry, ref string) (int, error) {
 		case 1:
 			return found[0], nil
 		}
-		return 0, &selectionError{err: ErrSeveral, ref: ref, names: choices(all, found)}
+		return 0, &selectionError{err: api.ErrSeveralImages, ref: ref, names: choices(all, found)}
 	}
 	if len(all) == 0 {
-		return 0, fmt.Errorf("the source is empty: %w", ErrNoSuchImage)
+		return 0, fmt.Errorf("the source is empty: %w", api.ErrNoSuchImage)
 	}
 	every := make([]int, len(all))
 	for i := range all {
 		every[i] = i
 	}
-	return 0, &selectionError{err: ErrNoSuchImage, ref: ref, names: choices(all, every)}
+	return 0, &selectionError{err: api.ErrNoSuchImage, ref: ref, names: choices(all, every)}
 }
 
 // choices returns an unambiguous name for each entry in found. It uses the position for missing or duplicate names.
@@ -124,7 +125,7 @@ func (e *selectionError) Error() string {
 	text := "choose one of "
 	if e.ref != "" {
 		text = fmt.Sprintf("%.100q is not one of ", e.ref)
-		if e.err == ErrSeveral {
+		if e.err == api.ErrSeveralImages {
 			text = fmt.Sprintf("%.100q could be any of ", e.ref)
 		}
 	}
@@ -152,7 +153,7 @@ func (l *Layout) selectRoot(ref string) (image.Descriptor, error) {
 	}
 	images := slices.DeleteFunc(slices.Clone(l.images), func(i int) bool { return isSecondary(l.entries[i]) })
 	root, err := l.selectAmong(images, ref)
-	if errors.Is(err, ErrNoSuchImage) {
+	if errors.Is(err, api.ErrNoSuchImage) {
 		return l.selectAmong(all, ref)
 	}
 	return root, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -17,20 +18,20 @@ type sparseIndexError struct {
 	platforms []*image.Image // the platforms that have all their blobs
 }
 
-func (e *sparseIndexError) Unwrap() error { return ErrIncomplete }
+func (e *sparseIndexError) Unwrap() error { return api.ErrIncompleteImage }
 
 func (e *sparseIndexError) Error() string {
-	return "it has several platforms, and others are missing (docker save --platform saves one): " + ErrIncomplete.Error()
+	return "it has several platforms, and others are missing (docker save --platform saves one): " + api.ErrIncompleteImage.Error()
 }
 
 // readIndexBlob reads the index or manifest d from a layout, and checks its digest.
 func readIndexBlob(ctx context.Context, t tree, d image.Descriptor) (*image.Document, error) {
 	b, err := treeGetter(t)(ctx, d)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrIncompleteImage, err)
 	}
 	if got := d.Digest.Algorithm().FromBytes(b); got != d.Digest {
-		return nil, fmt.Errorf("%w: the index %s hashes to %s", ErrCorrupt, d.Digest, got)
+		return nil, fmt.Errorf("%w: the index %s hashes to %s", api.ErrCorruptFile, d.Digest, got)
 	}
 	return image.Parse(d.MediaType, b)
 }

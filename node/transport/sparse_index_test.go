@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -43,11 +44,11 @@ func TestHashSparseIndex(t *testing.T) {
 	}{
 		"one platform":             {entries: list{index}, present: list{amd}, isIndex: true},
 		"two platforms":            {entries: list{index}, present: list{amd, arm}, isIndex: true},
-		"no platform":              {entries: list{index}, present: list{other}, err: ErrIncomplete},
-		"beside another image":     {entries: list{index, other}, present: list{amd, other}, err: ErrSeveral},
+		"no platform":              {entries: list{index}, present: list{other}, err: api.ErrIncompleteImage},
+		"beside another image":     {entries: list{index, other}, present: list{amd, other}, err: api.ErrSeveralImages},
 		"attached to another":      {entries: list{unnamed, other}, present: list{other}},
-		"attached with a platform": {entries: list{unnamed, other}, present: list{amd, other}, err: ErrSeveral},
-		"an image as attachment":   {entries: list{index, attachment(other)}, present: list{amd, other}, err: ErrSeveral},
+		"attached with a platform": {entries: list{unnamed, other}, present: list{amd, other}, err: api.ErrSeveralImages},
+		"an image as attachment":   {entries: list{index, attachment(other)}, present: list{amd, other}, err: api.ErrSeveralImages},
 		"one, and another listed":  {entries: list{index}, present: list{amd}, extra: listsOther, err: ErrAmbiguous},
 		"two, and another listed":  {entries: list{index}, present: list{amd, arm}, extra: listsOther, err: ErrAmbiguous},
 		"a forged index":           {entries: list{other, index}, present: list{other}, forged: true},

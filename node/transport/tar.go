@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -46,12 +47,12 @@ func (t tarTree) open(name string) (file, error) {
 			name = e.link
 			continue
 		case e.content == nil:
-			return file{}, fmt.Errorf("%s is neither a layer nor a document: %w", name, ErrBadArchive)
+			return file{}, fmt.Errorf("%s is neither a layer nor a document: %w", name, api.ErrBadArchive)
 		}
 		r, err := e.content()
 		return file{ReadCloser: r, size: e.size, stored: e.stored}, err
 	}
-	return file{}, fmt.Errorf("%s: too many links: %w", name, ErrBadArchive)
+	return file{}, fmt.Errorf("%s: too many links: %w", name, api.ErrBadArchive)
 }
 
 func (t tarTree) list(dir string) (names []string, _ error) {
@@ -136,7 +137,7 @@ func (t tarTree) add(h *tar.Header, tr io.Reader, keep tarFileFunc) error {
 	case tar.TypeLink:
 		e.link, err = cleanName(h.Linkname)
 	default:
-		err = fmt.Errorf("file %q is of type %q%s: %w", name, h.Typeflag, notSaved, ErrBadArchive)
+		err = fmt.Errorf("file %q is of type %q%s: %w", name, h.Typeflag, notSaved, api.ErrBadArchive)
 	}
 	if err != nil {
 		return err
@@ -182,7 +183,7 @@ func (t tarTree) checkLinks() error {
 	for name := range t {
 		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 			if t[dir].link != "" {
-				return fmt.Errorf("file %q is below the link %q: %w", name, dir, ErrBadArchive)
+				return fmt.Errorf("file %q is below the link %q: %w", name, dir, api.ErrBadArchive)
 			}
 		}
 	}
@@ -205,12 +206,12 @@ func isSparse(h *tar.Header) bool {
 // "./", and Docker on Windows wrote backslashes.
 func cleanName(name string) (string, error) {
 	if len(name) > maxTarName || strings.Contains(name, "\x00") {
-		return "", fmt.Errorf("file name %.80q: %w", name, ErrBadArchive)
+		return "", fmt.Errorf("file name %.80q: %w", name, api.ErrBadArchive)
 	}
 	clean := strings.TrimLeft(strings.ReplaceAll(name, `\`, "/"), "/")
 	for part := range strings.SplitSeq(clean, "/") {
 		if part == ".." {
-			return "", fmt.Errorf("file name %.80q leads out of the archive: %w", name, ErrBadArchive)
+			return "", fmt.Errorf("file name %.80q leads out of the archive: %w", name, api.ErrBadArchive)
 		}
 	}
 	return path.Clean(clean), nil
@@ -228,7 +229,7 @@ func checkEnd(ctx context.Context, r io.Reader) error {
 	// Other errors concern only trailing data, and are ignored.
 	for ; len(b) >= tarBlock; b = b[tarBlock:] {
 		if string(b[257:262]) == "ustar" {
-			return fmt.Errorf("another archive after the end of the first: %w", ErrBadArchive)
+			return fmt.Errorf("another archive after the end of the first: %w", api.ErrBadArchive)
 		}
 	}
 	return nil
@@ -240,11 +241,11 @@ func badTar(ctx context.Context, err error) error {
 		return context.Cause(ctx)
 	}
 	switch {
-	case errors.Is(err, ErrBadArchive):
+	case errors.Is(err, api.ErrBadArchive):
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("it ends in the middle, as after an interrupted download: %w", ErrBadArchive)
+		return fmt.Errorf("it ends in the middle, as after an interrupted download: %w", api.ErrBadArchive)
 	case errors.Is(err, tar.ErrHeader):
-		return fmt.Errorf("%w: %w", ErrBadArchive, err)
+		return fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 	}
 	return err
 }
@@ -278,14 +279,14 @@ func isAppleDouble(name string) bool { return strings.HasPrefix(path.Base(name),
 // archive.
 func checkKind(head []byte) error {
 	if len(head) == 0 {
-		return fmt.Errorf("it is empty, so the program that wrote it probably failed: %w", ErrBadArchive)
+		return fmt.Errorf("it is empty, so the program that wrote it probably failed: %w", api.ErrBadArchive)
 	}
 	if filetype.Detect(head) != "" {
-		return filetype.Explain(head, ErrBadArchive)
+		return filetype.Explain(head, api.ErrBadArchive)
 	}
 	isBinary := func(c byte) bool { return c < '\t' } // every tar header has NUL bytes
 	if sniff(head) == uncompressed && !slices.ContainsFunc(head, isBinary) {
-		return fmt.Errorf("it is text, perhaps an error message from the server it came from: %w", ErrBadArchive)
+		return fmt.Errorf("it is text, perhaps an error message from the server it came from: %w", api.ErrBadArchive)
 	}
 	return nil
 }

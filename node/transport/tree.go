@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -39,9 +40,9 @@ func (t dirTree) open(name string) (file, error) {
 	} else if err != nil {
 		// Bazel symlinks to the base image's blobs. Following such links could publish files that are not the
 		// author's, even if their digests match.
-		return file{}, fmt.Errorf("%s leads out of the directory; use a copy made with cp -rL, which has no links: %w: %w", name, ErrBadArchive, err)
+		return file{}, fmt.Errorf("%s leads out of the directory; use a copy made with cp -rL, which has no links: %w: %w", name, api.ErrBadArchive, err)
 	} else if !fi.Mode().IsRegular() {
-		return file{}, fmt.Errorf("%s is not a regular file: %w", name, ErrBadArchive)
+		return file{}, fmt.Errorf("%s is not a regular file: %w", name, api.ErrBadArchive)
 	}
 	f, err := t.root.Open(name)
 	if err != nil {
@@ -84,7 +85,7 @@ func readFile(t tree, name string) ([]byte, error) {
 func readText(t tree, name string) ([]byte, error) {
 	b, err := readFile(t, name)
 	if filetype.Detect(b) == filetype.LFSPointer {
-		return nil, fmt.Errorf("%s: %w", name, filetype.Explain(b, ErrBadArchive))
+		return nil, fmt.Errorf("%s: %w", name, filetype.Explain(b, api.ErrBadArchive))
 	}
 	return bytes.TrimPrefix(b, []byte("\xef\xbb\xbf")), err
 }
@@ -125,6 +126,6 @@ func (f file) checkSize(d image.Descriptor) error {
 		return nil
 	}
 	head, _ := io.ReadAll(io.LimitReader(f, filetype.HeadSize)) // only improves the message
-	cause := filetype.Explain(head, ErrCorrupt)
+	cause := filetype.Explain(head, api.ErrCorruptFile)
 	return fmt.Errorf("%s has %d bytes, its descriptor says %d: %w", d.Digest, f.size, d.Size, cause)
 }

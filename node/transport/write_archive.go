@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -156,7 +157,7 @@ func describeForDocker(
 		switch {
 		case platform != nil || !errors.Is(err, image.ErrNoPlatform):
 		case elsewhere != nil:
-			return nil, fmt.Errorf("%w: %w", ErrArtifact, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrArtifact, err)
 		default:
 			return nil, nil
 		}
@@ -166,9 +167,9 @@ func describeForDocker(
 	switch {
 	case errors.Is(err, ErrElsewhere) && elsewhere != nil:
 		return elsewhere(c, n), nil
-	case errors.Is(err, ErrArtifact) && elsewhere != nil:
+	case errors.Is(err, api.ErrArtifact) && elsewhere != nil:
 		return nil, err
-	case errors.Is(err, ErrArtifact), errors.Is(err, ErrElsewhere):
+	case errors.Is(err, api.ErrArtifact), errors.Is(err, ErrElsewhere):
 		return nil, nil
 	}
 	if err != nil {
@@ -235,14 +236,14 @@ func readRunnableImage(ctx context.Context, m image.Descriptor, src Source) (*ru
 		return nil, err
 	}
 	if !isImageConfig(doc.Config.MediaType) {
-		return nil, ErrArtifact
+		return nil, api.ErrArtifact
 	}
 	config, err := Documents(src)(ctx, *doc.Config)
 	if err != nil {
 		return nil, err
 	}
 	if !hasRootFS(config) {
-		return nil, ErrArtifact // older helm and oras write the config {}
+		return nil, api.ErrArtifact // older helm and oras write the config {}
 	}
 	diffIDs, err := parseDiffIDs(config)
 	if err != nil || len(diffIDs) != len(doc.Layers) {

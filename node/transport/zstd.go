@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -53,7 +54,7 @@ func (t zstdLayer) decompress(ctx context.Context, w io.Writer, src Source) (int
 		return 0, err
 	}
 	if !v.Verified() {
-		return 0, fmt.Errorf("is not %s: %w", t.diffID, ErrCorrupt)
+		return 0, fmt.Errorf("is not %s: %w", t.diffID, api.ErrCorruptFile)
 	}
 	return n, nil
 }

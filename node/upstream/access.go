@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
@@ -71,12 +72,12 @@ func (c *Client) askAs(
 	ctx context.Context, client login.Client, r route, ref Ref, call apiCall,
 ) (*http.Response, error) {
 	if r.instead {
-		return nil, fmt.Errorf("%w: a login for %s is not sent to its mirror", ErrDenied, ref.Host)
+		return nil, fmt.Errorf("%w: a login for %s is not sent to its mirror", api.ErrRegistryDenied, ref.Host)
 	}
 	call.client = &client
 	res, err := c.doAt(ctx, r.server, ref.path(), call)
 	if e := response.Of(err); IsAccessDenied(err) && !response.HostOf(err).IsStorage && (!e.Forbids() || e.Reason == "") {
-		e.Err = fmt.Errorf("%w: %s does not accept the client's login for %s", ErrDenied, ref.Host, ref.Repo)
+		e.Err = fmt.Errorf("%w: %s does not accept the client's login for %s", api.ErrRegistryDenied, ref.Host, ref.Repo)
 		return nil, &e
 	}
 	return res, err

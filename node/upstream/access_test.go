@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -38,8 +39,8 @@ func TestClientLoginReachesOnlyItsRepository(t *testing.T) {
 
 	wantDenied := func(_ any, err error) {
 		t.Helper()
-		if !errors.Is(err, ErrDenied) {
-			t.Errorf("got %v, want %v", err, ErrDenied)
+		if !errors.Is(err, api.ErrRegistryDenied) {
+			t.Errorf("got %v, want %v", err, api.ErrRegistryDenied)
 		}
 	}
 	wantDenied(c.CheckManifest(t.Context(), ref))

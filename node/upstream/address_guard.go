@@ -6,19 +6,16 @@ import (
 	"net/netip"
 	"sync"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
-
-// ErrPrivateAddress means that a registry leads to a private address that Config.PrivateHosts does not allow. Errors
-// that match it also match ErrDenied.
-var ErrPrivateAddress = errors.New("the registry leads to a private address")
 
 // IsAccessDenied reports whether err says that this node may not read an image. That excludes ErrPrivateAddress, where
 // the node itself ended the request and so never got the registry's decision. It also excludes a failed credential
 // helper, where the registry never saw the login.
 func IsAccessDenied(err error) bool {
-	return errors.Is(err, ErrDenied) && !errors.Is(err, ErrPrivateAddress) && !errors.Is(err, login.ErrHelperFailed)
+	return errors.Is(err, api.ErrRegistryDenied) && !errors.Is(err, api.ErrPrivateAddress) && !errors.Is(err, login.ErrHelperFailed)
 }
 
 // An addressGuard decides which addresses the requests to one registry may connect to. It prevents server-side request
@@ -60,7 +57,7 @@ func (g *addressGuard) checkTarget(host string, addr netip.AddrPort) error {
 func (g *addressGuard) check(host string, addr netip.AddrPort, inScope func(reach.Distance) bool) error {
 	switch d := g.distance(addr); {
 	case d == reach.Link:
-		return fmt.Errorf("%w: %s is link-local", ErrDenied, addr.Addr())
+		return fmt.Errorf("%w: %s is link-local", api.ErrRegistryDenied, addr.Addr())
 	case inScope(d), g.allowed.contains(host, addr.Addr()):
 		return nil
 	}
@@ -82,4 +79,6 @@ func (e *privateAddressError) Error() string {
 		e.registry, e.host)
 }
 
-func (e *privateAddressError) Unwrap() []error { return []error{ErrPrivateAddress, ErrDenied} }
+func (e *privateAddressError) Unwrap() []error {
+	return []error{api.ErrPrivateAddress, api.ErrRegistryDenied}
+}

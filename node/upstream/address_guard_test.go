@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
@@ -76,7 +77,7 @@ func TestPrivateTokenServerNeedsSetting(t *testing.T) {
 		return err
 	}
 	err, want := pull(Config{}), fmt.Sprintf(`private_hosts = { %q = ["127.0.0.1"] }`, ref.Host)
-	if !errors.Is(err, ErrPrivateAddress) || IsAccessDenied(err) || !strings.Contains(err.Error(), want) {
+	if !errors.Is(err, api.ErrPrivateAddress) || IsAccessDenied(err) || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %s", err, want)
 	}
 	if err := pull(Config{PrivateHosts: map[string][]string{ref.Host: {"127.0.0.1"}}}); err != nil {
@@ -102,8 +103,8 @@ func TestLocalProxyDoesNotMakeRegistryLocal(t *testing.T) {
 	inside := serve(t, func(w http.ResponseWriter, _ *http.Request) { giveManifest(w) })
 	proxy := serve(t, http.RedirectHandler("http://"+inside.Host, http.StatusFound).ServeHTTP)
 	c, ref := viaProxy(t, proxy.Host)
-	if _, _, err := c.Manifest(t.Context(), ref); !errors.Is(err, ErrPrivateAddress) {
-		t.Errorf("got %v, want %v", err, ErrPrivateAddress)
+	if _, _, err := c.Manifest(t.Context(), ref); !errors.Is(err, api.ErrPrivateAddress) {
+		t.Errorf("got %v, want %v", err, api.ErrPrivateAddress)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Allowance is the remaining pull quota at a registry. Docker Hub reports it in the headers of each manifest response
@@ -48,7 +49,7 @@ const maxAllowanceAge = 24 * time.Hour
 func (a *allowances) record(by allowanceKey, res *http.Response, err error, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if errors.Is(err, ErrRateLimited) {
+	if errors.Is(err, api.ErrRegistryRateLimited) {
 		if was, ok := a.byKey.Get(by); ok {
 			was.Remaining, was.Checked = 0, now
 			a.byKey.Set(by, was)

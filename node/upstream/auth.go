@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -19,8 +20,8 @@ func (s *hostClient) tokenError(err error) error {
 	if !errors.As(err, &te) {
 		return err
 	}
-	if r := errorFromAnswer(te.Answer, te.Response.Status); !errors.Is(r, ErrNotFound) {
+	if r := errorFromAnswer(te.Answer, te.Response.Status); !errors.Is(r, api.ErrRegistryNotFound) {
 		return fmt.Errorf("asking its token server: %w", r)
 	}
-	return &response.Error{Status: te.Response.StatusCode, Err: fmt.Errorf("%w: %w", ErrUnreachable, err)}
+	return &response.Error{Status: te.Response.StatusCode, Err: fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err)}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/time/rate"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
@@ -39,7 +40,7 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 func (c *Client) acquireSlots(ctx context.Context, ref Ref) (release func(), err error) {
 	r, err := c.routeOf(ref)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err)
 	}
 	s := c.hostClient(r.server)
 	if err := acquireSlot(ctx, s.transfers); err != nil {
@@ -146,14 +147,14 @@ func (b *blobBody) seekTo(res *http.Response, from int64) error {
 	switch res.StatusCode {
 	case http.StatusPartialContent:
 		if at, ok := rangeStart(res.Header.Get("Content-Range")); !ok || at != from {
-			return fmt.Errorf("%w: it sent the wrong range of a blob", ErrUnreachable)
+			return fmt.Errorf("%w: it sent the wrong range of a blob", api.ErrRegistryUnreachable)
 		}
 		return nil
 	case http.StatusOK: // the registry ignored the Range header
 		_, err := io.CopyN(io.Discard, b.ReadCloser, from)
 		return err
 	}
-	return fmt.Errorf("%w: it answers %s when asked for a blob", ErrUnreachable, res.Status)
+	return fmt.Errorf("%w: it answers %s when asked for a blob", api.ErrRegistryUnreachable, res.Status)
 }
 
 // rangeStart returns the start offset in a Content-Range value such as "bytes 5-9/10".

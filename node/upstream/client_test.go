@@ -17,6 +17,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
@@ -89,7 +90,7 @@ func TestCVE202015157RedirectToLoopback(t *testing.T) {
 		c := newClient(t, Config{})
 		pretend(c, ref)
 		d := digest.FromString("x")
-		if body, err := c.Blob(t.Context(), ref, d, 0, 1); !errors.Is(err, ErrDenied) && !errors.Is(err, ErrUnreachable) {
+		if body, err := c.Blob(t.Context(), ref, d, 0, 1); !errors.Is(err, api.ErrRegistryDenied) && !errors.Is(err, api.ErrRegistryUnreachable) {
 			t.Errorf("redirected to %s: %v %v", to, body, err)
 		}
 		if _, _, err := c.Manifest(t.Context(), ref); err == nil {
@@ -120,7 +121,7 @@ func TestCVE202015157Distances(t *testing.T) {
 			"redirect":              g.checkTarget("files.example", at),
 			"rebinding without TLS": g.checkRegistry("registry.example", at),
 		} {
-			if (err == nil) != allowed || err != nil && !errors.Is(err, ErrDenied) {
+			if (err == nil) != allowed || err != nil && !errors.Is(err, api.ErrRegistryDenied) {
 				t.Errorf("%s: %s: %v", to, name, err)
 			}
 		}
@@ -138,7 +139,7 @@ func TestCVE202015157TokenServerOnLoopback(t *testing.T) {
 	})
 	c := newClient(t, Config{Credentials: func(string) (string, string) { return "user", "secret" }})
 	pretend(c, ref)
-	if _, err := c.Head(t.Context(), ref); !errors.Is(err, ErrDenied) {
+	if _, err := c.Head(t.Context(), ref); !errors.Is(err, api.ErrRegistryDenied) {
 		t.Errorf("led to a token server on this machine: %v", err)
 	}
 	if n := asked.Load(); n != 0 {
@@ -224,22 +225,22 @@ func TestAnswers(t *testing.T) {
 		answer func(w http.ResponseWriter, r *http.Request)
 		want   error
 	}{
-		"not found":    {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, ErrNotFound},
-		"forbidden":    {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(403) }, ErrDenied},
-		"unauthorized": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) }, ErrDenied},
-		"broken":       {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) }, ErrUnreachable},
-		"rate limit":   {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(429) }, ErrRateLimited},
-		"a web page":   {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }, ErrUnreachable},
+		"not found":    {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, api.ErrRegistryNotFound},
+		"forbidden":    {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(403) }, api.ErrRegistryDenied},
+		"unauthorized": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) }, api.ErrRegistryDenied},
+		"broken":       {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) }, api.ErrRegistryUnreachable},
+		"rate limit":   {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(429) }, api.ErrRegistryRateLimited},
+		"a web page":   {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }, api.ErrRegistryUnreachable},
 		"endless": {func(w http.ResponseWriter, _ *http.Request) {
 			for range image.MaxManifest/4096 + 2 {
 				_, _ = w.Write(make([]byte, 4096))
 			}
-		}, ErrUnreachable},
+		}, api.ErrRegistryUnreachable},
 		"another digest": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Docker-Content-Digest", other.String())
 			giveManifest(w)
-		}, ErrUnreachable},
-		"in circles": {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.String(), http.StatusFound) }, ErrUnreachable},
+		}, api.ErrRegistryUnreachable},
+		"in circles": {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.String(), http.StatusFound) }, api.ErrRegistryUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -44,11 +45,11 @@ func readDocument(res *http.Response, d digest.Digest, max int64) ([]byte, error
 	b, err := io.ReadAll(io.LimitReader(res.Body, max+1))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%w: reading %s: %w", ErrUnreachable, d, err)
+		return nil, fmt.Errorf("%w: reading %s: %w", api.ErrRegistryUnreachable, d, err)
 	case int64(len(b)) > max:
-		return nil, fmt.Errorf("%w: %w: %s has more than %d bytes", ErrUnreachable, image.ErrTooLarge, d, max)
+		return nil, fmt.Errorf("%w: %w: %s has more than %d bytes", api.ErrRegistryUnreachable, image.ErrTooLarge, d, max)
 	case d.Algorithm().FromBytes(b) != d:
-		return nil, fmt.Errorf("%w: it sent something else instead of %s", ErrUnreachable, d)
+		return nil, fmt.Errorf("%w: it sent something else instead of %s", api.ErrRegistryUnreachable, d)
 	}
 	return b, nil
 }

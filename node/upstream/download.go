@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -114,7 +115,7 @@ func (c *Client) requestRange(ctx context.Context, call *rangeCall, from, to int
 			return c.checkPrivateHeader(call.Ref, res, nil)
 		}
 		discard(res)
-		if errors.Is(err, ErrRateLimited) {
+		if errors.Is(err, api.ErrRegistryRateLimited) {
 			return nil, err
 		}
 		renewed := make(chan struct{})

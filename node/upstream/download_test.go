@@ -14,6 +14,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -102,7 +103,7 @@ func TestStorageAddressKeepsItsLogin(t *testing.T) {
 		}
 	}
 	for _, id := range []login.Identity{{}, {Node: true}} {
-		if _, _, err := c.As(id, nil).BlobRange(t.Context(), d, 0, 1); !errors.Is(err, ErrDenied) {
+		if _, _, err := c.As(id, nil).BlobRange(t.Context(), d, 0, 1); !errors.Is(err, api.ErrRegistryDenied) {
 			t.Errorf("%s: %v", id.Key(), err)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 type failFastKey struct{}
@@ -20,7 +22,7 @@ func IsPrompt(ctx context.Context) bool { return ctx.Value(failFastKey{}) != nil
 // IsAway reports whether err means that the registry did not respond at all, because connecting failed or the request
 // timed out. An error response does not count.
 func IsAway(err error) bool {
-	if errors.Is(err, ErrDenied) {
+	if errors.Is(err, api.ErrRegistryDenied) {
 		return false // this node refused to connect
 	}
 	var unknown *net.DNSError

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Requests with Promptly fail at the first error. Others wait and retry.
@@ -84,15 +86,15 @@ func TestTokenServerOutOfOrder(t *testing.T) {
 		answer http.HandlerFunc // nil: it is down
 		want   error
 	}{
-		"down":       {nil, ErrUnreachable},
-		"broken":     {status(500), ErrUnreachable},
-		"busy":       {status(503), ErrUnreachable},
-		"moved away": {status(404), ErrUnreachable},
-		"a web page": {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }, ErrUnreachable},
-		"no token":   {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }, ErrUnreachable},
-		"in circles": {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.String(), http.StatusFound) }, ErrUnreachable},
-		"refuses":    {status(401), ErrDenied},
-		"forbids":    {status(403), ErrDenied},
+		"down":       {nil, api.ErrRegistryUnreachable},
+		"broken":     {status(500), api.ErrRegistryUnreachable},
+		"busy":       {status(503), api.ErrRegistryUnreachable},
+		"moved away": {status(404), api.ErrRegistryUnreachable},
+		"a web page": {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }, api.ErrRegistryUnreachable},
+		"no token":   {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }, api.ErrRegistryUnreachable},
+		"in circles": {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.String(), http.StatusFound) }, api.ErrRegistryUnreachable},
+		"refuses":    {status(401), api.ErrRegistryDenied},
+		"forbids":    {status(403), api.ErrRegistryDenied},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,7 +108,7 @@ func TestTokenServerOutOfOrder(t *testing.T) {
 				w.WriteHeader(http.StatusUnauthorized)
 			})
 			_, _, err := newClient(t, Config{}).Manifest(t.Context(), ref)
-			if !errors.Is(err, tt.want) || errors.Is(err, ErrDenied) != (tt.want == ErrDenied) {
+			if !errors.Is(err, tt.want) || errors.Is(err, api.ErrRegistryDenied) != (tt.want == api.ErrRegistryDenied) {
 				t.Errorf("%v, want %v", err, tt.want)
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -32,7 +33,7 @@ func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*ht
 		return res, nil
 	}
 	discard(res)
-	return nil, fmt.Errorf("%w: %s is private to the node that has it", ErrDenied, ref.Repository())
+	return nil, fmt.Errorf("%w: %s is private to the node that has it", api.ErrRegistryDenied, ref.Repository())
 }
 
 // IsPrivate reports whether any response so far has marked ref's repository as part of a private network.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -44,9 +45,9 @@ func (e *RateError) Error() string {
 
 func (e *RateError) Unwrap() error {
 	if e.Busy {
-		return ErrUnreachable
+		return api.ErrRegistryUnreachable
 	}
-	return ErrRateLimited
+	return api.ErrRegistryRateLimited
 }
 
 // limitKey is the scope of a rate limit: a kind of request and a repository. Docker Hub counts manifest GETs, but not

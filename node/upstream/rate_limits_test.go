@@ -14,6 +14,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -68,7 +69,7 @@ func TestRateLimitScope(t *testing.T) {
 		limited.Store(what)
 		var got string
 		note := func(err error) {
-			if err != nil && !errors.Is(err, ErrRateLimited) {
+			if err != nil && !errors.Is(err, api.ErrRegistryRateLimited) {
 				t.Errorf("%s: %v", what, err)
 			}
 			got += strconv.Itoa(map[bool]int{true: 1}[err != nil])
@@ -169,7 +170,7 @@ func TestNewLoginEndsALimit(t *testing.T) {
 	var left []login.Secret
 	c := newClient(t, Config{Logins: func(_, _ string) ([]login.Secret, error) { return left, nil }})
 	for range 2 {
-		if _, _, err := c.Manifest(t.Context(), ref); !errors.Is(err, ErrRateLimited) {
+		if _, _, err := c.Manifest(t.Context(), ref); !errors.Is(err, api.ErrRegistryRateLimited) {
 			t.Fatalf("anonymous: %v", err)
 		}
 	}

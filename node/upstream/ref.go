@@ -1,7 +1,6 @@
 package upstream
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -10,12 +9,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
-
-// ErrBadReference means that a string is not a valid reference to an image in a registry.
-var ErrBadReference = errors.New("not an image in a registry")
 
 // Ref is an image in a registry, or, without tag and digest, a repository.
 type Ref struct {
@@ -38,7 +35,9 @@ func IsHost(component string) bool {
 
 // ParseRef parses HOST[:PORT]/REPO[:TAG][@DIGEST]. If both a tag and a digest are given, it drops the tag.
 func ParseRef(s string) (Ref, error) {
-	bad := func(why string) (Ref, error) { return Ref{}, fmt.Errorf("%w: %.300q: %s", ErrBadReference, s, why) }
+	bad := func(why string) (Ref, error) {
+		return Ref{}, fmt.Errorf("%w: %.300q: %s", api.ErrBadRegistryReference, s, why)
+	}
 	if len(s) > 600 {
 		return bad("too long")
 	}

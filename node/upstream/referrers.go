@@ -13,6 +13,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -51,7 +52,7 @@ func (c *Client) ReferrerPages(ctx context.Context, ref Ref, artifactType string
 		for range maxReferrerPages {
 			page, next, err := c.referrersPage(ctx, ref, query, artifactType)
 			if n += len(page); err == nil && n > maxReferrers {
-				err = fmt.Errorf("%w: more than %d referrers", ErrUnreachable, maxReferrers)
+				err = fmt.Errorf("%w: more than %d referrers", api.ErrRegistryUnreachable, maxReferrers)
 			}
 			if err != nil {
 				yield(nil, err)
@@ -62,7 +63,7 @@ func (c *Client) ReferrerPages(ctx context.Context, ref Ref, artifactType string
 			}
 			query = next
 		}
-		yield(nil, fmt.Errorf("%w: more than %d pages of referrers", ErrUnreachable, maxReferrerPages))
+		yield(nil, fmt.Errorf("%w: more than %d pages of referrers", api.ErrRegistryUnreachable, maxReferrerPages))
 	}
 }
 
@@ -74,25 +75,25 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 	res, err := c.do(ctx, http.MethodGet, ref, "referrers", what, http.Header{"Accept": {ocispec.MediaTypeImageIndex}})
 	var statusErr *response.Error
 	if errors.As(err, &statusErr) && !statusErr.IsRefusal() && slices.Contains(noReferrersStatuses, statusErr.Status) {
-		return nil, nil, fmt.Errorf("%w, or no list of referrers: %w", ErrNotFound, err)
+		return nil, nil, fmt.Errorf("%w, or no list of referrers: %w", api.ErrRegistryNotFound, err)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	defer discard(res)
 	if err := response.CheckCurrent(res); err != nil && c.identity.Signs {
-		return nil, nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err)
 	}
 	if t := typeOf(res); t != ocispec.MediaTypeImageIndex {
-		return nil, nil, fmt.Errorf("%w, or no list of referrers: it answers with %.100q", ErrNotFound, t) // some registries send HTML
+		return nil, nil, fmt.Errorf("%w, or no list of referrers: it answers with %.100q", api.ErrRegistryNotFound, t) // some registries send HTML
 	}
 	b, err := io.ReadAll(io.LimitReader(res.Body, image.MaxManifest+1))
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: reading a list of referrers: %w", ErrUnreachable, err)
+		return nil, nil, fmt.Errorf("%w: reading a list of referrers: %w", api.ErrRegistryUnreachable, err)
 	}
 	doc, err := image.Parse(ocispec.MediaTypeImageIndex, b)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: its list of referrers cannot be read: %w", ErrUnreachable, err)
+		return nil, nil, fmt.Errorf("%w: its list of referrers cannot be read: %w", api.ErrRegistryUnreachable, err)
 	}
 	list = doc.Manifests
 	if filtered := strings.Join(res.Header.Values("OCI-Filters-Applied"), ","); artifactType != "" && !strings.Contains(filtered, "artifactType") {

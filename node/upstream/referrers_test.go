@@ -10,6 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -83,7 +85,7 @@ func TestReferrersWithoutList(t *testing.T) {
 		if _, _, err := c.Manifest(t.Context(), ref); err != nil { // the image itself is there
 			t.Fatal(err)
 		}
-		if got, err := c.Referrers(t.Context(), subjectOf(ref), ""); !errors.Is(err, ErrNotFound) {
+		if got, err := c.Referrers(t.Context(), subjectOf(ref), ""); !errors.Is(err, api.ErrRegistryNotFound) {
 			t.Errorf("%s: %v %v", name, got, err)
 		}
 	}
@@ -99,12 +101,12 @@ func TestReferrersRefused(t *testing.T) {
 		"endless": {func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Link", `<?again=1>; rel="next"`)
 			giveReferrers(w, "")
-		}, ErrUnreachable},
+		}, api.ErrRegistryUnreachable},
 		"no index": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", ocispec.MediaTypeImageIndex)
 			_, _ = io.WriteString(w, manifest)
-		}, ErrUnreachable},
-		"denied": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }, ErrDenied},
+		}, api.ErrRegistryUnreachable},
+		"denied": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }, api.ErrRegistryDenied},
 	} {
 		if got, err := newClient(t, Config{}).Referrers(t.Context(), subjectOf(serve(t, c.answer)), ""); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v %v, want %v", name, got, err, c.want)

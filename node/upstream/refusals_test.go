@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -44,19 +45,19 @@ func TestTokenServerRefuses(t *testing.T) {
 		body   string
 		want   error
 	}{
-		{405, deniedBody, ErrDenied},
-		{400, deniedBody, ErrDenied},
-		{404, deniedBody, ErrDenied},
-		{429, deniedBody, ErrRateLimited},
-		{503, deniedBody, ErrUnreachable},
-		{405, "<html>not allowed</html>", ErrUnreachable},
-		{404, `{"errors":[{"code":"NAME_UNKNOWN"}]}`, ErrUnreachable},
-		{400, `{"error":"invalid_grant"}`, ErrUnreachable},
+		{405, deniedBody, api.ErrRegistryDenied},
+		{400, deniedBody, api.ErrRegistryDenied},
+		{404, deniedBody, api.ErrRegistryDenied},
+		{429, deniedBody, api.ErrRegistryRateLimited},
+		{503, deniedBody, api.ErrRegistryUnreachable},
+		{405, "<html>not allowed</html>", api.ErrRegistryUnreachable},
+		{404, `{"errors":[{"code":"NAME_UNKNOWN"}]}`, api.ErrRegistryUnreachable},
+		{400, `{"error":"invalid_grant"}`, api.ErrRegistryUnreachable},
 	} {
 		ref := serveWithTokens(t, func(w http.ResponseWriter, _ *http.Request) { answer(w, c.status, c.body) }, nil)
 		_, _, err := newClient(t, Config{}).Manifest(Promptly(t.Context()), ref)
 		hasReason := response.Of(err).FromTokenServer && strings.Contains(err.Error(), "it is disabled")
-		if !errors.Is(err, c.want) || (c.want == ErrDenied && !hasReason) {
+		if !errors.Is(err, c.want) || (c.want == api.ErrRegistryDenied && !hasReason) {
 			t.Errorf("%d %s: got %v, want %v", c.status, c.body, err, c.want)
 		}
 	}
@@ -122,7 +123,7 @@ func TestRefusalIsNoMissingFeature(t *testing.T) {
 	})
 	ref.Digest = digest.FromString("x")
 	c := newClient(t, Config{})
-	if _, err := c.Referrers(t.Context(), ref, ""); !IsAccessDenied(err) || errors.Is(err, ErrNotFound) {
+	if _, err := c.Referrers(t.Context(), ref, ""); !IsAccessDenied(err) || errors.Is(err, api.ErrRegistryNotFound) {
 		t.Errorf("Referrers: got %v, want only a refusal", err)
 	}
 	if err := c.CheckBlob(t.Context(), ref); !IsAccessDenied(err) || wholeBlobs.Load() > 0 {

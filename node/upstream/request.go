@@ -15,6 +15,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -54,7 +55,7 @@ type request struct {
 // errors.
 func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall) (*http.Response, error) {
 	if h := p.settings(); !h.Pull || (!h.Resolve && !call.byDigest()) {
-		return nil, fmt.Errorf("%w: the capabilities of %s in hosts.toml exclude this request", ErrUnreachable, p.host)
+		return nil, fmt.Errorf("%w: the capabilities of %s in hosts.toml exclude this request", api.ErrRegistryUnreachable, p.host)
 	}
 	isPull := call.method == http.MethodGet && call.kind == "manifests"
 	if isPull && c.identity.Uncounted && c.countsPulls(p) {
@@ -88,7 +89,7 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 	if e, ok := errors.AsType[*response.Error](err); ok && e.Status == http.StatusNotFound && v.client == nil {
 		e.LoginRejected = v.keys.WasRejected(v.url(v.schemes()[0]), v.scope)
 	}
-	if errors.Is(err, ErrRateLimited) && c.identity.Client.Repository() != "" && !p.optional {
+	if errors.Is(err, api.ErrRegistryRateLimited) && c.identity.Client.Repository() != "" && !p.optional {
 		v.learnChallenge() // the client's own login may have a higher limit
 	}
 	if err != nil {
@@ -106,7 +107,7 @@ func (v *request) withHost(err error) error {
 }
 
 func unreachable(ctx context.Context, err error) error {
-	for _, known := range []error{ErrDenied, ErrNotFound, ErrRateLimited, ErrUnreachable} {
+	for _, known := range []error{api.ErrRegistryDenied, api.ErrRegistryNotFound, api.ErrRegistryRateLimited, api.ErrRegistryUnreachable} {
 		if errors.Is(err, known) {
 			return err
 		}
@@ -114,7 +115,7 @@ func unreachable(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %w", ErrUnreachable, err)
+	return fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err)
 }
 
 func (v *request) isForManifest() bool { return strings.HasSuffix(v.limitKey.kind, "manifests") }
@@ -185,7 +186,7 @@ func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bo
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, hasAnswered := errors.AsType[*bodyError](err)
 	switch {
-	case v.ctx.Err() != nil, untrusted, hasAnswered, errors.Is(err, ErrDenied):
+	case v.ctx.Err() != nil, untrusted, hasAnswered, errors.Is(err, api.ErrRegistryDenied):
 		return false
 	case err != nil:
 		var te *login.TokenError
@@ -268,9 +269,9 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	case login.SameOrigin(u, v.url(scheme)):
 		return v.direct.send(v.withEndpointHeader(req), kind)
 	case u.User != nil:
-		return nil, fmt.Errorf("%w: it redirects to a URL with credentials", ErrDenied)
+		return nil, fmt.Errorf("%w: it redirects to a URL with credentials", api.ErrRegistryDenied)
 	case u.Scheme != "https" && !clear:
-		return nil, fmt.Errorf("%w: it redirects from https to %.10q", ErrDenied, u.Scheme)
+		return nil, fmt.Errorf("%w: it redirects from https to %.10q", api.ErrRegistryDenied, u.Scheme)
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil {
 		port, _ := strconv.ParseUint(u.Port(), 10, 16)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -23,17 +24,17 @@ func errorFromResponse(res *http.Response) error {
 func errorFromAnswer(e response.Error, status string) error {
 	switch {
 	case e.Status == http.StatusTooManyRequests:
-		return ErrRateLimited
+		return api.ErrRegistryRateLimited
 	case e.Refusal() == response.Unauthorized:
-		e.Err = fmt.Errorf("%w: it requires other credentials than those that docker login saved", ErrDenied)
+		e.Err = fmt.Errorf("%w: it requires other credentials than those that docker login saved", api.ErrRegistryDenied)
 	case e.Forbids():
-		e.Err = ErrDenied
+		e.Err = api.ErrRegistryDenied
 	case e.Status == http.StatusNotFound:
-		e.Err = ErrNotFound
+		e.Err = api.ErrRegistryNotFound
 	default:
-		e.Err = fmt.Errorf("%w: it answers %s", ErrUnreachable, status)
+		e.Err = fmt.Errorf("%w: it answers %s", api.ErrRegistryUnreachable, status)
 	}
-	if e.Reason != "" && errors.Is(e.Err, ErrDenied) {
+	if e.Reason != "" && errors.Is(e.Err, api.ErrRegistryDenied) {
 		e.Err = fmt.Errorf("%w (%s)", e.Err, e.Reason)
 	}
 	return &e
@@ -45,7 +46,7 @@ func (c *Client) Ping(ctx context.Context, ref Ref) error {
 	c = c.sender()
 	r, err := c.routeOf(ref)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err)
 	}
 	return c.ping(ctx, r.server, ref)
 }
@@ -71,6 +72,6 @@ func (c *Client) ping(ctx context.Context, p endpoint, ref Ref) error {
 	if asksForLogin || (res.StatusCode == http.StatusOK && form != response.Page) {
 		return nil
 	}
-	err = fmt.Errorf("%w: %s/v2/ answers %s, and not as a registry", ErrUnreachable, v.host, res.Status)
+	err = fmt.Errorf("%w: %s/v2/ answers %s, and not as a registry", api.ErrRegistryUnreachable, v.host, res.Status)
 	return &response.Error{Err: err, Status: res.StatusCode, Form: form}
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // If HEAD is refused or has no digest, Head returns neither a digest nor an error.
@@ -84,7 +86,7 @@ func TestOddAnswers(t *testing.T) {
 	}
 	for _, mediaType := range []string{"text/html", "text/html; charset=utf-8"} {
 		ref := serve(t, typed(mediaType))
-		if _, _, err := newClient(t, Config{}).Manifest(t.Context(), ref); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "web page") {
+		if _, _, err := newClient(t, Config{}).Manifest(t.Context(), ref); !errors.Is(err, api.ErrRegistryUnreachable) || !strings.Contains(err.Error(), "web page") {
 			t.Errorf("a web page: %v", err)
 		}
 		if _, err := newClient(t, Config{}).Blob(t.Context(), ref, digest.FromString("x"), 0, 1); err == nil || !strings.Contains(err.Error(), "web page") {
@@ -135,7 +137,7 @@ func TestStorage(t *testing.T) {
 				_ = body.Close()
 			}
 			// A tag means what the registry says, and not who is on the way.
-			if _, _, err := c.Manifest(t.Context(), ref); name == "https" && !errors.Is(err, ErrDenied) {
+			if _, _, err := c.Manifest(t.Context(), ref); name == "https" && !errors.Is(err, api.ErrRegistryDenied) {
 				t.Errorf("a tag was asked for in the clear: %v", err)
 			}
 		}
@@ -205,7 +207,7 @@ func TestInsteadWithoutLibrary(t *testing.T) {
 		}
 		_ = body.Close()
 	}
-	if _, _, err := c.Manifest(t.Context(), Ref{Host: "docker.io", Repo: "other", Tag: "1"}); !errors.Is(err, ErrNotFound) {
+	if _, _, err := c.Manifest(t.Context(), Ref{Host: "docker.io", Repo: "other", Tag: "1"}); !errors.Is(err, api.ErrRegistryNotFound) {
 		t.Errorf("what it does not have: %v", err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/machine"
@@ -91,7 +92,7 @@ func TestMissingAtAliasIsNoOutage(t *testing.T) {
 	closed.Close()
 	host := closed.Listener.Addr().String()
 	c := afterSetup(t, Config{}, host, "[host.'"+alias.URL+"']")
-	if _, _, err := c.Manifest(t.Context(), Ref{Host: host, Repo: "app"}); !errors.Is(err, ErrNotFound) {
+	if _, _, err := c.Manifest(t.Context(), Ref{Host: host, Repo: "app"}); !errors.Is(err, api.ErrRegistryNotFound) {
 		t.Error(err)
 	}
 	if !c.mayForward(host) || c.mayForward("real.example") {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/machine"
 	"github.com/dockchains/dockchain/node/upstream/response"
@@ -125,9 +126,9 @@ func (c *Client) doCall(ctx context.Context, ref Ref, call apiCall) (*http.Respo
 	r, err := c.markedRouteOf(ctx, ref)
 	switch {
 	case errors.Is(err, machine.ErrUnknownKey), errors.Is(err, machine.ErrOutdated):
-		return nil, fmt.Errorf("%w: %w", ErrDenied, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrRegistryDenied, err)
 	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err)
 	}
 	skipsMirrors := c.identity.SkipMirrors && r.hasPassedOnMirrors()
 	if skipsMirrors {
@@ -146,11 +147,11 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 	asClient := c.identity.Client.IsFor(ref.Repository()) && !c.anonymous
 	if !call.byDigest() && slices.ContainsFunc(r.mirrors, func(p endpoint) bool { return p.renames(ref) }) {
 		switch res, err := c.askRenamingMirrors(ctx, r.mirrors, ref, call); {
-		case errors.Is(err, ErrNotFound):
+		case errors.Is(err, api.ErrRegistryNotFound):
 			r.mirrors = nil
 		case err == nil && asClient: // this response says nothing about the client's login
 			discard(res)
-			return nil, fmt.Errorf("%w: a login for %s is not sent to its mirror", ErrDenied, ref.Host)
+			return nil, fmt.Errorf("%w: a login for %s is not sent to its mirror", api.ErrRegistryDenied, ref.Host)
 		default:
 			return res, err
 		}
@@ -216,11 +217,11 @@ func (c *Client) askRenamingMirrors(
 		if err == nil {
 			return res, nil
 		}
-		if p.renames(ref) && !errors.Is(err, ErrNotFound) && !isLoop(err) {
+		if p.renames(ref) && !errors.Is(err, api.ErrRegistryNotFound) && !isLoop(err) {
 			failure = err
 		}
 	}
-	return nil, cmp.Or(failure, ErrNotFound)
+	return nil, cmp.Or(failure, api.ErrRegistryNotFound)
 }
 
 // askMirrors returns the first successful response of the mirrors, or else the last one's error, if any.
@@ -272,7 +273,7 @@ func (c *Client) askServer(ctx context.Context, r route, ref Ref, call apiCall) 
 	}
 	switch bare, official := strings.CutPrefix(ref.path(), hubLibrary); {
 	case r.instead:
-		if official && ref.isHub() && errors.Is(err, ErrNotFound) {
+		if official && ref.isHub() && errors.Is(err, api.ErrRegistryNotFound) {
 			if other, otherErr := c.doAt(ctx, r.server, bare, call); otherErr == nil {
 				return other, nil
 			}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/machine/machinetest"
 )
 
@@ -46,17 +47,17 @@ func TestMirrorOrder(t *testing.T) {
 		"first success":       {hosts: "[host.'URL/500']\n[host.'URL/403']\n[host.'URL/200']", asked: "500 403 200"},
 		"rate limit":          {hosts: "[host.'URL/429']", asked: "429 v2"},
 		"registry last":       {hosts: "[host.'URL/404']\n[host.'URL/403']", asked: "404 403 v2"},
-		"server's error":      {hosts: "server = 'URL/404'\n[host.'URL/403']", asked: "403 404", err: ErrNotFound},
+		"server's error":      {hosts: "server = 'URL/404'\n[host.'URL/403']", asked: "403 404", err: api.ErrRegistryNotFound},
 		"tag needs resolve":   {hosts: pullOnly, asked: "v2"},
 		"digest needs pull":   {hosts: pullOnly, byDigest: true, asked: "200"},
-		"server cannot pull":  {hosts: "server = 'URL/200'\ncapabilities = ['push']", err: ErrUnreachable},
+		"server cannot pull":  {hosts: "server = 'URL/200'\ncapabilities = ['push']", err: api.ErrRegistryUnreachable},
 		"mirror is unknown":   {hosts: "[host.'missing.example']", asked: "v2"},
 		"mirror is this node": {hosts: "[host.'NODE']", asked: "v2"},
 		"server is this node": {hosts: "server = 'NODE'", asked: "v2"},
-		"unknown key":         {hosts: "[host.'URL/200']\nredirect = true", err: ErrDenied},
+		"unknown key":         {hosts: "[host.'URL/200']\nredirect = true", err: api.ErrRegistryDenied},
 		"renamed, missing":    {hosts: "[host.'URL/404']" + renamed, asked: "404 v2"},
-		"renamed, refused":    {hosts: "[host.'URL/403']" + renamed, asked: "403", err: ErrDenied},
-		"renamed, down":       {hosts: "[host.'URL/500']" + renamed + "[host.'URL/200']", asked: "500", err: ErrUnreachable},
+		"renamed, refused":    {hosts: "[host.'URL/403']" + renamed, asked: "403", err: api.ErrRegistryDenied},
+		"renamed, down":       {hosts: "[host.'URL/500']" + renamed + "[host.'URL/200']", asked: "500", err: api.ErrRegistryUnreachable},
 		"renamed twice":       {hosts: "[host.'URL/500']" + renamed + "[host.'URL/200']" + renamed, asked: "500 200"},
 		"renamed, by digest":  {hosts: "[host.'URL/500']" + renamed, byDigest: true, asked: "500 v2"},
 	} {
@@ -195,11 +196,11 @@ func TestMachineTLS(t *testing.T) {
 		"skip_verify":    {"app", files{defaultHosts: "skip_verify = true"}, nil},
 		"ca and client":  {"mutual", files{defaultHosts: "ca = 'a'\nclient = 'b'", dir + "a": cert, dir + "b": cert + key}, nil},
 		"Docker's files": {"mutual", files{dir + "ca.crt": cert, dir + "a.cert": cert, dir + "a.key": key}, nil},
-		"no client":      {"mutual", files{"ca.crt": cert}, ErrDenied},
-		"loopback":       {"app", files{defaultHosts: "server = '" + secure + "'"}, ErrUnreachable},
+		"no client":      {"mutual", files{"ca.crt": cert}, api.ErrRegistryDenied},
+		"loopback":       {"app", files{defaultHosts: "server = '" + secure + "'"}, api.ErrRegistryUnreachable},
 		"TLS first":      {"app", files{defaultHosts: "skip_verify = true\nserver = 'http://" + secure + "'"}, nil},
 		"HTTP second":    {"app", files{defaultHosts: "skip_verify = true\nserver = 'http://" + plain + "'"}, nil},
-		"no downgrade":   {"app", files{defaultHosts: "skip_verify = true\nserver = '" + plain + "'"}, ErrUnreachable},
+		"no downgrade":   {"app", files{defaultHosts: "skip_verify = true\nserver = '" + plain + "'"}, api.ErrRegistryUnreachable},
 	} {
 		c, ref := onMachine(t, files{}), Ref{Host: named(secure), Repo: tc.repo}
 		if _, _, err := c.Manifest(t.Context(), ref); err == nil {

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // maxTags limits the size of a tag list response, in bytes. It is large because some registries include each image's
@@ -31,16 +33,16 @@ func (c *Client) Tags(ctx context.Context, ref Ref, query url.Values) (tags []st
 	}
 	b, err := io.ReadAll(io.LimitReader(res.Body, maxTags+1))
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: reading a list of tags: %w", ErrUnreachable, err)
+		return nil, nil, fmt.Errorf("%w: reading a list of tags: %w", api.ErrRegistryUnreachable, err)
 	}
 	if len(b) > maxTags {
-		return nil, nil, fmt.Errorf("%w: a list of tags of more than %d bytes", ErrUnreachable, maxTags)
+		return nil, nil, fmt.Errorf("%w: a list of tags of more than %d bytes", api.ErrRegistryUnreachable, maxTags)
 	}
 	var list struct {
 		Tags []string `json:"tags"`
 	}
 	if err := json.Unmarshal(b, &list); err != nil {
-		return nil, nil, fmt.Errorf("%w: its list of tags cannot be read: %w", ErrUnreachable, err)
+		return nil, nil, fmt.Errorf("%w: its list of tags cannot be read: %w", api.ErrRegistryUnreachable, err)
 	}
 	return list.Tags, nextPage(res.Header.Values("Link")), nil
 }

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Tags follows a registry's own pagination links.
@@ -33,11 +35,11 @@ func TestTags(t *testing.T) {
 	if tags, next, err = c.Tags(t.Context(), ref, next); err != nil || len(tags) > 0 || len(next) > 0 {
 		t.Errorf("last page: %v, %v, %v", tags, next, err)
 	}
-	if _, _, err = c.Tags(t.Context(), ref, nil); !errors.Is(err, ErrDenied) {
+	if _, _, err = c.Tags(t.Context(), ref, nil); !errors.Is(err, api.ErrRegistryDenied) {
 		t.Errorf("a list that is refused: %v", err)
 	}
 	ref.Repo = "org/typo"
-	if _, _, err = c.Tags(t.Context(), ref, nil); !errors.Is(err, ErrNotFound) {
+	if _, _, err = c.Tags(t.Context(), ref, nil); !errors.Is(err, api.ErrRegistryNotFound) {
 		t.Errorf("a repository that is not there: %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
@@ -59,7 +60,7 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	}
 	about, a := ref.Repository(), visibilityEntry{public: err == nil, until: now.Add(visibilityTTL)}
 	switch {
-	case errors.Is(err, ErrNotFound): // applies to this image, not to the repository
+	case errors.Is(err, api.ErrRegistryNotFound): // applies to this image, not to the repository
 		about, a.err = ref.String(), err
 	case err != nil && !IsAccessDenied(err):
 		a.err, a.until = fmt.Errorf("asking without a login: %w", err), now.Add(unknownVisibilityTTL)
@@ -99,7 +100,7 @@ func (c *Client) canRead(ctx context.Context, ref Ref) error {
 func refusesHead(err error) bool {
 	var statusErr *response.Error
 	var token *login.TokenError
-	if !errors.As(err, &statusErr) || errors.As(err, &token) || errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
+	if !errors.As(err, &statusErr) || errors.As(err, &token) || errors.Is(err, api.ErrRegistryDenied) || errors.Is(err, api.ErrRegistryNotFound) {
 		return false
 	}
 	return statusErr.Status < http.StatusInternalServerError || statusErr.Status == http.StatusNotImplemented

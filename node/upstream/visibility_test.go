@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -119,7 +120,7 @@ func TestInconclusiveVisibility(t *testing.T) {
 	c := newClient(t, Config{Logins: loggedIn, Now: func() time.Time { return now }})
 	for _, code := range []int{http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusServiceUnavailable} {
 		h.set(code)
-		if open, err := c.IsOpen(t.Context(), ref("org/public:1")); open || err == nil || errors.Is(err, ErrNotFound) {
+		if open, err := c.IsOpen(t.Context(), ref("org/public:1")); open || err == nil || errors.Is(err, api.ErrRegistryNotFound) {
 			t.Errorf("%d: open %v, %v", code, open, err)
 		}
 		now = now.Add(2 * time.Minute)
@@ -143,7 +144,7 @@ func TestMissingImageHidesNone(t *testing.T) {
 	t.Parallel()
 	_, ref := newHub(t, false)
 	c := newClient(t, Config{Logins: loggedIn})
-	if open, err := c.IsOpen(t.Context(), ref("org/public:none")); open || !errors.Is(err, ErrNotFound) {
+	if open, err := c.IsOpen(t.Context(), ref("org/public:none")); open || !errors.Is(err, api.ErrRegistryNotFound) {
 		t.Errorf("open %v, %v", open, err)
 	}
 	if open, err := c.IsOpen(t.Context(), ref("org/public:1")); !open || err != nil {

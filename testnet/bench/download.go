@@ -47,7 +47,7 @@ func (l *downloadLab) holders() {
 		}
 		for _, n := range site[1:] {
 			change := api.LimitsChange{Upload: new(int64(holderRate)), LimitLAN: new(true)}
-			_, err := n.SetLimits(l.t.Context(), api.LimitsRequest{Change: change})
+			_, err := n.SetLimits(l.t.Context(), api.LimitsRequest{LimitsChange: change})
 			l.check(err)
 		}
 		img.down.Store(true)

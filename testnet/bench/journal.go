@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/tally"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -207,7 +208,7 @@ func countImages(ctx context.Context, dir string, images int, s series) (err err
 	defer func() { stop(); <-done }()
 	for {
 		began := time.Now()
-		_, total := t.Top(tally.Request{Limit: 20})
+		_, total := t.Top(api.TopRequest{Limit: 20})
 		took := milliseconds(time.Since(began))
 		if total < images {
 			if !retry.Sleep(ctx, 10*time.Millisecond) {

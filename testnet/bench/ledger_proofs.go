@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 const (
@@ -58,7 +58,7 @@ func proofs(ctx context.Context) (series, error) {
 				return nil, err
 			}
 			for range count {
-				if res, err := api.CheckSignatures(text, api.Checking{Now: time.Now()}); err != nil || len(res.Signatures) != n {
+				if res, err := authorlog.CheckSignatures(text, authorlog.Checking{Now: time.Now()}); err != nil || len(res.Signatures) != n {
 					return nil, fmt.Errorf("checking a proof of %d signatures: %d are good: %w", n, len(res.Signatures), err)
 				}
 			}

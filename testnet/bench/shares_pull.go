@@ -120,7 +120,7 @@ func (r *rig) shareAmong(ctx context.Context, nodes []*nodeProcess, store, name 
 	limit := func(rate int64) error {
 		lan := true
 		for _, n := range nodes {
-			if _, err := n.SetLimits(ctx, api.LimitsRequest{Change: api.LimitsChange{Upload: &rate, LimitLAN: &lan}}); err != nil {
+			if _, err := n.SetLimits(ctx, api.LimitsRequest{LimitsChange: api.LimitsChange{Upload: &rate, LimitLAN: &lan}}); err != nil {
 				return err
 			}
 		}

@@ -170,7 +170,7 @@ func (l *slowPeersLab) startHolders(ctx context.Context, m peerMix) error {
 	}
 	for i, rate := range slices.Concat(m.neighbours, m.strangers) {
 		change := api.LimitsChange{Upload: &rate, LimitLAN: new(true)}
-		if _, err := l.nodes[i].SetLimits(ctx, api.LimitsRequest{Change: change}); err != nil {
+		if _, err := l.nodes[i].SetLimits(ctx, api.LimitsRequest{LimitsChange: change}); err != nil {
 			return err
 		}
 	}

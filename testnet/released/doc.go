@@ -39,7 +39,7 @@
 //
 // Check out the commit to be released, and run:
 //
-//	go test ./testnet/released ./cmd/dockchain ./node/api/errdefs -run Released -update
+//	go test ./testnet/released ./cmd/dockchain ./node/api -run Released -update
 //	git diff testnet/released/testdata
 //
 // The diff may only add commands, flags, routes, fields, metrics and values. If a test fails, fix the program and not

@@ -104,7 +104,7 @@ var groups = []struct {
 		{"node/serve/metrics", 5, "the Prometheus metrics, as tables", `
 			ledger node/traffic/bandwidth node/transport/engine node/audit/journal node/serve/notify node/upstream p2p ~authorlog ~lazypull ~mirror
 			~news ~retention ~site ~tags ~timestamps ~transfers ~views`},
-		{"node/api/errdefs", 3, "the errors that people can meet, with codes and hints", `
+		{"node/api", 3, "the errors that people can meet, with codes and hints", `
 			ledger node/traffic/bandwidth node/store/blobs node/image node/author/people node/transport node/upstream p2p/swarm/metainfo
 			typed`},
 		{"internal/bykind", 0, "shortens lists so that one kind of item does not displace the others; pure", ""},

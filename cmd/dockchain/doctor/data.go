@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
@@ -122,7 +123,7 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	case errors.Is(p.OpenErr, node.ErrLocked):
 		return fail("store", "another process uses the data directory, but does not answer", p.OpenErr.Error(),
 			"end that process, and start the node again: dockchain run")
-	case errors.Is(p.OpenErr, api.ErrBadPolicy):
+	case errors.Is(p.OpenErr, policy.ErrMalformed):
 		return nil // reported by checkWitnesses
 	case errors.Is(p.OpenErr, syscall.EROFS), errors.Is(p.OpenErr, syscall.ENOSPC):
 		return nil // reported by checkData or checkDisk; the database is fine
@@ -278,7 +279,7 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 
 // checkWitnesses checks that the witness policy parses and that its witnesses cosign.
 func checkWitnesses(ctx context.Context, p *Patient) []Line {
-	if errors.Is(p.OpenErr, api.ErrBadPolicy) {
+	if errors.Is(p.OpenErr, policy.ErrMalformed) {
 		return fail("witnesses", "the witness policy has a syntax error", p.OpenErr.Error(), "dockchain witness policy "+p.Policy)
 	}
 	if p.Policy != "" {

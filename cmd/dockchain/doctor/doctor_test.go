@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -201,7 +202,7 @@ func faults() map[string]fault {
 		"a retired author":     {running(func(_ *Patient, n *fakeNode) { n.author.Retired = true }), "author", Warn, "retired"},
 		"not the keys":         {running(func(_ *Patient, n *fakeNode) { n.author.CanSign = false }), "author", Warn, "dockchain author sign"},
 		"a bad policy": {running(func(p *Patient, _ *fakeNode) {
-			p.Node, p.Running, p.OpenErr = nil, false, fmt.Errorf("line 3: %w", api.ErrBadPolicy)
+			p.Node, p.Running, p.OpenErr = nil, false, fmt.Errorf("line 3: %w", policy.ErrMalformed)
 		}), "witnesses", Fail, "line 3"},
 		"no policy file": {running(func(p *Patient, _ *fakeNode) { p.Policy = p.Home + "/none" }), "witnesses", Fail, "no such file"},
 		"a silent witness": {running(func(_ *Patient, n *fakeNode) {

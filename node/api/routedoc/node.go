@@ -2,6 +2,7 @@ package routedoc
 
 import (
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 func networkRouteDocs() []Route {
@@ -184,7 +185,7 @@ func nodeRouteDocs() []Route {
 		{
 			Pattern: "GET /api/v1/lost-blobs",
 			Does:    "Lists the missing files of own, kept and pushed images.",
-			Answer:  api.LostBlobs{},
+			Answer:  health.LostBlobs{},
 		},
 		{
 			Pattern: "POST /api/v1/stop",

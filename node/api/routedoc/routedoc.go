@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 )
 
 // Route documents one route for the API reference.
@@ -38,7 +37,7 @@ type ErrorCode struct {
 // ErrorCodes returns all error codes, for the API reference.
 func ErrorCodes() []ErrorCode {
 	codes := []ErrorCode{{api.CodeInternal, http.StatusInternalServerError, "any other error; see the message"}}
-	for _, p := range errdefs.Problems() {
+	for _, p := range api.Problems() {
 		if p.Code != "" && !slices.ContainsFunc(codes, func(c ErrorCode) bool { return c.Code == p.Code }) {
 			codes = append(codes, ErrorCode{p.Code, p.Status, p.Err.Error()})
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -45,7 +46,7 @@ func TestOneHistoryUnderAllNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, list := range [][]Entry{last, after} {
+		for _, list := range [][]api.JournalEntry{last, after} {
 			got := []uint64{}
 			for _, e := range list {
 				got = append(got, e.Number)

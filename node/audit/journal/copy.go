@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // ErrOther means that entries do not match the signed checkpoint, or do not continue the local copy.
@@ -29,7 +30,7 @@ type Part struct {
 	Entries [][]byte
 	// Sealed is nil unless Entries are encrypted. Each day has its own key, and Sealed identifies the one used. An
 	// encrypted entry consists of its hash followed by the ciphertext.
-	Sealed *LockedDay
+	Sealed *api.LockedDay
 }
 
 // Part returns raw entries for a replica, starting at entry number from, or at the oldest stored entry if that one was
@@ -80,7 +81,7 @@ func OpenCopy(dir string, number uint64, limits Limits, certain func() time.Time
 		cfg: Config{
 			Dir: dir, Limits: limits, Now: certain, Certain: certain, Log: log, Notes: &kv.Mem{}, MaySign: func() error { return nil },
 		},
-		number: number, writer: make(chan struct{}, 1), grown: make(chan struct{}), locks: map[Day][]byte{},
+		number: number, writer: make(chan struct{}, 1), grown: make(chan struct{}), locks: map[api.JournalDay][]byte{},
 		subtrees: newSubtreeCache(),
 	}
 	c := &Copy{j}
@@ -117,12 +118,12 @@ func (c *Copy) Bytes() int64 { return c.j.view().bytes() }
 func (c *Copy) Dir() string { return c.j.dir() }
 
 // Last returns the copy's last entries that match f. See [Journal.Last].
-func (c *Copy) Last(ctx context.Context, f Filter, before uint64, limit int) ([]Entry, error) {
+func (c *Copy) Last(ctx context.Context, f Filter, before uint64, limit int) ([]api.JournalEntry, error) {
 	return c.j.Last(ctx, f, before, limit)
 }
 
 // After returns the copy's matching entries starting at number from. See [Journal.After].
-func (c *Copy) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) ([]Entry, uint64, error) {
+func (c *Copy) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) ([]api.JournalEntry, uint64, error) {
 	return c.j.After(ctx, f, from, limit, wait)
 }
 
@@ -188,7 +189,7 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 
 func (p Part) recordOf(entry []byte) (record, error) {
 	if p.Sealed != nil {
-		return sealedRecord(p.Sealed.Day, entry)
+		return sealedRecord(p.Sealed.JournalDay, entry)
 	}
 	e, err := DecodeEntry(entry)
 	return record{leaf: entry, hash: tlog.RecordHash(entry), at: e.At.UnixMilli()}, err

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -54,7 +55,7 @@ func TestOneHistoryByNameAndDigest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, list := range [][]Entry{last, after} {
+		for _, list := range [][]api.JournalEntry{last, after} {
 			var got []uint64
 			for _, e := range list {
 				got = append(got, e.Number)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -86,7 +87,7 @@ type Journal struct {
 	// ciphers decrypts the entries of an encrypted replica, which has a separate key for each day.
 	ciphers ciphers
 	// locks holds an encrypted replica's daily keys, themselves encrypted. Changing it requires the write lock.
-	locks  map[Day][]byte
+	locks  map[api.JournalDay][]byte
 	gaps   int64 // number of entries appended since Open that report missed events
 	closed bool  // Close was called; guarded by writer
 

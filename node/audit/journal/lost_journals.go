@@ -13,17 +13,9 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
-
-// LostJournal is a journal of this author that is missing here, and that this node only knows of
-// because witnesses cosigned it.
-type LostJournal struct {
-	Journal  uint64    `json:"journal,string"`   // random ID of the missing journal
-	Cosigned uint64    `json:"cosigned"`         // number of entries that witnesses had cosigned
-	Last     time.Time `json:"last"`             // time of the last cosignature
-	Noticed  time.Time `json:"noticed,omitzero"` // when the node recorded the loss; omitted if it has not yet
-}
 
 // maxFormer is the maximum number of earlier journals that are remembered.
 const maxFormer = 256
@@ -40,14 +32,14 @@ func (j *Journal) AskJournals(to note.Key) ([]byte, error) {
 // Lost returns the journals that a witness has cosigned, listed in known, but that are missing on this machine. It
 // skips the journal that the current one directly replaced, and journals whose absence is explained by a restore or by
 // the retention period.
-func (j *Journal) Lost(known []witness.KnownJournal) (out []LostJournal) {
+func (j *Journal) Lost(known []witness.KnownJournal) (out []api.JournalLost) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	for _, k := range known {
 		if k.Size == 0 || k.Number == j.number || k.Number == j.predecessors.Journal || j.cfg.Now().Sub(k.Time) > j.cfg.Keep {
 			continue
 		}
-		l := LostJournal{Journal: k.Number, Cosigned: k.Size, Last: k.Time}
+		l := api.JournalLost{Journal: k.Number, Cosigned: k.Size, Last: k.Time}
 		if i := j.predecessors.find(k.Number); i >= 0 {
 			if j.predecessors.former[i].Restored {
 				continue
@@ -62,7 +54,7 @@ func (j *Journal) Lost(known []witness.KnownJournal) (out []LostJournal) {
 }
 
 func (b *predecessorState) find(number uint64) int {
-	return slices.IndexFunc(b.former, func(p Predecessor) bool { return p.Journal == number })
+	return slices.IndexFunc(b.former, func(p api.JournalBefore) bool { return p.Journal == number })
 }
 
 // NoteKnown takes the list of this author's journals that a witness has cosigned. It appends a "lost" entry for each
@@ -70,7 +62,7 @@ func (b *predecessorState) find(number uint64) int {
 func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error) {
 	var events []runs.Event
 	for _, l := range j.Lost(known) {
-		if p := (Predecessor{Journal: l.Journal, Cosigned: l.Cosigned, Time: j.cfg.Now().UTC()}); j.addFormer(p) {
+		if p := (api.JournalBefore{Journal: l.Journal, Cosigned: l.Cosigned, Time: j.cfg.Now().UTC()}); j.addFormer(p) {
 			e := j.selfEvent(Lost, l.Journal, fmt.Sprintf(
 				"a journal is missing: number %d, of which witnesses had cosigned %d entries, the last on %s",
 				l.Journal, l.Cosigned, l.Last.Format(time.RFC3339)))
@@ -91,7 +83,7 @@ func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (
 }
 
 // addFormer adds p to the list of earlier journals, and reports whether it was new.
-func (j *Journal) addFormer(p Predecessor) bool {
+func (j *Journal) addFormer(p api.JournalBefore) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.predecessors.find(p.Journal) >= 0 {
@@ -101,14 +93,14 @@ func (j *Journal) addFormer(p Predecessor) bool {
 	return true
 }
 
-func lastFormer(all []Predecessor) []Predecessor { return all[max(0, len(all)-maxFormer):] }
+func lastFormer(all []api.JournalBefore) []api.JournalBefore { return all[max(0, len(all)-maxFormer):] }
 
 // removeFormer removes the journals that events report as lost from the list of this node's earlier journals. It is
 // called if the events could not be appended.
 func (j *Journal) removeFormer(events []runs.Event) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.predecessors.former = slices.DeleteFunc(slices.Clone(j.predecessors.former), func(p Predecessor) bool {
+	j.predecessors.former = slices.DeleteFunc(slices.Clone(j.predecessors.former), func(p api.JournalBefore) bool {
 		return slices.ContainsFunc(events, func(e runs.Event) bool { return e.ID == strconv.FormatUint(p.Journal, 10) })
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -24,7 +25,7 @@ type marker struct {
 	// (Config.Restored).
 	Restored time.Time `json:"restored,omitzero"`
 	// Former lists earlier journals, which witnesses may still remember.
-	Former []Predecessor `json:"former,omitempty"`
+	Former []api.JournalBefore `json:"former,omitempty"`
 }
 
 func readMarker(b kv.Bucket) (n marker, err error) {
@@ -57,7 +58,7 @@ func (j *Journal) create() ([]record, error) {
 	}
 	former := before.Former
 	if before.Number != 0 {
-		former = lastFormer(append(former, Predecessor{
+		former = lastFormer(append(former, api.JournalBefore{
 			Journal:  before.Number,
 			Cosigned: before.Cosigned,
 			Restored: !j.cfg.Restored.IsZero(),
@@ -89,5 +90,5 @@ func (j *Journal) create() ([]record, error) {
 	if before.Number == 0 {
 		return nil, nil
 	}
-	return encodeRecords([]runs.Event{j.predecessorEvent(j.predecessors.Predecessor)})
+	return encodeRecords([]runs.Event{j.predecessorEvent(j.predecessors.JournalBefore)})
 }

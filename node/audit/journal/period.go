@@ -9,26 +9,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 )
 
-// Period holds what the events within a time range do not show.
-type Period struct {
-	// Running has an earlier entry for each container that was already running when the range began, with the name
-	// that it had then.
-	Running []Entry `json:"running,omitempty"`
-	// Possible has an entry for each container that may have run in the range, but whose start or end is unknown.
-	Possible []Entry  `json:"possible,omitempty"`
-	Gaps     []Entry  `json:"gaps,omitempty"`  // the gaps that overlap the range, also those that end after it
-	Lacks    []string `json:"lacks,omitempty"` // what else may be missing, in words
-}
-
 // doubtRunning is for a range that begins after the known entries, when any container may have ended.
-func (p *Period) doubtRunning() { p.Running, p.Possible = nil, append(p.Running, p.Possible...) }
+func doubtRunning(p *api.JournalPeriod) {
+	p.Running, p.Possible = nil, append(p.Running, p.Possible...)
+}
 
 // Period describes f's time range for the containers that f selects, or returns nil if f has no range. live says that
 // events are being recorded, so that nothing has happened since the last entry.
-func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, error) {
+func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*api.JournalPeriod, error) {
 	v := j.view()
 	if (f.Since.IsZero() && f.Until.IsZero()) || v.size == 0 || (!f.Until.IsZero() && f.Until.Before(f.Since)) {
 		return nil, nil
@@ -45,7 +37,7 @@ func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, err
 		return nil, err
 	}
 	p := s.period()
-	isOther := func(e Entry) bool { return !w.matchesSubject(e.Event) }
+	isOther := func(e api.JournalEntry) bool { return !w.matchesSubject(e.Event) }
 	p.Running, p.Possible = slices.DeleteFunc(p.Running, isOther), slices.DeleteFunc(p.Possible, isOther)
 	oldest, newest := v.times()
 	if !f.Since.IsZero() && f.Since.Before(oldest) {
@@ -60,13 +52,13 @@ func (j *Journal) Period(ctx context.Context, f Filter, live bool) (*Period, err
 		p.Lacks = append(p.Lacks, fmt.Sprintf("journal %d has nothing after %s", j.Number(), formatUTC(newest)))
 	}
 	if newest.Before(f.Since) && (!live || f.Since.After(j.cfg.Now())) {
-		p.doubtRunning()
+		doubtRunning(&p)
 	}
 	return &p, nil
 }
 
 // Period describes f's time range as far as the copy can be read. See [Journal.Period].
-func (c *Copy) Period(ctx context.Context, f Filter) (*Period, error) {
+func (c *Copy) Period(ctx context.Context, f Filter) (*api.JournalPeriod, error) {
 	return c.j.Period(ctx, f, false)
 }
 
@@ -113,7 +105,7 @@ func (v *view) scanPeriod(ctx context.Context, f Filter) (*periodScan, error) {
 
 // lastList returns the number at which the last daily list between two times begins, or 0.
 func (v *view) lastList(ctx context.Context, since, until time.Time) (number uint64, err error) {
-	sealed, day := *v, Day{}
+	sealed, day := *v, api.JournalDay{}
 	sealed.ciphers = nil
 	err = sealed.walk(ctx, 0, since.UnixMilli(), until.UnixMilli(), func(n uint64, r record) error {
 		if r.isSealed() && r.day() != day { // a list follows the end of another day, so nothing else needs decrypting

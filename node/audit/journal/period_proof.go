@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -31,20 +32,11 @@ type contextEntry struct {
 	Path   tlog.RecordProof `json:"path"`
 }
 
-// ProvedPeriod is what a proof shows about its time range.
-type ProvedPeriod struct {
-	Since time.Time `json:"since,omitzero"`
-	Until time.Time `json:"until,omitzero"`
-	// Complete means that the range consists of whole UTC days without gaps, and that the proof shows all of them.
-	Complete bool `json:"complete"`
-	Period
-}
-
 // within returns the ciphers of the days that overlap a range of Unix milliseconds.
 func (c ciphers) within(since, until int64) ciphers {
 	out := maps.Clone(c)
 	for d := range c {
-		if !d.overlaps(since, until) {
+		if !dayOverlaps(d, since, until) {
 			delete(out, d)
 		}
 	}
@@ -140,8 +132,8 @@ func (p *periodClaim) verifyContext(c ledger.Checkpoint) error {
 }
 
 // provedPeriod evaluates the context together with the proof's other readable entries. All must be verified.
-func (p *periodClaim) provedPeriod(entries []rawEntry) ProvedPeriod {
-	out := ProvedPeriod{Since: p.Since, Until: p.Until}
+func (p *periodClaim) provedPeriod(entries []rawEntry) api.ProvedPeriod {
+	out := api.ProvedPeriod{Since: p.Since, Until: p.Until}
 	for _, e := range p.Context {
 		entries = append(entries, rawEntry{e.Number, record{leaf: e.Entry, hash: tlog.RecordHash(e.Entry)}})
 	}
@@ -154,10 +146,10 @@ func (p *periodClaim) provedPeriod(entries []rawEntry) ProvedPeriod {
 	for _, e := range entries {
 		scan.add(e.number, e.record)
 	}
-	out.Period = scan.period()
+	out.JournalPeriod = scan.period()
 	midnight := p.Since.Truncate(daylist.Day)
 	if !slices.ContainsFunc(entries, func(e rawEntry) bool { return !timeOfEntry(e.leaf).Before(midnight) }) {
-		out.doubtRunning()
+		doubtRunning(&out.JournalPeriod)
 	}
 	out.Lacks = append(out.Lacks, p.lacks(entries)...)
 	out.Complete = len(out.Lacks)+len(out.Gaps) == 0

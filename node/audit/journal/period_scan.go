@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -212,15 +213,15 @@ func (s *periodScan) addContainer(raw rawEntry, e *runs.Event) {
 // maxPossible bounds the containers with a missed start. They all existed at once, and the watcher tracks no more.
 const maxPossible = 16 << 10
 
-func (s *periodScan) period() Period {
-	p := Period{
+func (s *periodScan) period() api.JournalPeriod {
+	p := api.JournalPeriod{
 		Running:  decodeEntries(slices.SortedFunc(maps.Values(s.running), byNumber)),
 		Possible: decodeEntries(slices.SortedFunc(maps.Values(s.possible), byNumber)),
 		Gaps:     decodeEntries(s.gaps),
 	}
 	for _, rename := range decodeEntries(slices.Collect(maps.Values(s.renames))) {
-		for _, list := range [][]Entry{p.Running, p.Possible} {
-			if i := slices.IndexFunc(list, func(e Entry) bool { return e.ID == rename.ID }); i >= 0 {
+		for _, list := range [][]api.JournalEntry{p.Running, p.Possible} {
+			if i := slices.IndexFunc(list, func(e api.JournalEntry) bool { return e.ID == rename.ID }); i >= 0 {
 				list[i].Name = rename.Name
 			}
 		}
@@ -243,10 +244,10 @@ func (s *periodScan) evidence() []rawEntry {
 }
 
 // decodeEntries skips corrupt entries, which Verify reports.
-func decodeEntries(raw []rawEntry) (out []Entry) {
+func decodeEntries(raw []rawEntry) (out []api.JournalEntry) {
 	for _, r := range raw {
 		if e, err := DecodeEntry(r.leaf); err == nil && r.isIntact() {
-			out = append(out, Entry{r.number, e})
+			out = append(out, api.JournalEntry{r.number, e})
 		}
 	}
 	return out

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -206,8 +207,8 @@ func TestSealedEntryMayEndAContainer(t *testing.T) {
 	err := send(t, j, c, 1<<20)
 	record(2, runs.Die, "ended")
 	p, partErr := j.Part(t.Context(), c.Size(), 1<<20)
-	p, sealErr := p.Seal(func(day uint32) (LockedDay, []byte, error) {
-		return LockedDay{Day{3, day}, []byte("lock")}, make([]byte, 16), nil
+	p, sealErr := p.Seal(func(day uint32) (api.LockedDay, []byte, error) {
+		return api.LockedDay{api.JournalDay{3, day}, []byte("lock")}, make([]byte, 16), nil
 	})
 	root, rootErr := j.view().root(j.Size())
 	err = errors.Join(err, partErr, sealErr, rootErr, c.Add(p, root))

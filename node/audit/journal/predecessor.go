@@ -5,27 +5,17 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
-
-// Predecessor describes an earlier journal of this node, which a new one replaced.
-type Predecessor struct {
-	Journal  uint64 `json:"journal,string"` // random ID of the earlier journal
-	Cosigned uint64 `json:"cosigned"`       // number of its entries that witnesses had cosigned
-	// Restored is true if the journal is gone because the node was restored from a backup, which contains no journal.
-	// Otherwise the journal disappeared.
-	Restored bool      `json:"restored"`
-	Time     time.Time `json:"time"` // when the node noticed that the journal was gone
-}
 
 // predecessorState tracks the journals that this node had before the current one. It holds the most recent of them,
 // the list of all known ones, and the keys of the witnesses that were already asked about the most recent one.
 type predecessorState struct {
-	Predecessor
-	former  []Predecessor
+	api.JournalBefore
+	former  []api.JournalBefore
 	queried map[string]bool
 }
 
@@ -35,7 +25,7 @@ const (
 )
 
 // predecessorEvent returns the "follows" event that records p as the previous journal.
-func (j *Journal) predecessorEvent(p Predecessor) runs.Event {
+func (j *Journal) predecessorEvent(p api.JournalBefore) runs.Event {
 	why := reasonMissing
 	if p.Restored {
 		why = reasonRestored
@@ -46,20 +36,20 @@ func (j *Journal) predecessorEvent(p Predecessor) runs.Event {
 }
 
 // Predecessor returns the previous journal, or nil if none is known.
-func (j *Journal) Predecessor() *Predecessor {
+func (j *Journal) Predecessor() *api.JournalBefore {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	if j.predecessors.Journal == 0 {
 		return nil
 	}
-	p := j.predecessors.Predecessor
+	p := j.predecessors.JournalBefore
 	return &p
 }
 
 // setPredecessor records that j replaces the journal that the database record m identifies, if any.
 func (j *Journal) setPredecessor(m marker) {
 	if m.Number != 0 {
-		j.predecessors.Predecessor = Predecessor{Journal: m.Number, Cosigned: m.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}
+		j.predecessors.JournalBefore = api.JournalBefore{Journal: m.Number, Cosigned: m.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}
 	}
 }
 
@@ -111,7 +101,7 @@ func (j *Journal) NoteBefore(ctx context.Context, key note.Key, cosigned uint64)
 	j.mu.Lock()
 	more := cosigned > j.predecessors.Cosigned
 	j.predecessors.Cosigned = max(j.predecessors.Cosigned, cosigned)
-	now := j.predecessors.Predecessor
+	now := j.predecessors.JournalBefore
 	if j.predecessors.queried == nil {
 		j.predecessors.queried = map[string]bool{}
 	}

@@ -12,10 +12,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// ErrBadProof means that a journal proof is malformed or was tampered with.
-var ErrBadProof = errors.New("not a proof of a journal entry")
 
 // MaxProof bounds a proof in bytes.
 const MaxProof = tiles.MaxProof
@@ -25,23 +23,6 @@ type proofExtra struct {
 	Entry     []byte   `json:"entry"`     // the raw journal entry (Merkle leaf) that is proved
 	Author    []byte   `json:"author"`    // encoded ledger.Proved that establishes the author's keys
 	Witnesses []string `json:"witnesses"` // C2SP verifier keys of the cosigning witnesses
-}
-
-// Proved is a journal entry whose inclusion in an author's journal has been verified.
-type Proved struct {
-	Entry
-
-	Author  ledger.AuthorID `json:"author"`
-	Journal uint64          `json:"journal"` // random ID of the journal that has the entry
-	Size    uint64          `json:"size"`    // number of entries under the signed checkpoint
-	// Witnesses lists the keys that cosigned the checkpoint. The proof does not show who owns them.
-	Witnesses []ProvedWitness `json:"witnesses"`
-}
-
-// ProvedWitness is the key and time of a verified cosignature.
-type ProvedWitness struct {
-	Key  string    `json:"key"` // C2SP verifier key
-	Time time.Time `json:"time"`
 }
 
 // Prove returns a self-contained proof of one entry that reveals no other entry. author is a current proof of any
@@ -127,15 +108,15 @@ func (j *Journal) bestCheckpoint(v *view, number uint64, x *proofExtra) ([]byte,
 }
 
 // CheckProof parses and verifies a self-contained proof made by [Journal.Prove].
-func CheckProof(b []byte) (Proved, error) {
+func CheckProof(b []byte) (api.JournalProved, error) {
 	out, err := checkProof(b)
 	if err != nil {
-		return Proved{}, fmt.Errorf("%w: %w", ErrBadProof, err)
+		return api.JournalProved{}, fmt.Errorf("%w: %w", api.ErrBadJournalProof, err)
 	}
 	return out, nil
 }
 
-func checkProof(b []byte) (out Proved, err error) {
+func checkProof(b []byte) (out api.JournalProved, err error) {
 	p, err := tiles.ParseProof(b)
 	if err != nil {
 		return out, err
@@ -157,13 +138,13 @@ func checkProof(b []byte) (out Proved, err error) {
 		return out, err
 	}
 	_, number, _ := witness.ParseJournal(c.Origin)
-	out = Proved{Entry: Entry{p.Index, event}, Author: author.Author(), Journal: number, Size: c.Size}
+	out = api.JournalProved{JournalEntry: api.JournalEntry{p.Index, event}, Author: author.Author(), Journal: number, Size: c.Size}
 	out.Witnesses, err = verifyWitnesses(p.Checkpoint, x.Witnesses)
 	return out, err
 }
 
 // verifyWitnesses checks that every one of keys cosigned the checkpoint, and returns their times.
-func verifyWitnesses(signed []byte, keys []string) ([]ProvedWitness, error) {
+func verifyWitnesses(signed []byte, keys []string) ([]api.JournalWitness, error) {
 	n, err := note.Parse(signed)
 	if err != nil {
 		return nil, err
@@ -171,7 +152,7 @@ func verifyWitnesses(signed []byte, keys []string) ([]ProvedWitness, error) {
 	if len(keys) > maxWitnesses {
 		return nil, fmt.Errorf("%w: %d witnesses", errBadEntry, len(keys))
 	}
-	all := []ProvedWitness{}
+	all := []api.JournalWitness{}
 	for _, key := range keys {
 		k, err := note.ParseKey(key)
 		if err != nil {
@@ -182,7 +163,7 @@ func verifyWitnesses(signed []byte, keys []string) ([]ProvedWitness, error) {
 		if err != nil || !ok || !timed {
 			return nil, errors.Join(errBadEntry, err)
 		}
-		all = append(all, ProvedWitness{key, time.Unix(at, 0).UTC()})
+		all = append(all, api.JournalWitness{key, time.Unix(at, 0).UTC()})
 	}
 	return all, nil
 }

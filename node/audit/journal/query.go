@@ -8,18 +8,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Entry is an event with its sequence number in the journal.
-type Entry struct {
-	Number uint64 `json:"number"`
-	runs.Event
-}
-
 // Last returns the last limit entries that match f and have numbers below before (0 means no bound), oldest first. It
 // reads backwards and stops as soon as it has enough.
-func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) ([]Entry, error) {
+func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) ([]api.JournalEntry, error) {
 	v := j.view()
 	w, err := f.compile(ctx, j)
 	if err != nil {
@@ -44,7 +39,7 @@ type query struct {
 	matcher
 	before uint64
 	limit  int
-	found  []Entry
+	found  []api.JournalEntry
 	buf    []byte
 	ciphers
 }
@@ -78,13 +73,13 @@ func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error
 	if q.buf, err = s.read(file, k, q.buf); err != nil || (len(q.ciphers) == 0 && !q.mayMatch(q.buf)) {
 		return err
 	}
-	var here []Entry
+	var here []api.JournalEntry
 	err = eachRecord(q.buf, first, func(n uint64, r record) error {
 		if r = q.decrypt(r); n >= q.before || r.isSealed() || !q.mayMatch(r.leaf) {
 			return nil
 		}
 		if e, err := DecodeEntry(r.leaf); err == nil && r.isIntact() && q.matches(e) {
-			here = append(here, Entry{n, e})
+			here = append(here, api.JournalEntry{n, e})
 		}
 		return nil
 	})
@@ -98,7 +93,7 @@ var errStopIteration = errors.New("enough")
 
 // After returns up to limit entries that match f, starting at number from, and the number to continue from. If there
 // are none yet, it blocks for up to wait.
-func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) (found []Entry, next uint64, err error) {
+func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) (found []api.JournalEntry, next uint64, err error) {
 	end := time.NewTimer(wait)
 	defer end.Stop()
 	for {
@@ -112,7 +107,7 @@ func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, w
 		err = v.read(ctx, from, since, until, func(n uint64, e runs.Event) error {
 			from = n + 1
 			if w.matches(e) {
-				found = append(found, Entry{n, e})
+				found = append(found, api.JournalEntry{n, e})
 			}
 			if len(found) == limit {
 				return errStopIteration

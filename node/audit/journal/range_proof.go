@@ -13,15 +13,13 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// MaxStretch is the maximum size in bytes of a proof of a time range, enough for about 150,000 entries.
-const MaxStretch = 60 << 20
-
 // ErrLongStretch means that the proof of a time range would exceed MaxStretch.
-var ErrLongStretch = fmt.Errorf("the proof would have more than %d MiB: prove several shorter stretches", MaxStretch>>20)
+var ErrLongStretch = fmt.Errorf("the proof would have more than %d MiB: prove several shorter stretches", api.MaxStretch>>20)
 
 // rangeProof proves a run of consecutive entries, as one line of JSON. A proof file has one line for each journal with
 // entries in the time range.
@@ -35,8 +33,8 @@ type rangeProof struct {
 	AuthorLater []byte `json:"author_later,omitempty"`
 	// Others holds the Merkle hashes needed to compute the root: those of the largest subtrees before the proved
 	// entries, followed by those after them.
-	Others []tlog.Hash `json:"others,omitempty"`
-	Days   []LockedDay `json:"days,omitempty"`
+	Others []tlog.Hash     `json:"others,omitempty"`
+	Days   []api.LockedDay `json:"days,omitempty"`
 	// Entries holds each entry after a type byte: 'e' for plain text, 's' for a hash and an encrypted entry, or 'h'
 	// for only the hash of an entry outside the time range.
 	Entries [][]byte `json:"entries"`
@@ -52,7 +50,7 @@ func IsStretch(b []byte) bool {
 
 // rangeProofOf builds the entry list of a proof for f's time range, considering only the journal's first size entries.
 // [rangeProof.finish] completes the proof. days identifies the daily keys of any encrypted entries in it.
-func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s rangeProof, days []Day, err error) {
+func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s rangeProof, days []api.JournalDay, err error) {
 	since, until := f.span()
 	v.ciphers = v.ciphers.within(since, until) // a proof opens no other sealed day
 	scan, err := v.scanPeriod(ctx, f)
@@ -69,7 +67,7 @@ func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s range
 			return err
 		}
 		scan.add(n, r)
-		if r.isSealed() && r.day().overlaps(since, until) {
+		if r.isSealed() && dayOverlaps(r.day(), since, until) {
 			if shown[n] = slices.Concat([]byte{sealedEntry}, r.hash[:], r.leaf); !slices.Contains(days, r.day()) {
 				days = append(days, r.day())
 			}
@@ -84,7 +82,7 @@ func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s range
 		if last = n; len(shown) == 1 {
 			s.First = n
 		}
-		if total += len(shown[n])*4/3 + 6; total+int(last-s.First+1-uint64(len(shown)))*47 > MaxStretch-1<<20 {
+		if total += len(shown[n])*4/3 + 6; total+int(last-s.First+1-uint64(len(shown)))*47 > api.MaxStretch-1<<20 {
 			return ErrLongStretch
 		}
 		return nil
@@ -142,14 +140,14 @@ func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.
 		return nil, err
 	}
 	if _, _, err := s.verify(); err != nil { // detects an entry that was altered on disk
-		return nil, fmt.Errorf("%w: %w", ErrBadProof, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadJournalProof, err)
 	}
 	b, err := json.Marshal(s)
 	return append(b, '\n'), err
 }
 
 // ProveStretch returns a proof that the entries between since and until are in the journal, and that none in between
-// was left out. It also proves their [Period], and returns nil if the journal knows nothing of that time. author is a
+// was left out. It also proves their [api.JournalPeriod], and returns nil if the journal knows nothing of that time. author is a
 // current proof of any entry in the author's log, and establishes the signing keys.
 func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
@@ -182,7 +180,7 @@ func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author 
 	if _, newest := v.times(); s.Entries[0][0] == otherEntry && newest.Before(since.Truncate(dayLength)) {
 		return nil, nil // the copy ends on an earlier day
 	}
-	s.Days = slices.DeleteFunc(c.Locked(), func(d LockedDay) bool { return !slices.Contains(days, d.Day) })
+	s.Days = slices.DeleteFunc(c.Locked(), func(d api.LockedDay) bool { return !slices.Contains(days, d.JournalDay) })
 	author, s.AuthorLater = c.authorProofs(author, signed)
 	return s.finish(v, at.Size, signed, author)
 }
@@ -244,28 +242,11 @@ func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err e
 	return author, c, s.verifyContext(c)
 }
 
-// ProvedStretch is a verified range of consecutive entries in one journal.
-type ProvedStretch struct {
-	Author    ledger.AuthorID `json:"author"`
-	Journal   uint64          `json:"journal,string"` // random ID of the journal that has the entries
-	First     uint64          `json:"first"`
-	Last      uint64          `json:"last"`
-	Period    ProvedPeriod    `json:"period"`
-	Entries   []Entry         `json:"entries"`            // the readable entries
-	Withheld  int             `json:"withheld,omitempty"` // number of entries for which the proof has only a hash
-	Sealed    int             `json:"sealed,omitempty"`   // number of entries that could not be decrypted
-	Days      []LockedDay     `json:"days,omitempty"`     // days whose entries are encrypted in the proof
-	Witnesses []ProvedWitness `json:"witnesses"`
-	// KeysReplacedBy is the index of the entry in the author's log that replaced the signing keys, or 0 if the proof
-	// shows none. Anyone with the replaced keys could have signed the entries, even after that change.
-	KeysReplacedBy uint64 `json:"keys_replaced_by,omitempty"`
-}
-
 // CheckStretch verifies a self-contained proof of a time range. It decrypts the entries of the days in keys.
-func CheckStretch(b []byte, keys Keys) (all []ProvedStretch, err error) {
+func CheckStretch(b []byte, keys Keys) (all []api.ProvedStretch, err error) {
 	for d := json.NewDecoder(bytes.NewReader(b)); len(all) == 0 || d.More(); {
 		var s rangeProof
-		var one ProvedStretch
+		var one api.ProvedStretch
 		if err = d.Decode(&s); err == nil {
 			one, err = s.check(keys.ciphers())
 		}
@@ -273,19 +254,19 @@ func CheckStretch(b []byte, keys Keys) (all []ProvedStretch, err error) {
 			err = errors.New("it is of several authors")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrBadProof, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrBadJournalProof, err)
 		}
 		all = append(all, one)
 	}
 	return all, nil
 }
 
-func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
+func (s *rangeProof) check(with ciphers) (out api.ProvedStretch, err error) {
 	author, c, err := s.verify()
 	if err != nil {
 		return out, err
 	}
-	out = ProvedStretch{Author: author.Author(), First: s.First, Last: s.end() - 1, Days: s.Days, Entries: []Entry{}}
+	out = api.ProvedStretch{Author: author.Author(), First: s.First, Last: s.end() - 1, Days: s.Days, Entries: []api.JournalEntry{}}
 	_, out.Journal, _ = witness.ParseJournal(c.Origin)
 	var readable []rawEntry
 	for i, b := range s.Entries {
@@ -309,7 +290,7 @@ func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 		}
 		readable = append(readable, rawEntry{n, r})
 		if !daylist.Has(&e) {
-			out.Entries = append(out.Entries, Entry{n, e})
+			out.Entries = append(out.Entries, api.JournalEntry{n, e})
 		}
 	}
 	out.Period = s.provedPeriod(readable)

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Any range of entries can be proven, wherever it lies in the tree.
@@ -36,7 +38,9 @@ func TestSealedCopy(t *testing.T) {
 	for c.Size() < j.Size() {
 		p, err := j.Part(t.Context(), c.Size(), 40<<10)
 		if err == nil {
-			p, err = p.Seal(func(day uint32) (LockedDay, []byte, error) { return LockedDay{Day{3, day}, []byte("lock")}, key, nil })
+			p, err = p.Seal(func(day uint32) (api.LockedDay, []byte, error) {
+				return api.LockedDay{api.JournalDay{3, day}, []byte("lock")}, key, nil
+			})
 		}
 		root, rerr := j.view().root(p.First + uint64(len(p.Entries)))
 		if err := errors.Join(err, rerr, c.Add(p, root)); err != nil {
@@ -53,7 +57,7 @@ func TestSealedCopy(t *testing.T) {
 	for want, key := range map[int][]byte{0: make([]byte, 16), 699: key} {
 		keys := Keys{}
 		for _, d := range c.Locked() {
-			keys[d.Day] = key
+			keys[d.JournalDay] = key
 		}
 		c.Unlock(keys)
 		if list, err := c.Last(t.Context(), Filter{Since: event(0).At}, 0, 1000); len(list) != want || c.Size() != 699 || err != nil {

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // A copy may mix plain and sealed (encrypted) entries. A sealed record stores the plain entry's hash, and replaces the
@@ -34,37 +36,21 @@ const (
 	maxLock, maxLocks = 2 << 10, 10_000
 )
 
-// Day identifies the key that encrypts one day's journal entries.
-type Day struct {
-	Seal uint64 `json:"seal"` // index of the entry in the author's log that names who can recover the key
-	Day  uint32 `json:"day"`  // days since 1970, in UTC
-}
-
-// LockedDay identifies the key that encrypts one day's journal entries, and holds the data needed to recover that key.
-// Recovery takes the cooperation of the trustees, the key holders that the author has named.
-type LockedDay struct {
-	Day
-	Lock []byte `json:"lock"`
-}
-
 // DayOf returns the number of UTC days from 1970 to t.
 func DayOf(t time.Time) uint32 { return uint32(min(max(t.Unix(), 0)/86400, 1<<24-1)) }
 
-// Begins returns the start of the day in UTC.
-func (d Day) Begins() time.Time { return time.Unix(int64(d.Day)*86400, 0).UTC() }
-
-func (d Day) overlaps(since, until int64) bool {
+func dayOverlaps(d api.JournalDay, since, until int64) bool {
 	return d.Begins().Add(dayLength).UnixMilli() > since && d.Begins().UnixMilli() < until
 }
 
 // Keys maps days to the AES keys that decrypt their entries.
-type Keys map[Day][]byte
+type Keys map[api.JournalDay][]byte
 
 func dayOfEntry(leaf []byte) uint32 { return DayOf(timeOfEntry(leaf)) }
 
 // Seal encrypts and returns the leading entries of p that are from the same UTC day. keyOf takes that day, counted
 // from 1970, and returns the data needed to recover the day's AES key, and the key itself.
-func (p Part) Seal(keyOf func(day uint32) (LockedDay, []byte, error)) (Part, error) {
+func (p Part) Seal(keyOf func(day uint32) (api.LockedDay, []byte, error)) (Part, error) {
 	if len(p.Entries) == 0 {
 		return p, nil
 	}
@@ -90,7 +76,7 @@ func (p Part) Seal(keyOf func(day uint32) (LockedDay, []byte, error)) (Part, err
 }
 
 // sealedRecord converts an encrypted entry from a Part to its on-disk record.
-func sealedRecord(d Day, entry []byte) (r record, err error) {
+func sealedRecord(d api.JournalDay, entry []byte) (r record, err error) {
 	if n := len(entry) - tlog.HashSize; n <= saltSize || n > maxEntry-sealedHead {
 		return r, fmt.Errorf("%w: %d bytes", errBadEntry, n)
 	}
@@ -104,8 +90,8 @@ func sealedRecord(d Day, entry []byte) (r record, err error) {
 
 func (r record) isSealed() bool { return len(r.leaf) > sealedHead && r.leaf[saltSize] == 0 }
 
-func (r record) day() Day {
-	return Day{binary.BigEndian.Uint64(r.leaf), binary.BigEndian.Uint32(r.leaf[8:])}
+func (r record) day() api.JournalDay {
+	return api.JournalDay{binary.BigEndian.Uint64(r.leaf), binary.BigEndian.Uint32(r.leaf[8:])}
 }
 
 func (r record) checksum() uint32 {
@@ -114,7 +100,7 @@ func (r record) checksum() uint32 {
 }
 
 // ciphers holds the AES ciphers that decrypt journal entries, one for each day whose key is known.
-type ciphers map[Day]cipher.Block
+type ciphers map[api.JournalDay]cipher.Block
 
 func (k Keys) ciphers() ciphers {
 	all := ciphers{}
@@ -156,26 +142,26 @@ func (c *Copy) Unlock(keys Keys) {
 }
 
 // Locked returns the days for which the copy has encrypted entries, oldest first.
-func (c *Copy) Locked() (all []LockedDay) {
+func (c *Copy) Locked() (all []api.LockedDay) {
 	c.j.mu.RLock()
 	defer c.j.mu.RUnlock()
 	for d, lock := range c.j.locks {
-		all = append(all, LockedDay{d, lock})
+		all = append(all, api.LockedDay{d, lock})
 	}
-	slices.SortFunc(all, func(a, b LockedDay) int {
-		return slices.Compare([]uint64{uint64(a.Day.Day), a.Seal}, []uint64{uint64(b.Day.Day), b.Seal})
+	slices.SortFunc(all, func(a, b api.LockedDay) int {
+		return slices.Compare([]uint64{uint64(a.JournalDay.Day), a.Seal}, []uint64{uint64(b.JournalDay.Day), b.Seal})
 	})
 	return all
 }
 
-func (c *Copy) lockPath(d Day) string {
+func (c *Copy) lockPath(d api.JournalDay) string {
 	return filepath.Join(c.j.dir(), fmt.Sprintf(lockFile, d.Seal, d.Day))
 }
 
 func (c *Copy) loadLocks() error {
 	files, err := os.ReadDir(c.j.dir())
 	for _, f := range files {
-		var d Day
+		var d api.JournalDay
 		if n, _ := fmt.Sscanf(f.Name(), lockFile, &d.Seal, &d.Day); n == 2 && err == nil {
 			c.j.locks[d], err = os.ReadFile(c.lockPath(d))
 		}
@@ -185,19 +171,19 @@ func (c *Copy) loadLocks() error {
 
 // saveLock stores, in encrypted form, the key that encrypts one day's entries. It must be called before that day's
 // entries are written. The caller holds the journal's write lock.
-func (c *Copy) saveLock(d LockedDay) error {
-	if c.j.locks[d.Day] != nil {
+func (c *Copy) saveLock(d api.LockedDay) error {
+	if c.j.locks[d.JournalDay] != nil {
 		return nil
 	}
 	if len(d.Lock) == 0 || len(d.Lock) > maxLock || len(c.j.locks) >= maxLocks {
 		return fmt.Errorf("%w: a lock of %d bytes, after %d others", errBadEntry, len(d.Lock), len(c.j.locks))
 	}
-	if err := writeSynced(c.lockPath(d.Day), d.Lock); err != nil {
+	if err := writeSynced(c.lockPath(d.JournalDay), d.Lock); err != nil {
 		return err
 	}
 	c.j.mu.Lock()
 	defer c.j.mu.Unlock()
-	c.j.locks[d.Day] = d.Lock
+	c.j.locks[d.JournalDay] = d.Lock
 	return nil
 }
 
@@ -212,20 +198,20 @@ func (c *Copy) dropLocks() {
 	}
 	c.j.mu.Lock()
 	defer c.j.mu.Unlock()
-	maps.DeleteFunc(c.j.locks, func(d Day, _ []byte) bool {
-		return !d.overlaps(oldest, math.MaxInt64) && removeIfExists(c.lockPath(d)) == nil
+	maps.DeleteFunc(c.j.locks, func(d api.JournalDay, _ []byte) bool {
+		return !dayOverlaps(d, oldest, math.MaxInt64) && removeIfExists(c.lockPath(d)) == nil
 	})
 }
 
 // Shut counts the entries that cannot be decrypted, for each day that overlaps f's time range.
-func (c *Copy) Shut(ctx context.Context, f Filter) (map[Day]uint64, error) {
-	counts := map[Day]uint64{}
+func (c *Copy) Shut(ctx context.Context, f Filter) (map[api.JournalDay]uint64, error) {
+	counts := map[api.JournalDay]uint64{}
 	if len(c.Locked()) == 0 {
 		return counts, nil
 	}
 	since, until := f.span()
 	err := c.j.view().walk(ctx, 0, since, until, func(_ uint64, r record) error {
-		if r.isSealed() && r.day().overlaps(since, until) {
+		if r.isSealed() && dayOverlaps(r.day(), since, until) {
 			counts[r.day()]++
 		}
 		return nil

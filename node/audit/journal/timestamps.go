@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -68,24 +69,6 @@ func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
 	return nil
 }
 
-// Dated is a range of journal entries that provably existed before a given time.
-type Dated struct {
-	From   uint64    `json:"from"` // number of the first entry
-	To     uint64    `json:"to"`   // number of the last entry
-	Before time.Time `json:"before"`
-	By     string    `json:"by"` // the timestamp authority or Bitcoin block
-}
-
-// Dates is the result of verifying a journal's timestamps.
-type Dates struct {
-	Days []Dated `json:"days,omitempty"` // entry ranges, grouped by the UTC day of their earliest timestamp
-	// Late lists the entries that were first timestamped more than a day after their own recorded time.
-	Late []Dated `json:"late,omitempty"`
-	// Changed is a range in which entries were altered or removed after they were timestamped.
-	Changed  *Dated   `json:"changed,omitempty"`
-	NotDated []string `json:"not_dated,omitempty"` // reasons why timestamps were rejected
-}
-
 // lateAfter is how long a journal entry may wait for its first timestamp from a timestamp service. An entry that
 // waited longer is reported as late.
 const lateAfter = 24 * time.Hour
@@ -93,12 +76,12 @@ const lateAfter = 24 * time.Hour
 // Dates verifies the third-party timestamps on the journal's checkpoints, and returns by when the entries provably
 // existed. Timestamp authorities keep no state, so the root user can rewrite the journal and have it timestamped
 // again, but cannot backdate it.
-func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d Dates, err error) {
+func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d api.JournalDates, err error) {
 	all, err := j.stamps()
 	if err != nil {
 		return d, fmt.Errorf("reading the dates of the journal: %w", err)
 	}
-	var first []Dated
+	var first []api.JournalDated
 	var chains [][][]byte // certificate chains from earlier stamps
 	for _, p := range all {
 		if len(p.Stamp.Certificates) > 0 {
@@ -109,7 +92,7 @@ func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d 
 			continue // the stamped entries were pruned
 		}
 		p.Stamp.Certificates = slices.Concat(chains[max(0, len(chains)-16):]...)
-		one := Dated{To: p.Checkpoint.Size - 1}
+		one := api.JournalDated{To: p.Checkpoint.Size - 1}
 		if one.Before, one.By, err = c.Check(p.Stamp, p.Checkpoint.Text()); err == nil {
 			err = dated.CheckClock(p.Stamp.Kind, one.Before, now)
 		}
@@ -139,8 +122,8 @@ func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d 
 
 // firstDates splits the journal's entries, starting at number from, into consecutive ranges, each with the earliest
 // timestamp that covers it. all holds one element per timestamp, and is sorted in place.
-func firstDates(all []Dated, from uint64) (first []Dated) {
-	slices.SortFunc(all, func(a, b Dated) int { return cmp.Or(a.Before.Compare(b.Before), cmp.Compare(b.To, a.To)) })
+func firstDates(all []api.JournalDated, from uint64) (first []api.JournalDated) {
+	slices.SortFunc(all, func(a, b api.JournalDated) int { return cmp.Or(a.Before.Compare(b.Before), cmp.Compare(b.To, a.To)) })
 	for _, one := range all {
 		if one.To >= from {
 			one.From, from = from, one.To+1
@@ -150,7 +133,7 @@ func firstDates(all []Dated, from uint64) (first []Dated) {
 	return first
 }
 
-func (j *Journal) lateRanges(ctx context.Context, first []Dated) (late []Dated, err error) {
+func (j *Journal) lateRanges(ctx context.Context, first []api.JournalDated) (late []api.JournalDated, err error) {
 	if len(first) == 0 {
 		return nil, ctx.Err()
 	}
@@ -166,7 +149,7 @@ func (j *Journal) lateRanges(ctx context.Context, first []Dated) (late []Dated, 
 		case last >= 0 && late[last].To == n-1 && late[last].Before.Equal(first[0].Before):
 			late[last].To = n
 		default:
-			late = append(late, Dated{n, n, first[0].Before, first[0].By})
+			late = append(late, api.JournalDated{n, n, first[0].Before, first[0].By})
 		}
 		return nil
 	})

@@ -8,15 +8,9 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
-
-// Fault is a range of changed or missing journal entries. It includes From and excludes To.
-type Fault struct {
-	From uint64 `json:"from"`
-	To   uint64 `json:"to"`
-	What string `json:"what"` // "changed" or "missing"
-}
 
 // Values of Fault.What.
 const (
@@ -24,26 +18,19 @@ const (
 	Missing = "missing"
 )
 
-func (f Fault) String() string {
-	if f.To == f.From+1 {
-		return fmt.Sprintf("entry %d is %s", f.From, f.What)
-	}
-	return fmt.Sprintf("entries %d to %d are %s", f.From, f.To-1, f.What)
-}
-
 // maxFaults is the maximum number of faults that Verify returns.
 const maxFaults = 100
 
 // verifier collects faults while Verify scans a journal.
 type verifier struct {
 	v       *view
-	faults  []Fault
+	faults  []api.JournalFault
 	removed uint64 // entries below this number were pruned, according to the journal's own "removed" events
 }
 
 // Verify compares all entries with the stored Merkle tree. It returns the number of entries, including pruned ones,
 // and the changed and missing ranges. It cannot detect a consistently rewritten tree; only witnesses can.
-func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err error) {
+func (j *Journal) Verify(ctx context.Context) (size uint64, faults []api.JournalFault, err error) {
 	c := &verifier{v: j.view()}
 	next := c.v.removed
 	for i := range c.v.segments {
@@ -60,7 +47,7 @@ func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err 
 		next = s.next()
 	}
 	if before := c.v.removed; before > c.removed { // removed without an entry that records the pruning
-		c.faults = slices.Insert(c.faults, 0, Fault{c.removed, before, Missing})
+		c.faults = slices.Insert(c.faults, 0, api.JournalFault{c.removed, before, Missing})
 	}
 	return c.v.size, c.faults[:min(len(c.faults), maxFaults)], nil
 }
@@ -74,7 +61,7 @@ func (c *verifier) add(from, to uint64, what string) {
 		return
 	}
 	if len(c.faults) <= maxFaults {
-		c.faults = append(c.faults, Fault{from, to, what})
+		c.faults = append(c.faults, api.JournalFault{from, to, what})
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Verify reports deleted and altered entries, also in an open journal, but not pruned ones. The rest stays readable
@@ -17,7 +19,7 @@ func TestVerify(t *testing.T) {
 	for at := 0; at < 8000; at += 100 {
 		add(t, j, at, at+100)
 	}
-	verify := func(j *Journal, want ...Fault) {
+	verify := func(j *Journal, want ...api.JournalFault) {
 		t.Helper()
 		size, faults, err := j.Verify(t.Context())
 		if err != nil || size != j.Size() || fmt.Sprint(faults) != fmt.Sprint(want) {
@@ -42,7 +44,7 @@ func TestVerify(t *testing.T) {
 		t.Fatal(err)
 	}
 	bad := fourth.first + blockSize
-	faults := []Fault{{third.first, third.next(), Missing}, {bad, bad + 1, Changed}}
+	faults := []api.JournalFault{{third.first, third.next(), Missing}, {bad, bad + 1, Changed}}
 	verify(j, faults...)
 	if err := j.Close(); err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -47,11 +47,11 @@ const (
 
 // request is the body of an Op request, which pushes journal entries to a replica.
 type request struct {
-	Checkpoint string             `json:"checkpoint"`
-	First      uint64             `json:"first"`
-	Gone       [][]byte           `json:"gone,omitempty"`
-	Entries    [][]byte           `json:"entries,omitempty"`
-	Sealed     *journal.LockedDay `json:"sealed,omitempty"` // the entries' day and encrypted key; only for encrypted entries
+	Checkpoint string         `json:"checkpoint"`
+	First      uint64         `json:"first"`
+	Gone       [][]byte       `json:"gone,omitempty"`
+	Entries    [][]byte       `json:"entries,omitempty"`
+	Sealed     *api.LockedDay `json:"sealed,omitempty"` // the entries' day and encrypted key; only for encrypted entries
 }
 
 type response struct {
@@ -118,7 +118,7 @@ func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte,
 // the encoded response.
 func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, check func(replicas.Signed) error) ([]byte, error) {
 	if copier.cfg.Keeper == nil {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	signed, part, err := r.part()
 	if err != nil {
@@ -183,7 +183,7 @@ func (copier *Copier) ConfiguredAuthors() (authors []ledger.AuthorID) {
 // [OpSealed].
 func decodeRequest(b []byte) (r request, err error) {
 	if err = peers.DecodeStrict(b, &r); err == nil && r.Sealed != nil {
-		err = fmt.Errorf("%w: sealed entries need their own signature", errdefs.ErrMalformed)
+		err = fmt.Errorf("%w: sealed entries need their own signature", api.ErrMalformed)
 	}
 	return r, err
 }
@@ -192,20 +192,20 @@ func decodeRequest(b []byte) (r request, err error) {
 func (r request) part() (s replicas.Signed, p journal.Part, err error) {
 	n, err := note.Parse([]byte(r.Checkpoint))
 	if err != nil {
-		return s, p, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return s, p, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	c, err := ledger.ParseCheckpointText(n.Text)
 	if err != nil {
-		return s, p, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return s, p, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	author, number, ok := witness.ParseJournal(c.Origin)
 	if !ok || c.Size > 1<<62 || r.First > c.Size || (len(r.Entries) > 0 && r.First+uint64(len(r.Entries)) != c.Size) {
-		return s, p, fmt.Errorf("%w: it is not part of a journal", errdefs.ErrMalformed)
+		return s, p, fmt.Errorf("%w: it is not part of a journal", api.ErrMalformed)
 	}
 	p = journal.Part{First: r.First, Entries: r.Entries, Sealed: r.Sealed}
 	for _, h := range r.Gone {
 		if len(h) != tlog.HashSize {
-			return s, p, fmt.Errorf("%w: a hash of %d bytes", errdefs.ErrMalformed, len(h))
+			return s, p, fmt.Errorf("%w: a hash of %d bytes", api.ErrMalformed, len(h))
 		}
 		p.Gone = append(p.Gone, tlog.Hash(h))
 	}

@@ -7,49 +7,22 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
-// StretchRequest asks for a proof of all journal entries in a time range.
-type StretchRequest struct {
-	Host  string // a machine whose journal this node has a copy of; default: this machine
-	Since time.Time
-	Until time.Time // end of the time range; default: now
-}
-
-// Stretch is a proof of all journal entries in a time range.
-type Stretch struct {
-	Proof   string `json:"proof"`
-	Missing []Span `json:"missing,omitempty"` // periods for which this node has no journal data
-	Sealed  []Span `json:"sealed,omitempty"`  // days that stay encrypted, except to readers who were given the keys
-	Opened  []Span `json:"opened,omitempty"`  // sealed days that this node can read, which the proof has as plain text
-}
-
-// Span is a time range.
-type Span struct {
-	Since time.Time `json:"since"`
-	Until time.Time `json:"until"`
-}
-
-func (s Span) String() string {
-	const form = "2006-01-02 15:04"
-	return s.Since.UTC().Format(form) + " to " + s.Until.UTC().Format(form) + " UTC"
-}
-
 // uncoveredSpans returns the gaps in whole that no span in covered overlaps. It ignores gaps of up to two heartbeats.
-func uncoveredSpans(whole Span, covered []Span) (all []Span) {
-	slices.SortFunc(covered, func(a, b Span) int { return a.Since.Compare(b.Since) })
-	for _, c := range append(covered, Span{whole.Until, whole.Until}) {
+func uncoveredSpans(whole api.JournalSpan, covered []api.JournalSpan) (all []api.JournalSpan) {
+	slices.SortFunc(covered, func(a, b api.JournalSpan) int { return a.Since.Compare(b.Since) })
+	for _, c := range append(covered, api.JournalSpan{whole.Until, whole.Until}) {
 		if c.Since.After(whole.Until) {
 			c.Since = whole.Until
 		}
 		if c.Since.Sub(whole.Since) > 2*heartbeatInterval {
-			all = append(all, Span{whole.Since, c.Since})
+			all = append(all, api.JournalSpan{whole.Since, c.Since})
 		}
 		if c.Until.After(whole.Since) {
 			whole.Since = c.Until
@@ -60,20 +33,20 @@ func uncoveredSpans(whole Span, covered []Span) (all []Span) {
 
 // Prove returns a proof of the entries in a time range, from this machine's journal or from the copies of another
 // machine's.
-func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req StretchRequest) (out Stretch, err error) {
+func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req api.StretchRequest) (out api.Stretch, err error) {
 	host, err := copier.deps.Catalog.ResolveAuthor(cmp.Or(req.Host, authorlog.SelfAuthor))
 	if err != nil {
 		return out, err
 	}
-	whole := Span{req.Since, req.Until}
+	whole := api.JournalSpan{req.Since, req.Until}
 	if whole.Until.IsZero() || whole.Until.After(copier.deps.Clock.Now()) {
 		whole.Until = copier.deps.Clock.Now()
 	}
 	if req.Since.IsZero() || !whole.Since.Before(whole.Until) {
-		return out, fmt.Errorf("%w: the time range must start in the past and end after its start", errdefs.ErrBadRequest)
+		return out, fmt.Errorf("%w: the time range must start in the past and end after its start", api.ErrBadRequest)
 	}
 	if host != copier.deps.Me.ID && len(copier.cfg.Keeper.Held(host)) == 0 {
-		return out, fmt.Errorf("%w: no journal of %s is copied here", errdefs.ErrNotFound, req.Host)
+		return out, fmt.Errorf("%w: no journal of %s is copied here", api.ErrNotFound, req.Host)
 	}
 	head, err := copier.deps.Ledger.Head(host)
 	if err != nil {
@@ -87,36 +60,36 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req Stret
 	if begins := own.Begins(); host == copier.deps.Me.ID && err == nil && !begins.IsZero() {
 		var line []byte
 		line, err = own.ProveStretch(ctx, req.Since, req.Until, author)
-		proof, covered = append(proof, line...), append(covered, Span{begins, whole.Until})
+		proof, covered = append(proof, line...), append(covered, api.JournalSpan{begins, whole.Until})
 	}
 	out.Proof, out.Missing = string(proof), uncoveredSpans(whole, covered)
 	switch {
-	case errors.Is(err, journal.ErrLongStretch), len(proof) > journal.MaxStretch:
-		return Stretch{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, journal.ErrLongStretch)
+	case errors.Is(err, journal.ErrLongStretch), len(proof) > api.MaxStretch:
+		return api.Stretch{}, fmt.Errorf("%w: %w", api.ErrBadRequest, journal.ErrLongStretch)
 	case err == nil && proof == nil:
 		says := []string{"there is no entry in that time range"}
 		for _, s := range out.Missing {
 			says = append(says, "nothing is known here of "+s.String())
 		}
-		return Stretch{}, fmt.Errorf("%w: %s", errdefs.ErrNotFound, strings.Join(says, "; "))
+		return api.Stretch{}, fmt.Errorf("%w: %s", api.ErrNotFound, strings.Join(says, "; "))
 	}
 	return out, err
 }
 
-func (copier *Copier) proveCopies(ctx context.Context, author *ledger.Proved, req StretchRequest, out *Stretch) (proof []byte, covered []Span, err error) {
+func (copier *Copier) proveCopies(ctx context.Context, author *ledger.Proved, req api.StretchRequest, out *api.Stretch) (proof []byte, covered []api.JournalSpan, err error) {
 	for _, h := range copier.cfg.Keeper.Held(author.Author()) {
 		shut := copier.unlock(ctx, h, true)
 		line, err := h.Prove(ctx, req.Since, req.Until, author)
-		if proof = append(proof, line...); err != nil || len(proof) > journal.MaxStretch {
+		if proof = append(proof, line...); err != nil || len(proof) > api.MaxStretch {
 			return proof, nil, err
 		}
-		covered = append(covered, Span{h.Begins(), h.Until})
+		covered = append(covered, api.JournalSpan{h.Begins(), h.Until})
 		for _, d := range h.Locked() {
-			day := Span{d.Begins(), d.Begins().AddDate(0, 0, 1)}
+			day := api.JournalSpan{d.Begins(), d.Begins().AddDate(0, 0, 1)}
 			if !day.Until.After(req.Since) || (!req.Until.IsZero() && !day.Since.Before(req.Until)) {
 				continue
 			}
-			if shut[d.Day] == "" {
+			if shut[d.JournalDay] == "" {
 				out.Opened = appendDay(out.Opened, day)
 			} else {
 				out.Sealed = appendDay(out.Sealed, day)
@@ -127,7 +100,7 @@ func (copier *Copier) proveCopies(ctx context.Context, author *ledger.Proved, re
 }
 
 // appendDay adds day to spans, or extends the last one if they touch.
-func appendDay(spans []Span, day Span) []Span {
+func appendDay(spans []api.JournalSpan, day api.JournalSpan) []api.JournalSpan {
 	if n := len(spans); n > 0 && !spans[n-1].Until.Before(day.Since) && spans[n-1].Since.Before(day.Until) {
 		spans[n-1].Until = day.Until
 		return spans

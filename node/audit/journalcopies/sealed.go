@@ -7,16 +7,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/replicas"
-	"github.com/dockchains/dockchain/node/audit/sealing"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -31,8 +29,8 @@ const OpSealed = "journal-sealed"
 
 // Sealer provides the daily keys that encrypt and decrypt sealed journal copies.
 type Sealer interface {
-	SealDay(ctx context.Context, day uint32) (journal.LockedDay, []byte, error)
-	OpenDays(ctx context.Context, author ledger.AuthorID, days []journal.LockedDay, fresh bool) []sealing.OpenedDay
+	SealDay(ctx context.Context, day uint32) (api.LockedDay, []byte, error)
+	OpenDays(ctx context.Context, author ledger.AuthorID, days []api.LockedDay, fresh bool) []api.OpenedDay
 }
 
 func appendField(b, field []byte) []byte {
@@ -64,7 +62,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	signed, body, ok := cutField(b)
 	head, rest, hasHead := cutField(body)
 	if !ok || !hasHead {
-		return r, nil, fmt.Errorf("%w: the request is truncated", errdefs.ErrMalformed)
+		return r, nil, fmt.Errorf("%w: the request is truncated", api.ErrMalformed)
 	}
 	if err := peers.DecodeStrict(head, &r); err != nil {
 		return r, nil, err
@@ -80,7 +78,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 		c, err = ledger.ParseCheckpointText(n.Text)
 	}
 	if sum := sha256.Sum256(body); err != nil || !ok || (r.Sealed == nil) != (r.Entries == nil) || !bytes.Equal(c.Root[:], sum[:]) {
-		return r, nil, fmt.Errorf("%w: it is not what was signed", errdefs.ErrMalformed)
+		return r, nil, fmt.Errorf("%w: it is not what was signed", api.ErrMalformed)
 	}
 	return r, signed, nil
 }
@@ -98,35 +96,26 @@ func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([
 			_, err = ledger.ParseCheckpoint(signed, journal.SealedOrigin(string(origin)), keys)
 		}
 		if err != nil {
-			return errors.Join(errdefs.ErrMalformed, err)
+			return errors.Join(api.ErrMalformed, err)
 		}
 		return nil
 	})
 }
 
-// SealedEntries summarizes the entries of a journal copy that this node cannot decrypt.
-type SealedEntries struct {
-	Host    string    `json:"host"`
-	Entries uint64    `json:"entries"`
-	Since   time.Time `json:"since"` // start of the first unreadable day
-	Until   time.Time `json:"until"` // end of the last unreadable day
-	Why     string    `json:"why"`   // why the last day cannot be decrypted
-}
-
 // unlock gives h, an encrypted copy of another node's journal, the daily decryption keys available to this node's
 // author. If a key is missing and fresh is set, it asks peers for new log entries that reveal it. For each day that
 // stays encrypted, it returns the reason.
-func (copier *Copier) unlock(ctx context.Context, h replicas.Held, fresh bool) map[journal.Day]string {
+func (copier *Copier) unlock(ctx context.Context, h replicas.Held, fresh bool) map[api.JournalDay]string {
 	days := h.Locked()
 	if len(days) == 0 {
 		return nil
 	}
-	keys, shut := journal.Keys{}, map[journal.Day]string{}
+	keys, shut := journal.Keys{}, map[api.JournalDay]string{}
 	for i, d := range copier.cfg.Sealer().OpenDays(ctx, h.Author, days, fresh) {
 		if d.Key != nil {
-			keys[days[i].Day] = d.Key
+			keys[days[i].JournalDay] = d.Key
 		} else {
-			shut[days[i].Day] = d.Why
+			shut[days[i].JournalDay] = d.Why
 		}
 	}
 	h.Unlock(keys)
@@ -135,7 +124,7 @@ func (copier *Copier) unlock(ctx context.Context, h replicas.Held, fresh bool) m
 
 // unlockAll gives the stored copies of other nodes' journals the decryption keys available to this node. If count is
 // set, it returns a summary of the entries that match f and stay encrypted.
-func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count bool) (all []SealedEntries, err error) {
+func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count bool) (all []api.SealedEntries, err error) {
 	for _, h := range copier.cfg.Keeper.Held("") {
 		why := copier.unlock(ctx, h, false)
 		if !count {
@@ -145,15 +134,15 @@ func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count boo
 		if err != nil {
 			return nil, err
 		}
-		one := SealedEntries{Host: copier.deps.Catalog.NameOf(h.Author)}
+		one := api.SealedEntries{Host: copier.deps.Catalog.NameOf(h.Author)}
 		for _, d := range h.Locked() {
-			if counts[d.Day] == 0 {
+			if counts[d.JournalDay] == 0 {
 				continue
 			}
 			if one.Entries == 0 {
 				one.Since = d.Begins()
 			}
-			one.Entries, one.Until, one.Why = one.Entries+counts[d.Day], d.Begins().AddDate(0, 0, 1), why[d.Day]
+			one.Entries, one.Until, one.Why = one.Entries+counts[d.JournalDay], d.Begins().AddDate(0, 0, 1), why[d.JournalDay]
 			if one.Why == "" {
 				one.Why = "they are damaged: the decrypted entries are not what the host signed"
 			}

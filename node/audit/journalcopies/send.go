@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -76,7 +76,7 @@ func parseTarget(text string) (*target, error) {
 	}
 	info, err := peer.AddrInfoFromString(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %q is neither a peer id nor an address that ends in /p2p/ID", errdefs.ErrBadRequest, text)
+		return nil, fmt.Errorf("%w: %q is neither a peer id nor an address that ends in /p2p/ID", api.ErrBadRequest, text)
 	}
 	t.id, t.addr = info.ID, text
 	return t, nil
@@ -165,7 +165,7 @@ func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *ta
 		}
 		before := has
 		if has, err = copier.sendBatch(ctx, j, t, part); err == nil && has <= before {
-			return fmt.Errorf("%w: it accepted nothing", errdefs.ErrMalformed)
+			return fmt.Errorf("%w: it accepted nothing", api.ErrMalformed)
 		}
 	}
 	if err == nil {
@@ -178,7 +178,7 @@ func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *ta
 // entries that t has.
 func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *target, p journal.Part) (has uint64, err error) {
 	if copier.cfg.Seals {
-		if p, err = p.Seal(func(day uint32) (journal.LockedDay, []byte, error) { return copier.cfg.Sealer().SealDay(ctx, day) }); err != nil {
+		if p, err = p.Seal(func(day uint32) (api.LockedDay, []byte, error) { return copier.cfg.Sealer().SealDay(ctx, day) }); err != nil {
 			return 0, err
 		}
 	}
@@ -228,7 +228,7 @@ func decodeResponse(b []byte) (has uint64, err error) {
 	case replicas.Shorter:
 		return 0, errShorter
 	}
-	return 0, fmt.Errorf("%w: unknown reason for the rejection", errdefs.ErrMalformed)
+	return 0, fmt.Errorf("%w: unknown reason for the rejection", api.ErrMalformed)
 }
 
 // recordResult updates the status of t after an attempt to send. It logs one warning for each run of failures.

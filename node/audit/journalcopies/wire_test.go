@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -56,7 +56,7 @@ func FuzzPeer(f *testing.F) {
 }
 
 func FuzzDecodeSealed(f *testing.F) {
-	body := appendField(appendField(nil, peers.Encode(request{Sealed: &journal.LockedDay{}})), make([]byte, 60))
+	body := appendField(appendField(nil, peers.Encode(request{Sealed: &api.LockedDay{}})), make([]byte, 60))
 	signed, err := ledger.SignCheckpoint(ledger.Checkpoint{Origin: "a/sealed", Size: 1, Root: sha256.Sum256(body)}, ledgertest.Key(1))
 	whole := append(appendField(nil, signed), body...)
 	if r, _, derr := decodeSealed(whole); err != nil || derr != nil || len(r.Entries) != 1 {

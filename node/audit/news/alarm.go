@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/iolock"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -22,7 +23,7 @@ type alarmCache struct {
 // RevokedRunning returns a notification for each revoked image that a container is running. Unlike the regular news
 // list, it hides nothing. It includes images whose notifications are muted, read, turned off, or replaced by a
 // notification that the author's log is frozen.
-func (n *News) RevokedRunning(ctx context.Context) ([]Item, error) {
+func (n *News) RevokedRunning(ctx context.Context) ([]api.NewsItem, error) {
 	items, err := n.revokedRunning(ctx)
 	return publicItems(items), err
 }
@@ -42,7 +43,7 @@ func (n *News) revokedRunning(ctx context.Context) ([]item, error) {
 	now := n.deps.Clock.Now().UTC()
 	for at := range items {
 		i := &items[at]
-		i.complete(record{DedupKey: Revoked + " " + i.dedupKey, Since: now}, now)
+		i.complete(record{DedupKey: api.NewsRevoked + " " + i.dedupKey, Since: now}, now)
 		if old := slices.IndexFunc(c.items, func(old item) bool { return old.ID == i.ID }); old >= 0 {
 			i.Since = c.items[old].Since
 		}
@@ -97,7 +98,7 @@ func (n *News) runningInventory(ctx context.Context) (inventory, error) {
 
 // InNetwork adapts notification i from the named network for display outside that network. It prefixes the image names
 // with "network/" and adds --network to the suggested dockchain commands.
-func InNetwork(i Item, network string) Item {
+func InNetwork(i api.NewsItem, network string) api.NewsItem {
 	i.Ref = network + "/" + i.Ref
 	if i.Newer != "" {
 		i.Newer = network + "/" + i.Newer

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/tally"
 )
 
@@ -59,7 +60,7 @@ func TestAlarmDependsOnWhatRuns(t *testing.T) {
 			got, err := f.news.Counts(t.Context())
 			f.must(err)
 			if got == nil {
-				got = new(Counts)
+				got = new(api.NewsCounts)
 			}
 			if len(got.RevokedRunning) != tt.alarms {
 				t.Errorf("alarms = %+v, want %d", got.RevokedRunning, tt.alarms)

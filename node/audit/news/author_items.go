@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
 
@@ -77,7 +77,7 @@ func (s imageStatus) replacement(tags []string) string {
 func (n *News) statusOf(ctx context.Context, repo seed.Repo, h *localImage) (s imageStatus, err error) {
 	s.image = h
 	rec, err := n.deps.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
-	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+	if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 		s.revokedReason, err = n.revokedReason(ctx, repo, h)
 		return s, err
 	}
@@ -150,7 +150,7 @@ func (n *News) tagsOf(ctx context.Context, repo seed.Repo) (all []string, err er
 // tag to recommend instead, or "".
 func (n *News) revokedItem(repo seed.Repo, revoked []imageStatus, newer string) *item {
 	first := revoked[0]
-	i := &item{Item: Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest()}, subject: repo.String()}
+	i := &item{NewsItem: api.NewsItem{Kind: api.NewsRevoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest()}, subject: repo.String()}
 	var what []string
 	for _, s := range revoked {
 		i.setContainers(s.image)
@@ -204,7 +204,7 @@ func (n *News) newerItem(ctx context.Context, repo seed.Repo, list []*localImage
 			continue
 		}
 		rec, err := n.deps.Catalog.Resolve(ctx, repo.Author, repo.Name, tag)
-		if errdefs.IsNotFound(err) {
+		if api.IsNotFound(err) {
 			continue
 		}
 		if err != nil {
@@ -229,8 +229,8 @@ func isFirstOfKind(before []*localImage, h *localImage) bool {
 }
 
 func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *item {
-	i := &item{Item: Item{
-		Kind: Newer, Ref: n.refOf(repo, h.tag), Digest: h.digest(), Newer: n.refOf(repo, rec.Tag),
+	i := &item{NewsItem: api.NewsItem{
+		Kind: api.NewsNewer, Ref: n.refOf(repo, h.tag), Digest: h.digest(), Newer: n.refOf(repo, rec.Tag),
 	}, subject: repo.String(), dedupKey: rec.Tag + "@" + rec.Digest.String()}
 	i.setContainers(h)
 	text := "you have " + h.tag
@@ -252,14 +252,14 @@ func (n *News) newerThan(repo seed.Repo, h *localImage, rec index.Record) *item 
 // is Newer if the local image was revoked, and Moved otherwise.
 func (n *News) retaggedItem(repo seed.Repo, s imageStatus) *item {
 	ref := n.refOf(repo, s.image.tag)
-	i := &item{Item: Item{
-		Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref,
+	i := &item{NewsItem: api.NewsItem{
+		Kind: api.NewsMoved, Ref: ref, Digest: s.image.digest(), Newer: ref,
 		Command: n.updateCommand(repo, s.image, s.image.tag),
 	}, subject: repo.String(), dedupKey: s.current.Digest.String()}
 	i.setContainers(s.image)
 	text := movedText
 	if s.revokedReason != "" {
-		i.Kind, i.Reason = Newer, revocationReason(s.revokedReason)
+		i.Kind, i.Reason = api.NewsNewer, revocationReason(s.revokedReason)
 		text = "yours was revoked, and released again"
 		if i.Reason != "" {
 			text = "yours was revoked (" + strconv.Quote(i.Reason) + "), and released again"

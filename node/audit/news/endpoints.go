@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
 )
 
@@ -91,17 +92,8 @@ func (n *News) deliver(ctx context.Context, e *endpoint) {
 func (i item) message() forward.Message {
 	return forward.Message{
 		ID: i.ID, Kind: "news." + i.Kind, Subject: i.Ref, Time: i.Since, Data: i,
-		Line: i.Line(), Warning: i.Kind == Revoked || i.Kind == Frozen,
+		Line: i.Line(), Warning: i.Kind == api.NewsRevoked || i.Kind == api.NewsFrozen,
 	}
-}
-
-// Line formats i as one line of plain text.
-func (i Item) Line() string {
-	ref := i.Ref
-	if i.Kind == Newer {
-		ref = i.Newer
-	}
-	return i.Kind + ": " + ref + ": " + i.Text + " (" + i.Command + ")"
 }
 
 // cursor returns the sequence number of the next notification to send to the named webhook, or 0 for a new webhook.

@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
 	"github.com/dockchains/dockchain/node/audit/tally"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -125,7 +125,7 @@ func (f *fixture) must(err error) {
 	}
 }
 
-func (f *fixture) list(req Request) List {
+func (f *fixture) list(req api.NewsRequest) api.NewsList {
 	f.t.Helper()
 	list, err := f.news.News(f.t.Context(), req)
 	f.must(err)
@@ -136,7 +136,7 @@ func (f *fixture) list(req Request) List {
 func (f *fixture) wantLines(prefixes ...string) {
 	f.t.Helper()
 	var got []string
-	for _, item := range f.list(Request{}).News {
+	for _, item := range f.list(api.NewsRequest{}).News {
 		got = append(got, item.Line())
 	}
 	if !slices.EqualFunc(got, prefixes, strings.HasPrefix) {
@@ -238,7 +238,7 @@ func (l *fakeLog) Resolve(_ context.Context, _ ledger.AuthorID, repo, tag string
 			return r, nil
 		}
 	}
-	return index.Record{}, errdefs.ErrNotFound
+	return index.Record{}, api.ErrNotFound
 }
 
 func (l *fakeLog) ResolvePinned(_ context.Context, rec index.Record) (index.Record, error) {
@@ -280,7 +280,7 @@ func (fakeNames) RefOf(author ledger.AuthorID, repo, tag string) string {
 func (fakeNames) ParseTarget(name string) (authorlog.Target, error) {
 	name, ok := strings.CutPrefix(name, "alice/")
 	if !ok {
-		return authorlog.Target{}, errdefs.ErrNotFound
+		return authorlog.Target{}, api.ErrNotFound
 	}
 	repo, tag, _ := strings.Cut(name, ":")
 	return authorlog.Target{Author: "alice", Ref: image.Ref{Repo: repo, Tag: tag}}, nil

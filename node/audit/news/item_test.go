@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Untrusted text is reduced to one short line.
@@ -40,7 +41,7 @@ func TestReportedOnce(t *testing.T) {
 	reported := 0
 	for minute := range 3 * 24 * 60 {
 		at := now.Add(time.Duration(minute) * time.Minute)
-		items := []item{{Item: Item{Kind: Newer}, subject: "alice/app", dedupKey: at.String()}}
+		items := []item{{NewsItem: api.NewsItem{Kind: api.NewsNewer}, subject: "alice/app", dedupKey: at.String()}}
 		if k.report(items, at) {
 			reported++
 		}
@@ -59,7 +60,7 @@ func TestReportedOnce(t *testing.T) {
 	if r := again.records["alice/app"]; !r.Read || r.Number != 3 || again.last != 3 {
 		t.Errorf("after a restart, it is %+v", r)
 	}
-	items := []item{{Item: Item{Kind: Revoked}, subject: "alice/app", dedupKey: "1"}}
+	items := []item{{NewsItem: api.NewsItem{Kind: api.NewsRevoked}, subject: "alice/app", dedupKey: "1"}}
 	if !again.report(items, now.Add(3*24*time.Hour)) || items[0].Read {
 		t.Errorf("that it was revoked was not reported: %+v", items[0])
 	}

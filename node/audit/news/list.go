@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
 
 // News returns the items that match req. If there are none, it waits up to req.Wait for one.
-func (n *News) News(ctx context.Context, req Request) (List, error) {
+func (n *News) News(ctx context.Context, req api.NewsRequest) (api.NewsList, error) {
 	timeout := time.NewTimer(req.Wait)
 	defer timeout.Stop()
 	for {
@@ -21,7 +21,7 @@ func (n *News) News(ctx context.Context, req Request) (List, error) {
 		came := n.changed
 		n.mu.Unlock()
 		if err := n.scan(ctx); err != nil {
-			return List{}, err
+			return api.NewsList{}, err
 		}
 		list := n.list(req)
 		if len(list.News) > 0 || req.Wait <= 0 {
@@ -37,12 +37,12 @@ func (n *News) News(ctx context.Context, req Request) (List, error) {
 	}
 }
 
-func (n *News) list(req Request) List {
-	l := List{News: []Item{}, Muted: []string{}, Next: max(req.From, 1)}
+func (n *News) list(req api.NewsRequest) api.NewsList {
+	l := api.NewsList{News: []api.NewsItem{}, Muted: []string{}, Next: max(req.From, 1)}
 	for _, i := range n.items() {
 		l.Next = max(l.Next, i.number+1)
 		if i.number >= req.From && !i.Since.Before(req.Since) {
-			l.News = append(l.News, i.Item)
+			l.News = append(l.News, i.NewsItem)
 		}
 	}
 	for _, name := range n.state.allMuted() {
@@ -61,7 +61,7 @@ func (n *News) items() []item {
 
 // Counts returns the numbers of unread notifications and the revoked images that are running, or nil if there are
 // none. An online node answers from its last scan of the local images. An offline node scans first.
-func (n *News) Counts(ctx context.Context) (*Counts, error) {
+func (n *News) Counts(ctx context.Context) (*api.NewsCounts, error) {
 	n.mu.Lock()
 	looked := n.current != nil
 	n.mu.Unlock()
@@ -74,10 +74,10 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := Counts{Kinds: map[string]int{}, Running: map[string]int{}}
+	c := api.NewsCounts{Kinds: map[string]int{}, Running: map[string]int{}}
 	for _, i := range n.items() {
 		for at := range alarms {
-			if a := &alarms[at]; a.subject == i.subject && i.Kind == Revoked {
+			if a := &alarms[at]; a.subject == i.subject && i.Kind == api.NewsRevoked {
 				a.ID, a.Since, a.Read = i.ID, i.Since, i.Read
 			}
 		}
@@ -107,7 +107,7 @@ func (n *News) ReadNews(_ context.Context, id string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: there is no news with the id %.100q", errdefs.ErrNotFound, id)
+	return fmt.Errorf("%w: there is no news with the id %.100q", api.ErrNotFound, id)
 }
 
 // MuteNews mutes the notifications about the named repository if on is true, and unmutes them otherwise.
@@ -117,7 +117,7 @@ func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
 		return err
 	}
 	if !on && !n.state.isMuted(repo) {
-		return fmt.Errorf("%w: %s is not muted", errdefs.ErrNotFound, n.nameOf(repo))
+		return fmt.Errorf("%w: %s is not muted", api.ErrNotFound, n.nameOf(repo))
 	}
 	if err := n.state.mute(repo, on); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (n *News) parseRepo(name string) (repo seed.Repo, err error) {
 	}
 	t, err := n.deps.Names.ParseTarget(name)
 	if err == nil && t.Magnet != nil {
-		err = fmt.Errorf("%w: name a repository, such as alice/app", errdefs.ErrBadRequest)
+		err = fmt.Errorf("%w: name a repository, such as alice/app", api.ErrBadRequest)
 	}
 	return seed.Repo{Author: t.Author, Name: t.Ref.Repo}, err
 }

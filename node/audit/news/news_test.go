@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
 )
 
@@ -92,7 +93,7 @@ func TestCoveredImages(t *testing.T) {
 			f.alice.revoke("app:1")
 			advance(tt.age)
 			f.start()
-			if got := f.list(Request{}).News; len(got) != tt.items {
+			if got := f.list(api.NewsRequest{}).News; len(got) != tt.items {
 				t.Errorf("news = %+v, want %d items", got, tt.items)
 			}
 		})
@@ -116,10 +117,10 @@ func TestReportDelay(t *testing.T) {
 			f.pin(f.alice.release("app:1"))
 			f.alice.release("app:2")
 			f.start()
-			start, next := time.Now(), f.list(Request{}).Next
+			start, next := time.Now(), f.list(api.NewsRequest{}).Next
 			f.start()
 			time.AfterFunc(time.Second, func() { f.alice.apply(tt.entries) })
-			got := f.list(Request{From: next, Wait: 2 * day}).News
+			got := f.list(api.NewsRequest{From: next, Wait: 2 * day}).News
 			if delay := time.Since(start).Truncate(time.Minute); len(got) != tt.items || delay != tt.delay {
 				t.Errorf("got %d items after %v, want %d after %v", len(got), delay, tt.items, tt.delay)
 			}
@@ -173,15 +174,15 @@ func TestCounts(t *testing.T) {
 			f.alice.revoke("app:1")
 			f.start()
 			if tt.read {
-				f.must(f.news.ReadNews(t.Context(), f.list(Request{}).News[0].ID))
+				f.must(f.news.ReadNews(t.Context(), f.list(api.NewsRequest{}).News[0].ID))
 			}
 			f.start()
 			got, err := f.news.Counts(t.Context())
 			f.must(err)
 			if got == nil {
-				got = new(Counts)
+				got = new(api.NewsCounts)
 			}
-			if got.Kinds[Revoked] != tt.unread || len(got.RevokedRunning) != tt.running {
+			if got.Kinds[api.NewsRevoked] != tt.unread || len(got.RevokedRunning) != tt.running {
 				t.Errorf("Counts = %+v, want %d unread and %d running", got, tt.unread, tt.running)
 			}
 		})

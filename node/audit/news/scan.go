@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -101,8 +102,8 @@ func (n *News) addFrozen(frozen map[ledger.AuthorID]*item, repo seed.Repo, list 
 		if i != nil {
 			runs = i.RunsAs
 		}
-		i = &item{Item: Item{
-			Kind: Frozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
+		i = &item{NewsItem: api.NewsItem{
+			Kind: api.NewsFrozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
 			Command: "dockchain author show " + n.deps.Names.NameOf(repo.Author),
 		}, subject: string(repo.Author), dedupKey: why}
 		frozen[repo.Author] = i

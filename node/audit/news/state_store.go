@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
 
@@ -48,7 +49,7 @@ func decodeRecord(b []byte) (r record, err error) {
 // cooldownOf returns the minimum time between two notifications of the given kind about one repository or author. It
 // keeps an author who publishes every minute from causing more than one notification a day.
 func cooldownOf(kind string) time.Duration {
-	if kind == Revoked || kind == Frozen {
+	if kind == api.NewsRevoked || kind == api.NewsFrozen {
 		return 10 * time.Minute
 	}
 	return 24 * time.Hour
@@ -111,7 +112,7 @@ func (k *stateStore) report(items []item, now time.Time) (some bool) {
 func (i *item) complete(r record, now time.Time) {
 	i.ID = digest.FromString(i.subject + " " + r.DedupKey).Encoded()[:16]
 	i.number, i.Since, i.Read = r.Number, r.Since, r.Read
-	if i.Kind == Moved {
+	if i.Kind == api.NewsMoved {
 		i.Text = sentence(movedText+" since "+formatDay(r.Since, now), i.runningText())
 	}
 }

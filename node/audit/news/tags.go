@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -124,8 +125,8 @@ func (n *News) movedItem(repo seed.Repo, list []*localImage) *item {
 			continue // the new image is already pulled, and the old one is not running
 		}
 		ref := n.refOf(repo, h.tag)
-		i := &item{Item: Item{
-			Kind: Moved, Ref: ref, Digest: h.digest(), Newer: ref, Command: "docker pull " + ref,
+		i := &item{NewsItem: api.NewsItem{
+			Kind: api.NewsMoved, Ref: ref, Digest: h.digest(), Newer: ref, Command: "docker pull " + ref,
 		}, subject: repo.String(), dedupKey: h.tag + "@" + now.String()}
 		i.setContainers(h)
 		return i
@@ -139,7 +140,7 @@ func (n *News) currentDigest(repo seed.Repo, tag string) digest.Digest {
 	if a, ok := n.cachedTag(repo.String() + ":" + tag); ok && a.digest != "" {
 		return a.digest
 	}
-	of, d, _ := strings.Cut(strings.TrimPrefix(n.state.lastReported(repo), Moved+" "), "@")
+	of, d, _ := strings.Cut(strings.TrimPrefix(n.state.lastReported(repo), api.NewsMoved+" "), "@")
 	if of != tag {
 		return ""
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -64,7 +64,7 @@ func (n *News) pollTags(ctx context.Context) {
 		if err != nil {
 			n.log.Debug("cannot resolve a tag in its registry", "ref", w.ref, "err", err)
 		}
-		if err != nil && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrDenied) {
+		if err != nil && !errors.Is(err, api.ErrRegistryNotFound) && !errors.Is(err, api.ErrRegistryDenied) {
 			silent[w.ref.Host] = true // unreachable, rate-limited or over budget
 			continue
 		}
@@ -182,14 +182,14 @@ func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	}
 	ref, err := upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return nil, fmt.Errorf("%w: the request names no valid tag", errdefs.ErrMalformed)
+		return nil, fmt.Errorf("%w: the request names no valid tag", api.ErrMalformed)
 	}
 	if n.cfg.From != FromAll || !n.deps.Site.MayDisclose(from, ref) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	d, err := n.queryRegistry(ctx, access.As(access.Member), ref)
 	if d == "" && err == nil { // the member's own login may get an answer
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	if err != nil {
 		n.log.Debug("cannot resolve a tag in its registry", "ref", ref, "err", err)

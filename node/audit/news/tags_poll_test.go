@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // addPostgres adds n Docker Hub images whose tags have since moved, and turns polling on.
@@ -34,7 +34,7 @@ func TestPolledTags(t *testing.T) {
 	}{
 		{"moved", func(*fixture) {}, 1, moved},
 		{"unchanged", func(f *fixture) { f.registry.digest = f.docker[0].ID }, 1, nil},
-		{"deleted", func(f *fixture) { f.registry.digest, f.registry.err = "", upstream.ErrNotFound }, 1, nil},
+		{"deleted", func(f *fixture) { f.registry.digest, f.registry.err = "", api.ErrRegistryNotFound }, 1, nil},
 		{"local", func(f *fixture) { f.cfg.From = FromLocal }, 0, nil},
 		{"off", func(f *fixture) { f.cfg.From = FromNone }, 0, nil},
 		{"paused", func(f *fixture) { f.paused = true }, 0, nil},
@@ -102,7 +102,7 @@ func TestPollBudget(t *testing.T) {
 	}{
 		{"within budget", 3, nil, 6},
 		{"over budget", 51, nil, 100},
-		{"access denied", 3, upstream.ErrDenied, 6},
+		{"access denied", 3, api.ErrRegistryDenied, 6},
 		{"registry down", 3, errors.New("connection refused"), 2},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {

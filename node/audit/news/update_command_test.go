@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/tally"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
@@ -30,7 +31,7 @@ func TestCommandUpdatesContainersName(t *testing.T) {
 			}
 			f.alice.apply(tt.entries)
 			f.start()
-			if got := f.list(Request{}).News; len(got) != 1 || got[0].Command != tt.want {
+			if got := f.list(api.NewsRequest{}).News; len(got) != 1 || got[0].Command != tt.want {
 				t.Errorf("news = %+v, want the command %q", got, tt.want)
 			}
 		})
@@ -53,7 +54,7 @@ func TestCommandForLoadedName(t *testing.T) {
 
 func TestInNetworkLeavesDockersCommand(t *testing.T) {
 	t.Parallel()
-	got := InNetwork(Item{Command: "dockchain fetch a/b:1 --load && docker pull c.example/b:1"}, "acme").Command
+	got := InNetwork(api.NewsItem{Command: "dockchain fetch a/b:1 --load && docker pull c.example/b:1"}, "acme").Command
 	if want := "dockchain fetch a/b:1 --load --network acme && docker pull c.example/b:1"; got != want {
 		t.Errorf("command = %q, want %q", got, want)
 	}

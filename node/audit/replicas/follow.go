@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
@@ -17,14 +18,10 @@ type Machine struct {
 	Journal interface {
 		Number() uint64
 		Size() uint64
-		Last(ctx context.Context, f journal.Filter, before uint64, limit int) ([]journal.Entry, error)
-		After(ctx context.Context, f journal.Filter, from uint64, limit int, wait time.Duration) ([]journal.Entry, uint64, error)
+		Last(ctx context.Context, f journal.Filter, before uint64, limit int) ([]api.JournalEntry, error)
+		After(ctx context.Context, f journal.Filter, from uint64, limit int, wait time.Duration) ([]api.JournalEntry, uint64, error)
 	}
 }
-
-// Ends is a read cursor over several journals. It maps AUTHOR/JOURNAL, such as "bafkrei…/5577006791947779410", to the
-// next entry number to read.
-type Ends map[string]uint64
 
 func (m Machine) key() string {
 	return string(m.Author) + "/" + strconv.FormatUint(m.Journal.Number(), 10)
@@ -70,8 +67,8 @@ func (k *Keeper) wake() {
 
 // Last returns the newest limit entries across all journals that match f, sorted by time, and a cursor at the
 // journals' current ends.
-func Last(ctx context.Context, all []Machine, f journal.Filter, limit int) (out []Entry, ends Ends, err error) {
-	ends = Ends{}
+func Last(ctx context.Context, all []Machine, f journal.Filter, limit int) (out []Entry, ends api.JournalEnds, err error) {
+	ends = api.JournalEnds{}
 	for _, m := range all {
 		size := m.Journal.Size()
 		if size == 0 {
@@ -87,7 +84,7 @@ func Last(ctx context.Context, all []Machine, f journal.Filter, limit int) (out 
 	return out, ends, nil
 }
 
-func (m Machine) of(list []journal.Entry) []Entry {
+func (m Machine) of(list []api.JournalEntry) []Entry {
 	out := make([]Entry, len(list))
 	for i, e := range list {
 		out[i] = Entry{m.Author, e}
@@ -98,8 +95,8 @@ func (m Machine) of(list []journal.Entry) []Entry {
 // After returns the entries of all journals that match f, sorted by time. It starts at the per-journal positions in
 // from, and returns the positions for the next call as ends. limit is divided evenly among the machines, so a busy one
 // cannot crowd out the rest.
-func After(ctx context.Context, all []Machine, f journal.Filter, from Ends, limit int) (out []Entry, ends Ends, err error) {
-	ends = Ends{}
+func After(ctx context.Context, all []Machine, f journal.Filter, from api.JournalEnds, limit int) (out []Entry, ends api.JournalEnds, err error) {
+	ends = api.JournalEnds{}
 	each := max(1, limit/max(1, len(all)))
 	more := map[string]bool{}
 	for _, m := range all {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Status is the replication status of one machine's journal.
@@ -102,5 +102,5 @@ func (k *Keeper) checkSilence() {
 // Entry is a journal entry with the author ID of the machine that wrote it.
 type Entry struct {
 	Author ledger.AuthorID
-	journal.Entry
+	api.JournalEntry
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/sealed"
@@ -40,9 +41,9 @@ type syncer interface {
 // A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts signing.Way, exists func() (uint64, bool, error),
-	) (signing.Appended, error)
-	BuildAttest(context.Context, signing.AttestRequest, signing.Sources) (*ledger.Attest, error)
+		ctx context.Context, st ledger.Statement, opts api.Way, exists func() (uint64, bool, error),
+	) (api.Said, error)
+	BuildAttest(context.Context, api.AttestRequest, signing.Sources) (*ledger.Attest, error)
 }
 
 // A catalog reads the stored logs and names their authors. [authorlog.Catalog] implements it.

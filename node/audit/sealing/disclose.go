@@ -5,42 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/sealed"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// DiscloseRequest asks to let more people read a sealed document, or days of a journal. It cannot be taken back.
-type DiscloseRequest struct {
-	Author string `json:"author"`          // a name or an author id
-	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
-	// Since begins a time range of the author's journal, instead of Entry. Every day (UTC) that the range
-	// touches is disclosed.
-	Since  time.Time `json:"since,omitzero"`
-	Until  time.Time `json:"until,omitzero"`    // end of the journal time range to disclose; default: now
-	To     []string  `json:"to"`                // who gets the key: names or author ids, or "all"
-	DryRun bool      `json:"dry_run,omitempty"` // only report what would be disclosed
-	signing.Way
-}
-
-// Disclosed describes a disclosure or, in a dry run, what would be disclosed.
-type Disclosed struct {
-	To    []string  `json:"to,omitempty"`   // the people who get the key; empty means everybody
-	Need  int       `json:"need,omitempty"` // key shares needed to decrypt, if you disclose as a trustee
-	Since time.Time `json:"since,omitzero"` // for a journal, the range rounded to whole days
-	Until time.Time `json:"until,omitzero"`
-	// Entries are the new entries in your log. If a journal's trustees have changed over time, there is one entry for
-	// each set of trustees that includes you.
-	Entries []signing.Appended `json:"entries,omitempty"`
-}
-
 // Disclose gives others the key to an encrypted document, or to days of an encrypted journal. If this node's author
 // holds only a share of the key, it reveals that share.
-func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclosed, err error) {
+func (s *Sealer) Disclose(ctx context.Context, req api.DiscloseRequest) (out api.Disclosed, err error) {
 	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
 		return out, err
@@ -80,7 +54,7 @@ func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.Auth
 	case len(names) == 1 && strings.EqualFold(names[0], "all"):
 		return nil, nil, nil
 	case len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, "all") }):
-		return nil, nil, fmt.Errorf("%w: disclose either to some people, or to all", errdefs.ErrBadRequest)
+		return nil, nil, fmt.Errorf("%w: disclose either to some people, or to all", api.ErrBadRequest)
 	}
 	if to, err = s.resolveAuthors(names); err != nil {
 		return nil, nil, err
@@ -102,7 +76,7 @@ func (s *Sealer) findPublicDisclosure(d sealed.Disclosure) (entry uint64, is boo
 	return entry, is, err
 }
 
-func (s *Sealer) documentDisclosures(ctx context.Context, at store.EntryAt, out *Disclosed) ([]sealed.Disclosure, error) {
+func (s *Sealer) documentDisclosures(ctx context.Context, at store.EntryAt, out *api.Disclosed) ([]sealed.Disclosure, error) {
 	of, err := s.documentAt(ctx, at)
 	if err != nil {
 		return nil, err

@@ -11,18 +11,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/sealed"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store"
 )
-
-// SealRequest asks to attach a statement to an image that only some people can read.
-type SealRequest struct {
-	signing.AttestRequest
-	For []string `json:"for,omitempty"` // readers besides you, by name or author id
-	Trustees
-}
 
 // statement is the plaintext of a sealed document: an in-toto statement plus its author.
 type statement struct {
@@ -40,7 +32,7 @@ type subject struct {
 
 // Seal encrypts a document about an image for the readers in req, and records it in this node's log. Any trustees in
 // req each get a share of the key.
-func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none signing.Appended, err error) {
+func (s *Sealer) Seal(ctx context.Context, req api.SealRequest) (none api.Said, err error) {
 	readers, err := s.resolveAuthors(req.For)
 	if err != nil {
 		return none, err
@@ -70,7 +62,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none signing.Append
 	box, err := sealed.Encrypt(plain, append(recipients[:len(readers)], own.Recipient().String())...)
 	if err == nil && len(box) > sealed.MaxDocument {
 		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d",
-			errdefs.ErrBadRequest, len(box), sealed.MaxDocument)
+			api.ErrBadRequest, len(box), sealed.MaxDocument)
 	}
 	if err != nil {
 		return none, err
@@ -93,63 +85,30 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none signing.Append
 func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
 	if a.Content != nil || len(a.Predicate) == 0 || a.Predicate[0] != '{' || !strings.Contains(a.PredicateType, ":") {
 		return nil, fmt.Errorf("%w: a sealed document is a JSON object, and needs a URI as its type",
-			errdefs.ErrBadRequest)
+			api.ErrBadRequest)
 	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	about := subject{a.Name, map[string]string{string(a.Subject.Algorithm()): a.Subject.Encoded()}}
-	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(unescapeHTML(string(a.Predicate))), s.deps.Me.ID})
+	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(api.UnescapeHTML(string(a.Predicate))), s.deps.Me.ID})
 	return b.Bytes(), err
 }
 
-// unescapeHTML reverses the escaping of <, > and & that encoding/json applies in API messages.
-func unescapeHTML(json string) string {
-	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(json)
-}
-
-// OpenRequest asks to read a sealed document, or for the keys to days of a journal.
-type OpenRequest struct {
-	Author string `json:"author"`          // a name or an author id
-	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
-	// Sealed requests the encrypted file, which needs no key.
-	Sealed bool `json:"sealed,omitempty"`
-	// Days requests the decryption keys for these days of the author's journal, as a journal proof lists them. Set it
-	// instead of entry.
-	Days []LockedDay `json:"days,omitempty"`
-}
-
-// Opened is the result of an OpenRequest: a decrypted document, its encrypted file, or keys for journal days.
-type Opened struct {
-	Image         string          `json:"image,omitempty"` // digest of the image that the document is about
-	Name          string          `json:"name,omitempty"`
-	PredicateType string          `json:"predicate_type,omitempty"`
-	Predicate     json.RawMessage `json:"predicate,omitempty"`
-	File          []byte          `json:"file,omitempty"` // the encrypted age file, if requested
-	Days          []OpenedDay     `json:"days,omitempty"` // in the order of the request
-}
-
-// Text returns the predicate as indented JSON.
-func (o Opened) Text() (string, error) {
-	var b bytes.Buffer
-	err := json.Indent(&b, o.Predicate, "", "  ")
-	return unescapeHTML(b.String()), err
-}
-
 // Open decrypts a sealed document, or returns its encrypted file or the keys for journal days, as req selects.
-func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
+func (s *Sealer) Open(ctx context.Context, req api.OpenRequest) (api.Opened, error) {
 	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
-		return Opened{}, err
+		return api.Opened{}, err
 	}
 	if req.Days != nil {
-		return Opened{Days: s.OpenDays(ctx, author, req.Days, true)}, nil
+		return api.Opened{Days: s.OpenDays(ctx, author, req.Days, true)}, nil
 	}
 	of, err := s.documentAt(ctx, store.EntryAt{Author: author, Index: req.Entry})
 	if err != nil {
-		return Opened{}, err
+		return api.Opened{}, err
 	}
-	out := Opened{Image: of.attest.Subject.String(), Name: of.attest.Name}
+	out := api.Opened{Image: of.attest.Subject.String(), Name: of.attest.Name}
 	if req.Sealed {
 		out.File, err = s.exportFile(ctx, of)
 		return out, err
@@ -181,13 +140,13 @@ func (s *Sealer) exportFile(ctx context.Context, of seal) ([]byte, error) {
 
 func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error) {
 	of, err := s.sealAt(at)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		s.refresh(ctx, at.Author)
 		of, err = s.sealAt(at)
 	}
 	if err == nil && of.IsJournal() {
 		err = fmt.Errorf("%w: that entry seals a journal: use dockchain journal --all, or dockchain disclose --journal",
-			errdefs.ErrBadRequest)
+			api.ErrBadRequest)
 	}
 	return of, err
 }
@@ -213,7 +172,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 		return nil, st, err
 	}
 	if isReader {
-		why = fmt.Errorf("%w: it is not for the key in %s", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
+		why = fmt.Errorf("%w: it is not for the key in %s", api.ErrNoReaderKey, s.cfg.KeyFile)
 		if id, err := s.identity(); err == nil {
 			if key, err := sealed.FileKey(box, id); err == nil {
 				keys = slices.Insert(keys, 0, candidateKey{key, s.deps.Me.ID})
@@ -228,7 +187,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 			return k.key, st, err
 		}
 		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it",
-			errdefs.ErrSealed, s.deps.Catalog.NameOf(k.from)))
+			api.ErrSealed, s.deps.Catalog.NameOf(k.from)))
 	}
 	return nil, st, errors.Join(append(wrong, why)...)
 }
@@ -240,7 +199,7 @@ func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author ||
 		len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
 		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says",
-			errdefs.ErrSealed)
+			api.ErrSealed)
 	}
 	return st, nil
 }

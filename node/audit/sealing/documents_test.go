@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/sealed"
 )
 
@@ -21,7 +21,7 @@ func (w *world) sealAudit(need int) uint64 {
 	for _, name := range []string{"alice", "bob", "carol", "t1", "t2", "t3"} {
 		w.node(name)
 	}
-	req := SealRequest{For: []string{"alice"}, Trustees: Trustees{[]string{"t1,t2,t3"}, need}}
+	req := api.SealRequest{For: []string{"alice"}, Trustees: api.Trustees{[]string{"t1,t2,t3"}, need}}
 	req.Predicate = []byte(audit)
 	out, err := w.node("dave").Seal(w.t.Context(), req)
 	w.check(err)
@@ -30,7 +30,7 @@ func (w *world) sealAudit(need int) uint64 {
 
 func (w *world) disclose(entry uint64, by, to string) {
 	w.t.Helper()
-	_, err := w.node(by).Disclose(w.t.Context(), DiscloseRequest{Author: "dave", Entry: entry, To: []string{to}})
+	_, err := w.node(by).Disclose(w.t.Context(), api.DiscloseRequest{Author: "dave", Entry: entry, To: []string{to}})
 	w.check(err)
 }
 
@@ -38,10 +38,10 @@ func (w *world) disclose(entry uint64, by, to string) {
 func (w *world) readers(entry uint64) string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(w.nodes)) {
-		out, err := w.node(name).Open(w.t.Context(), OpenRequest{Author: "dave", Entry: entry})
+		out, err := w.node(name).Open(w.t.Context(), api.OpenRequest{Author: "dave", Entry: entry})
 		if err == nil && string(out.Predicate) == audit {
 			names = append(names, name)
-		} else if !errors.Is(err, errdefs.ErrSealed) && !errors.Is(err, errdefs.ErrNoReaderKey) {
+		} else if !errors.Is(err, api.ErrSealed) && !errors.Is(err, api.ErrNoReaderKey) {
 			w.t.Errorf("Open by %s = %s, %v", name, out.Predicate, err)
 		}
 	}
@@ -90,9 +90,9 @@ func TestLimits(t *testing.T) {
 		want                    error
 	}{
 		{"within all limits", 56 << 10, 32, 7, nil},
-		{"too large", 64 << 10, 1, 0, errdefs.ErrBadRequest},
-		{"too many readers", 1, 33, 0, errdefs.ErrBadRequest},
-		{"too many trustees", 1, 1, 8, errdefs.ErrBadRequest},
+		{"too large", 64 << 10, 1, 0, api.ErrBadRequest},
+		{"too many readers", 1, 33, 0, api.ErrBadRequest},
+		{"too many trustees", 1, 1, 8, api.ErrBadRequest},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			names := make([]string, max(tt.readers, tt.trustees))
@@ -100,7 +100,7 @@ func TestLimits(t *testing.T) {
 				names[i] = fmt.Sprint("user", i)
 				w.node(names[i])
 			}
-			req := SealRequest{For: names[:tt.readers], Trustees: Trustees{Trustees: names[:tt.trustees]}}
+			req := api.SealRequest{For: names[:tt.readers], Trustees: api.Trustees{Trustees: names[:tt.trustees]}}
 			req.Predicate = fmt.Appendf(nil, `{"text":%q}`, strings.Repeat("x", tt.size))
 			if _, err := w.node("dave").Seal(t.Context(), req); !errors.Is(err, tt.want) {
 				t.Errorf("Seal: got %v, want %v", err, tt.want)
@@ -154,13 +154,13 @@ func TestLostKey(t *testing.T) {
 		problems int
 		readers  string
 	}{
-		{"not replaced", false, errdefs.ErrNoReaderKey, 1, "dave"},
+		{"not replaced", false, api.ErrNoReaderKey, 1, "dave"},
 		{"replaced", true, nil, 0, "alice dave"},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			entry, alice := w.sealAudit(2), w.node("alice")
 			w.check(os.Remove(alice.cfg.KeyFile))
-			if _, err := alice.ReaderKey(t.Context(), ReaderKeyRequest{Replace: tt.replace}); !errors.Is(err, tt.err) {
+			if _, err := alice.ReaderKey(t.Context(), api.ReaderKeyRequest{Replace: tt.replace}); !errors.Is(err, tt.err) {
 				t.Errorf("ReaderKey: got %v, want %v", err, tt.err)
 			}
 			if got := len(alice.Problems()); got != tt.problems {
@@ -184,7 +184,7 @@ func TestSavedFileOpensWithAge(t *testing.T) {
 		run(t, saver, func(t *testing.T, w *world) {
 			entry := w.sealAudit(2)
 			w.disclose(entry, "alice", "carol")
-			out, err := w.node(saver).Open(t.Context(), OpenRequest{Author: "dave", Entry: entry, Sealed: true})
+			out, err := w.node(saver).Open(t.Context(), api.OpenRequest{Author: "dave", Entry: entry, Sealed: true})
 			w.check(err)
 			var readers []string
 			for _, name := range []string{"alice", "bob", "carol"} {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
@@ -109,7 +109,7 @@ func (w *world) node(name string) *testNode {
 		Signer:  n,
 	}, authortest.DiscardLogger)
 	w.check(err)
-	_, err = n.ReaderKey(w.t.Context(), ReaderKeyRequest{})
+	_, err = n.ReaderKey(w.t.Context(), api.ReaderKeyRequest{})
 	w.check(err)
 	synctest.Wait() // a provider lookup outlives its fetch, and reads w.nodes
 	w.nodes[name] = n
@@ -124,17 +124,17 @@ func (n *testNode) runFor(d time.Duration) {
 }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ signing.Way, exists func() (uint64, bool, error),
-) (signing.Appended, error) {
+	_ context.Context, st ledger.Statement, _ api.Way, exists func() (uint64, bool, error),
+) (api.Said, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {
 		entry, err = n.world.Append(n.me, st)
 	}
-	return signing.Appended{Entry: entry, Existed: existed}, err
+	return api.Said{Entry: entry, Existed: existed}, err
 }
 
 func (*testNode) BuildAttest(
-	_ context.Context, req signing.AttestRequest, _ signing.Sources,
+	_ context.Context, req api.AttestRequest, _ signing.Sources,
 ) (*ledger.Attest, error) {
 	return &ledger.Attest{
 		Name:          "app",
@@ -167,7 +167,7 @@ func (f fakeNet) FindProviders(context.Context, []byte, int) <-chan peer.AddrInf
 func (f fakeNet) Request(ctx context.Context, to peer.ID, name string, req []byte) ([]byte, error) {
 	n := f.world.nodes[string(to)]
 	if time.Now().Before(n.offlineUntil) {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	if name == peers.OpTime { // a ping
 		return nil, nil
@@ -177,5 +177,5 @@ func (f fakeNet) Request(ctx context.Context, to peer.ID, name string, req []byt
 			return op.Answer(ctx, f.id, req)
 		}
 	}
-	return nil, errdefs.ErrOffline
+	return nil, api.ErrOffline
 }

@@ -10,22 +10,11 @@ import (
 
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/node/author/sealed"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store"
 )
-
-// LockedDay identifies one encrypted day of a journal copy. It includes the data with which enough holders of key
-// shares can recover that day's key.
-type LockedDay = journal.LockedDay
-
-// OpenedDay holds the key for one journal day, or the reason why it is not available.
-type OpenedDay struct {
-	Key []byte `json:"key,omitempty"`
-	Why string `json:"why,omitempty"`
-}
 
 // trusteeCheckInterval is how often the node checks for new public keys of the people who hold shares of the journal's
 // encryption key.
@@ -57,14 +46,14 @@ type dayLock struct {
 
 // SealDay returns the key that encrypts copies of one day of this node's journal, and the LockedDay with which the
 // holders of key shares can recover that key. day counts UTC days since 1970.
-func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, error) {
+func (s *Sealer) SealDay(ctx context.Context, day uint32) (api.LockedDay, []byte, error) {
 	own := &s.journal
 	own.mu.Lock()
 	defer own.mu.Unlock()
 	if own.secret == nil || time.Since(own.checked) > trusteeCheckInterval {
 		found, secret, err := s.sealJournal(ctx)
 		if err != nil {
-			return LockedDay{}, nil, err
+			return api.LockedDay{}, nil, err
 		}
 		own.seal, own.secret, own.checked = found, secret, time.Now()
 	}
@@ -74,7 +63,7 @@ func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, er
 	}
 	key := dayKey(own.secret, day)
 	lock, err := json.Marshal(dayLock{sealed.NewLock(key, parts, own.seal.Need, dayContext(s.deps.Me.ID, day)), sealed.Derive(key, "check")})
-	return LockedDay{Day: journal.Day{Seal: own.seal.at.Index, Day: day}, Lock: lock}, key, err
+	return api.LockedDay{JournalDay: api.JournalDay{Seal: own.seal.at.Index, Day: day}, Lock: lock}, key, err
 }
 
 // sealsOf returns the entries in author's log that list who can decrypt copies of the author's journal, newest first.
@@ -126,23 +115,23 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 		return seal{}, nil, err
 	}
 	said, err := s.deps.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.deps.Me.ID)),
-		signing.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+		api.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	return seal{Seal: made, at: store.EntryAt{Author: s.deps.Me.ID, Index: said.Entry}}, secret, err
 }
 
 // OpenDays returns the decryption key for each of the given days of author's journal, or the reason why it is
 // unavailable. If a key is missing and fresh is set, it asks peers for new log entries that reveal it.
-func (s *Sealer) OpenDays(ctx context.Context, author ledger.AuthorID, days []LockedDay, fresh bool) []OpenedDay {
+func (s *Sealer) OpenDays(ctx context.Context, author ledger.AuthorID, days []api.LockedDay, fresh bool) []api.OpenedDay {
 	out := s.openDays(ctx, author, days, false)
-	if fresh && slices.ContainsFunc(out, func(d OpenedDay) bool { return d.Key == nil }) {
+	if fresh && slices.ContainsFunc(out, func(d api.OpenedDay) bool { return d.Key == nil }) {
 		s.refresh(ctx, author)
 		out = s.openDays(ctx, author, days, true)
 	}
 	return out
 }
 
-func (s *Sealer) openDays(ctx context.Context, author ledger.AuthorID, days []LockedDay, fresh bool) []OpenedDay {
-	out, bySeal := make([]OpenedDay, len(days)), map[uint64]func() (secrets, error){}
+func (s *Sealer) openDays(ctx context.Context, author ledger.AuthorID, days []api.LockedDay, fresh bool) []api.OpenedDay {
+	out, bySeal := make([]api.OpenedDay, len(days)), map[uint64]func() (secrets, error){}
 	for i, d := range days {
 		if bySeal[d.Seal] == nil {
 			bySeal[d.Seal] = sync.OnceValues(func() (secrets, error) {
@@ -164,22 +153,22 @@ func (s *Sealer) openDays(ctx context.Context, author ledger.AuthorID, days []Lo
 	return out
 }
 
-func (sc secrets) openDay(d LockedDay) ([]byte, error) {
+func (sc secrets) openDay(d api.LockedDay) ([]byte, error) {
 	var lock dayLock
 	if err := json.Unmarshal(d.Lock, &lock); err != nil {
-		return nil, fmt.Errorf("%w: the lock of that day is damaged", errdefs.ErrSealed)
+		return nil, fmt.Errorf("%w: the lock of that day is damaged", api.ErrSealed)
 	}
-	keys, why := sc.candidateKeys(lock.Lock, dayContext(sc.seal.at.Author, d.Day.Day), &d.Day.Day)
+	keys, why := sc.candidateKeys(lock.Lock, dayContext(sc.seal.at.Author, d.JournalDay.Day), &d.JournalDay.Day)
 	if sc.seal.at.Author == sc.sealer.deps.Me.ID {
 		secret, _ := sc.sealer.decrypt(sc.seal.Own) // on error, the derived key fails the check below
-		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), sc.sealer.deps.Me.ID})
+		keys = append(keys, candidateKey{dayKey(secret, d.JournalDay.Day), sc.sealer.deps.Me.ID})
 	}
 	for _, k := range keys {
 		if slices.Equal(sealed.Derive(k.key, "check"), lock.Check) {
 			return k.key, nil
 		}
 		why = fmt.Errorf("%w: the key from %s does not open it",
-			errdefs.ErrSealed, sc.sealer.deps.Catalog.NameOf(k.from))
+			api.ErrSealed, sc.sealer.deps.Catalog.NameOf(k.from))
 	}
 	return nil, why
 }
@@ -188,16 +177,16 @@ func (sc secrets) openDay(d LockedDay) ([]byte, error) {
 // until. If this node is a trustee rather than the author, they reveal only its key shares. There is one entry for
 // each of the journal's [sealed.Seal] entries that this node has a secret for. It sets out's time range to the whole
 // days covered.
-func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
+func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *api.Disclosed) (all []sealed.Disclosure, err error) {
 	if until.IsZero() || until.After(s.deps.Clock.Now()) {
 		until = s.deps.Clock.Now()
 	}
 	first, last := journal.DayOf(since), journal.DayOf(until.Add(-1))
 	if !since.Before(until) || last-first >= sealed.MaxDays {
 		return nil, fmt.Errorf("%w: the time range must start in the past, end after its start, and span at most %d days",
-			errdefs.ErrBadRequest, sealed.MaxDays)
+			api.ErrBadRequest, sealed.MaxDays)
 	}
-	out.Since, out.Until = journal.Day{Day: first}.Begins(), journal.Day{Day: last + 1}.Begins()
+	out.Since, out.Until = api.JournalDay{Day: first}.Begins(), api.JournalDay{Day: last + 1}.Begins()
 	s.refresh(ctx, author)
 	seals, err := s.sealsOf(author)
 	if err != nil {
@@ -205,7 +194,7 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	}
 	if len(seals) == 0 {
 		return nil, fmt.Errorf("%w: no sealed journal of %s is known here",
-			errdefs.ErrNotFound, s.deps.Catalog.NameOf(author))
+			api.ErrNotFound, s.deps.Catalog.NameOf(author))
 	}
 	for _, of := range seals {
 		d, derive := sealed.Disclosure{Author: author, Entry: of.at.Index, Day: first, Days: last - first + 1, IsPart: author != s.deps.Me.ID}, dayKey
@@ -233,5 +222,5 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 		return nil, err
 	}
 	return nil, fmt.Errorf("%w: you are not a trustee of the journal of %s",
-		errdefs.ErrSealed, s.deps.Catalog.NameOf(author))
+		api.ErrSealed, s.deps.Catalog.NameOf(author))
 }

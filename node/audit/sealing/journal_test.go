@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
@@ -19,7 +19,7 @@ func (w *world) journalHost() *testNode {
 		w.node(name)
 	}
 	web := w.node("web")
-	web.cfg.Journal = Trustees{[]string{"t1,t2,t3"}, 2}
+	web.cfg.Journal = api.Trustees{[]string{"t1,t2,t3"}, 2}
 	return web
 }
 
@@ -38,12 +38,12 @@ func TestDiscloseDays(t *testing.T) {
 		{"across midnight", "t2 t3", 2*day - 1, 2*day + 1, []int{1, 2}, nil},
 		{"by the host", "web", 0, time.Hour, []int{0}, nil},
 		{"366 days", "t1 t2", day, 367 * day, []int{1, 2, 3}, nil},
-		{"367 days", "t1 t2", 0, 367 * day, nil, errdefs.ErrBadRequest},
-		{"no trustee", "carol", 0, day, nil, errdefs.ErrSealed},
+		{"367 days", "t1 t2", 0, 367 * day, nil, api.ErrBadRequest},
+		{"no trustee", "carol", 0, day, nil, api.ErrSealed},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			web, start := w.journalHost(), time.Now() // midnight UTC
-			var days []LockedDay
+			var days []api.LockedDay
 			var keys [][]byte
 			for i := range uint32(4) {
 				locked, key, err := web.SealDay(t.Context(), journal.DayOf(start)+i)
@@ -51,7 +51,7 @@ func TestDiscloseDays(t *testing.T) {
 				days, keys = append(days, locked), append(keys, key)
 			}
 			time.Sleep(400 * day)
-			req := DiscloseRequest{Author: "web", To: []string{"carol"}}
+			req := api.DiscloseRequest{Author: "web", To: []string{"carol"}}
 			req.Since, req.Until = start.Add(tt.since), start.Add(tt.until)
 			for by := range strings.FieldsSeq(tt.by) {
 				if _, err := w.node(by).Disclose(t.Context(), req); !errors.Is(err, tt.err) {
@@ -86,13 +86,13 @@ func TestChangeTrustees(t *testing.T) {
 		{"one replaced", "t1,t2,carol", 2, false, nil},
 		{"one dropped", "t1,t2", 2, false, nil},
 		{"more needed", "t1,t2,t3", 3, false, nil},
-		{"one without a key", "t1,t2,erin", 2, false, errdefs.ErrNoReaderKey},
+		{"one without a key", "t1,t2,erin", 2, false, api.ErrNoReaderKey},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			web := w.journalHost()
 			_, before, err := web.SealDay(t.Context(), 1)
 			w.check(err)
-			web.cfg.Journal = Trustees{[]string{tt.trustees}, tt.need}
+			web.cfg.Journal = api.Trustees{[]string{tt.trustees}, tt.need}
 			time.Sleep(2 * trusteeCheckInterval)
 			_, after, err := web.SealDay(t.Context(), 1)
 			if !errors.Is(err, tt.err) {

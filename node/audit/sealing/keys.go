@@ -12,19 +12,11 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/keyadvice"
 	"github.com/dockchains/dockchain/node/author/sealed"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
-
-// ReaderKeyRequest asks to announce the key with which you read sealed documents.
-type ReaderKeyRequest struct {
-	// Replace creates a new key even if your log announces a key whose file is lost.
-	Replace bool `json:"replace,omitempty"`
-	signing.Way
-}
 
 // identity loads the private key with which this node's author decrypts documents.
 func (s *Sealer) identity() (*age.X25519Identity, error) {
@@ -66,25 +58,25 @@ func (s *Sealer) checkOwnKey() error {
 		return nil
 	}
 	return fmt.Errorf("%w: your log announces one, but %s does not have it; %s",
-		errdefs.ErrNoReaderKey, s.cfg.KeyFile, keyadvice.For(s.deps.Me.UsesCIKey).ReaderKey)
+		api.ErrNoReaderKey, s.cfg.KeyFile, keyadvice.For(s.deps.Me.UsesCIKey).ReaderKey)
 }
 
 // ReaderKey creates, if needed, the key with which this node's author decrypts documents. It announces the public key
 // in the author's log.
-func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (signing.Appended, error) {
+func (s *Sealer) ReaderKey(ctx context.Context, req api.ReaderKeyRequest) (api.Said, error) {
 	s.keyMu.Lock()
 	defer s.keyMu.Unlock()
 	if err := s.checkOwnKey(); err != nil && !req.Replace {
-		return signing.Appended{}, err
+		return api.Said{}, err
 	}
 	id, err := s.identity()
 	if errors.Is(err, fs.ErrNotExist) {
 		if id, err = age.GenerateX25519Identity(); err == nil {
-			err = errdefs.SpaceError(durable.Write(s.cfg.KeyFile, []byte(id.String()+"\n"), 0o600))
+			err = api.SpaceError(durable.Write(s.cfg.KeyFile, []byte(id.String()+"\n"), 0o600))
 		}
 	}
 	if err != nil {
-		return signing.Appended{}, err
+		return api.Said{}, err
 	}
 	own := id.Recipient().String()
 	return s.deps.Signer.AppendStatement(ctx, sealed.KeyAnnouncement(s.deps.Me.ID, own), req.Way, func() (uint64, bool, error) {
@@ -96,7 +88,7 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (signing.A
 // ensureOwnKey returns the private key with which this node's author decrypts documents. On first use it creates the
 // key and announces the public key.
 func (s *Sealer) ensureOwnKey(ctx context.Context, keeper string) (*age.X25519Identity, error) {
-	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{Way: signing.Way{Keeper: keeper}}); err != nil {
+	if _, err := s.ReaderKey(ctx, api.ReaderKeyRequest{Way: api.Way{Keeper: keeper}}); err != nil {
 		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
 	}
 	return s.identity()
@@ -116,7 +108,7 @@ func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error)
 	}
 	if without != nil {
 		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online",
-			errdefs.ErrNoReaderKey, s.formatNames(without))
+			api.ErrNoReaderKey, s.formatNames(without))
 	}
 	return all, nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/attachments"
 	"github.com/dockchains/dockchain/node/author/sealed"
 	"github.com/dockchains/dockchain/node/store"
@@ -114,7 +114,7 @@ func (s *Sealer) fetchWanted(ctx context.Context) {
 			if err == nil && !of.IsJournal() {
 				_, err = s.ensureFile(ctx, of)
 			}
-			if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
+			if err != nil && !errors.Is(err, api.ErrBadRequest) {
 				return nil // retry in the next round
 			}
 			return s.deps.Store.Update(func(tx kv.Txn) error { return tx.Delete(wantedKeyOf(at)) })
@@ -133,7 +133,7 @@ func (s *Sealer) ensureFile(ctx context.Context, of seal) ([]byte, error) {
 	}
 	b, err := s.files.Holders(dhtKey(of.Document)).Fetch(ctx, of.Document)
 	if err != nil && errors.Is(here, attachments.ErrCorrupt) {
-		return nil, fmt.Errorf("%w: %w, and no node that can be reached has the original", errdefs.ErrRejected, here)
+		return nil, fmt.Errorf("%w: %w, and no node that can be reached has the original", api.ErrRejected, here)
 	}
 	if err == nil {
 		_, err = s.files.Put(b)

@@ -23,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/attachments"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/sealed"
@@ -33,9 +33,9 @@ import (
 
 // Config holds the settings of a [Sealer].
 type Config struct {
-	Home    string   // the data directory
-	KeyFile string   // path of the private key with which this node's author decrypts documents
-	Journal Trustees // who holds shares of the key to the journal's copies; if nobody, they are not encrypted
+	Home    string       // the data directory
+	KeyFile string       // path of the private key with which this node's author decrypts documents
+	Journal api.Trustees // who holds shares of the key to the journal's copies; if nobody, they are not encrypted
 }
 
 // A Sealer encrypts and decrypts documents and journal copies, and reveals their keys to other people, on behalf of
@@ -84,7 +84,7 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 	head, err := s.deps.Ledger.Head(at.Author)
 	if err != nil || at.Index >= head.Size {
 		return seal{}, fmt.Errorf("%w: entry %d of %s is not here",
-			errdefs.ErrNotFound, at.Index, s.deps.Catalog.NameOf(at.Author))
+			api.ErrNotFound, at.Index, s.deps.Catalog.NameOf(at.Author))
 	}
 	e, _, err := s.deps.Catalog.EntryAt(at)
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 		}
 	}
 	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s",
-		errdefs.ErrBadRequest, at.Index, s.deps.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
+		api.ErrBadRequest, at.Index, s.deps.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
 }
 
 // resolveAuthors returns the distinct authors with the given names, which commas or spaces may separate.
@@ -112,7 +112,7 @@ func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err erro
 	}
 	if len(all) > sealed.MaxReaders {
 		return nil, fmt.Errorf("%w: %d people are named, the limit is %d",
-			errdefs.ErrBadRequest, len(all), sealed.MaxReaders)
+			api.ErrBadRequest, len(all), sealed.MaxReaders)
 	}
 	return all, nil
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/sealed"
 )
@@ -121,5 +121,5 @@ func (sc secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bool
 	if bad != nil {
 		says = append(says, "the part from "+s.formatNames(bad)+" is wrong")
 	}
-	return fmt.Errorf("%w: %s", errdefs.ErrSealed, strings.Join(says, "; "))
+	return fmt.Errorf("%w: %s", api.ErrSealed, strings.Join(says, "; "))
 }

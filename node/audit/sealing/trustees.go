@@ -8,26 +8,20 @@ import (
 	"unicode"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/sealed"
 )
-
-// Trustees names the people who each hold a key share. Any Need of them together can disclose the sealed data.
-type Trustees struct {
-	Trustees []string `json:"trustees,omitempty"` // names or author ids, at most seven
-	Need     int      `json:"need,omitempty"`     // number of trustees needed; default: a majority
-}
 
 func splitNames(names []string) []string {
 	return strings.FieldsFunc(strings.Join(names, ","), func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 }
 
-// Validate checks the number of trustees and the threshold.
-func (t Trustees) Validate() error {
-	return t.checkCount(len(slices.Compact(slices.Sorted(slices.Values(splitNames(t.Trustees))))))
+// ValidateTrustees checks the number of trustees and the threshold.
+func ValidateTrustees(t api.Trustees) error {
+	return checkTrusteeCount(t, len(slices.Compact(slices.Sorted(slices.Values(splitNames(t.Trustees))))))
 }
 
-func (t Trustees) checkCount(n int) error {
+func checkTrusteeCount(t api.Trustees, n int) error {
 	switch {
 	case n > sealed.MaxTrustees:
 		return fmt.Errorf("%d trustees are named, the limit is %d", n, sealed.MaxTrustees)
@@ -39,12 +33,12 @@ func (t Trustees) checkCount(n int) error {
 	return nil
 }
 
-func (s *Sealer) trustees(t Trustees) (all []ledger.AuthorID, need int, err error) {
+func (s *Sealer) trustees(t api.Trustees) (all []ledger.AuthorID, need int, err error) {
 	if all, err = s.resolveAuthors(t.Trustees); err != nil {
 		return nil, 0, err
 	}
-	if err := t.checkCount(len(all)); err != nil {
-		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	if err := checkTrusteeCount(t, len(all)); err != nil {
+		return nil, 0, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return all, min(cmp.Or(t.Need, len(all)/2+1), len(all)), nil
 }
@@ -79,7 +73,7 @@ func (s *Sealer) ownPart(of seal) ([]byte, error) {
 	part, err := s.decrypt(of.Trustees[i].Box)
 	if err == nil && !of.Lock.VerifyPart(i, part, of.Context(of.at.Author)) {
 		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else",
-			errdefs.ErrSealed, of.at.Index, s.deps.Catalog.NameOf(of.at.Author))
+			api.ErrSealed, of.at.Index, s.deps.Catalog.NameOf(of.at.Author))
 	}
 	return part, err
 }
@@ -87,11 +81,11 @@ func (s *Sealer) ownPart(of seal) ([]byte, error) {
 func (s *Sealer) decrypt(box []byte) ([]byte, error) {
 	id, err := s.identity()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrNoReaderKey, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrNoReaderKey, err)
 	}
 	b, err := sealed.Decrypt(box, id)
 	if err != nil {
-		return nil, fmt.Errorf("%w: it is not for the key in %s", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
+		return nil, fmt.Errorf("%w: it is not for the key in %s", api.ErrNoReaderKey, s.cfg.KeyFile)
 	}
 	return b, nil
 }

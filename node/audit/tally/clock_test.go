@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -23,7 +24,7 @@ func TestDaysOfAClockThatWasWrong(t *testing.T) {
 		first, happened(19*aDay, runs.Die, "4", "d:1", runs.Clean),
 	)
 	want := map[string]int{"a:1": 21, "b:1": 1, "c:1": 11, "d:1": 10}
-	all, _ := m.Top(Request{})
+	all, _ := m.Top(api.TopRequest{})
 	for _, i := range all {
 		if i.Clean != want[i.Name] {
 			t.Errorf("%s ran on %d days, want %d", i.Name, i.Clean, want[i.Name])
@@ -44,20 +45,20 @@ func TestOneRowForAnImage(t *testing.T) {
 	named.ID, named.Config, named.Digest = "2", "", ""
 	stored.ID, stored.Config = "3", ""
 	m.say(t, named, stored, whole, named)
-	all, total := m.Top(Request{})
+	all, total := m.Top(api.TopRequest{})
 	if total != 1 || all[0].Running != 3 || all[0].Config != whole.Config || all[0].Digest != whole.Digest {
 		t.Errorf("%+v", all)
 	}
 	m.stop()
 	m.run()
-	if again, total := m.Top(Request{}); total != 1 || again[0].Running != 3 {
+	if again, total := m.Top(api.TopRequest{}); total != 1 || again[0].Running != 3 {
 		t.Errorf("after a restart: %+v", again)
 	}
 
 	moved := whole // the name means another image by now
 	moved.ID, moved.Config, moved.Digest = "4", "sha256:"+moved.Digest[7:], ""
 	m.say(t, moved)
-	if all, total := m.Top(Request{}); total != 2 {
+	if all, total := m.Top(api.TopRequest{}); total != 2 {
 		t.Errorf("with another image of the name: %+v", all)
 	}
 }
@@ -77,7 +78,7 @@ func TestRowsAreJoined(t *testing.T) {
 		}
 	}
 	x.mergeDuplicates()
-	if all, total := x.Top(Request{}); total != 1 || all[0].Running != 1 || all[0].Ends[runs.Clean] != 3 || all[0].Config != "sha256:aa" {
+	if all, total := x.Top(api.TopRequest{}); total != 1 || all[0].Running != 1 || all[0].Ends[runs.Clean] != 3 || all[0].Config != "sha256:aa" {
 		t.Errorf("%+v", all)
 	}
 }

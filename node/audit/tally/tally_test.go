@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -111,7 +112,7 @@ func TestDays(t *testing.T) {
 	want := map[string]runs.Days{"a:1": {Clean: 10}, "b:1": {Clean: 3, Bad: 1}, "c:1": {Bad: 1}}
 	check := func(when string, running int) {
 		t.Helper()
-		all, total := m.Top(Request{})
+		all, total := m.Top(api.TopRequest{})
 		got := map[string]runs.Days{}
 		for _, i := range all {
 			got[i.Name] = i.Days
@@ -122,11 +123,11 @@ func TestDays(t *testing.T) {
 		if total != 3 || !reflect.DeepEqual(got, want) || all[0].Name != "a:1" || all[1].Running != running || all[1].Ends[runs.Crash] != 1 {
 			t.Errorf("%s: %+v", when, all)
 		}
-		worst, total := m.Top(Request{Worst: true, Limit: 1})
+		worst, total := m.Top(api.TopRequest{Worst: true, Limit: 1})
 		if total != 2 || len(worst) != 1 || worst[0].Name != "c:1" {
 			t.Errorf("%s the worst: %d, %+v", when, total, worst)
 		}
-		if one, _ := m.Top(Request{Image: strings.Repeat("b", 12)}); len(one) != 1 || one[0].Name != "b:1" {
+		if one, _ := m.Top(api.TopRequest{Image: strings.Repeat("b", 12)}); len(one) != 1 || one[0].Name != "b:1" {
 			t.Errorf("%s by digest: %+v", when, one)
 		}
 	}
@@ -153,7 +154,7 @@ func TestDays(t *testing.T) {
 	m.now(20 * aDay)
 	check("long after the last one ended unseen", 0)
 	m.now(1000 * aDay)
-	if all, _ := m.Top(Request{}); len(all) != 0 {
+	if all, _ := m.Top(api.TopRequest{}); len(all) != 0 {
 		t.Errorf("after years there is %+v", all)
 	}
 }
@@ -167,7 +168,7 @@ func TestEarlierNames(t *testing.T) {
 		m.say(t, e) // also restarts
 	}
 	for _, name := range []string{"web", "app"} {
-		if got, _ := m.Top(Request{Image: name}); len(got) != 1 || got[0].Name != "app:1" || got[0].Bad != 1 {
+		if got, _ := m.Top(api.TopRequest{Image: name}); len(got) != 1 || got[0].Name != "app:1" || got[0].Bad != 1 {
 			t.Errorf("top %s: %+v", name, got)
 		}
 	}
@@ -202,7 +203,7 @@ func FuzzFile(f *testing.F) {
 		if x.read(strings.NewReader(string(b))) != nil {
 			return
 		}
-		x.Top(Request{})
+		x.Top(api.TopRequest{})
 	})
 }
 
@@ -213,7 +214,7 @@ func BenchmarkTop(b *testing.B) {
 		x.count(runs.Event{At: begin, Kind: runs.Container, Action: runs.Die, ID: fmt.Sprint(n), Image: fmt.Sprintf("app-%d:1", n), Config: fmt.Sprintf("sha256:%064x", n), Class: runs.Failed})
 	}
 	for b.Loop() {
-		if all, _ := x.Top(Request{Worst: true, Limit: 20}); len(all) != 20 {
+		if all, _ := x.Top(api.TopRequest{Worst: true, Limit: 20}); len(all) != 20 {
 			b.Fatal(len(all))
 		}
 	}

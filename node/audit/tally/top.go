@@ -9,33 +9,12 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Image shows how an image ran on this machine.
-type Image struct {
-	Name    string `json:"name,omitempty"`    // the reference from which its last containers were made
-	Digest  string `json:"digest,omitempty"`  // digest of its manifest or index, if Docker knows it
-	Config  string `json:"config,omitempty"`  // digest of its configuration
-	Release string `json:"release,omitempty"` // AUTHOR/REPOSITORY:TAG if somebody released it
-	runs.Days
-	Ends    map[runs.Class]int `json:"ends,omitempty"` // how containers ended, and how often
-	Running int                `json:"running,omitempty"`
-	Last    time.Time          `json:"last"` // the last day on which it ran
-}
-
-// Request filters and orders the results of [Tally.Top].
-type Request struct {
-	// Worst lists only images with failures, those with the most failed days first. By default, the most clean days
-	// come first.
-	Worst bool
-	// Image filters by a substring of a name or a prefix of a digest. Empty matches all images.
-	Image string
-	Limit int // maximum number of results; 0 means no limit
-}
-
 // Top returns the highest-ranked images that match req, and the total number of matches.
-func (t *Tally) Top(req Request) ([]Image, int) {
+func (t *Tally) Top(req api.TopRequest) ([]api.RanImage, int) {
 	t.countAllRunning()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -52,9 +31,9 @@ func (t *Tally) Top(req Request) ([]Image, int) {
 	for _, r := range t.running {
 		running[r.imageKey]++
 	}
-	out := make([]Image, len(all))
+	out := make([]api.RanImage, len(all))
 	for n, i := range all {
-		out[n] = Image{
+		out[n] = api.RanImage{
 			Name: i.name, Digest: i.digest, Config: i.config, Days: i.Days,
 			Ends: maps.Clone(i.ends), Running: running[i.id], Last: i.last.start(),
 		}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
-	"github.com/dockchains/dockchain/node/author/signing"
 )
 
 // stampable is an append-only log to timestamp: this node's author log or its journal.
@@ -60,7 +60,7 @@ func (l *ownLog) saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.St
 		s.Certificates, e.Certificates = nil, certificates
 	}
 	e.Stamp = s.Encode()
-	out, err := l.deps.Signer.AppendStatement(ctx, e.Attest(l.deps.Me.ID), signing.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	out, err := l.deps.Signer.AppendStatement(ctx, e.Attest(l.deps.Me.ID), api.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	switch {
 	case err != nil:
 		return certificates, fmt.Errorf("adding its stamp to your log: %w", err)

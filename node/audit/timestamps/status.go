@@ -5,13 +5,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Status returns the status of each configured timestamp service.
-func (d *Stamper) Status() (all []views.TimestampService) {
+func (d *Stamper) Status() (all []api.TimestampService) {
 	for pair := range slices.Chunk(d.jobs, 2) { // each service has a log job and a journal job
-		s := views.TimestampService{Service: redactURL(pair[0].service)}
+		s := api.TimestampService{Service: redactURL(pair[0].service)}
 		for _, j := range pair {
 			r := j.snapshot.Load()
 			if r.Dated.After(s.Dated) {

@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -280,10 +281,10 @@ func (m *machine) copySealed() {
 	m.sealed = must(journal.OpenCopy(m.t.TempDir(), m.journal.Number(), journal.Limits{}, time.Now, m.cfg.Log))
 	m.t.Cleanup(func() { m.check(m.sealed.Close()) })
 	keys := journal.Keys{}
-	keyOf := func(day uint32) (journal.LockedDay, []byte, error) {
-		d := journal.Day{Day: day}
+	keyOf := func(day uint32) (api.LockedDay, []byte, error) {
+		d := api.JournalDay{Day: day}
 		keys[d] = bytes.Repeat([]byte{byte(day)}, 16)
-		return journal.LockedDay{Day: d, Lock: []byte("lock")}, keys[d], nil
+		return api.LockedDay{JournalDay: d, Lock: []byte("lock")}, keys[d], nil
 	}
 	for m.sealed.Size() < m.journal.Size() {
 		p := must(must(m.journal.Part(m.t.Context(), m.sealed.Size(), 32<<10)).Seal(keyOf))
@@ -306,8 +307,8 @@ func (m *machine) randomPeriod() (since, until time.Time) {
 // periodCase is the journal's answer for a period, with what the model expects.
 type periodCase struct {
 	Since   time.Time
-	Entries []journal.Entry
-	Period  journal.Period
+	Entries []api.JournalEntry
+	Period  api.JournalPeriod
 	names   []string    // the containers that must be named
 	lost    []time.Time // the times that a gap must cover
 }
@@ -349,7 +350,7 @@ func (m *machine) checkPeriod(since, until time.Time) periodCase {
 	m.checkAnswer("list", c, c.Entries, c.Period)
 
 	proof := must(journal.CheckStretch(must(m.journal.ProveStretch(ctx, since, until, m.author)), nil))[0]
-	m.checkAnswer("proof", c, proof.Entries, proof.Period.Period)
+	m.checkAnswer("proof", c, proof.Entries, proof.Period.JournalPeriod)
 	isWhole := since.Truncate(daylist.Day).Equal(since) && !since.Before(m.journal.Begins())
 	isCalm := !slices.ContainsFunc(m.risky, func(r interval) bool { return r.overlaps(since, until) })
 	isCalm = isCalm && since.After(m.journal.Begins()) // a part of the oldest list may have expired
@@ -380,10 +381,10 @@ func (m *machine) checkSealed(c periodCase, until time.Time) {
 	if !p.Complete { // only a later day may show which containers started or ended in a gap
 		c.names, p.Running = nil, nil
 	}
-	m.checkAnswer("sealed proof", c, proof.Entries, p.Period)
+	m.checkAnswer("sealed proof", c, proof.Entries, p.JournalPeriod)
 }
 
-func (m *machine) checkAnswer(what string, c periodCase, entries []journal.Entry, p journal.Period) {
+func (m *machine) checkAnswer(what string, c periodCase, entries []api.JournalEntry, p api.JournalPeriod) {
 	var names []string
 	for _, e := range slices.Concat(entries, p.Running, p.Possible) {
 		names = append(names, e.Name)
@@ -399,7 +400,7 @@ func (m *machine) checkAnswer(what string, c periodCase, entries []journal.Entry
 			m.t.Errorf("the %s from %s wrongly says that %s was running", what, c.Since, e.ID)
 		}
 	}
-	if slices.ContainsFunc(entries, func(e journal.Entry) bool { return daylist.Has(&e.Event) }) {
+	if slices.ContainsFunc(entries, func(e api.JournalEntry) bool { return daylist.Has(&e.Event) }) {
 		m.t.Errorf("the %s from %s shows a daily list", what, c.Since)
 	}
 }

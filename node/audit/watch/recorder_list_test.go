@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/daylist"
 	"github.com/dockchains/dockchain/node/audit/journal"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -189,7 +190,7 @@ func TestCompleteDaysWereCompared(t *testing.T) {
 }
 
 // namedIn returns the IDs of the containers that ran according to a proof.
-func namedIn(p journal.ProvedStretch) (ids []string) {
+func namedIn(p api.ProvedStretch) (ids []string) {
 	for _, e := range p.Period.Running {
 		ids = append(ids, e.ID)
 	}
@@ -223,7 +224,7 @@ func TestRestartOnQuietHost(t *testing.T) {
 			m.stop()
 			m.startNode()
 			entries := must(m.journal.Last(t.Context(), journal.Filter{}, 0, 100))
-			if gaps := slices.DeleteFunc(entries, func(e journal.Entry) bool { return e.Action != runs.Gap }); len(gaps) != want {
+			if gaps := slices.DeleteFunc(entries, func(e api.JournalEntry) bool { return e.Action != runs.Gap }); len(gaps) != want {
 				t.Errorf("with %d events in Docker's history: gaps %v, want %d", history, gaps, want)
 			}
 		})

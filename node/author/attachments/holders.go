@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/docfetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -100,10 +100,10 @@ func shuffled(all []peer.ID, most int) []peer.ID {
 // author's node serves the attachment.
 func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	if h.store.deps.Net == nil {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	if h.store.deps.Pause.Active() {
-		return nil, errdefs.ErrPaused
+		return nil, api.ErrPaused
 	}
 	if !strings.HasPrefix(d.String(), "sha256:") {
 		return nil, ErrNoHolder // stores use no other algorithm

@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -57,7 +57,7 @@ func (c *crowd) Request(ctx context.Context, to peer.ID, _ string, req []byte) (
 		c.cost += len(b)
 		return b, err
 	case c.away:
-		return nil, errdefs.ErrTimeout
+		return nil, api.ErrTimeout
 	}
 	return c.paper, nil
 }

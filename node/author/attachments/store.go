@@ -22,7 +22,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -118,7 +118,7 @@ func (s *Store) Put(b []byte) (digest.Digest, error) {
 		err = durable.Write(s.path(d), b, 0o600)
 	}
 	if err != nil {
-		return d, errdefs.SpaceError(err)
+		return d, api.SpaceError(err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,15 +127,15 @@ func (s *Store) Put(b []byte) (digest.Digest, error) {
 	return d, nil
 }
 
-// Get reads and verifies the attachment d. Its errors include [errdefs.ErrNotFound] and [ErrCorrupt].
+// Get reads and verifies the attachment d. Its errors include [api.ErrNotFound] and [ErrCorrupt].
 func (s *Store) Get(d digest.Digest) ([]byte, error) {
 	if !s.Has(d) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	b, err := os.ReadFile(s.path(d))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, errors.Join(errdefs.ErrNotFound, s.Remove(d))
+		return nil, errors.Join(api.ErrNotFound, s.Remove(d))
 	case err == nil && digest.FromBytes(b) != d:
 		return nil, fmt.Errorf("%w: %s", ErrCorrupt, s.path(d))
 	}
@@ -174,11 +174,11 @@ func (s *Store) handle(_ context.Context, _ peer.ID, req []byte) ([]byte, error)
 		return nil, err
 	}
 	if !s.Has(q.Digest) || !s.shouldServe(q) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	b, err := s.Get(q.Digest)
 	if err != nil {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return b, nil
 }

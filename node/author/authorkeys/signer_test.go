@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
-	"github.com/dockchains/dockchain/node/author/signing"
 )
 
 func TestRecoverEndsWithFreshKeys(t *testing.T) {
@@ -39,12 +39,12 @@ func TestRecoverEndsWithFreshKeys(t *testing.T) {
 			_, err = s.Catalog.IndexLog(t.Context(), me.ID, 0, size)
 			check(err)
 
-			before, err := s.Signer.RecoverKeys(t.Context(), signing.RecoverRequest{VoidFrom: &from, DryRun: true})
+			before, err := s.Signer.RecoverKeys(t.Context(), api.RecoverRequest{VoidFrom: &from, DryRun: true})
 			check(err)
 			if before.Size != size || len(before.Protective) != tt.revocations {
 				t.Errorf("after a dry run: %d entries, %d protective", before.Size, len(before.Protective))
 			}
-			after, err := s.Signer.RecoverKeys(t.Context(), signing.RecoverRequest{VoidFrom: &from})
+			after, err := s.Signer.RecoverKeys(t.Context(), api.RecoverRequest{VoidFrom: &from})
 			check(err)
 			if want := size + 2 + uint64(tt.revocations); after.Size != want || !after.CanSign {
 				t.Errorf("got %d entries, want %d; can sign: %t", after.Size, want, after.CanSign)

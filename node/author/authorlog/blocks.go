@@ -8,13 +8,12 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -34,25 +33,9 @@ const (
 	BlockedAuthor     = "author"
 )
 
-// Block is a blocklist entry: an image, repository or author that this node neither serves nor fetches.
-type Block struct {
-	Kind string `json:"kind"` // what is blocked: "image", "repository" or "author"
-	// ID identifies what is blocked. For an image, it is the digest, or the infohash if only a magnet link is known.
-	// For a repository, it is AUTHOR-ID/REPO or HOST/REPO. For an author, it is the author's id.
-	ID     string    `json:"id"`
-	Name   string    `json:"name"`   // the name you gave when blocking
-	Reason string    `json:"reason"` // why it is blocked; shown to clients whose request is refused
-	Since  time.Time `json:"since"`
-}
-
-// Refusal returns the error for a request for the image ref that this blocklist entry forbids.
-func (b Block) Refusal(ref string) error {
-	return &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{errdefs.BlockedReason(b.Name, b.Reason)}}}
-}
-
 // BlockRecord is the stored form of a Block, with the other ids and the blobs that it covers.
 type BlockRecord struct {
-	Block
+	api.Block
 	// Also lists further ids to block. For a repository that was transferred between authors, these are its earlier
 	// names, as AUTHOR-ID/REPO. For an image, they are the infohashes of its torrents.
 	Also []string `json:"also,omitempty"`
@@ -72,12 +55,12 @@ type Blocks struct {
 // blockSet is an immutable snapshot of the blocklist.
 type blockSet struct {
 	records map[string]BlockRecord
-	byID    map[string]*Block
-	byBlob  map[digest.Digest]*Block
+	byID    map[string]*api.Block
+	byBlob  map[digest.Digest]*api.Block
 }
 
 func newBlockSet(records map[string]BlockRecord) *blockSet {
-	s := &blockSet{records, map[string]*Block{}, map[digest.Digest]*Block{}}
+	s := &blockSet{records, map[string]*api.Block{}, map[digest.Digest]*api.Block{}}
 	for _, r := range records {
 		s.byID[r.ID] = &r.Block
 		for _, id := range r.Also {
@@ -129,7 +112,7 @@ func (b *Blocks) Put(r BlockRecord) error {
 	}
 	return b.update(func(tx kv.Txn, records map[string]BlockRecord) error {
 		if records[r.ID] = r; len(records) > maxBlocks {
-			return fmt.Errorf("%w: a node has at most %d blocks; block a repository or an author instead of their images", errdefs.ErrBadRequest, maxBlocks)
+			return fmt.Errorf("%w: a node has at most %d blocks; block a repository or an author instead of their images", api.ErrBadRequest, maxBlocks)
 		}
 		return tx.Set(blockKey+r.ID, value)
 	})
@@ -148,7 +131,7 @@ func (b *Blocks) update(do func(kv.Txn, map[string]BlockRecord) error) error {
 	defer b.writeMu.Unlock()
 	records := maps.Clone(b.snapshot().records)
 	if err := kv.MakeRoom(b.bucket, func(tx kv.Txn) error { return do(tx, records) }); err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	b.current.Store(newBlockSet(records))
 	b.onChange()
@@ -167,7 +150,7 @@ func (b *Blocks) IsEmpty() bool { return len(b.snapshot().records) == 0 }
 
 // Of returns the first blocklist entry that matches one of ids, or nil. An id is a digest, an infohash, a repository
 // name or an author ID.
-func (b *Blocks) Of(ids ...string) *Block {
+func (b *Blocks) Of(ids ...string) *api.Block {
 	s := b.snapshot()
 	for _, id := range ids {
 		if found := s.byID[id]; found != nil {
@@ -179,16 +162,16 @@ func (b *Blocks) Of(ids ...string) *Block {
 
 // OfBlob returns the blocklist entry for an image that contains the blob d, or nil. Images that are not blocked may
 // contain d too.
-func (b *Blocks) OfBlob(d digest.Digest) *Block { return b.snapshot().byBlob[d] }
+func (b *Blocks) OfBlob(d digest.Digest) *api.Block { return b.snapshot().byBlob[d] }
 
 // OfRepository returns the blocklist entry that applies to an author's repository, or nil.
-func (b *Blocks) OfRepository(author ledger.AuthorID, repo string) *Block {
+func (b *Blocks) OfRepository(author ledger.AuthorID, repo string) *api.Block {
 	return b.Of(string(author)+"/"+repo, string(author))
 }
 
 // OfUpstream returns the blocklist entry that applies to a repository in an upstream registry, or nil. It normalizes
 // name first.
-func (b *Blocks) OfUpstream(name string) *Block {
+func (b *Blocks) OfUpstream(name string) *api.Block {
 	if b.IsEmpty() {
 		return nil
 	}
@@ -200,11 +183,11 @@ func (b *Blocks) OfUpstream(name string) *Block {
 }
 
 // OfEntry returns the blocklist entry that applies to the image that the log entry e publishes or shares, or nil.
-func (b *Blocks) OfEntry(e *ledger.Entry) *Block { return b.OfImage(e.Author, e.Release, e.Share) }
+func (b *Blocks) OfEntry(e *ledger.Entry) *api.Block { return b.OfImage(e.Author, e.Release, e.Share) }
 
 // OfImage returns the blocklist entry that applies to an image in author's log, or nil. The image is given either by
 // s, an upstream registry's image that the author shares, or, if s is nil, by the author's own release r.
-func (b *Blocks) OfImage(author ledger.AuthorID, r *ledger.Release, s *ledger.Share) *Block {
+func (b *Blocks) OfImage(author ledger.AuthorID, r *ledger.Release, s *ledger.Share) *api.Block {
 	switch {
 	case s != nil:
 		return cmp.Or(b.Of(s.Image.Digest.String(), s.Root().Digest.String(), s.Infohash, string(author)), b.OfUpstream(s.Name()))
@@ -226,7 +209,7 @@ func (b *Blocks) addToVerdict(v ledger.Verdict, c ledger.Claim) ledger.Verdict {
 		}
 	}
 	if found != nil {
-		v.Accepted, v.Reasons = false, append(v.Reasons, errdefs.BlockedReason(found.Name, found.Reason))
+		v.Accepted, v.Reasons = false, append(v.Reasons, api.BlockedReason(found.Name, found.Reason))
 	}
 	return v
 }

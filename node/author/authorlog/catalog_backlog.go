@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Adding a long log to the search index takes about as long as downloading and verifying it. A user who waits for an
@@ -98,10 +98,10 @@ func (b *searchBacklog) remove(r unindexedRange) {
 	}
 }
 
-func (b *searchBacklog) lag() Lag {
+func (b *searchBacklog) lag() api.LogLag {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	lag := Lag{Done: b.done, Total: b.done}
+	lag := api.LogLag{Done: b.done, Total: b.done}
 	for _, r := range b.ranges {
 		lag.Total += r.to - r.from
 	}
@@ -176,7 +176,7 @@ func (c *Catalog) indexBacklogPage(ctx context.Context, r unindexedRange) (next 
 	}
 	defer unlock()
 	stands, err := c.deps.Ledger.StandingSize(r.author)
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return 0, err
 	}
 	if stands <= r.from {

@@ -6,6 +6,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
@@ -19,7 +20,7 @@ func indexAhead(t *testing.T, x *Catalog, author ledger.AuthorID) {
 	must(t, err)
 }
 
-func wantSearchable(t *testing.T, x *Catalog, want int, lag Lag) {
+func wantSearchable(t *testing.T, x *Catalog, want int, lag api.LogLag) {
 	t.Helper()
 	_, total, err := x.deps.Index.Search(t.Context(), index.Query{Text: "app"})
 	if err != nil || total != want || x.Lag() != lag {
@@ -33,7 +34,7 @@ func TestFetchGoesAheadOfSearch(t *testing.T) {
 	x := ofMany(t, n)
 	me := x.deps.Me
 	indexAhead(t, x, me.ID)
-	wantSearchable(t, x, 0, Lag{Total: n + 1})
+	wantSearchable(t, x, 0, api.LogLag{Total: n + 1})
 	if found := x.ReleasesBy(me.ID, ledgertest.Release("app", "1.3", 3).Image.Digest); len(found) != 1 {
 		t.Errorf("a digest has the releases %v", found)
 	}
@@ -45,7 +46,7 @@ func TestFetchGoesAheadOfSearch(t *testing.T) {
 		t.Errorf("a restart would index only from entry %d on", applied)
 	}
 	must(t, x.CompleteIndex(t.Context()))
-	wantSearchable(t, x, n+1, Lag{})
+	wantSearchable(t, x, n+1, api.LogLag{})
 	if applied := x.deps.Index.Applied()[me.ID]; applied != n+2 {
 		t.Errorf("the index has %d entries without a gap, want %d", applied, n+2)
 	}
@@ -57,7 +58,7 @@ func TestIndexIsCompletedAfterRestart(t *testing.T) {
 	_, err := x.ComputeLag(t.Context())
 	must(t, err)
 	must(t, x.CompleteIndex(t.Context()))
-	wantSearchable(t, x, 5, Lag{})
+	wantSearchable(t, x, 5, api.LogLag{})
 }
 
 func TestKnownLogSkipsBacklog(t *testing.T) {
@@ -69,7 +70,7 @@ func TestKnownLogSkipsBacklog(t *testing.T) {
 	_, err = x.deps.Ledger.Append(t.Context(), me.ID, []ledger.Key{me.Key}, &ledger.Revoke{Repo: "app", Tag: "1.0"})
 	must(t, err)
 	indexAhead(t, x, me.ID)
-	wantSearchable(t, x, 1, Lag{})
+	wantSearchable(t, x, 1, api.LogLag{})
 }
 
 func TestBacklogSkipsEvictedLog(t *testing.T) {
@@ -80,7 +81,7 @@ func TestBacklogSkipsEvictedLog(t *testing.T) {
 	indexAhead(t, x, alice.ID)
 	must(t, x.deps.Ledger.Evict(t.Context(), alice.ID))
 	must(t, x.CompleteIndex(t.Context()))
-	wantSearchable(t, x, 0, Lag{})
+	wantSearchable(t, x, 0, api.LogLag{})
 }
 
 func TestVoidTagIsKnownWhileSearchIsBehind(t *testing.T) {

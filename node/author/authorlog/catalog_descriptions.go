@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/descriptions"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -55,7 +55,7 @@ func (c *Catalog) TextsHold(author ledger.AuthorID, image digest.Digest) (bool, 
 	}
 	for _, at := range places[:min(len(places), maxImageReleases)] {
 		e, _, err := c.EntryAt(store.EntryAt(at))
-		if errdefs.IsNotFound(err) || (err == nil && e.Release == nil) {
+		if api.IsNotFound(err) || (err == nil && e.Release == nil) {
 			continue // the history was replaced, and is indexed again
 		}
 		if err != nil {
@@ -87,12 +87,12 @@ func (c *Catalog) ReleasesBy(author ledger.AuthorID, image digest.Digest) (all [
 // than they have now.
 func (c *Catalog) outdatedReleases(repo index.Repo, end uint64) (outdated []*ledger.Entry, _ error) {
 	orphans, err := c.Descriptions.Orphans(repo, end)
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return nil, err
 	}
 	for _, at := range orphans {
 		e, _, err := c.EntryAt(store.EntryAt{Author: repo.Author, Index: at})
-		if errdefs.IsNotFound(err) || (err == nil && e.Release == nil) {
+		if api.IsNotFound(err) || (err == nil && e.Release == nil) {
 			continue // the history was replaced, and is indexed again
 		}
 		if err != nil {

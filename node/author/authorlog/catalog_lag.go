@@ -7,16 +7,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// Lag is the progress of an index that is catching up with the logs. Images that it lacks are found by name
-// and link, but not by a search.
-type Lag struct {
-	Done  uint64 `json:"done"` // entries indexed so far
-	Total uint64 `json:"total"`
-}
 
 // unindexedRange names the entries [from, to) of an author's log that the search index lacks.
 type unindexedRange struct {
@@ -30,16 +22,16 @@ type indexPass struct {
 
 	mu   sync.Mutex
 	logs []unindexedRange
-	lag  Lag
+	lag  api.LogLag
 	stop context.CancelFunc // cancels the current run
 }
 
 // Lag returns the progress of indexing. It is zero if the index is up to date.
-func (c *Catalog) Lag() Lag {
+func (c *Catalog) Lag() api.LogLag {
 	backlog := c.backlog.lag()
 	c.pass.mu.Lock()
 	defer c.pass.mu.Unlock()
-	return Lag{Done: c.pass.lag.Done + backlog.Done, Total: c.pass.lag.Total + backlog.Total}
+	return api.LogLag{Done: c.pass.lag.Done + backlog.Done, Total: c.pass.lag.Total + backlog.Total}
 }
 
 // ComputeLag finds the ledger entries that the index lacks and returns their number. CatchUp then indexes them.
@@ -47,7 +39,7 @@ func (c *Catalog) Lag() Lag {
 func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
 	applied := c.deps.Index.Applied()
 	var logs []unindexedRange
-	var lag Lag
+	var lag api.LogLag
 	var after ledger.AuthorID
 	for {
 		heads, err := c.deps.Ledger.Heads(after, 256)
@@ -85,14 +77,14 @@ func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
 }
 
 // CatchUp indexes the missing entries that ComputeLag found, and returns the number of entries read.
-func (c *Catalog) CatchUp(ctx context.Context, report func(transfers.Progress)) (int, error) {
+func (c *Catalog) CatchUp(ctx context.Context, report func(api.Progress)) (int, error) {
 	c.pass.runMu.Lock()
 	defer c.pass.runMu.Unlock()
 	return c.catchUp(ctx, report)
 }
 
 // RebuildIndex empties the index and rebuilds it from the ledger. It returns the number of entries read.
-func (c *Catalog) RebuildIndex(ctx context.Context, report func(transfers.Progress)) (int, error) {
+func (c *Catalog) RebuildIndex(ctx context.Context, report func(api.Progress)) (int, error) {
 	c.pass.mu.Lock()
 	if c.pass.stop != nil {
 		c.pass.stop() // the current run's work would be discarded
@@ -109,7 +101,7 @@ func (c *Catalog) RebuildIndex(ctx context.Context, report func(transfers.Progre
 	return c.catchUp(ctx, report)
 }
 
-func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) (int, error) {
+func (c *Catalog) catchUp(ctx context.Context, report func(api.Progress)) (int, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	c.pass.mu.Lock()
@@ -123,7 +115,7 @@ func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) 
 			return g.read, fmt.Errorf("indexing author %s: %w", b.author, err)
 		}
 		if report != nil {
-			report(transfers.Progress{Step: "index", Item: string(b.author), Done: int64(g.read)})
+			report(api.Progress{Step: "index", Item: string(b.author), Done: int64(g.read)})
 		}
 	}
 	if err := g.apply(); err != nil {
@@ -131,7 +123,7 @@ func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) 
 	}
 	c.pass.mu.Lock()
 	defer c.pass.mu.Unlock()
-	c.pass.logs, c.pass.lag = nil, Lag{}
+	c.pass.logs, c.pass.lag = nil, api.LogLag{}
 	return g.read, nil
 }
 
@@ -160,7 +152,7 @@ func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
 	}
 	g.unlocks = append(g.unlocks, unlock)
 	stands, err := g.catalog.deps.Ledger.StandingSize(b.author)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		stands, err = 0, nil // the log was evicted in the meantime
 	}
 	if err != nil {

@@ -8,9 +8,8 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // ofMany is a catalogue whose ledger has the releases app:1.0 to app:1.N of its author,
@@ -32,7 +31,7 @@ func TestWithoutIndex(t *testing.T) {
 	const n = 30
 	x := ofMany(t, n)
 	lacks, err := x.ComputeLag(t.Context())
-	if lag := x.Lag(); err != nil || lacks != n+1 || lag != (Lag{Total: n + 1}) { // with the inception
+	if lag := x.Lag(); err != nil || lacks != n+1 || lag != (api.LogLag{Total: n + 1}) { // with the inception
 		t.Fatalf("lacks %d, %+v, %v", lacks, lag, err)
 	}
 	target, err := x.ParseTarget("me/app:1.7")
@@ -47,7 +46,7 @@ func TestWithoutIndex(t *testing.T) {
 	if err != nil || newest.Tag != "1.28" {
 		t.Errorf("the newest is %s, %v", newest.Tag, err)
 	}
-	if _, err := x.Resolve(t.Context(), x.deps.Me.ID, "app", "2.0"); !errdefs.IsNotFound(err) {
+	if _, err := x.Resolve(t.Context(), x.deps.Me.ID, "app", "2.0"); !api.IsNotFound(err) {
 		t.Errorf("2.0: %v", err)
 	}
 	for range 2 { // the second time there is nothing to do
@@ -55,7 +54,7 @@ func TestWithoutIndex(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, total, err := x.deps.Index.Search(t.Context(), index.Query{Text: "app"}); err != nil || total != n || x.Lag() != (Lag{}) {
+	if _, total, err := x.deps.Index.Search(t.Context(), index.Query{Text: "app"}); err != nil || total != n || x.Lag() != (api.LogLag{}) {
 		t.Errorf("found %d, %v; still %+v", total, err, x.Lag())
 	}
 }
@@ -82,7 +81,7 @@ func TestRebuildTakesOver(t *testing.T) {
 	}
 	done := make(chan error, 1)
 	n, err := 0, error(nil)
-	if _, cerr := x.CatchUp(t.Context(), func(transfers.Progress) {
+	if _, cerr := x.CatchUp(t.Context(), func(api.Progress) {
 		go func() {
 			n, err = x.RebuildIndex(t.Context(), nil)
 			done <- err

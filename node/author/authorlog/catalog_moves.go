@@ -6,23 +6,12 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // IsAnyAuthor reports whether t is a magnet link without an author, so that any author's release matches.
 func (t Target) IsAnyAuthor() bool { return t.Magnet != nil && t.Author == "" }
-
-// Move is the transfer of a repository from one author to another.
-type Move struct {
-	Repo     string `json:"repo"`
-	From     string `json:"from"`     // the author who gave up the repository
-	To       string `json:"to"`       // the author who receives the repository
-	Transfer uint64 `json:"transfer"` // index of the transfer entry in the previous owner's log
-	// Accept is the index of the entry in which the new owner accepted the transfer. It is 0 if this node knows of no
-	// acceptance; the repository's name then still refers to the previous owner's images.
-	Accept uint64 `json:"accept,omitempty"`
-}
 
 // MaxMoves limits how many changes of a repository's owner are followed to resolve an image name.
 const MaxMoves = 16
@@ -32,24 +21,24 @@ func (c *Catalog) ParseRepo(name string) (ledger.AuthorID, string, error) {
 	name = c.Normalize(name)
 	ref, err := image.ParseRef(name)
 	if err != nil {
-		return "", "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if name != ref.Name() {
-		return "", "", fmt.Errorf("%w: only a whole repository can be transferred; leave out the tag: %s", errdefs.ErrBadRequest, ref.Name())
+		return "", "", fmt.Errorf("%w: only a whole repository can be transferred; leave out the tag: %s", api.ErrBadRequest, ref.Name())
 	}
 	author, err := c.ResolveAuthor(ref.Author)
 	return author, ref.Repo, err
 }
 
 // moves returns the chain of transfers of repo, starting at author. The last one may not be accepted yet.
-func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
-	var out []Move
+func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]api.Move, error) {
+	var out []api.Move
 	for at := author; len(out) < MaxMoves; {
 		o, err := c.deps.Ledger.Ownership(at, repo)
 		if err != nil || o.Transferred == "" {
 			return out, err
 		}
-		m := Move{Repo: repo, From: string(at), To: string(o.Transferred), Transfer: o.Index}
+		m := api.Move{Repo: repo, From: string(at), To: string(o.Transferred), Transfer: o.Index}
 		m.Accept, err = c.deps.Ledger.Accepted(o.Transferred, repo, at, o.Index)
 		if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 			return out, err

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
@@ -47,11 +47,11 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 	name, prefix, short := image.ShortDigest(c.Normalize(text))
 	if host, _, ok := strings.Cut(name, "/"); ok && strings.ContainsAny(host, ".:") {
 		if owner, err := c.OwnerOf(host); err != nil || owner == OwnerNone {
-			return t, fmt.Errorf("%w: %s: %w", errdefs.ErrNoAlias, host, errdefs.ErrOtherRegistry)
+			return t, fmt.Errorf("%w: %s: %w", api.ErrNoAlias, host, api.ErrOtherRegistry)
 		}
 	}
 	if t.Ref, err = image.ParseRef(name); err != nil {
-		return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return t, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if t.Author, err = c.ResolveAuthor(t.Ref.Author); err != nil || !short {
 		return t, err
@@ -71,16 +71,16 @@ func byDigest(x *Catalog, t Target, prefix string) (Target, error) {
 	case err != nil:
 		return t, err
 	case len(all) == 0:
-		return t, fmt.Errorf("%w: this node knows no release with the digest %s", errdefs.ErrNotFound, prefix)
+		return t, fmt.Errorf("%w: this node knows no release with the digest %s", api.ErrNotFound, prefix)
 	case len(all) > 1:
-		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, prefix)
+		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", api.ErrBadRequest, prefix)
 	}
 	releases, err := x.Releases(context.Background(), Target{Ref: image.Ref{Digest: all[0]}})
 	if err != nil {
 		return t, err
 	}
 	if len(releases) == 0 {
-		return t, fmt.Errorf("%w: nobody released %s", errdefs.ErrNotFound, all[0])
+		return t, fmt.Errorf("%w: nobody released %s", api.ErrNotFound, all[0])
 	}
 	best := releases[0]
 	t.Author, t.Ref = best.Author, image.Ref{Author: x.NameOf(best.Author), Repo: best.Repo, Digest: best.Digest}
@@ -116,9 +116,9 @@ func (c *Catalog) expandDigest(t Target, prefix string) (digest.Digest, error) {
 	}
 	switch len(fit) {
 	case 0:
-		return "", fmt.Errorf("%w: this node knows no image of %s whose digest begins with %s; give all 64 digits", errdefs.ErrNotFound, t.Ref.Name(), prefix)
+		return "", fmt.Errorf("%w: this node knows no image of %s whose digest begins with %s; give all 64 digits", api.ErrNotFound, t.Ref.Name(), prefix)
 	case 1:
 		return digest.Digest(fit[0]), nil
 	}
-	return "", fmt.Errorf("%w: the short digest %s matches several images of %s: %s", errdefs.ErrBadRequest, prefix, t.Ref.Name(), strings.Join(fit, ", "))
+	return "", fmt.Errorf("%w: the short digest %s matches several images of %s: %s", api.ErrBadRequest, prefix, t.Ref.Name(), strings.Join(fit, ", "))
 }

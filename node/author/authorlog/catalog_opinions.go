@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -13,66 +12,13 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// AttestedContent names a document by its digest.
-type AttestedContent struct {
-	MediaType string `json:"media_type"`
-	Digest    string `json:"digest"`
-	Size      int64  `json:"size"`
-}
-
 // MaxOpinions limits how many endorsements, and how many attestations, are returned for an image.
 const MaxOpinions = 100
-
-// Opinions are the endorsements and attestations of an image. There is at most one endorsement per author or OpenPGP
-// key. Trusted people come first, then authors with an alias.
-type Opinions struct {
-	Endorsements []Endorsement `json:"endorsements,omitempty"`
-	Attestations []Attestation `json:"attestations,omitempty"`
-	Dated        *Date         `json:"dated,omitempty"` // the earliest timestamp of the release
-}
-
-// Endorsement is an author's signed approval of an image.
-type Endorsement struct {
-	Author  string `json:"author"`
-	Name    string `json:"name"`    // your name for the author
-	Trusted bool   `json:"trusted"` // whether you have a local name for the endorsing author
-	Entry   uint64 `json:"entry"`   // index of the endorsement in its author's log
-	Role    string `json:"role,omitempty"`
-	Comment string `json:"comment,omitempty"`
-	// Person is the person you trust who signs with that author or key, as listed by dockchain trust.
-	Person string `json:"person,omitempty"`
-	// Key identifies the signer's OpenPGP key, if one was used. Author is then only the author whose log records the
-	// signature.
-	Key string `json:"key,omitempty"`
-	// Unconfirmed is set if the endorser's log is unavailable, so that a revocation would go unnoticed.
-	Unconfirmed bool `json:"unconfirmed,omitempty"`
-}
-
-// Attestation is an in-toto predicate about an image. The log entry has its text.
-type Attestation struct {
-	Author        string `json:"author"`
-	Name          string `json:"name"`
-	Trusted       bool   `json:"trusted"`
-	Entry         uint64 `json:"entry"`
-	PredicateType string `json:"predicate_type"`
-	Size          int    `json:"size,omitempty"` // bytes of the predicate, if the entry contains it
-	// Content is where the predicate is, if the entry does not contain it.
-	Content *AttestedContent `json:"content,omitempty"`
-	Sealed  *Sealed          `json:"sealed,omitempty"` // set if the attestation is encrypted
-}
-
-// Voucher says that an author vouches for another one until a given time.
-type Voucher struct {
-	Author  string    `json:"author"` // the other party: the author who vouches, or the one vouched for
-	Name    string    `json:"name"`
-	Trusted bool      `json:"trusted"`
-	Entry   uint64    `json:"entry"` // index of the vouch entry in the log of the author who vouches
-	Until   time.Time `json:"until"`
-}
 
 // EntryAt returns the log entry at the given position. If the entry is no longer valid, why explains the reason. See
 // [ReadEntry].
@@ -109,19 +55,19 @@ func EndorsedDigest(e *ledger.Entry) (digest.Digest, bool) {
 
 // OpinionsOf returns the endorsements and attestations of an image, with those of trusted people first. The
 // publisher's own endorsements are left out.
-func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions, error) {
+func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (api.Opinions, error) {
 	return c.OpinionsWith(rec, trusted, nil)
 }
 
 // OpinionsWith is OpinionsOf with the endorsements in remote, which has verified entries of logs that are not stored.
-func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote []*ledger.Entry) (Opinions, error) {
-	var o Opinions
+func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote []*ledger.Entry) (api.Opinions, error) {
+	var o api.Opinions
 	if rec.Index > 0 {
 		o.Dated = c.deps.Dates.Earliest(rec.Author, rec.Index)
 	}
-	endorsed := map[string]Endorsement{} // by author or key, the newest of each
+	endorsed := map[string]api.Endorsement{} // by author or key, the newest of each
 	err := c.eachStatementAbout(string(rec.Digest), rec.Author, trusted, remote, func(e *ledger.Entry, by statementAuthor) {
-		said := Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
+		said := api.Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
 		said.Unconfirmed = slices.Contains(remote, e)
 		switch s := e.Statement.(type) {
 		case *ledger.Endorse:
@@ -144,9 +90,9 @@ func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote [
 			if _, ok := s.Readme(); (ok || s.PredicateType == IndexesPredicate) && e.Author == rec.Author {
 				return // it is a part of the release
 			}
-			a := Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
+			a := api.Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
 			if a.Sealed = c.describeSealed(s, store.EntryAt{Author: e.Author, Index: e.Index}); s.Content != nil {
-				a.Content = &AttestedContent{s.Content.MediaType, s.Content.Digest.String(), s.Content.Size}
+				a.Content = &api.AttestedContent{s.Content.MediaType, s.Content.Digest.String(), s.Content.Size}
 			}
 			o.Attestations = append(o.Attestations, a)
 		}
@@ -157,11 +103,11 @@ func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote [
 	for _, e := range endorsed {
 		o.Endorsements = append(o.Endorsements, e)
 	}
-	slices.SortFunc(o.Endorsements, func(a, b Endorsement) int {
+	slices.SortFunc(o.Endorsements, func(a, b api.Endorsement) int {
 		return cmp.Or(TrueFirst(a.Person != "", b.Person != ""), TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author), cmp.Compare(a.Key, b.Key))
 	})
 	o.Attestations = trimAttestations(o.Attestations, rec.Author)
-	slices.SortStableFunc(o.Attestations, func(a, b Attestation) int {
+	slices.SortStableFunc(o.Attestations, func(a, b api.Attestation) int {
 		return cmp.Or(TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author), cmp.Compare(a.Entry, b.Entry))
 	})
 	o.Endorsements = o.Endorsements[:min(len(o.Endorsements), MaxOpinions)]
@@ -178,7 +124,7 @@ func RepoOf(rec index.Record) string {
 
 // signedBy fills in said with the role, comment and signer of image signature s. It returns false if s has an OpenPGP
 // signature that is malformed or not valid. at is the log entry that holds s.
-func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *people.Trust, said *Endorsement) (ok bool) {
+func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *people.Trust, said *api.Endorsement) (ok bool) {
 	said.Role, said.Comment = s.Role, s.Comment
 	if len(s.OpenPGP) == 0 {
 		return true
@@ -286,23 +232,23 @@ func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorI
 
 // VouchersFor returns the unexpired vouches for author: other authors' statements that can raise this author's log
 // quota. Those by authors with an alias come first.
-func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
-	latest := map[ledger.AuthorID]Voucher{}
+func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]api.Voucher, error) {
+	latest := map[ledger.AuthorID]api.Voucher{}
 	err := c.eachStatementAbout(string(author), "", &people.Trust{}, nil, func(e *ledger.Entry, by statementAuthor) {
 		if v, ok := e.Statement.(*ledger.Vouch); ok {
-			latest[e.Author] = Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
+			latest[e.Author] = api.Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
 		}
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading who vouches for %s: %w", author, err)
 	}
-	var out []Voucher
+	var out []api.Voucher
 	for _, v := range latest {
 		if v.Until.After(c.deps.Clock.Now()) {
 			out = append(out, v)
 		}
 	}
-	slices.SortFunc(out, func(a, b Voucher) int {
+	slices.SortFunc(out, func(a, b api.Voucher) int {
 		return cmp.Or(TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author))
 	})
 	return out[:min(len(out), MaxOpinions)], nil

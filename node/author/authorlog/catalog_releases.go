@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -99,7 +99,7 @@ func (c *Catalog) LocalRecords(ctx context.Context, t Target) (records []index.R
 func (c *Catalog) releasesOfOwner(ctx context.Context, t Target) ([]Release, error) {
 	if t.IsByTag() {
 		rec, err := c.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
-		if errdefs.IsNotFound(err) {
+		if api.IsNotFound(err) {
 			return nil, nil
 		}
 		rec.Revoked = cmp.Or(rec.Revoked, c.MovedAfterFork(ctx, rec))
@@ -269,7 +269,7 @@ func (c *Catalog) releaseAt(ctx context.Context, at store.ReleaseAt) (Release, e
 		return Release{}, err
 	}
 	if e.Release == nil { // the history was replaced since the caller found at
-		return Release{}, fmt.Errorf("%w: entry %d of %s is not a release", errdefs.ErrNotFound, at.Index, at.Author)
+		return Release{}, fmt.Errorf("%w: entry %d of %s is not a release", api.ErrNotFound, at.Index, at.Author)
 	}
 	rec := index.RecordOf(e)
 	standing, err := c.deps.Ledger.Standing(e)

@@ -2,32 +2,14 @@ package authorlog
 
 import (
 	"slices"
-	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/sealed"
 	"github.com/dockchains/dockchain/node/store"
 )
-
-// Sealed is the public metadata of an encrypted document. People are listed by your names for them.
-type Sealed struct {
-	Since    time.Time   `json:"since"`           // creation time claimed by the author
-	Dated    *Date       `json:"dated,omitempty"` // timestamp by a third party
-	For      []string    `json:"for,omitempty"`
-	Trustees []string    `json:"trustees,omitempty"`
-	Need     int         `json:"need,omitempty"` // number of key-share holders (trustees) needed to disclose the document
-	Opened   []Disclosed `json:"opened,omitempty"`
-}
-
-// Disclosed records who disclosed the key of a sealed document, and to whom.
-type Disclosed struct {
-	By     string   `json:"by"`
-	Entry  uint64   `json:"entry"`          // index of the disclosure in the log of the author who made it
-	To     []string `json:"to,omitempty"`   // who received the key; empty if it was disclosed to everyone
-	IsPart bool     `json:"part,omitempty"` // whether only one share of the key was disclosed, not the whole key
-}
 
 // Disclosure is a disclosure of a sealed document's key, with its position in a log.
 type Disclosure struct {
@@ -97,18 +79,18 @@ func (c *Catalog) NamesOf(authors []ledger.AuthorID) (names []string) {
 
 // describeSealed returns the public metadata of the encrypted document in attestation a, or nil if a has none. at is
 // the log entry that holds a.
-func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
+func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *api.Sealed {
 	s, ok := sealed.ParseSeal(a)
 	if !ok {
 		return nil
 	}
-	out := &Sealed{Since: s.At, Dated: c.deps.Dates.Earliest(at.Author, at.Index), For: c.NamesOf(s.For), Need: s.Need}
+	out := &api.Sealed{Since: s.At, Dated: c.deps.Dates.Earliest(at.Author, at.Index), For: c.NamesOf(s.For), Need: s.Need}
 	for _, t := range s.Trustees {
 		out.Trustees = append(out.Trustees, c.NameOf(t.Author))
 	}
 	all, _, _ := c.DisclosuresOf(at, s) // best effort
 	for _, d := range all[:min(len(all), MaxOpinions)] {
-		out.Opened = append(out.Opened, Disclosed{c.NameOf(d.At.Author), d.At.Index, c.NamesOf(d.To), d.IsPart})
+		out.Opened = append(out.Opened, api.DisclosedShare{c.NameOf(d.At.Author), d.At.Index, c.NamesOf(d.To), d.IsPart})
 	}
 	return out
 }

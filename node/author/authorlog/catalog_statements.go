@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/internal/bykind"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -145,8 +146,8 @@ func (c *Catalog) signedByTrusted(d digest.Digest, trusted *people.Trust) (place
 }
 
 // trimAttestations returns at most MaxOpinions of all. Trusted authors come first, then the publisher, then strangers.
-func trimAttestations(all []Attestation, publisher ledger.AuthorID) (kept []Attestation) {
-	var trusted, own, others []Attestation
+func trimAttestations(all []api.Attestation, publisher ledger.AuthorID) (kept []api.Attestation) {
+	var trusted, own, others []api.Attestation
 	for _, a := range all {
 		switch {
 		case a.Trusted:
@@ -157,8 +158,8 @@ func trimAttestations(all []Attestation, publisher ledger.AuthorID) (kept []Atte
 			others = append(others, a)
 		}
 	}
-	add := func(more []Attestation, reserve int) {
-		kept = append(kept, bykind.Trim(more, int64(MaxOpinions-len(kept)-reserve), func(a Attestation) (string, int64) {
+	add := func(more []api.Attestation, reserve int) {
+		kept = append(kept, bykind.Trim(more, int64(MaxOpinions-len(kept)-reserve), func(a api.Attestation) (string, int64) {
 			return a.Author + " " + a.PredicateType, 1
 		})...)
 	}

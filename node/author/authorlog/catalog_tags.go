@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // referrersTag matches the tags that list an image's referrers, such as signatures and SBOMs (the fallback tag schema
@@ -30,7 +30,7 @@ func (c *Catalog) Tags(t Target, after string, limit int) ([]string, error) {
 			return tags, err
 		}
 	}
-	return nil, fmt.Errorf("%w: this node knows no release of %s/%s", errdefs.ErrNotFound, c.NameOf(t.Author), t.Ref.Repo)
+	return nil, fmt.Errorf("%w: this node knows no release of %s/%s", api.ErrNotFound, c.NameOf(t.Author), t.Ref.Repo)
 }
 
 // TagsWarning is [Catalog.Behind] for the present owner of AUTHOR/REPO.
@@ -104,10 +104,10 @@ func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag
 // NotFoundError returns an ErrNotFound for t that suggests similar tags or repositories.
 func (c *Catalog) NotFoundError(t Target) error {
 	if behind := c.Behind(t.Author); behind != "" {
-		return fmt.Errorf("%w: no release of %s is known, but %s", errdefs.ErrNotFound, t.Text, behind)
+		return fmt.Errorf("%w: no release of %s is known, but %s", api.ErrNotFound, t.Text, behind)
 	}
 	if t.Magnet != nil {
-		return fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, t.Text)
+		return fmt.Errorf("%w: no author known to this node has released %s", api.ErrNotFound, t.Text)
 	}
 	name := c.NameOf(t.Author)
 	repo := name + "/" + t.Ref.Repo
@@ -116,10 +116,10 @@ func (c *Catalog) NotFoundError(t Target) error {
 		return err
 	}
 	if len(tags) > 0 && t.Ref.Digest != "" {
-		return fmt.Errorf("%w: %s has no image %s", errdefs.ErrNotFound, repo, t.Ref.Digest)
+		return fmt.Errorf("%w: %s has no image %s", api.ErrNotFound, repo, t.Ref.Digest)
 	}
 	if len(tags) > 0 {
-		return fmt.Errorf("%w: %s has no tag %s; similar tags: %s", errdefs.ErrNotFound, repo, t.Ref.Tag, strings.Join(similarNames(t.Ref.Tag, tags), ", "))
+		return fmt.Errorf("%w: %s has no tag %s; similar tags: %s", api.ErrNotFound, repo, t.Ref.Tag, strings.Join(similarNames(t.Ref.Tag, tags), ", "))
 	}
 	repos, err := c.deps.Ledger.Repos(t.Author, "", maxSuggestionCandidates)
 	if err != nil {
@@ -127,12 +127,12 @@ func (c *Catalog) NotFoundError(t Target) error {
 	}
 	repos = slices.DeleteFunc(repos, func(r string) bool { return r == t.Ref.Repo })
 	if len(repos) == 0 {
-		return fmt.Errorf("%w: this node knows no release of %s", errdefs.ErrNotFound, repo)
+		return fmt.Errorf("%w: this node knows no release of %s", api.ErrNotFound, repo)
 	}
 	for i, r := range similarNames(t.Ref.Repo, repos) {
 		repos[i] = name + "/" + r
 	}
-	return fmt.Errorf("%w: %s has no repository %s; similar names: %s", errdefs.ErrNotFound, name, t.Ref.Repo, strings.Join(repos[:min(len(repos), maxSuggestions)], ", "))
+	return fmt.Errorf("%w: %s has no repository %s; similar names: %s", api.ErrNotFound, name, t.Ref.Repo, strings.Join(repos[:min(len(repos), maxSuggestions)], ", "))
 }
 
 const (

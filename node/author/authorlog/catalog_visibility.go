@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // A node that only pulls, such as a CI runner, never appends to its log. While the log has only its inception entry,
@@ -43,7 +43,7 @@ func (c *Catalog) ExposeLog() error {
 	c.audience.all = true
 	c.audience.mu.Unlock()
 	head, err := c.deps.Ledger.Head(c.deps.Me.ID)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return nil
 	}
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -50,7 +50,7 @@ type CopyFinder struct {
 	grew       chan struct{}
 
 	mu   sync.Mutex
-	seen map[peer.ID]identity.Copy // other nodes found to hold this node's signing key, by their peer ID
+	seen map[peer.ID]api.Copy // other nodes found to hold this node's signing key, by their peer ID
 }
 
 // copyCredential holds a secret derived from the signing key. Nodes use it to prove to each other that they have the
@@ -66,7 +66,7 @@ func NewCopyFinder(deps CopyFinderDeps, log *slog.Logger) *CopyFinder {
 		deps: deps,
 		log:  log,
 		grew: make(chan struct{}, 1),
-		seen: map[peer.ID]identity.Copy{},
+		seen: map[peer.ID]api.Copy{},
 	}
 }
 
@@ -81,19 +81,19 @@ func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
 }
 
 // Copies returns the other nodes that are known to run with this node's keys. It implements identity.Copies.
-func (f *CopyFinder) Copies() []identity.Copy {
-	var all []identity.Copy
+func (f *CopyFinder) Copies() []api.Copy {
+	var all []api.Copy
 	if f.deps.Copies != nil {
 		all = f.deps.Copies.Copies()
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b identity.Copy) int { return a.Seen.Compare(b.Seen) })...)
+	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b api.Copy) int { return a.Seen.Compare(b.Seen) })...)
 }
 
 // SeekCopies searches for other nodes that run with this node's keys, and returns them. It asks the connected peers,
 // and the peers that had the keys before. It implements identity.Copies.
-func (f *CopyFinder) SeekCopies(ctx context.Context) []identity.Copy {
+func (f *CopyFinder) SeekCopies(ctx context.Context) []api.Copy {
 	if f.deps.Net == nil {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (f *CopyFinder) HandleCopy(_ context.Context, from peer.ID, req []byte) ([]
 	}
 	mine := f.credential.Load()
 	if mine == nil || !f.verifyPeer(mine, from, theirs) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return peers.Encode(f.proofFor(mine, from)), nil
 }
@@ -171,7 +171,7 @@ func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers
 		f.forget(from)
 		return false
 	}
-	c := identity.Copy{Addr: f.addrOf(from), Peer: from.String(), Signs: theirs.Signs, Seen: time.Now()}
+	c := api.Copy{Addr: f.addrOf(from), Peer: from.String(), Signs: theirs.Signs, Seen: time.Now()}
 	f.mu.Lock()
 	_, known := f.seen[from]
 	f.seen[from] = c
@@ -250,6 +250,6 @@ func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
 }
 
 // Unexpected returns the copies that the user should know of.
-func (f *CopyFinder) Unexpected() []identity.Copy {
-	return slices.DeleteFunc(f.Copies(), func(c identity.Copy) bool { return f.deps.HasKeeper && c.Peer != "" })
+func (f *CopyFinder) Unexpected() []api.Copy {
+	return slices.DeleteFunc(f.Copies(), func(c api.Copy) bool { return f.deps.HasKeeper && c.Peer != "" })
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -59,7 +59,7 @@ func TestCopyFinderForgets(t *testing.T) {
 		{name: "running", wantCopies: 1},
 		{name: "busy", err: peers.ErrBusy, wantCopies: 1},
 		{name: "canceled", canceled: true, wantCopies: 1},
-		{name: "other keys", err: errdefs.ErrNotFound},
+		{name: "other keys", err: api.ErrNotFound},
 		{name: "unreachable", err: context.DeadlineExceeded},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -85,12 +85,12 @@ func TestCopyFinderForgets(t *testing.T) {
 }
 
 // hiddenCopy is a node with the same peer ID that only a search reveals.
-type hiddenCopy struct{ found []identity.Copy }
+type hiddenCopy struct{ found []api.Copy }
 
-func (c *hiddenCopy) Copies() []identity.Copy { return c.found }
+func (c *hiddenCopy) Copies() []api.Copy { return c.found }
 
-func (c *hiddenCopy) SeekCopies(context.Context) []identity.Copy {
-	c.found = []identity.Copy{{Signs: true}}
+func (c *hiddenCopy) SeekCopies(context.Context) []api.Copy {
+	c.found = []api.Copy{{Signs: true}}
 	return c.found
 }
 

@@ -17,46 +17,26 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Values of Date.Kind, which says what type of source proves a timestamp: a timestamp authority, a Bitcoin block, or
 // witnesses that cosigned the log.
 const (
 	ByAuthority = "authority"
-	ByBitcoin   = "bitcoin"
-	ByWitnesses = "witnesses"
 )
 
-// Date is a verified timestamp: a log entry existed by the time Before. The entry may be much older.
-type Date struct {
-	Before time.Time `json:"before"`
-	Kind   string    `json:"kind"` // type of source that proves the time: "authority", "bitcoin" or "witnesses"
-	By     string    `json:"by"`   // names the timestamp authority, Bitcoin block or witnesses proving the time
-}
-
-// String returns a human-readable description of the timestamp.
-func (d Date) String() string {
-	switch at := d.Before.UTC(); d.Kind {
-	case ByBitcoin:
-		return "said before " + at.Format("2006-01-02 15 UTC") + ", by " + d.By
-	case ByWitnesses:
-		return "said before " + at.Format(time.DateTime) + " UTC, as " + d.By + " saw"
-	default:
-		return "said before " + at.Format(time.DateTime) + " UTC, as " + d.By + " signed"
-	}
-}
-
 // DateOf returns the Date for a verified timestamp.
-func DateOf(kind dated.Kind, before time.Time, by string) Date {
+func DateOf(kind dated.Kind, before time.Time, by string) api.Date {
 	if kind == dated.Bitcoin {
-		return Date{before, ByBitcoin, by}
+		return api.Date{before, api.ByBitcoin, by}
 	}
-	return Date{before, ByAuthority, by}
+	return api.Date{before, ByAuthority, by}
 }
 
 // witnessedDate turns the witness cosignatures in s into a timestamp. It uses their median time, which a single
 // witness cannot shift. It returns nil if too few witnesses cosigned to form a quorum.
-func witnessedDate(s policy.Sighting) *Date {
+func witnessedDate(s policy.Sighting) *api.Date {
 	if !s.Quorum || s.Asked == 0 || s.Time.IsZero() {
 		return nil
 	}
@@ -64,11 +44,11 @@ func witnessedDate(s policy.Sighting) *Date {
 	for _, w := range s.Seen {
 		names = append(names, w.Witness.Name)
 	}
-	return &Date{s.Time.UTC(), ByWitnesses, strings.Join(names, ", ")}
+	return &api.Date{s.Time.UTC(), api.ByWitnesses, strings.Join(names, ", ")}
 }
 
-// source returns a key that groups dates by issuer: one per authority, one for Bitcoin and one for witnesses.
-func (d Date) source() string {
+// sourceOfDate returns a key that groups dates by issuer: one per authority, one for Bitcoin and one for witnesses.
+func sourceOfDate(d api.Date) string {
 	if d.Kind == ByAuthority {
 		return d.By
 	}
@@ -76,12 +56,12 @@ func (d Date) source() string {
 }
 
 // earliestOfEach returns the earliest date from each issuer, sorted by time. It modifies all.
-func earliestOfEach(all []Date) []Date {
-	slices.SortStableFunc(all, func(a, b Date) int { return a.Before.Compare(b.Before) })
+func earliestOfEach(all []api.Date) []api.Date {
+	slices.SortStableFunc(all, func(a, b api.Date) int { return a.Before.Compare(b.Before) })
 	seen := map[string]bool{}
-	return slices.DeleteFunc(all, func(d Date) bool {
-		had := seen[d.source()]
-		seen[d.source()] = true
+	return slices.DeleteFunc(all, func(d api.Date) bool {
+		had := seen[sourceOfDate(d)]
+		seen[sourceOfDate(d)] = true
 		return had
 	})
 }

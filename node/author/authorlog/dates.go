@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -77,7 +78,7 @@ type stamp struct {
 	kind        dated.Kind
 
 	checked time.Time // time of the last verification, or zero
-	date    Date
+	date    api.Date
 	err     error
 }
 
@@ -237,7 +238,7 @@ func (s *logStamps) covering(index uint64) (some []*stamp) {
 }
 
 // Earliest returns the earliest verified timestamp of an entry, or nil.
-func (d *Dates) Earliest(author ledger.AuthorID, index uint64) *Date {
+func (d *Dates) Earliest(author ledger.AuthorID, index uint64) *api.Date {
 	if d == nil {
 		return nil
 	}
@@ -255,7 +256,7 @@ func (d *Dates) TimeOf(at store.EntryAt) func() time.Time {
 	}
 }
 
-func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedRecord) *Date {
+func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedRecord) *api.Date {
 	first := d.witnessed(author, index, now)
 	d.withStamps(author, func(s *logStamps) {
 		for _, one := range s.covering(index) {
@@ -269,7 +270,7 @@ func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedReco
 
 // describe sets the earliest verified timestamp of each of entries, which are from author's log. If an entry is itself
 // a timestamp, the result of verifying it is appended to its About field.
-func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
+func (d *Dates) describe(author ledger.AuthorID, entries []api.LogEntry) {
 	if d == nil {
 		return
 	}
@@ -323,7 +324,7 @@ const witnessedKey = "seen/"
 type witnessedRecord struct {
 	Size uint64    `json:"size"`
 	Root tlog.Hash `json:"root"`
-	Date *Date     `json:"date"` // when the witnesses cosigned; nil if too few did to form a quorum
+	Date *api.Date `json:"date"` // when the witnesses cosigned; nil if too few did to form a quorum
 }
 
 func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {
@@ -334,7 +335,7 @@ func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {
 	return witnessedRecord{s.Checkpoint.Size, s.Checkpoint.Root, witnessedDate(s)}
 }
 
-func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRecord) *Date {
+func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRecord) *api.Date {
 	if first := d.firstWitnessed(author, index+1); first.Date != nil {
 		return first.Date
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -206,7 +206,7 @@ func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byt
 	}
 	if err := forks.freeze(ctx, fork, data); err != nil {
 		forks.log.Debug("evidence not stored", "author", fork.Author, "err", err)
-		if errdefs.IsNotFound(err) && forks.deps.Quotas.Partial() && forks.relayRate.Allow() {
+		if api.IsNotFound(err) && forks.deps.Quotas.Partial() && forks.relayRate.Allow() {
 			return Accept, false // in a large network, most nodes between the author's users lack the log
 		}
 		return Ignore, errors.Is(err, errDuplicateEvidence)
@@ -241,7 +241,7 @@ func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data 
 			forks.log.Warn("cannot index a log again", "author", p.Author(), "err", err)
 		}
 		return Accept, false
-	case errors.As(err, &behind) || !errdefs.IsForgery(err):
+	case errors.As(err, &behind) || !api.IsForgery(err):
 		return Ignore, false
 	default:
 		forks.log.Debug("evidence refused", "peer", from, "err", err)
@@ -258,11 +258,11 @@ func (forks *Forks) HandleEvidence(_ context.Context, _ peer.ID, req []byte) ([]
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	f, err := forks.deps.Ledger.Fault(author)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return f.Evidence, err
 }
@@ -275,7 +275,7 @@ func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]by
 	}
 	if q.After != "" {
 		if _, err := ledger.ParseAuthorID(q.After); err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 	}
 	authors, err := forks.deps.Store.Frozen(ledger.AuthorID(q.After), peers.MaxFrozen)
@@ -315,7 +315,7 @@ func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) (fresh, old 
 			switch err := forks.fetchEvidence(ctx, author, from); {
 			case err == nil:
 				fresh = append(fresh, author)
-			case !errdefs.IsNotFound(err): // the list includes logs that have recovered
+			case !api.IsNotFound(err): // the list includes logs that have recovered
 				return fresh, old, fmt.Errorf("asking for evidence: %w", err)
 			}
 		}
@@ -333,7 +333,7 @@ func (forks *Forks) fetchEvidence(ctx context.Context, author ledger.AuthorID, f
 		return err
 	}
 	if judged, _ := forks.verifyEvidence(ctx, from, b); judged == Reject {
-		return errdefs.ErrMalformed
+		return api.ErrMalformed
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -30,12 +30,12 @@ func (syncer *Syncer) EnsureCurrent(ctx context.Context, author ledger.AuthorID)
 	}
 	switch lost := syncer.deps.Validator.LostEntries(author); {
 	case syncer.deps.Validator.IsFrozen(author):
-		return errdefs.ErrOwnFrozen
+		return api.ErrOwnFrozen
 	case lost != "":
 		return fmt.Errorf("%w: %s. Connect a node that has your log, or restore a backup on the keeper. "+
-			"If nobody has those entries, run dockchain restore --nobody-else there", errdefs.ErrKeeperRefused, lost)
+			"If nobody has those entries, run dockchain restore --nobody-else there", api.ErrKeeperRefused, lost)
 	case st.Head.After(st.Log):
-		return fmt.Errorf("%w: the keeper lacks those entries too", errdefs.ErrBehind)
+		return fmt.Errorf("%w: the keeper lacks those entries too", api.ErrBehind)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (syncer *Syncer) AppendAt(ctx context.Context, author ledger.AuthorID, b ke
 		return err
 	}
 	if err := deps.Catalog.Members().CheckAppend(author, b.First, b.Leaves); err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrKeeperRefused, err)
+		return fmt.Errorf("%w: %w", api.ErrKeeperRefused, err)
 	}
 	if err := deps.Quotas.EnsureSpace(ctx, author, first[0], len(b.Leaves), SizeOf(b.Leaves)); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -68,7 +68,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	}
 	defer unlock()
 	head, err := syncer.deps.Ledger.Head(author)
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return err
 	}
 	wasFrozen := syncer.deps.Validator.IsFrozen(author)
@@ -84,7 +84,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	p.received.since = time.Now()
 	err = p.runWithReserve(ctx, first)
 	syncer.deps.Quotas.State.recordRefusal(author, err, refusalTTL)
-	if errors.Is(err, errdefs.ErrOverQuota) {
+	if errors.Is(err, api.ErrOverQuota) {
 		p.recordGap(ctx)
 	}
 	if ierr := syncer.indexChanged(context.WithoutCancel(ctx), author, head, wasFrozen); ierr != nil {
@@ -117,7 +117,7 @@ func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, 
 	}
 	defer unlock()
 	head, err := syncer.deps.Ledger.Head(author)
-	if (was.Size == 0 && !syncer.deps.Validator.IsFrozen(author)) || errdefs.IsNotFound(err) || (err == nil && head.Root == was.Root && head.Size == was.Size) {
+	if (was.Size == 0 && !syncer.deps.Validator.IsFrozen(author)) || api.IsNotFound(err) || (err == nil && head.Root == was.Root && head.Size == was.Size) {
 		return syncer.indexGrown(ctx, author, was.Size)
 	}
 	root, rerr := syncer.deps.Ledger.RootAt(author, min(was.Size, head.Size))
@@ -131,7 +131,7 @@ func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, 
 // indexGrown indexes the entries of author's log starting at index from.
 func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, from uint64) error {
 	head, err := syncer.deps.Ledger.Head(author)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return nil
 	}
 	if err != nil || head.Size <= from {
@@ -173,7 +173,7 @@ func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
 		return err
 	}
 	if part.Size == 0 {
-		return fmt.Errorf("%w: the peer has no such log", errdefs.ErrNotFound)
+		return fmt.Errorf("%w: the peer has no such log", api.ErrNotFound)
 	}
 	if p.Head.Size+uint64(len(part.Leaves)) >= part.Size {
 		return p.extend(ctx, part)
@@ -211,7 +211,7 @@ func (syncer *Syncer) RequestParts(ctx context.Context, from peer.ID, q reconcil
 	parts, err := decodeParts(b, len(sent.Wants))
 	if err != nil {
 		syncer.deps.Peers.Penalize(from, reputation.BrokenPromise)
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return parts[:min(len(parts), len(q.Wants))], nil
 }
@@ -256,7 +256,7 @@ func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 			p.Syncer.deps.Validator.Invalidate()
 			p.Syncer.deps.Forks.PublishEvidence(ctx, f.Evidence)
 		}
-	} else if errdefs.IsForgery(err) && !p.relayed && p.file == nil {
+	} else if api.IsForgery(err) && !p.relayed && p.file == nil {
 		p.Syncer.deps.Peers.Penalize(p.From, reputation.BadSignature)
 	}
 }
@@ -266,7 +266,7 @@ func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
 	if p.Head.Size == 0 {
 		if len(leaves) == 0 {
-			return nil, fmt.Errorf("%w: no entries", errdefs.ErrMalformed)
+			return nil, fmt.Errorf("%w: no entries", api.ErrMalformed)
 		}
 		return leaves[0], nil
 	}
@@ -292,7 +292,7 @@ func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
 	}
 	if err != nil {
 		p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return proved, nil
 }
@@ -374,7 +374,7 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 			return p.blamePeer(size)
 		}
 		if err := p.ensureSpace(ctx, target.Inception, reached, size, part.Leaves); err != nil {
-			if p.Head.Size > 0 && errors.Is(err, errdefs.ErrOverQuota) {
+			if p.Head.Size > 0 && errors.Is(err, api.ErrOverQuota) {
 				p.Syncer.deps.Validator.recordRejectedHead(target)
 			}
 			return errors.Join(err, p.dropRefused(ctx))
@@ -415,7 +415,7 @@ func (p *LogFetch) dropRefused(ctx context.Context) error {
 // report.
 func (p *LogFetch) blamePeer(size uint64) error {
 	p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
-	return fmt.Errorf("%w: the peer advertised %d entries but did not send them", errdefs.ErrMalformed, size)
+	return fmt.Errorf("%w: the peer advertised %d entries but did not send them", api.ErrMalformed, size)
 }
 
 // ensureSpace checks that leaves, the next downloaded entries from index reached on, may be stored. In a private

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -32,7 +32,7 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	}
 	if err == nil {
 		x.deps.Peers.Penalize(p.From, reputation.BadSignature)
-		return fmt.Errorf("%w: the entries do not match the author's signed log", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the entries do not match the author's signed log", api.ErrMalformed)
 	}
 	reached, root, err := x.deps.Ledger.Reached(ctx, p.Author)
 	if err != nil {
@@ -45,7 +45,7 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	switch {
 	case grown.prefix == root:
 		x.deps.Peers.Penalize(p.From, reputation.BadSignature)
-		return fmt.Errorf("%w: the entries do not match the author's signed log", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the entries do not match the author's signed log", api.ErrMalformed)
 	case reached > p.Head.Size:
 		return p.discardStaged(ctx, target)
 	}
@@ -107,7 +107,7 @@ func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved
 	}
 	if err != nil {
 		p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
-		return growthProof{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return growthProof{}, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return growthProof{prefix, proof}, nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -50,7 +50,7 @@ func (syncer *Syncer) FileDate(author ledger.AuthorID) time.Time {
 func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *tiles.Reader, rest []byte, written time.Time) error {
 	var more extras
 	if err := json.Unmarshal(rest, &more); err != nil {
-		return fmt.Errorf("%w: the notices of a log: %v", errdefs.ErrStickDamaged, err)
+		return fmt.Errorf("%w: the notices of a log: %v", api.ErrStickDamaged, err)
 	}
 	defer syncer.deps.Quotas.State.MarkAwaited(author)()
 	before := syncer.LocalSize(ctx, author)
@@ -95,7 +95,7 @@ func (p *LogFetch) readFile(ctx context.Context, from uint64) (*reconcile.Part, 
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+		return nil, fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
 	}
 	return part, nil
 }

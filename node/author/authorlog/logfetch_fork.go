@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // maxForkBytes limits by how much a conflicting log may exceed the stored one, since it is compared in memory.
@@ -77,7 +77,7 @@ func (p *LogFetch) readAll(ctx context.Context) (leaves [][]byte, checkpoint []b
 			total, checkpoint = part.Size, part.Checkpoint
 		}
 		if part.Size == 0 {
-			return nil, nil, fmt.Errorf("%w: the peer has no such log", errdefs.ErrNotFound)
+			return nil, nil, fmt.Errorf("%w: the peer has no such log", api.ErrNotFound)
 		}
 		if part.Size != total || len(part.Leaves) == 0 {
 			return nil, nil, p.blamePeer(total)

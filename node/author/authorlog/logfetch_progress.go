@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
@@ -118,7 +119,7 @@ func (syncer *Syncer) needsLog(t Target, author ledger.AuthorID) bool {
 		return t.Author == author
 	}
 	t, err := syncer.deps.Catalog.FollowMoves(t)
-	return err == nil && slices.ContainsFunc(t.Moved, func(m Move) bool { return m.To == string(author) })
+	return err == nil && slices.ContainsFunc(t.Moved, func(m api.Move) bool { return m.To == string(author) })
 }
 
 // AwaitIndexed waits while downloaded entries of author's log are indexed. Until then, their releases are found by tag,

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // runWithReserve is run. On a full disk, the logs that the user needs go into the database's reserve, so that pulls
@@ -12,13 +12,13 @@ import (
 func (p *LogFetch) runWithReserve(ctx context.Context, first *prefetchedPart) error {
 	q := p.Syncer.deps.Quotas
 	err := p.run(ctx, first)
-	if errdefs.IsFull(err) && (q.State.isRequested(p.Author) || q.IsInUse(p.Author) || q.neededAuthors()[p.Author]) {
+	if api.IsFull(err) && (q.State.isRequested(p.Author) || q.IsInUse(p.Author) || q.neededAuthors()[p.Author]) {
 		defer q.deps.Store.UseReserve(p.Author)()
-		if err = p.run(ctx, first); errdefs.IsFull(err) {
+		if err = p.run(ctx, first); api.IsFull(err) {
 			p.recordGap(ctx)
 		}
 	}
-	if errdefs.IsFull(err) && p.Head.Size > 0 {
+	if api.IsFull(err) && p.Head.Size > 0 {
 		q.State.unsaved.Store(p.Author, p.Head.Size)
 	}
 	return err

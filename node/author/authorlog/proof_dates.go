@@ -11,13 +11,14 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // maxDatesInProof limits the bytes of timestamps in a proof, so that the file stays within MaxProofFile.
 const maxDatesInProof = 1 << 20
 
 // AddTo sets p.Dates to the timestamps of the entries in p. The proof must be in dockchain's own format.
-func (d *Dates) AddTo(ctx context.Context, p *LedgerProof) {
+func (d *Dates) AddTo(ctx context.Context, p *api.LedgerProof) {
 	checked, err := CheckSignatures([]byte(p.Proof), Checking{})
 	if err != nil {
 		return
@@ -47,7 +48,7 @@ func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 	if !strings.Contains(text, "dated:") {
 		return nil, 0
 	}
-	var answer LedgerProof
+	var answer api.LedgerProof
 	if json.Unmarshal(repairProofText(proof), &answer) == nil && answer.Dates != "" { // printed with -o json
 		return dated.ParseProofs(answer.Dates)
 	}
@@ -56,7 +57,7 @@ func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 
 // datesOf verifies the proof file's timestamps for the log entry at index, against that log's checkpoint c. all has
 // the earliest valid date from each issuer, and wrong the reasons why timestamps were rejected.
-func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong []string) {
+func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []api.Date, wrong []string) {
 	if by.dates.broken > 0 {
 		wrong = append(wrong, dated.ErrNotDated.Error()+": a line that begins with dated: is damaged")
 	}
@@ -81,7 +82,7 @@ func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong
 
 // provenAt returns the earliest time at which a log entry is proven to have existed. The candidates are its timestamps
 // in dates, the time at which a quorum of witnesses cosigned the checkpoint note, and the current time.
-func (by Checking) provenAt(dates []Date, note []byte) time.Time {
+func (by Checking) provenAt(dates []api.Date, note []byte) time.Time {
 	times := []time.Time{by.Now}
 	for _, d := range dates {
 		times = append(times, d.Before)

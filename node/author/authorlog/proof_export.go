@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger/dated"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // An ExportedStamp is a timestamp in the file format of another tool.
@@ -17,7 +17,7 @@ type ExportedStamp struct {
 
 // ExportStamp returns the proof's first timestamp that fits format, which is "tsr" or "ots". It prefers a stamp that
 // verifies without additional roots.
-func (p LedgerProof) ExportStamp(format string) (ExportedStamp, error) {
+func ExportStamp(p api.LedgerProof, format string) (ExportedStamp, error) {
 	var kind dated.Kind
 	var source string
 	switch format {
@@ -26,7 +26,7 @@ func (p LedgerProof) ExportStamp(format string) (ExportedStamp, error) {
 	case "ots":
 		kind, source = dated.Bitcoin, "Bitcoin"
 	default:
-		return ExportedStamp{}, fmt.Errorf("%w: unknown stamp format %q", errdefs.ErrBadRequest, format)
+		return ExportedStamp{}, fmt.Errorf("%w: unknown stamp format %q", api.ErrBadRequest, format)
 	}
 	proofs, _ := dated.ParseProofs(p.Dates)
 	proofs = slices.DeleteFunc(proofs, func(p dated.Proof) bool { return p.Stamp.Kind != kind })

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -23,10 +25,10 @@ const (
 )
 
 // AddManifest adds a manifest or index to p, if it fits.
-func AddManifest(p *LedgerProof, manifest []byte) {
+func AddManifest(p *api.LedgerProof, manifest []byte) {
 	line := manifestPrefix + base64.StdEncoding.EncodeToString(manifest) + ".\n"
 	size := len(p.Manifests) + len(line)
-	if size <= maxManifestsInProof && (p.Kind == ProofSignatures || len(p.Proof)+len(p.Dates)+size < MaxProofFile) {
+	if size <= maxManifestsInProof && (p.Kind == api.ProofSignatures || len(p.Proof)+len(p.Dates)+size < MaxProofFile) {
 		p.Manifests += line
 	}
 }
@@ -35,7 +37,7 @@ func AddManifest(p *LedgerProof, manifest []byte) {
 func ManifestsIn(proof []byte) map[digest.Digest][]byte {
 	text := toUTF8(proof)
 	text = text[strings.LastIndexByte(text, '}')+1:]
-	var answer LedgerProof
+	var answer api.LedgerProof
 	if err := json.Unmarshal(repairProofText(proof), &answer); err == nil && answer.Manifests != "" { // printed with -o json
 		text = answer.Manifests
 	}

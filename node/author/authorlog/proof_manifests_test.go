@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func FuzzManifestsIn(f *testing.F) {
@@ -19,7 +21,7 @@ func FuzzManifestsIn(f *testing.F) {
 				t.Errorf("%q is listed as %s", manifest, d)
 			}
 		}
-		p := LedgerProof{Proof: "{}", Dates: "dated:AAAA.\n"}
+		p := api.LedgerProof{Proof: "{}", Dates: "dated:AAAA.\n"}
 		AddManifest(&p, []byte("first"))
 		b = b[:min(len(b), 1000)]
 		AddManifest(&p, b)

@@ -11,12 +11,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 )
-
-// ProofSignatures is the proof kind of a [ledger.Signed], which proves who signed an image.
-const ProofSignatures = "signatures"
 
 // MaxSignaturesFile is the maximum size of a signature proof file in bytes, with allowance for UTF-16.
 const MaxSignaturesFile = 2*ledger.MaxSigned + 2
@@ -58,7 +55,7 @@ type CheckedSignature struct {
 	Size   uint64 `json:"size"` // log size at the proof's checkpoint
 	// Witnesses are the witnesses in your policy who cosigned the checkpoint.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
-	Dates     []Date           `json:"dates,omitempty"`     // verified timestamps of the signature, earliest first
+	Dates     []api.Date       `json:"dates,omitempty"`     // verified timestamps of the signature, earliest first
 	NotDated  []string         `json:"not_dated,omitempty"` // why timestamps in the proof were rejected
 }
 
@@ -96,7 +93,7 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	if by.dates.all, by.dates.broken = parseProofDates(proof); p == nil {
 		return by.checkRelease(proof)
 	}
-	out := CheckedSignatures{Kind: ProofSignatures, Repository: p.Repository, Digest: p.Digest.String()}
+	out := CheckedSignatures{Kind: api.ProofSignatures, Repository: p.Repository, Digest: p.Digest.String()}
 	if first := all[0]; first.Entry.Release != nil {
 		release, err := checkedProof(kindOf(first.Latest), first.Entry, first.Checkpoint)
 		if err != nil {
@@ -120,7 +117,7 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 // kind of proof.
 func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
 	if len(proof) > MaxSignaturesFile {
-		return nil, nil, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxSigned)
+		return nil, nil, fmt.Errorf("%w: %w: a proof has at most %d bytes", api.ErrNoProof, ledger.ErrTooLarge, ledger.MaxSigned)
 	}
 	text := bytes.TrimSpace(proof)
 	if isSigned(text) { // fast path: most proofs need no repair
@@ -137,7 +134,7 @@ func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
 func parseSignedProof(text []byte) (*ledger.Signed, []ledger.Signature, error) {
 	p, err := ledger.DecodeSigned(text)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", ErrNoProof, err)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrNoProof, err)
 	}
 	all, err := p.Verify()
 	return p, all, err
@@ -150,7 +147,7 @@ func releaseIn(text []byte) (CheckedProof, error) {
 		return CheckedProof{}, err
 	}
 	if all[0].Entry.Release == nil {
-		return CheckedProof{}, fmt.Errorf("%w of a release: it proves who signed an image", ErrNoProof)
+		return CheckedProof{}, fmt.Errorf("%w of a release: it proves who signed an image", api.ErrNoProof)
 	}
 	return checkedProof(kindOf(all[0].Latest), all[0].Entry, all[0].Checkpoint)
 }
@@ -305,7 +302,7 @@ func (c CheckedSignatures) Refusal() error {
 	if len(v.Reasons) == 0 {
 		return nil
 	}
-	return &errdefs.RejectedError{Ref: c.Repository + "@" + c.Digest, Verdict: v}
+	return &api.RejectedError{Ref: c.Repository + "@" + c.Digest, Verdict: v}
 }
 
 // applyRule sorts out's signatures, trusted first, and sets out.Rule from the rules that match the repository.

@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 )
 
@@ -96,7 +96,7 @@ func TestCheckSignatures(t *testing.T) {
 	image.Repository += "2"
 	proof, alice, bob = signatures(t, image)
 	got, err = CheckSignatures(proof, Checking{Trust: trusting(t, alice, bob), Now: now})
-	var refused *errdefs.RejectedError
+	var refused *api.RejectedError
 	if err != nil || !errors.As(got.Refusal(), &refused) || states(got) != "bob good, alice altered" {
 		t.Errorf("moved: %s, %+v, %v", states(got), got.Rule, err)
 	}
@@ -109,7 +109,7 @@ func TestCheckSignatures(t *testing.T) {
 func TestCheckSignaturesSaved(t *testing.T) {
 	t.Parallel()
 	proof, _, _ := signatures(t, ledger.ImageSignature{Repository: signedRepository, Digest: digest.FromString("image")})
-	answer, err := json.MarshalIndent(LedgerProof{Kind: ProofSignatures, Proof: string(proof)}, "", "  ")
+	answer, err := json.MarshalIndent(api.LedgerProof{Kind: api.ProofSignatures, Proof: string(proof)}, "", "  ")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,11 +131,11 @@ func TestCheckSignaturesSaved(t *testing.T) {
 		}
 	}
 	for name, text := range map[string][]byte{"half of it": proof[:len(proof)/2], "nothing": nil, "another text": []byte("hello"), "an object": []byte(`{"repository":"a/b"}`)} {
-		if got, err := CheckSignatures(text, Checking{}); !errors.Is(err, ErrNoProof) {
+		if got, err := CheckSignatures(text, Checking{}); !errors.Is(err, api.ErrNoProof) {
 			t.Errorf("%s: %s, %v", name, states(got), err)
 		}
 	}
-	if _, err := CheckProof(proof); !errors.Is(err, ErrNoProof) {
+	if _, err := CheckProof(proof); !errors.Is(err, api.ErrNoProof) {
 		t.Errorf("as the proof of a release: %v", err)
 	}
 }
@@ -145,7 +145,7 @@ func FuzzCheckSignatures(f *testing.F) {
 	by := Checking{Trust: trusting(f, alice, bob), Now: time.Now()}
 	f.Add(proof)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if got, err := CheckSignatures(b, by); err == nil && got.Kind == ProofSignatures && got.Digest != digest.FromString("image").String() {
+		if got, err := CheckSignatures(b, by); err == nil && got.Kind == api.ProofSignatures && got.Digest != digest.FromString("image").String() {
 			t.Errorf("it proves another image: %+v", got)
 		}
 	})

@@ -5,14 +5,14 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // formatSigstore is the proof format with one Sigstore bundle per line and signing key; see [ledger.Entry.Bundles].
 const formatSigstore = "sigstore"
 
-// sigstore converts p to Sigstore bundles. Revoked signatures and OpenPGP signatures are left out.
-func (p LedgerProof) sigstore() (LedgerProof, error) {
+// sigstoreBundles converts p to Sigstore bundles. Revoked signatures and OpenPGP signatures are left out.
+func sigstoreBundles(p api.LedgerProof) (api.LedgerProof, error) {
 	entries, err := entriesIn([]byte(p.Proof))
 	if err != nil {
 		return p, err
@@ -28,7 +28,7 @@ func (p LedgerProof) sigstore() (LedgerProof, error) {
 		}
 	}
 	if b.Len() == 0 {
-		return p, fmt.Errorf("%w: this image has no signature that sigstore's tools can read", errdefs.ErrNotFound)
+		return p, fmt.Errorf("%w: this image has no signature that sigstore's tools can read", api.ErrNotFound)
 	}
 	p.Proof = b.String()
 	return p, nil

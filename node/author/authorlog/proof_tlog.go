@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Formats of a proof.
@@ -18,38 +18,38 @@ const (
 	formatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof)
 )
 
-// In converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles, which
+// ProofIn converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles, which
 // hold only the signatures. "tlog" returns a C2SP tlog-proof, which proves that the release is in the log but not that
 // it is the latest.
 //
 // The extra data of a tlog-proof is a ledger.Proved without checkpoint and hashes. So [CheckProof] needs only the
 // file, and other tools find the bytes of the logged entry in the JSON field "entry".
-func (p LedgerProof) In(format string) (LedgerProof, error) {
+func ProofIn(p api.LedgerProof, format string) (api.LedgerProof, error) {
 	switch format {
 	case "", formatOwn:
 		return p, nil
 	case formatSigstore:
 		p.Dates, p.Manifests = "", ""
-		return p.sigstore()
+		return sigstoreBundles(p)
 	case formatTlog:
 		p.Dates, p.Manifests = "", ""
-		if p.Kind == ProofSignatures {
-			return LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", errdefs.ErrBadRequest)
+		if p.Kind == api.ProofSignatures {
+			return api.LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", api.ErrBadRequest)
 		}
 	default:
-		return LedgerProof{}, fmt.Errorf("%w: the format of a proof must be %s, %s or %s, not %.40q",
-			errdefs.ErrBadRequest, formatOwn, formatTlog, formatSigstore, format)
+		return api.LedgerProof{}, fmt.Errorf("%w: the format of a proof must be %s, %s or %s, not %.40q",
+			api.ErrBadRequest, formatOwn, formatTlog, formatSigstore, format)
 	}
 	proved, err := provedIn([]byte(p.Proof))
 	if err != nil {
-		return LedgerProof{}, err
+		return api.LedgerProof{}, err
 	}
 	t := tiles.Proof{Index: proved.Index, Hashes: proved.Proof, Checkpoint: proved.Checkpoint}
 	proved.Checkpoint, proved.Proof = nil, nil
 	if t.Extra = proved.Encode(); len(t.Extra) > tiles.MaxExtra {
-		return LedgerProof{}, fmt.Errorf("%w: the keys of the log changed too often for a tlog-proof; use the format %s", ledger.ErrTooLarge, formatOwn)
+		return api.LedgerProof{}, fmt.Errorf("%w: the keys of the log changed too often for a tlog-proof; use the format %s", ledger.ErrTooLarge, formatOwn)
 	}
-	p.Kind, p.Proof = ProofEntry, string(t.Encode())
+	p.Kind, p.Proof = api.ProofEntry, string(t.Encode())
 	return p, nil
 }
 
@@ -69,7 +69,7 @@ func isLatest(proof []byte) bool { return bytes.HasPrefix(proof, []byte(`{"last"
 
 const tlogHeader = "c2sp.org/tlog-proof@"
 
-// decodeTlog parses a C2SP tlog-proof as written by [LedgerProof.In].
+// decodeTlog parses a C2SP tlog-proof as written by [api.LedgerProof.In].
 func decodeTlog(b []byte) (*ledger.Proved, error) {
 	t, err := tiles.ParseProof(b)
 	if err != nil {
@@ -89,27 +89,24 @@ func decodeTlog(b []byte) (*ledger.Proved, error) {
 	return p, nil
 }
 
-// ErrNoProof means that the input is not a proof, or is truncated.
-var ErrNoProof = errors.New("this is not a complete proof")
-
 // CheckProof verifies the output of ProveRelease, or any proved entry, offline. It accepts the dockchain and tlog
 // formats, and repairs damage by mail clients and editors. It cannot tell whether the log has grown since. Truncated
 // input yields ErrNoProof.
 func CheckProof(proof []byte) (CheckedProof, error) {
 	if len(proof) > MaxProofFile {
-		return CheckedProof{}, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxLatest)
+		return CheckedProof{}, fmt.Errorf("%w: %w: a proof has at most %d bytes", api.ErrNoProof, ledger.ErrTooLarge, ledger.MaxLatest)
 	}
 	text := proofText(proof)
 	if isSigned(text) {
 		return releaseIn(text)
 	}
 	if !isCompleteProof(text) {
-		return CheckedProof{}, ErrNoProof
+		return CheckedProof{}, api.ErrNoProof
 	}
 	p, err := decodeProof(text)
 	if err != nil {
 		if !errors.Is(err, ledger.ErrBadProof) { // malformed input is no sign of forgery
-			err = fmt.Errorf("%w: %w", ErrNoProof, err)
+			err = fmt.Errorf("%w: %w", api.ErrNoProof, err)
 		}
 		return CheckedProof{}, err
 	}
@@ -122,15 +119,15 @@ func CheckProof(proof []byte) (CheckedProof, error) {
 
 func kindOf(latest bool) string {
 	if latest {
-		return ProofLatest
+		return api.ProofLatest
 	}
-	return ProofEntry
+	return api.ProofEntry
 }
 
 // proofText recovers the original text of a proof that was re-encoded, reformatted or wrapped in JSON output.
 func proofText(proof []byte) []byte {
 	text := repairProofText(proof)
-	var answer LedgerProof
+	var answer api.LedgerProof
 	if err := json.Unmarshal(text, &answer); err == nil && answer.Proof != "" { // printed with -o json
 		text = repairProofText([]byte(answer.Proof))
 	}

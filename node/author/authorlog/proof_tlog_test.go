@@ -21,17 +21,17 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/note"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
 func asTlog(t testing.TB, own []byte) string {
 	t.Helper()
-	p, err := LedgerProof{Kind: ProofLatest, Proof: string(own)}.In("tlog")
+	p, err := ProofIn(api.LedgerProof{Kind: api.ProofLatest, Proof: string(own)}, "tlog")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p.Kind != ProofEntry {
+	if p.Kind != api.ProofEntry {
 		t.Errorf("a tlog-proof of kind %s", p.Kind)
 	}
 	return p.Proof
@@ -83,7 +83,7 @@ func TestTlogProofInterop(t *testing.T) {
 		if err := proof.VerifyInclusion(rfc6962.DefaultHasher, p.Index, c.Size, leaf, hashes, c.Hash); err != nil || p.Index != uint64(i+1) {
 			t.Errorf("entry %d: %v", p.Index, err)
 		}
-		if got, err := CheckProof([]byte(text)); err != nil || got.Kind != ProofEntry || got.Entry.Index != p.Index {
+		if got, err := CheckProof([]byte(text)); err != nil || got.Kind != api.ProofEntry || got.Entry.Index != p.Index {
 			t.Errorf("read back as %+v, %v", got, err)
 		}
 	}
@@ -91,7 +91,7 @@ func TestTlogProofInterop(t *testing.T) {
 
 func asJSON(t *testing.T, proof, indent string) string {
 	t.Helper()
-	b, err := json.MarshalIndent(LedgerProof{Ref: "me/app:1", Entry: 1, Proof: proof}, "", indent)
+	b, err := json.MarshalIndent(api.LedgerProof{Ref: "me/app:1", Entry: 1, Proof: proof}, "", indent)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,19 +121,19 @@ func TestTlogProofRefuses(t *testing.T) {
 	for name, text := range map[string]string{
 		"nothing": "", "a web page": "<html>{}</html>", "another answer": `{"ref":"me/app:1"}`, "half": string(latest[:len(latest)/2]), "half a tlog-proof": good[:len(good)/2],
 	} {
-		if _, err := CheckProof([]byte(text)); !errors.Is(err, ErrNoProof) {
+		if _, err := CheckProof([]byte(text)); !errors.Is(err, api.ErrNoProof) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	renamed := strings.Replace(string(entry), `"checkpoint":`, `"Checkpoint":`, 1)
-	if _, err := CheckProof([]byte(renamed)); !errors.Is(err, ErrNoProof) {
+	if _, err := CheckProof([]byte(renamed)); !errors.Is(err, api.ErrNoProof) {
 		t.Errorf("changed in its form, it reads as a forgery: %v", err)
 	}
 	forged := strings.Replace(string(entry), `"index":1`, `"index":0`, 1)
-	if _, err := CheckProof([]byte(forged)); err == nil || errors.Is(err, ErrNoProof) {
+	if _, err := CheckProof([]byte(forged)); err == nil || errors.Is(err, api.ErrNoProof) {
 		t.Errorf("of another place, it reads as broken: %v", err)
 	}
-	if _, err := (LedgerProof{Proof: string(entry)}).In("xml"); !errors.Is(err, errdefs.ErrBadRequest) {
+	if _, err := ProofIn((api.LedgerProof{Proof: string(entry)}), "xml"); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("an unknown format: %v", err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // The quota checks, by code path:
@@ -74,9 +74,9 @@ type OverQuotaError struct {
 	Again bool // whether this repeats a cached refusal, without a new quota check
 }
 
-func (e *OverQuotaError) Error() string { return errdefs.ErrOverQuota.Error() + ": " + e.Reason }
+func (e *OverQuotaError) Error() string { return api.ErrOverQuota.Error() + ": " + e.Reason }
 
-func (e *OverQuotaError) Unwrap() error { return errdefs.ErrOverQuota }
+func (e *OverQuotaError) Unwrap() error { return api.ErrOverQuota }
 
 // QuotaRefusal returns an OverQuotaError for d, or nil if d.OK is set.
 func QuotaRefusal(d quota.Decision) error {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // The budget is checked when a log grows, but at most once per trimPause. It is also checked every trimInterval,
@@ -116,7 +116,7 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	if err := q.deps.Index.Forget(author); err != nil {
 		return err
 	}
-	if err := q.forgetLookupKeys(ctx, author); err != nil && !errdefs.IsNotFound(err) {
+	if err := q.forgetLookupKeys(ctx, author); err != nil && !api.IsNotFound(err) {
 		return err
 	}
 	if err := q.deps.Ledger.Evict(ctx, author); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/sealed"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -23,85 +23,28 @@ const (
 	maxEntries     = 100
 )
 
-// LogRequest asks for some entries of a log.
-type LogRequest struct {
-	Author string  `json:"author"`          // whose log to read: an alias, "me" or an author id
-	From   *uint64 `json:"from,omitempty"`  // index of the first entry; if nil, the last Limit entries
-	Limit  int     `json:"limit,omitempty"` // maximum number of entries to return; default 25, at most 100
-}
-
-// Log is an author's log, as far as this node has it.
-type Log struct {
-	Author  string     `json:"author"`
-	Size    uint64     `json:"size"` // number of entries
-	Root    string     `json:"root"` // root hash of the log's Merkle tree
-	Frozen  string     `json:"frozen,omitempty"`
-	Entries []LogEntry `json:"entries"` // the log entries that were requested
-	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
-	Behind string `json:"behind,omitempty"`
-}
-
-// LogEntry is one entry of a log.
-type LogEntry struct {
-	Author      string          `json:"author"`
-	Index       uint64          `json:"index"`
-	Type        string          `json:"type"`
-	About       string          `json:"about"`                  // one-line summary
-	SignedBy    []string        `json:"signed_by"`              // fingerprints of the keys that signed the entry
-	Statement   json.RawMessage `json:"statement,omitempty"`    // the signed in-toto statement; omitted when entries are listed
-	Dated       *Date           `json:"dated,omitempty"`        // the entry's earliest timestamp
-	DatePending bool            `json:"date_pending,omitempty"` // whether this node has yet to request a timestamp for the entry
-}
-
-// Kinds of proof about an author's log, named after the fact that each establishes.
-const (
-	ProofLatest = "latest" // the release is the latest of its tag, and not revoked
-	ProofEntry  = "entry"  // the entry is in its author's log
-)
-
-// LedgerProof lets somebody without a node check a release.
-type LedgerProof struct {
-	Ref    string `json:"ref"`
-	Author string `json:"author"`
-	Entry  uint64 `json:"entry"`
-	Kind   string `json:"kind"`
-	Proof  string `json:"proof"`           // the encoded proof, in dockchain's JSON format or as a C2SP tlog-proof
-	Dates  string `json:"dates,omitempty"` // timestamp lines; in a file they follow the proof
-	// Manifests is one line for each manifest of the image. In a file these follow the dates.
-	Manifests string `json:"manifests,omitempty"`
-	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
-	Behind string `json:"behind,omitempty"`
-}
-
 // CheckedProof holds the facts that a verified proof establishes.
 type CheckedProof struct {
-	Kind     string   `json:"kind"`
-	Ref      string   `json:"ref,omitempty"` // name of the released image; set only if the entry is a release
-	Digest   string   `json:"digest,omitempty"`
-	Infohash string   `json:"infohash,omitempty"`
-	Entry    LogEntry `json:"entry"`
-	Origin   string   `json:"origin"` // the log's identifier, taken from the proof's checkpoint
-	Size     uint64   `json:"size"`
-	Root     string   `json:"root"`
+	Kind     string       `json:"kind"`
+	Ref      string       `json:"ref,omitempty"` // name of the released image; set only if the entry is a release
+	Digest   string       `json:"digest,omitempty"`
+	Infohash string       `json:"infohash,omitempty"`
+	Entry    api.LogEntry `json:"entry"`
+	Origin   string       `json:"origin"` // the log's identifier, taken from the proof's checkpoint
+	Size     uint64       `json:"size"`
+	Root     string       `json:"root"`
 	// Witnesses are the witnesses in your policy who cosigned the checkpoint.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
-	Dates     []Date           `json:"dates,omitempty"`     // verified timestamps of the proven entry, earliest first
+	Dates     []api.Date       `json:"dates,omitempty"`     // verified timestamps of the proven entry, earliest first
 	NotDated  []string         `json:"not_dated,omitempty"` // why timestamps in the proof were rejected
 }
 
-// ExportedLog is the result of exporting a log.
-type ExportedLog struct {
-	Author string `json:"author"`
-	Dir    string `json:"dir"`
-	Size   uint64 `json:"size"`
-}
-
 // Log returns a range of entries of an author's log. It retries if the log's history is replaced during the read.
-func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
+func (r *Reader) Log(ctx context.Context, req api.LogRequest) (api.Log, error) {
 	for {
 		author, head, err := r.LogOf(req.Author)
 		if err != nil {
-			return Log{}, err
+			return api.Log{}, err
 		}
 		out, err := r.entriesOf(ctx, author, head, req)
 		r.deps.Dates.describe(author, out.Entries)
@@ -124,11 +67,11 @@ func (r *Reader) wasReplaced(author ledger.AuthorID, head ledger.Head) (bool, er
 	return err == nil && root != head.Root, err
 }
 
-func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head ledger.Head, req LogRequest) (_ Log, err error) {
-	out := Log{Author: string(author), Size: head.Size, Root: head.Root.String(), Entries: []LogEntry{}}
+func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head ledger.Head, req api.LogRequest) (_ api.Log, err error) {
+	out := api.Log{Author: string(author), Size: head.Size, Root: head.Root.String(), Entries: []api.LogEntry{}}
 	out.Behind = r.deps.Catalog.Behind(author)
 	if out.Frozen, err = r.FrozenReason(author); err != nil {
-		return Log{}, err
+		return api.Log{}, err
 	}
 	limit := uint64(defaultEntries)
 	if req.Limit > 0 {
@@ -142,16 +85,16 @@ func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head led
 	for from < to {
 		leaves, err := r.deps.Ledger.Range(ctx, author, from, to, peers.MaxPage)
 		if err != nil {
-			return Log{}, err
+			return api.Log{}, err
 		}
 		for _, leaf := range leaves {
 			e, err := ledger.DecodeEntry(author, from, leaf)
 			if err != nil {
-				return Log{}, err
+				return api.Log{}, err
 			}
 			entry, err := EntryOf(e)
 			if err != nil {
-				return Log{}, err
+				return api.Log{}, err
 			}
 			entry.Statement = nil
 			out.Entries = append(out.Entries, entry)
@@ -162,70 +105,70 @@ func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head led
 }
 
 // LogEntry reads one entry of an author's log.
-func (r *Reader) LogEntry(ctx context.Context, name string, index uint64) (LogEntry, error) {
+func (r *Reader) LogEntry(ctx context.Context, name string, index uint64) (api.LogEntry, error) {
 	author, head, err := r.LogOf(name)
 	if err != nil {
-		return LogEntry{}, err
+		return api.LogEntry{}, err
 	}
 	if index >= head.Size {
-		return LogEntry{}, fmt.Errorf("%w: the log of %s has %d entries here, the last is %d", errdefs.ErrNotFound, name, head.Size, head.Size-1)
+		return api.LogEntry{}, fmt.Errorf("%w: the log of %s has %d entries here, the last is %d", api.ErrNotFound, name, head.Size, head.Size-1)
 	}
 	leaves, err := r.deps.Ledger.Leaves(author, index, index+1)
 	if err != nil {
-		return LogEntry{}, err
+		return api.LogEntry{}, err
 	}
 	e, err := ledger.DecodeEntry(author, index, leaves[0])
 	if err != nil {
-		return LogEntry{}, err
+		return api.LogEntry{}, err
 	}
 	return EntryOf(e)
 }
 
 // ProveRelease returns a proof that can be verified offline. For a tag it proves that the release is the latest. For a
 // magnet link or digest it proves that the release is in the log.
-func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, error) {
+func (r *Reader) ProveRelease(ctx context.Context, text string) (api.LedgerProof, error) {
 	t, err := r.deps.Catalog.MovedTarget(text)
 	if err != nil {
-		return LedgerProof{}, err
+		return api.LedgerProof{}, err
 	}
 	if t.Magnet == nil && t.Ref.Digest == "" {
 		p, err := r.deps.Ledger.ProveLatest(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
 		if err == nil {
 			e, _, err := p.Verify()
 			if err != nil {
-				return LedgerProof{}, err
+				return api.LedgerProof{}, err
 			}
-			return r.proofOf(e, ProofLatest, p.Encode()), nil
+			return r.proofOf(e, api.ProofLatest, p.Encode()), nil
 		}
-		if err = errdefs.WrapNotFound(err); len(t.Moved) == 0 || (!errors.Is(err, errdefs.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred)) {
-			if errors.Is(err, errdefs.ErrNotFound) {
+		if err = api.WrapNotFound(err); len(t.Moved) == 0 || (!errors.Is(err, api.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred)) {
+			if errors.Is(err, api.ErrNotFound) {
 				err = r.deps.Catalog.NotFoundError(t)
 			}
-			return LedgerProof{}, err
+			return api.LedgerProof{}, err
 		}
 		// The release is by a previous owner of the repository. We can prove that it is in that log, but not that it
 		// is the latest.
 	}
 	records, err := r.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
-		return LedgerProof{}, err
+		return api.LedgerProof{}, err
 	}
 	if len(records) == 0 {
-		return LedgerProof{}, r.deps.Catalog.NotFoundError(t)
+		return api.LedgerProof{}, r.deps.Catalog.NotFoundError(t)
 	}
 	p, err := r.deps.Ledger.Prove(ctx, records[0].Author, records[0].Index)
 	if err != nil {
-		return LedgerProof{}, errdefs.WrapNotFound(err)
+		return api.LedgerProof{}, api.WrapNotFound(err)
 	}
 	e, _, err := p.Verify()
 	if err != nil {
-		return LedgerProof{}, err
+		return api.LedgerProof{}, err
 	}
-	return r.proofOf(e, ProofEntry, p.Encode()), nil
+	return r.proofOf(e, api.ProofEntry, p.Encode()), nil
 }
 
-func (r *Reader) proofOf(e *ledger.Entry, kind string, proof []byte) LedgerProof {
-	return LedgerProof{
+func (r *Reader) proofOf(e *ledger.Entry, kind string, proof []byte) api.LedgerProof {
+	return api.LedgerProof{
 		Ref: r.deps.Catalog.RefOf(e.Author, e.Release.Repo, e.Release.Tag), Author: string(e.Author), Entry: e.Index,
 		Kind: kind, Proof: string(proof), Behind: r.deps.Catalog.Behind(e.Author),
 	}
@@ -244,18 +187,18 @@ func checkedProof(kind string, e *ledger.Entry, c ledger.Checkpoint) (CheckedPro
 }
 
 // ExportLog writes a log as C2SP tiles to the local directory dir, or updates an earlier export there.
-func (r *Reader) ExportLog(ctx context.Context, name, dir string) (ExportedLog, error) {
+func (r *Reader) ExportLog(ctx context.Context, name, dir string) (api.ExportedLog, error) {
 	author, head, err := r.LogOf(name)
 	if err != nil {
-		return ExportedLog{}, err
+		return api.ExportedLog{}, err
 	}
 	if !filepath.IsAbs(dir) {
-		return ExportedLog{}, fmt.Errorf("%w: %q is not an absolute path", errdefs.ErrBadRequest, dir)
+		return api.ExportedLog{}, fmt.Errorf("%w: %q is not an absolute path", api.ErrBadRequest, dir)
 	}
 	if err := tiles.Export(ctx, tiles.Of(snapshot{r.deps.Ledger, head}, author), dir); err != nil {
-		return ExportedLog{}, errdefs.SpaceError(err)
+		return api.ExportedLog{}, api.SpaceError(err)
 	}
-	return ExportedLog{Author: string(author), Dir: dir, Size: head.Size}, nil
+	return api.ExportedLog{Author: string(author), Dir: dir, Size: head.Size}, nil
 }
 
 // snapshot is a ledger pinned to one head, so that an export ignores entries that arrive while it runs.
@@ -278,7 +221,7 @@ func (r *Reader) LogOf(name string) (ledger.AuthorID, ledger.Head, error) {
 			return author, head, why
 		}
 	}
-	return author, head, errdefs.WrapNotFound(err)
+	return author, head, api.WrapNotFound(err)
 }
 
 // FrozenReason returns why this node has stopped accepting entries for the author's log, such as a proven fork. It
@@ -292,7 +235,7 @@ func (r *Reader) FrozenReason(author ledger.AuthorID) (string, error) {
 }
 
 // EntryOf converts a decoded ledger entry to its API form.
-func EntryOf(e *ledger.Entry) (LogEntry, error) {
+func EntryOf(e *ledger.Entry) (api.LogEntry, error) {
 	var envelope struct {
 		Payload    []byte `json:"payload"`
 		Signatures []struct {
@@ -300,9 +243,9 @@ func EntryOf(e *ledger.Entry) (LogEntry, error) {
 		} `json:"signatures"`
 	}
 	if err := json.Unmarshal(e.Leaf, &envelope); err != nil {
-		return LogEntry{}, fmt.Errorf("reading entry %d of %s: %w", e.Index, e.Author, err)
+		return api.LogEntry{}, fmt.Errorf("reading entry %d of %s: %w", e.Index, e.Author, err)
 	}
-	out := LogEntry{Author: string(e.Author), Index: e.Index, Type: e.Type, About: DescribeEntry(e), Statement: envelope.Payload}
+	out := api.LogEntry{Author: string(e.Author), Index: e.Index, Type: e.Type, About: DescribeEntry(e), Statement: envelope.Payload}
 	for _, s := range envelope.Signatures {
 		out.SignedBy = append(out.SignedBy, s.KeyID)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
 )
@@ -48,7 +49,7 @@ func provenRelease(t testing.TB) (author ledger.AuthorID, latest, entry []byte) 
 func TestCheckProof(t *testing.T) {
 	t.Parallel()
 	author, latest, entry := provenRelease(t)
-	for kind, proof := range map[string][]byte{ProofLatest: latest, ProofEntry: entry} {
+	for kind, proof := range map[string][]byte{api.ProofLatest: latest, api.ProofEntry: entry} {
 		got, err := CheckProof(proof)
 		if err != nil {
 			t.Fatalf("%s: %v", kind, err)
@@ -144,7 +145,7 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 			x := &Reader{deps: ReaderDeps{Me: me, Ledger: l, Catalog: catalog}}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			got, err := x.Log(ctx, LogRequest{Author: string(a.ID)})
+			got, err := x.Log(ctx, api.LogRequest{Author: string(a.ID)})
 			if err != nil || got.Size != now.Size || got.Root != now.Root.String() || len(got.Entries) != int(now.Size) {
 				t.Errorf("the log of %d entries is read as %+v, %v", now.Size, got, err)
 			}

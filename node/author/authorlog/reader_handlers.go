@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -33,7 +33,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	}
 	ih, err := metainfo.ParseInfohash(q.Infohash)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	releases, err := r.deps.Store.ReleasesOf(ih.String())
 	if err != nil {
@@ -67,7 +67,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 		a.Releases = append(a.Releases, proved)
 	}
 	if len(a.Releases) == 0 {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return peers.Encode(a), nil
 }
@@ -89,8 +89,8 @@ func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]by
 		return nil, err
 	}
 	rec, err := r.deps.Catalog.Resolve(ctx, ledger.AuthorID(q.Author), q.Repo, q.Tag)
-	if errdefs.IsNotFound(err) {
-		return nil, errdefs.ErrNotFound
+	if api.IsNotFound(err) {
+		return nil, api.ErrNotFound
 	}
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]by
 func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	wants, mayCompress := cutCompressionOffer(q.Wants)
 	var parts []reconcile.Part
@@ -146,7 +146,7 @@ func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBy
 	if err == nil && !r.deps.Catalog.isVisibleTo(by, head) {
 		return reconcile.Part{}, nil
 	}
-	if errdefs.IsNotFound(err) || (err == nil && (w.Size > head.Size || w.From > head.Size)) {
+	if api.IsNotFound(err) || (err == nil && (w.Size > head.Size || w.From > head.Size)) {
 		if err == nil && w.Size == 0 { // the peer is ahead; report our head
 			return reconcile.Part{Size: head.Size, Checkpoint: head.Checkpoint}, nil
 		}
@@ -180,11 +180,11 @@ func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]by
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	head, err := r.deps.Ledger.Head(author)
-	if errdefs.IsNotFound(err) || (err == nil && !r.deps.Catalog.isVisibleTo(from, head)) {
-		return nil, errdefs.ErrNotFound
+	if api.IsNotFound(err) || (err == nil && !r.deps.Catalog.isVisibleTo(from, head)) {
+		return nil, api.ErrNotFound
 	}
 	if err != nil {
 		return nil, err
@@ -204,11 +204,11 @@ func (r *Reader) HandleGrowth(ctx context.Context, _ peer.ID, req []byte) ([]byt
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	growth, err := r.deps.Ledger.ProveConsistency(ctx, author, q.From, q.To)
-	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
-		return nil, errdefs.ErrNotFound
+	if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+		return nil, api.ErrNotFound
 	}
 	if err != nil {
 		return nil, err

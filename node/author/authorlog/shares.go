@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -160,11 +160,11 @@ func (shares Shares) At(at store.EntryAt, image string) (*ledger.Entry, error) {
 		return nil, err
 	}
 	if e.Share == nil || !isSubject(e.Share, image) {
-		return nil, fmt.Errorf("%w: entry %d of %s does not share %s", errdefs.ErrNotFound, at.Index, at.Author, image)
+		return nil, fmt.Errorf("%w: entry %d of %s does not share %s", api.ErrNotFound, at.Index, at.Author, image)
 	}
 	s, err := shares.deps.Ledger.Standing(e)
 	if err == nil && s.Revoked != "" {
-		err = fmt.Errorf("%w: %s", errdefs.ErrNotFound, s.Revoked)
+		err = fmt.Errorf("%w: %s", api.ErrNotFound, s.Revoked)
 	}
 	return e, err
 }
@@ -202,10 +202,10 @@ func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, e
 // node may still have pins, shares and images from the time when it did not.
 func ParseRegistryName(name string) (ref upstream.Ref, err error) {
 	if ref, err = upstream.ParseRef(name); err != nil {
-		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return ref, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if ref, err = upstream.ParseRef(ref.Repository() + strings.TrimPrefix(ref.String(), ref.Name())); err != nil {
-		return ref, errors.Join(errdefs.ErrBadRequest, err)
+		return ref, errors.Join(api.ErrBadRequest, err)
 	}
 	if ref.Tag == "" && ref.Digest == "" {
 		ref.Tag = image.DefaultTag

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -20,7 +20,7 @@ import (
 
 // KnownImage is what the search index knows about a shared upstream image.
 type KnownImage struct {
-	Shared                    // who shares the image, and its digests; magnet links are left empty
+	api.Shared                // who shares the image, and its digests; magnet links are left empty
 	Said        []index.Claim // for each of Shared.Digests, the image that authors seed for it
 	Title       string        // Title and Description come only from trusted sharers
 	Description string
@@ -65,7 +65,7 @@ func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...st
 		return nil, err
 	}
 	known := make(map[string]*KnownImage, len(all))
-	likes := map[string]*Likeness{}
+	likes := map[string]*api.Likeness{}
 	for name, k := range all {
 		known[name] = by.describe(k)
 		repo := name[:strings.LastIndexByte(name, ':')]
@@ -82,7 +82,7 @@ func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...st
 }
 
 func (c authorNamer) describe(k *index.Known) *KnownImage {
-	out := &KnownImage{Shared: Shared{People: k.People, More: k.More, Digests: []SaidDigest{}}}
+	out := &KnownImage{Shared: api.Shared{People: k.People, More: k.More, Digests: []api.SaidDigest{}}}
 	var trusted []ledger.AuthorID
 	byDigest := map[digest.Digest][]ledger.AuthorID{}
 	for _, w := range k.Preferred {
@@ -97,7 +97,7 @@ func (c authorNamer) describe(k *index.Known) *KnownImage {
 	}
 	out.Trusted = c.nameAll(trusted)
 	for _, s := range k.Said {
-		out.Digests = append(out.Digests, SaidDigest{
+		out.Digests = append(out.Digests, api.SaidDigest{
 			Digest:  s.Digest.String(),
 			People:  s.People,
 			Trusted: c.nameAll(byDigest[s.Digest]),
@@ -123,7 +123,7 @@ const popularityFactor = 5
 
 // lookalike returns the best-known repository whose name could be confused with repo, or nil if none is better known
 // than repo.
-func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string) (*Likeness, error) {
+func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string) (*api.Likeness, error) {
 	all, err := shares.deps.Index.Alike(ctx, repo)
 	if err != nil || len(all) == 0 {
 		return nil, err
@@ -138,13 +138,13 @@ func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string)
 	if more := len(best.Preferred) - len(this.Preferred); more < 0 || (more == 0 && best.People < popularityFactor*max(this.People, 1)) {
 		return nil, nil
 	}
-	return &Likeness{Ref: best.Repo, People: best.People, Trusted: by.nameAll(best.Preferred)}, nil
+	return &api.Likeness{Ref: best.Repo, People: best.People, Trusted: by.nameAll(best.Preferred)}, nil
 }
 
 // Lookup finds a shared upstream image by Docker-style name, digest or magnet link. It returns ErrNotFound if nobody
 // shares the image.
 func (shares Shares) Lookup(ctx context.Context, trust *people.Trust, text string) (name string, k *KnownImage, err error) {
-	nobody := fmt.Errorf("%w: nobody known to this node shares %s", errdefs.ErrNotFound, text)
+	nobody := fmt.Errorf("%w: nobody known to this node shares %s", api.ErrNotFound, text)
 	ref, ok, err := shares.ParseUpstreamRef(text)
 	subject := ref.String()
 	d, isDigest := image.MeantDigest(text)
@@ -184,7 +184,7 @@ type Linker func(ih metainfo.Infohash, author ledger.AuthorID, name string, size
 
 // View returns the API form of k, with a magnet link for each digest. name is the image's HOST/REPO:TAG, for use in
 // the links.
-func (k *KnownImage) View(name string, link Linker) *Shared {
+func (k *KnownImage) View(name string, link Linker) *api.Shared {
 	s := k.Shared
 	s.Digests = slices.Clone(s.Digests)
 	for i, c := range k.Said {

@@ -8,20 +8,20 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
 // SetAlias sets the user's alias for an author, and requests the author's log again if a quota refused it.
-func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
+func (syncer *Syncer) SetAlias(ctx context.Context, a api.Alias) error {
 	a.Name, a.Author = typed.Word(a.Name), strings.ToLower(typed.Word(a.Author))
 	author, err := ledger.ParseAuthorID(a.Author)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	err = syncer.deps.Store.SetAlias(a.Name, author)
 	if errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrBadAlias) {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
 func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
 	err := syncer.deps.Store.DeleteAlias(typed.Word(name))
 	if errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("%w: %s", errdefs.ErrNoAlias, name)
+		return fmt.Errorf("%w: %s", api.ErrNoAlias, name)
 	}
 	return errors.Join(err, syncer.deps.Catalog.LoadAliases())
 }
@@ -92,7 +92,7 @@ func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) err
 			}
 			return nil
 		})
-		if err != nil && !errdefs.IsNotFound(err) {
+		if err != nil && !api.IsNotFound(err) {
 			return fmt.Errorf("reading for whom %s vouches: %w", by, err)
 		}
 	}

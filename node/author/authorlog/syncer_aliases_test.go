@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
@@ -34,7 +35,7 @@ func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
 		}
 	}
 	want(idler, 0)
-	if err := x.SetAlias(t.Context(), Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
+	if err := x.SetAlias(t.Context(), api.Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
 		t.Fatal(err)
 	}
 	want(idler, 1)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -138,10 +138,10 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 // later to the DHT.
 func (syncer *Syncer) fetchJob(ctx context.Context, c syncJob, from peer.ID) error {
 	err := syncer.CatchUp(ctx, c.author, from)
-	if errdefs.IsNotFound(err) && c.gossip != nil {
+	if api.IsNotFound(err) && c.gossip != nil {
 		err = syncer.appendGossip(ctx, c.gossip, from)
 	}
-	if c.tries == lookupAfterTries && !errors.Is(err, errdefs.ErrOverQuota) && syncer.LocalSize(ctx, c.author) < c.size {
+	if c.tries == lookupAfterTries && !errors.Is(err, api.ErrOverQuota) && syncer.LocalSize(ctx, c.author) < c.size {
 		syncer.catchUpFromAll(ctx, c.author)
 	}
 	return err
@@ -187,7 +187,7 @@ func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 // have fetched the entries yet itself.
 func (syncer *Syncer) retryLater(c syncJob) {
 	head, err := syncer.deps.Ledger.Head(c.author)
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return
 	}
 	if changes, err := syncer.deps.Ledger.KeyChanges(c.author); c.keys == 0 || err != nil || changes >= c.keys {
@@ -242,7 +242,7 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 	defer cancel()
 	var answered atomic.Bool
 	syncer.deps.Peers.EachPeerOf(ctx, peers.LogKeys(author), func(p peer.ID) {
-		if err := syncer.CatchUpIfAlive(ctx, author, p); err != nil && !errdefs.IsNotFound(err) {
+		if err := syncer.CatchUpIfAlive(ctx, author, p); err != nil && !api.IsNotFound(err) {
 			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
 			return
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -46,7 +46,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 		return Accept
 	case errors.Is(err, ledger.ErrSuperseded):
 		return Ignore // the sender may not know of the other history
-	case !errdefs.IsForgery(err):
+	case !api.IsForgery(err):
 		syncer.log.Warn("cannot check an entry", "err", err)
 		return Ignore
 	default:

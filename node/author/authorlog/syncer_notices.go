@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -75,7 +75,7 @@ func (syncer *Syncer) applyNoticesLoop(ctx context.Context) {
 			if err == nil {
 				_, err = syncer.deps.Catalog.IndexLog(ctx, author, 0, size)
 			}
-			if err != nil && ctx.Err() == nil && !errdefs.IsNotFound(err) {
+			if err != nil && ctx.Err() == nil && !api.IsNotFound(err) {
 				syncer.log.Warn("cannot index a log again", "author", author, "err", err)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -41,7 +41,7 @@ func (syncer *Syncer) RequestOwnHead(ctx context.Context, p peer.ID) (*ledger.Pr
 	if errors.As(err, new(*ledger.Behind)) {
 		return head, nil
 	}
-	if errdefs.IsForgery(err) {
+	if api.IsForgery(err) {
 		syncer.deps.Peers.Penalize(p, reputation.BadSignature)
 	}
 	return head, err

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -183,7 +183,7 @@ func TestLongLogIsRefusedByItsHead(t *testing.T) {
 	net, authors := newLogNet(t, 2, 100)
 	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net, Budget: 100_000})
 	for i, limit := range []int64{FirstPartSize + 4096, 0} { // the first log shows that space is short
-		if err := x.Syncer.CatchUp(t.Context(), authors[i].ID, "index"); !errors.Is(err, errdefs.ErrOverQuota) {
+		if err := x.Syncer.CatchUp(t.Context(), authors[i].ID, "index"); !errors.Is(err, api.ErrOverQuota) {
 			t.Fatal(err)
 		}
 		if n := net.logBytes.Swap(0); n > limit {
@@ -210,7 +210,7 @@ func TestTrimEvictsOnlyStrangers(t *testing.T) {
 	net.upload(t, stranger)
 	x := start(t, authortest.OpenStores(t), fixtureConfig{Net: net})
 	must(t, x.Syncer.compareHeads(t.Context(), "index"))
-	must(t, x.Syncer.SetAlias(t.Context(), Alias{Name: "named", Author: string(named.ID)}))
+	must(t, x.Syncer.SetAlias(t.Context(), api.Alias{Name: "named", Author: string(named.ID)}))
 	x.Quotas.Touch(used.ID, true)
 	_, err = x.Ledger.Freeze(t.Context(), forked.ID, ledger.Fault{Kind: ledger.FaultFork, Common: 1, Evidence: []byte("x")})
 	must(t, err)

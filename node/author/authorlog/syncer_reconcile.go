@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -57,7 +57,7 @@ func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byt
 	}
 	b, err := syncer.headsFor(from, req).RespondWith(req, also...)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return b, nil
 }
@@ -155,7 +155,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, rest []reconc
 				continue
 			}
 			syncer.log.Debug("not caught up", "peer", from, "author", author, "err", err)
-			if errors.Is(err, errdefs.ErrOverQuota) || errors.Is(err, errdefs.ErrNotMember) {
+			if errors.Is(err, api.ErrOverQuota) || errors.Is(err, api.ErrNotMember) {
 				continue // not the peer's fault
 			}
 			syncer.resumeLater(author, from)
@@ -185,7 +185,7 @@ func (syncer *Syncer) admitBatch(
 		switch err := syncer.admitLog(ctx, h.Author, from); {
 		case err == nil:
 			batch = append(batch, h)
-		case !errors.Is(err, errdefs.ErrOverQuota):
+		case !errors.Is(err, api.ErrOverQuota):
 			if failures++; failures == maxFailures { // a single one may be a log that the peer has just evicted
 				return nil, nil, err
 			}
@@ -211,7 +211,7 @@ func (syncer *Syncer) admitLog(ctx context.Context, author ledger.AuthorID, from
 	if err != nil {
 		return err
 	}
-	if err = q.Screen(ctx, head); !errors.Is(err, errdefs.ErrOverQuota) && errdefs.IsForgery(err) {
+	if err = q.Screen(ctx, head); !errors.Is(err, api.ErrOverQuota) && api.IsForgery(err) {
 		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -48,7 +48,7 @@ type refreshState struct {
 // complete as far as is known, which is false if the log is not stored.
 func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whole bool, err error) {
 	head, err := syncer.deps.Ledger.Head(author)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return author == syncer.deps.Me.ID, nil
 	}
 	if err != nil || author == syncer.deps.Me.ID || syncer.deps.Net == nil {
@@ -198,7 +198,7 @@ func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 
 // Watch refreshes author's log, calls grown, and calls it again whenever the log grows, until ctx is done.
 func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown func()) {
-	if _, err := syncer.deps.Ledger.Head(author); errdefs.IsNotFound(err) {
+	if _, err := syncer.deps.Ledger.Head(author); api.IsNotFound(err) {
 		if syncer.deps.Net != nil && syncer.fetchLog(ctx, author, nil) {
 			grown() // the first copy may already have what the caller waits for
 			syncer.catchUpFromAll(ctx, author)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -31,7 +31,7 @@ type Target struct {
 	SkipAuthors []ledger.AuthorID
 	// Moved lists the transfers that brought the repository to Author, and owners lists its owners, the current one
 	// first. FollowMoves sets both.
-	Moved  []Move
+	Moved  []api.Move
 	owners []ledger.AuthorID
 }
 
@@ -91,7 +91,7 @@ func (t Target) IsPinnedTag() bool { return t.Magnet == nil && t.Ref.Tag != "" &
 // WrapNotFound adds a hint to a not-found or timeout error if t is a magnet link without addresses. The shell cuts an
 // unquoted link at the first &, which drops them.
 func (t Target) WrapNotFound(err error) error {
-	if t.Magnet == nil || t.Shared.Host != "" || !t.Magnet.IsBare() || (!errors.Is(err, errdefs.ErrTimeout) && !errors.Is(err, errdefs.ErrNotFound)) {
+	if t.Magnet == nil || t.Shared.Host != "" || !t.Magnet.IsBare() || (!errors.Is(err, api.ErrTimeout) && !errors.Is(err, api.ErrNotFound)) {
 		return err
 	}
 	return fmt.Errorf("%w; the link has no addresses: put the whole link in quotes, or the shell cuts it at the first &", err)
@@ -104,10 +104,10 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 	if metainfo.IsMagnet(s) {
 		m, err := metainfo.ParseMagnet(s)
 		if err != nil {
-			return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return t, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		if m.Network != "" && (m.Network != c.deps.Ledger.Network() || !c.IsPrivate()) {
-			return t, fmt.Errorf("%w: the link belongs to the private network %s, which only its members can reach", errdefs.ErrNoNetwork, m.Network)
+			return t, fmt.Errorf("%w: the link belongs to the private network %s, which only its members can reach", api.ErrNoNetwork, m.Network)
 		}
 		if c.IsPrivate() { // contacting outsiders would leak the infohash
 			m.Peers, m.Trackers, m.WebSeeds = nil, nil, nil
@@ -115,7 +115,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 		t.Magnet = &m
 		if m.Author != "" {
 			if t.Author, err = ledger.ParseAuthorID(m.Author); err != nil {
-				return t, fmt.Errorf("%w: the link's author: %w", errdefs.ErrBadRequest, err)
+				return t, fmt.Errorf("%w: the link's author: %w", api.ErrBadRequest, err)
 			}
 		}
 		return t, nil
@@ -140,7 +140,7 @@ func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 		return id, err
 	}
 	if id, err = c.Claims().AuthorOf(name); id == "" && err == nil {
-		return "", fmt.Errorf("%w: %s", errdefs.ErrNoAlias, name)
+		return "", fmt.Errorf("%w: %s", api.ErrNoAlias, name)
 	}
 	return id, err
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -18,8 +18,8 @@ func TestCutLink(t *testing.T) {
 		err  error
 		says bool
 	}{
-		{bare, errdefs.ErrTimeout, true}, {bare, errdefs.ErrNotFound, true}, {bare, errdefs.ErrNoSpace, false},
-		{whole, errdefs.ErrTimeout, false}, {nil, errdefs.ErrTimeout, false},
+		{bare, api.ErrTimeout, true}, {bare, api.ErrNotFound, true}, {bare, api.ErrNoSpace, false},
+		{whole, api.ErrTimeout, false}, {nil, api.ErrTimeout, false},
 	} {
 		got := (Target{Magnet: test.link}).WrapNotFound(test.err)
 		if !errors.Is(got, test.err) || strings.Contains(got.Error(), "quotes") != test.says {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -66,7 +66,7 @@ func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	if v.Accepted || failed[ledger.RuleSigned] {
 		return false // any peer can send a bad signature
 	}
-	return failed[ledger.RuleUnrevoked] || failed[errdefs.RuleAllowed] ||
+	return failed[ledger.RuleUnrevoked] || failed[api.RuleAllowed] ||
 		((failed[ledger.RuleGrown] || failed[ledger.RuleLatest]) && author != "" && j.IsFrozen(author))
 }
 
@@ -128,7 +128,7 @@ func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 			}
 		}
 	}
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		j.log.Warn("cannot save a cosigned checkpoint", "author", author, "err", err)
 	}
 }
@@ -223,7 +223,7 @@ func (j *Validator) AdoptCosignatures(ctx context.Context, author ledger.AuthorI
 	if fresh {
 		j.SaveCosignedHead(author)
 	}
-	if err != nil && !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrConflict) {
+	if err != nil && !api.IsNotFound(err) && !errors.Is(err, ledger.ErrConflict) {
 		j.log.Warn("cannot save cosignatures", "err", err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/notices"
 )
 
@@ -30,7 +30,7 @@ func (j *Validator) concernsLog(author ledger.AuthorID, r *ledger.Revoke) bool {
 		return len(releases) > 0 || err != nil
 	case r.Tag != "":
 		_, err := j.deps.Ledger.Tagged(author, r.Repo, r.Tag)
-		return !errdefs.IsNotFound(err)
+		return !api.IsNotFound(err)
 	}
 	return true
 }

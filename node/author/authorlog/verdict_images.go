@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -63,7 +63,7 @@ func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
 	if v.Accepted {
 		return nil
 	}
-	return &errdefs.RejectedError{Verdict: v}
+	return &api.RejectedError{Verdict: v}
 }
 
 // computeVerdict checks the releases and shares of an image until it finds one that is accepted.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Withdrawals tracks the releases of former members that the founder of a private network revoked.
@@ -31,7 +31,7 @@ func (c *Catalog) applyWithdrawals(entries []*ledger.Entry) error {
 		if err == nil {
 			_, err = c.IndexLog(context.Background(), author, 0, size)
 		}
-		if err != nil && !errdefs.IsNotFound(err) {
+		if err != nil && !api.IsNotFound(err) {
 			return fmt.Errorf("applying withdrawals to the releases of %s: %w", author, err)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -133,7 +133,7 @@ func transportTo(address string, net peers.Network, stack sockets.Stack) (witnes
 	}
 	prefix, err := url.Parse(address)
 	if err == nil && prefix.Scheme != "http" && prefix.Scheme != "https" {
-		err = fmt.Errorf("%w: %q: use https: or %s", errdefs.ErrBadRequest, address, PeerScheme)
+		err = fmt.Errorf("%w: %q: use https: or %s", api.ErrBadRequest, address, PeerScheme)
 	}
 	return witness.HTTP{Prefix: prefix, Client: &http.Client{Transport: sockets.DefaultTransport(stack)}}, err
 }
@@ -157,7 +157,7 @@ func (w peerWitness) AddCheckpoint(ctx context.Context, body []byte) (witness.An
 // HandleCosign serves a request to cosign a checkpoint. It returns ErrNotFound if this node is not a witness.
 func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if witnesses.deps.Witness == nil {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	a, err := witnesses.deps.Witness.Serve(context.WithValue(ctx, requesterKey{}, from), req)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/ledger/witness/witnesstest"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // oneEntry is a journal that never grows.
@@ -127,21 +128,21 @@ func TestJournalAtWitnessThatLacksTheAuthor(t *testing.T) {
 			ended = true
 		}
 	}
-	if seen := c.CheckJournal(t.Context(), j); len(seen) != 1 || seen[0].State != JournalSame || seen[0].Witness != "w" {
+	if seen := c.CheckJournal(t.Context(), j); len(seen) != 1 || seen[0].State != api.JournalSame || seen[0].Witness != "w" {
 		t.Errorf("%+v", seen)
 	}
 }
 
 func TestCosignedBy(t *testing.T) {
 	t.Parallel()
-	same := func(sizes ...uint64) (out []JournalSeen) {
+	same := func(sizes ...uint64) (out []api.JournalSeen) {
 		for _, s := range sizes {
-			out = append(out, JournalSeen{State: JournalSame, Size: s})
+			out = append(out, api.JournalSeen{State: api.JournalSame, Size: s})
 		}
-		return append(out, JournalSeen{State: JournalNoAnswer, Size: 9000})
+		return append(out, api.JournalSeen{State: api.JournalNoAnswer, Size: 9000})
 	}
 	for _, c := range []struct {
-		seen []JournalSeen
+		seen []api.JournalSeen
 		size uint64
 		by   int
 	}{

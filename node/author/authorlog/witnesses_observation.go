@@ -5,50 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// Sighted shows which witnesses of this node's policy have cosigned a release or an author's log.
-type Sighted struct {
-	Author    string            `json:"author"`
-	Entry     *uint64           `json:"entry,omitempty"` // the release's log index; absent for a whole log
-	LogSize   uint64            `json:"log_size"`        // number of entries on this node
-	Size      uint64            `json:"size"`            // number of cosigned entries
-	Time      *time.Time        `json:"time,omitempty"`  // median time of the cosignatures
-	Policy    bool              `json:"policy"`          // this node has a witness policy
-	Required  bool              `json:"required"`        // content without these cosignatures is refused
-	Asked     int               `json:"asked"`           // number of the quorum's witnesses that have cosigned
-	Of        int               `json:"of"`              // number of witnesses in the quorum
-	Unknown   int               `json:"unknown"`         // cosignatures by other witnesses, which do not count
-	Quorum    bool              `json:"quorum"`          // there are enough recent cosignatures
-	Why       string            `json:"why"`             // why the cosignatures suffice or not, in one sentence
-	Witnesses []SightingWitness `json:"witnesses"`       // all witnesses of the policy, in its order
-}
-
-// SightingWitness is the cosigning status of one witness of the policy.
-type SightingWitness struct {
-	Name string     `json:"name"`           // the witness's name in the policy
-	Key  string     `json:"key"`            // the witness's public key, as a C2SP verifier key
-	Time *time.Time `json:"time,omitempty"` // time of the cosignature, if there is one
-}
 
 // Observe reports the cosignatures on a release or, if text names an author, on that author's log. Like a fetch, it
 // requests more cosignatures if the quorum is not met.
-func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, error) {
+func (witnesses *Witnesses) Observe(ctx context.Context, text string) (api.Sighted, error) {
 	author, entry, err := witnesses.resolveSubject(ctx, text)
 	if err != nil {
-		return Sighted{}, err
+		return api.Sighted{}, err
 	}
 	head, err := witnesses.deps.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
-		err = fmt.Errorf("%w: this node does not have the log of %s", errdefs.ErrNotFound, text)
+		err = fmt.Errorf("%w: this node does not have the log of %s", api.ErrNotFound, text)
 	}
 	if err != nil {
-		return Sighted{}, err
+		return api.Sighted{}, err
 	}
 	need := uint64(1)
 	if entry != nil {
@@ -59,10 +34,10 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 		s, err = witnesses.refreshObservation(ctx, author, need, head.Size-1)
 	}
 	if err != nil {
-		return Sighted{}, err
+		return api.Sighted{}, err
 	}
 	if head, err = witnesses.deps.Ledger.Head(author); err != nil { // the log may have grown during the refresh
-		return Sighted{}, err
+		return api.Sighted{}, err
 	}
 	out := witnesses.describeObservation(s)
 	out.Author, out.Entry, out.LogSize = string(author), entry, head.Size
@@ -86,7 +61,7 @@ func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (le
 		return "", nil, err
 	}
 	if len(records) == 0 {
-		return "", nil, fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, text)
+		return "", nil, fmt.Errorf("%w: no author known to this node has released %s", api.ErrNotFound, text)
 	}
 	return records[0].Author, &records[0].Index, nil
 }
@@ -110,11 +85,11 @@ func (witnesses *Witnesses) refreshObservation(ctx context.Context, author ledge
 	return witnesses.deps.Validator.Observation(author, need)
 }
 
-func (witnesses *Witnesses) describeObservation(s policy.Sighting) Sighted {
+func (witnesses *Witnesses) describeObservation(s policy.Sighting) api.Sighted {
 	_, _, why := witnesses.deps.Validator.Rule.Witnessed(s.Signed)
-	out := Sighted{
+	out := api.Sighted{
 		Policy: witnesses.deps.Validator.Rule.Policy != nil, Required: witnesses.deps.Validator.Rule.Required, Asked: s.Asked, Of: s.Of, Unknown: s.Unknown,
-		Quorum: witnesses.deps.Validator.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []SightingWitness{},
+		Quorum: witnesses.deps.Validator.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []api.SightingWitness{},
 	}
 	if len(s.Seen) > 0 {
 		out.Size = s.Checkpoint.Size
@@ -126,7 +101,7 @@ func (witnesses *Witnesses) describeObservation(s policy.Sighting) Sighted {
 		return out
 	}
 	for _, w := range witnesses.deps.Validator.Rule.Policy.Witnesses {
-		sw := SightingWitness{Name: w.Name, Key: w.Key.String()}
+		sw := api.SightingWitness{Name: w.Name, Key: w.Key.String()}
 		for _, c := range s.Seen {
 			if c.Witness.Name == w.Name {
 				sw.Time = &c.Time

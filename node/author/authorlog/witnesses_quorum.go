@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -114,7 +114,7 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 // queryHead adopts a peer's cosignatures on the local head of author's log, or catches up if the peer's log is longer.
 func (witnesses *Witnesses) queryHead(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
 	head, err := witnesses.deps.Ledger.Head(author)
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return err
 	}
 	part, err := (&LogFetch{Syncer: witnesses.deps.Syncer, Author: author, From: from, Head: head}).RequestPart(ctx, head.Size, 0, FirstPartSize)

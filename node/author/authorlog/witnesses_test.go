@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -37,11 +37,11 @@ func (n *witnessNet) Connected() []peer.ID { return nil }
 
 func (n *witnessNet) Request(ctx context.Context, _ peer.ID, op string, req []byte) ([]byte, error) {
 	if op != peers.OpCosign {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, op)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, op)
 	}
 	n.asked.Add(1)
 	if n.away.Load() {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	a, _ := n.witness.Serve(ctx, req) // refusals are answers
 	return a.Encode(), nil

@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
@@ -94,7 +94,7 @@ func Open(ctx context.Context, network Network, address string, signer Signer) (
 		return nil, s.explain(ctx, err)
 	}
 	err := s.greet(ctx)
-	if errors.Is(err, errdefs.ErrKeeperAbsent) {
+	if errors.Is(err, api.ErrKeeperAbsent) {
 		return s, s.Retry(ctx, func(context.Context) error { return nil })
 	}
 	return s, s.explain(ctx, err)
@@ -118,9 +118,9 @@ func (s *Session) explain(ctx context.Context, err error) error {
 // absentError returns the error for a connection that failed because of cause.
 func absentError(cause error) error {
 	if budget, ok := errors.AsType[*sentinel.RelayBudgetError](cause); ok {
-		return fmt.Errorf("%w: %w", errdefs.ErrKeeperAbsent, errdefs.WithRelayAdvice(budget))
+		return fmt.Errorf("%w: %w", api.ErrKeeperAbsent, api.WithRelayAdvice(budget))
 	}
-	return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, cause)
+	return fmt.Errorf("%w: %v", api.ErrKeeperAbsent, cause)
 }
 
 func (s *Session) dialFirst(ctx context.Context) error {
@@ -132,7 +132,7 @@ func (s *Session) dialFirst(ctx context.Context) error {
 			return cmp.Or(earlier, err) // this attempt was cut short
 		}
 		earlier = err
-		if !errors.Is(err, errdefs.ErrKeeperAbsent) || attempt == firstDials || time.Until(deadline) <= pause {
+		if !errors.Is(err, api.ErrKeeperAbsent) || attempt == firstDials || time.Until(deadline) <= pause {
 			return err
 		}
 		retry.Sleep(ctx, pause)
@@ -144,7 +144,7 @@ func (s *Session) dial(ctx context.Context, timeout time.Duration) (err error) {
 	defer cancel()
 	id, err := s.net.ConnectAt(dialing, s.Address)
 	if mismatch, ok := errors.AsType[*peeraddr.MismatchError](err); ok {
-		return fmt.Errorf("%w, %s", errdefs.ErrKeeperChanged, mismatch.Actual[0])
+		return fmt.Errorf("%w, %s", api.ErrKeeperChanged, mismatch.Actual[0])
 	}
 	if err != nil {
 		return absentError(err)
@@ -215,13 +215,13 @@ func (s *Session) call(ctx context.Context, q request, writeBody func(net.Conn))
 	return res, err
 }
 
-// Retry calls do again while it returns [errdefs.ErrKeeperAbsent]. It connects again if the session is closed.
+// Retry calls do again while it returns [api.ErrKeeperAbsent]. It connects again if the session is closed.
 func (s *Session) Retry(ctx context.Context, do func(context.Context) error) (err error) {
 	for attempt, before := 0, s.advances; attempt < maxAttempts+s.advances-before; attempt++ {
 		if err = s.reconnect(ctx); err != nil {
 			break
 		}
-		if err = do(ctx); !errors.Is(err, errdefs.ErrKeeperAbsent) {
+		if err = do(ctx); !errors.Is(err, api.ErrKeeperAbsent) {
 			break
 		}
 	}
@@ -237,7 +237,7 @@ func (s *Session) reconnect(ctx context.Context) (err error) {
 		if errors.Is(err, sentinel.ErrRelayBudget) {
 			timeout = holePunchTimeout
 		}
-		if !errors.Is(err, errdefs.ErrKeeperAbsent) || time.Since(began) > timeout || !retry.Sleep(ctx, time.Second) {
+		if !errors.Is(err, api.ErrKeeperAbsent) || time.Since(began) > timeout || !retry.Sleep(ctx, time.Second) {
 			break
 		}
 	}
@@ -282,7 +282,7 @@ func (s *Session) Append(ctx context.Context, b Batch) error {
 	isUnsure := false
 	err := s.Retry(ctx, func(ctx context.Context) error {
 		res, err := s.call(ctx, request{Append: &b}, nil)
-		isUnsure = isUnsure || errors.Is(err, errdefs.ErrKeeperAbsent) || errors.Is(err, errFailed)
+		isUnsure = isUnsure || errors.Is(err, api.ErrKeeperAbsent) || errors.Is(err, errFailed)
 		for _, tag := range res.Displaced {
 			if tag = printable(tag); !slices.Contains(s.Displaced, tag) {
 				s.Displaced = append(s.Displaced, tag)

@@ -16,7 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 )
@@ -85,7 +85,7 @@ func (s *Session) Upload(ctx context.Context, o Offer, from Source) error {
 		return err
 	}
 	err := s.Retry(ctx, upload)
-	if errors.Is(err, errdefs.ErrDamaged) { // perhaps an earlier layer or upload on the keeper's disk
+	if errors.Is(err, api.ErrDamaged) { // perhaps an earlier layer or upload on the keeper's disk
 		usesBases = false
 		err = s.Retry(ctx, upload)
 	}
@@ -103,12 +103,12 @@ func (s *Session) negotiate(ctx context.Context, o Offer, from Source, usesBases
 		return nil, err
 	}
 	if len(offered.Missing) > 0 && s.net.Paused() {
-		return nil, errdefs.ErrPaused
+		return nil, api.ErrPaused
 	}
 	for _, d := range offered.Missing {
 		i := slices.IndexFunc(o.Blobs, func(b image.Descriptor) bool { return b.Digest == d })
 		if i < 0 {
-			return nil, fmt.Errorf("%w: it asks for a blob that was not offered", errdefs.ErrMalformed)
+			return nil, fmt.Errorf("%w: it asks for a blob that was not offered", api.ErrMalformed)
 		}
 		if _, err := from.Stat(d); err != nil {
 			return nil, err

@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -105,10 +105,10 @@ func TestHello(t *testing.T) {
 		want         error
 	}{
 		"the author":         {key, key, "job", "keeper", nil},
-		"a stranger":         {other, other, "job", "keeper", errdefs.ErrNotFollowed},
-		"only a public key":  {key, other, "job", "keeper", errdefs.ErrNotFollowed},
-		"replayed":           {key, key, "laptop", "keeper", errdefs.ErrNotFollowed},
-		"for another keeper": {key, key, "job", "another", errdefs.ErrNotFollowed},
+		"a stranger":         {other, other, "job", "keeper", api.ErrNotFollowed},
+		"only a public key":  {key, other, "job", "keeper", api.ErrNotFollowed},
+		"replayed":           {key, key, "laptop", "keeper", api.ErrNotFollowed},
+		"for another keeper": {key, key, "job", "another", api.ErrNotFollowed},
 	} {
 		public := c.shown.Public()
 		signature, _ := signHello(c.signs, helloText(author, c.from, c.to))
@@ -139,13 +139,13 @@ func TestRefusalsKeepTheirIdentity(t *testing.T) {
 }
 
 func TestErrorsHaveHints(t *testing.T) {
-	all := []error{errdefs.ErrKeeperAbsent, errdefs.ErrKeeperOld, errdefs.ErrUnanswered,
-		errdefs.ErrKeeperChanged, errdefs.ErrOriginalRuns}
+	all := []error{api.ErrKeeperAbsent, api.ErrKeeperOld, api.ErrUnanswered,
+		api.ErrKeeperChanged, api.ErrOriginalRuns}
 	for _, r := range refusals {
 		all = append(all, r.err)
 	}
 	for _, err := range all {
-		if p, _ := errdefs.Lookup(err); p.Hint == "" && err != ErrMoved {
+		if p, _ := api.Lookup(err); p.Hint == "" && err != ErrMoved {
 			t.Errorf("%v has no hint", err)
 		}
 	}

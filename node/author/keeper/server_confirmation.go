@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -75,7 +75,7 @@ func (s *Server) recordHello(h hello, size uint64) error {
 		return nil
 	}
 	if err := s.deps.State.Confirm(h.Author); err != nil {
-		return fmt.Errorf("%w: it cannot save your confirmation: %v", errdefs.ErrKeeperRefused, err)
+		return fmt.Errorf("%w: it cannot save your confirmation: %v", api.ErrKeeperRefused, err)
 	}
 	return nil
 }

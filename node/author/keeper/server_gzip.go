@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/image/gzipchunks"
@@ -48,7 +48,7 @@ func (s *serverSession) sketch(ctx context.Context, q sketch) (response, error) 
 	p := s.offered
 	i := slices.IndexFunc(p.missing, func(b blobs.Want) bool { return b.Digest == q.Digest })
 	if i < 0 || p.filled[q.Digest] != nil || q.LinkRate <= 0 {
-		return response{}, fmt.Errorf("%w: that layer is not missing", errdefs.ErrKeeperRefused)
+		return response{}, fmt.Errorf("%w: that layer is not missing", api.ErrKeeperRefused)
 	}
 	l := &gzipLayer{Want: p.missing[i]}
 	need := l.Size + scratchMargin
@@ -67,7 +67,7 @@ func (s *serverSession) sketch(ctx context.Context, q sketch) (response, error) 
 func (s *serverSession) fill(ctx context.Context, length int64) (response, error) {
 	p, l := s.offered, s.offered.sketched
 	if p.sketched = nil; l == nil || length > int64(gzipchunks.MaxList(l.Size)) {
-		return response{}, fmt.Errorf("%w: it has not asked for this list", errdefs.ErrKeeperRefused)
+		return response{}, fmt.Errorf("%w: it has not asked for this list", api.ErrKeeperRefused)
 	}
 	defer s.meter()()
 	saved := s.createResumeFile(listFile, l.Want)

@@ -17,7 +17,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -91,12 +91,12 @@ func (s *serverSession) recordRefusal(q request, err error) {
 	}
 	if author == "" {
 		author, _ = ledger.ParseAuthorID(string(q.Hello.Author)) // other text is left out
-		if errors.Is(err, errdefs.ErrNotFollowed) && s.follows(author) {
+		if errors.Is(err, api.ErrNotFollowed) && s.follows(author) {
 			err = errors.New("it has no key of this author")
 		}
 	}
-	reason := strings.Replace(err.Error(), errdefs.ErrNotFollowed.Error(), "this node had no follow rule", 1)
-	s.server.refused.add(author, s.isProved || errors.Is(err, errdefs.ErrOldKey), reason)
+	reason := strings.Replace(err.Error(), api.ErrNotFollowed.Error(), "this node had no follow rule", 1)
+	s.server.refused.add(author, s.isProved || errors.Is(err, api.ErrOldKey), reason)
 	mayLog := s.isProved || s.server.strangers.Allow()
 	if mayLog {
 		s.server.log.Warn("refused a signer", "peer", s.from, "author", author, "err", err)
@@ -146,13 +146,13 @@ func (s *serverSession) answer(ctx context.Context, q request) (response, error)
 	case q.Append != nil:
 		return s.append(ctx, *q.Append)
 	}
-	return response{}, fmt.Errorf("%w: it does not know this request", errdefs.ErrKeeperRefused)
+	return response{}, fmt.Errorf("%w: it does not know this request", api.ErrKeeperRefused)
 }
 
 func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	text := helloText(h.Author, s.from, s.deps.Net.ID())
 	if len(h.Key) != ed25519.PublicKeySize || !ed25519.Verify(h.Key, text, h.Signature) || !s.follows(h.Author) {
-		return response{}, errdefs.ErrNotFollowed
+		return response{}, api.ErrNotFollowed
 	}
 	s.key = ledger.PublicKey(h.Key)
 	var behind error
@@ -161,13 +161,13 @@ func (s *serverSession) greet(ctx context.Context, h hello) (response, error) {
 	}
 	head, err := s.deps.Ledger.Head(h.Author)
 	if err != nil {
-		return response{}, fmt.Errorf("%w: it cannot get your log: %v", errdefs.ErrKeeperRefused, cmp.Or(behind, err))
+		return response{}, fmt.Errorf("%w: it cannot get your log: %v", api.ErrKeeperRefused, cmp.Or(behind, err))
 	}
 	if err := s.checkKey(h.Author); err != nil {
 		return response{}, err
 	}
 	s.isProved = true
-	if errors.Is(behind, errdefs.ErrOverQuota) {
+	if errors.Is(behind, api.ErrOverQuota) {
 		return response{}, explainFull(behind)
 	}
 	if err := s.server.recordHello(h, head.Size); err != nil {
@@ -192,16 +192,16 @@ func (s *serverSession) follows(author ledger.AuthorID) bool {
 // follows.
 func (s *serverSession) checkKey(author ledger.AuthorID) error {
 	if !s.follows(author) {
-		return errdefs.ErrNotFollowed
+		return api.ErrNotFollowed
 	}
 	if keys, err := s.deps.Ledger.Keys(author); err != nil || keys.Has(s.key) {
 		return err
 	}
 	sets, err := s.deps.Ledger.KeySets(author)
 	if slices.ContainsFunc(sets, func(set ledger.KeySet) bool { return slices.Contains(set.Keys, s.key) }) {
-		return errdefs.ErrOldKey
+		return api.ErrOldKey
 	}
-	return cmp.Or(err, errdefs.ErrNotFollowed)
+	return cmp.Or(err, api.ErrNotFollowed)
 }
 
 func (s *serverSession) lease(ctx context.Context) (_ response, err error) {
@@ -225,7 +225,7 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 	defer s.endTurn()
 	author := s.uploads.Author
 	if len(b.Leaves) > MaxBatch {
-		return res, fmt.Errorf("%w: a batch may have %d entries", errdefs.ErrKeeperRefused, MaxBatch)
+		return res, fmt.Errorf("%w: a batch may have %d entries", api.ErrKeeperRefused, MaxBatch)
 	}
 	if len(b.Leaves) > 0 && !s.hadLease { // its lease may be from before a restart
 		if err := s.server.awaitWritable(ctx, author); err != nil {
@@ -242,7 +242,7 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 			err = s.deps.Images.Prepare(&s.uploads, e)
 		}
 		if err != nil {
-			return res, fmt.Errorf("%w: %w", errdefs.ErrKeeperRefused, err)
+			return res, fmt.Errorf("%w: %w", api.ErrKeeperRefused, err)
 		}
 		if r := e.Release; r != nil && !image.IsBesideTag(r.Tag) {
 			names = append(names, r.Repo+":"+r.Tag)
@@ -277,18 +277,18 @@ func (s *serverSession) append(ctx context.Context, b Batch) (res response, _ er
 func (s *serverSession) checkKept(ctx context.Context, names ...string) (displaced []string, _ error) {
 	isKept, displaced, err := s.deps.Rules.WouldKeep(ctx, s.uploads.Author, names...)
 	if err == nil && !isKept {
-		err = fmt.Errorf("%w for %s", errdefs.ErrNotFollowed, names[len(names)-1])
+		err = fmt.Errorf("%w for %s", api.ErrNotFollowed, names[len(names)-1])
 	}
 	return displaced, err
 }
 
 // explainFull keeps a signer from taking the keeper's lack of space for its own.
 func explainFull(err error) error {
-	switch err = errdefs.SpaceError(err); {
-	case errors.Is(err, errdefs.ErrNoSpace), errors.Is(err, errdefs.ErrStorageQuota):
-		return fmt.Errorf("%w: %w", errdefs.ErrKeeperFull, err)
-	case errors.Is(err, errdefs.ErrOverQuota):
-		return fmt.Errorf("%w: %w; an alias for you there lifts that limit", errdefs.ErrKeeperRefused, err)
+	switch err = api.SpaceError(err); {
+	case errors.Is(err, api.ErrNoSpace), errors.Is(err, api.ErrStorageQuota):
+		return fmt.Errorf("%w: %w", api.ErrKeeperFull, err)
+	case errors.Is(err, api.ErrOverQuota):
+		return fmt.Errorf("%w: %w; an alias for you there lifts that limit", api.ErrKeeperRefused, err)
 	}
 	return err
 }

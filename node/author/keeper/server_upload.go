@@ -14,7 +14,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -76,7 +76,7 @@ func (s *serverSession) offer(ctx context.Context, o Offer) (res response, err e
 	return res, nil
 }
 
-// checkOffer returns an error unless o would be kept. After [errdefs.ErrNotFollowed], a signer holds a signature back
+// checkOffer returns an error unless o would be kept. After [api.ErrNotFollowed], a signer holds a signature back
 // until its image follows. So it gets another error where no image can follow.
 func (s *serverSession) checkOffer(ctx context.Context, o Offer) error {
 	names := append([]string{o.Repo + ":" + o.Tag}, o.Also...)
@@ -91,12 +91,12 @@ func (s *serverSession) checkOffer(ctx context.Context, o Offer) error {
 		return cmp.Or(err, refusal)
 	}
 	return fmt.Errorf("%w: it follows no tag of %s; follow the signed image's tag there, or %[2]s:sha256-*",
-		errdefs.ErrKeeperRefused, o.Repo)
+		api.ErrKeeperRefused, o.Repo)
 }
 
 // lacksSubject reports whether err refuses referrers whose image is not kept. o may be nil.
 func (o *Offer) lacksSubject(err error) bool {
-	return o != nil && image.IsBesideTag(o.Tag) && errors.Is(err, errdefs.ErrNotFollowed)
+	return o != nil && image.IsBesideTag(o.Tag) && errors.Is(err, api.ErrNotFollowed)
 }
 
 // missingOf leases the blobs of o, and returns those that must be uploaded.
@@ -104,7 +104,7 @@ func (s *serverSession) missingOf(ctx context.Context, o Offer) (missing []blobs
 	seen := map[digest.Digest]bool{}
 	for _, b := range o.Blobs {
 		if err := image.CheckDigest(b.Digest); err != nil || b.Size < 0 {
-			return nil, fmt.Errorf("%w: a blob's digest or size is invalid", errdefs.ErrKeeperRefused)
+			return nil, fmt.Errorf("%w: a blob's digest or size is invalid", api.ErrKeeperRefused)
 		}
 		s.uploads.Lease.Add(b.Digest)
 		if s.mayReuse(ctx, b) {
@@ -147,7 +147,7 @@ func (s *serverSession) match(ctx context.Context, m match) (response, error) {
 	p := s.offered
 	i := slices.IndexFunc(p.missing, func(b blobs.Want) bool { return b.Digest == m.Digest })
 	if i < 0 {
-		return response{}, fmt.Errorf("%w: that layer is not missing", errdefs.ErrKeeperRefused)
+		return response{}, fmt.Errorf("%w: that layer is not missing", api.ErrKeeperRefused)
 	}
 	saved := s.createResumeFile(listFile, p.missing[i])
 	defer saved.close()
@@ -156,7 +156,7 @@ func (s *serverSession) match(ctx context.Context, m match) (response, error) {
 	list, err := chunks.Decode(encoded, p.missing[i].Size)
 	if err := cmp.Or(readErr, err); err != nil {
 		s.removeResumeFile(listFile, m.Digest)
-		return response{}, fmt.Errorf("%w: %w", errdefs.ErrDamaged, err)
+		return response{}, fmt.Errorf("%w: %w", api.ErrDamaged, err)
 	}
 	var found []baseChunk
 	wanted := chunks.NewWanted(list)
@@ -233,7 +233,7 @@ func (s *serverSession) store(ctx context.Context, b blobs.Want, body io.Reader)
 		if files[c.base] == nil {
 			f, err := s.deps.Blobs.Open(c.base)
 			if err != nil {
-				return fmt.Errorf("%w: %w", errdefs.ErrDamaged, err)
+				return fmt.Errorf("%w: %w", api.ErrDamaged, err)
 			}
 			defer f.Close()
 			files[c.base] = f
@@ -245,14 +245,14 @@ func (s *serverSession) store(ctx context.Context, b blobs.Want, body io.Reader)
 	parts = append(parts, io.LimitReader(body, b.Size-at))
 	content := &io.LimitedReader{R: io.TeeReader(io.MultiReader(parts...), s.offered.claimant), N: b.Size}
 	err := s.put(ctx, b, content)
-	if errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, blobs.ErrNoSpace) {
+	if errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, api.ErrDiskFull) {
 		for _, other := range s.offered.missing { // the next attempt starts afresh
 			s.removeResumeFile(contentFile, other.Digest)
 			s.removeResumeFile(listFile, other.Digest)
 		}
 	}
 	if errors.Is(err, blobs.ErrDigestMismatch) || errors.Is(err, blobs.ErrSizeMismatch) {
-		return fmt.Errorf("%w: the bytes of %s do not match", errdefs.ErrDamaged, b.Digest)
+		return fmt.Errorf("%w: the bytes of %s do not match", api.ErrDamaged, b.Digest)
 	}
 	return err
 }

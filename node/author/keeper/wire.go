@@ -18,7 +18,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 )
@@ -153,9 +153,9 @@ var (
 		"and may lack the newest entries of your log. "+
 		"Check that dockchain ledger log AUTHOR on the keeper shows your last entry. "+
 		"Then run dockchain restore --nobody-else there, or on the author's machine with the setting keeper",
-		errdefs.ErrKeeperRefused)
+		api.ErrKeeperRefused)
 	// ErrPaused means that the keeper moves no layers now.
-	ErrPaused = fmt.Errorf("%w: its traffic is paused, until dockchain limits --resume runs there", errdefs.ErrKeeperRefused)
+	ErrPaused = fmt.Errorf("%w: its traffic is paused, until dockchain limits --resume runs there", api.ErrKeeperRefused)
 )
 
 // refusals are the errors that keep their identity on the wire. After any of them, the log is unchanged.
@@ -164,13 +164,13 @@ var refusals = []struct {
 	err  error
 }{
 	{"moved", ErrMoved},
-	{"not-following", errdefs.ErrNotFollowed},
-	{"old-key", errdefs.ErrOldKey},
-	{"full", errdefs.ErrKeeperFull},
-	{"behind", errdefs.ErrBehind},
-	{"frozen", errdefs.ErrOwnFrozen},
-	{"damaged", errdefs.ErrDamaged},
-	{"refused", errdefs.ErrKeeperRefused},
+	{"not-following", api.ErrNotFollowed},
+	{"old-key", api.ErrOldKey},
+	{"full", api.ErrKeeperFull},
+	{"behind", api.ErrBehind},
+	{"frozen", api.ErrOwnFrozen},
+	{"damaged", api.ErrDamaged},
+	{"refused", api.ErrKeeperRefused},
 }
 
 var errFailed = errors.New("the keeper failed")
@@ -262,7 +262,7 @@ func receive(r *bufio.Reader, limit int, message any) error {
 		case err != nil:
 			return err
 		case len(line) > limit:
-			return fmt.Errorf("%w: a message has over %d bytes", errdefs.ErrMalformed, limit)
+			return fmt.Errorf("%w: a message has over %d bytes", api.ErrMalformed, limit)
 		case !isPrefix && len(line) > 0:
 			return json.Unmarshal(line, message)
 		}

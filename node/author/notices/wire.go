@@ -12,7 +12,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -46,7 +46,7 @@ func decodeRequest(b []byte) (q request, err error) {
 		q.Author, err = ledger.ParseAuthorID(string(q.Author))
 	}
 	if err != nil || len(q.Want) > maxSlots {
-		return request{}, fmt.Errorf("%w: invalid request for notices", errdefs.ErrMalformed)
+		return request{}, fmt.Errorf("%w: invalid request for notices", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -54,7 +54,7 @@ func decodeRequest(b []byte) (q request, err error) {
 func decodeResponse(b []byte) (a response, err error) {
 	// Counting the commas first keeps a response of many tiny items from filling the memory.
 	if bytes.Count(b, []byte(",")) > 3*maxSlots || json.Unmarshal(b, &a) != nil || len(a.List)+len(a.Data) > maxSlots {
-		return response{}, fmt.Errorf("%w: invalid response with notices", errdefs.ErrMalformed)
+		return response{}, fmt.Errorf("%w: invalid response with notices", api.ErrMalformed)
 	}
 	return a, nil
 }
@@ -69,7 +69,7 @@ func (s *Service) Handle(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	if log.isFrozen {
 		s.importLog(ctx, q.Author)
 	} else if s.deps.Router == nil {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	a := response{Far: !s.isNear(q.Author)}
 	if q.Offer && !a.Far {

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Key is a person's public key: an author id, an OpenPGP key with its subkeys, or a cosign key.
@@ -29,14 +30,14 @@ func ReadKeys(text []byte) ([]Key, error) {
 		text = bytes.ReplaceAll(saved, []byte("\u00a0"), []byte(" ")) // binary keys are left unchanged
 	}
 	if len(bytes.TrimSpace(text)) == 0 {
-		return nil, fmt.Errorf("%w: it is empty", ErrBadKey)
+		return nil, fmt.Errorf("%w: it is empty", api.ErrBadKey)
 	}
 	cosigned, rest, err := cosign.ReadKeys(text)
 	if errors.Is(err, cosign.ErrPrivate) {
 		return nil, privateKeyError(err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBadKey, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadKey, err)
 	}
 	var keys []Key
 	for _, k := range cosigned {
@@ -53,7 +54,7 @@ func ReadKeys(text []byte) ([]Key, error) {
 		return nil, privateKeyError(err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: it is neither an author id nor a public key of OpenPGP or cosign: %w", ErrBadKey, err)
+		return nil, fmt.Errorf("%w: it is neither an author id nor a public key of OpenPGP or cosign: %w", api.ErrBadKey, err)
 	}
 	for _, k := range found {
 		keys = append(keys, Key{OpenPGP: k})
@@ -65,7 +66,7 @@ func ReadKeys(text []byte) ([]Key, error) {
 func clipped(text []byte) []byte { return text[:min(len(text), 200)] }
 
 func privateKeyError(err error) error {
-	return fmt.Errorf("%w: it is %w, which only its owner should have; use the public key", ErrBadKey, err)
+	return fmt.Errorf("%w: it is %w, which only its owner should have; use the public key", api.ErrBadKey, err)
 }
 
 // ID returns the key's identifier: an author id, "openpgp:" + fingerprint, or "cosign:" + SHA-256.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Change applies change to a copy of t, and returns the validated copy. t is never modified.
@@ -46,12 +48,12 @@ func (t *Trust) Add(name string, keys ...Key) {
 func (t *Trust) Remove(name string, ids ...string) error {
 	p := t.Person(name)
 	if p == nil {
-		return fmt.Errorf("%w: %s", ErrUnknown, name)
+		return fmt.Errorf("%w: %s", api.ErrNotTrusted, name)
 	}
 	for _, id := range ids {
 		left := slices.DeleteFunc(slices.Clone(p.Keys), func(k Key) bool { return k.matchesID(id) })
 		if len(left) == len(p.Keys) {
-			return fmt.Errorf("%w: %s has no key %.100s", ErrUnknown, name, id)
+			return fmt.Errorf("%w: %s has no key %.100s", api.ErrNotTrusted, name, id)
 		}
 		p.Keys = left
 	}
@@ -108,10 +110,10 @@ func (t *Trust) ForgetAs(images, role string) error {
 	}
 	i := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.pattern == fits && r.As == role })
 	if other := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.pattern == fits && r.As != "" }); i < 0 && other >= 0 {
-		return fmt.Errorf("%w: the rule for %s has a role; name it with --as %s", ErrUnknown, images, t.Rules[other].As)
+		return fmt.Errorf("%w: the rule for %s has a role; name it with --as %s", api.ErrNotTrusted, images, t.Rules[other].As)
 	}
 	if i < 0 {
-		return fmt.Errorf("%w: there is no rule for %s", ErrUnknown, images)
+		return fmt.Errorf("%w: there is no rule for %s", api.ErrNotTrusted, images)
 	}
 	t.Rules = slices.Delete(t.Rules, i, i+1)
 	return nil

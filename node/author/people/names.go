@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -33,7 +34,7 @@ func (n Names) Repository(name string) (string, error) {
 	case err != nil:
 		return "", err
 	case path == "":
-		return "", fmt.Errorf("%w: %.200q is not an image; %s/* covers all images there", ErrBadName, name, root)
+		return "", fmt.Errorf("%w: %.200q is not an image; %s/* covers all images there", api.ErrBadName, name, root)
 	}
 	return joinName(root, path), nil
 }
@@ -51,7 +52,7 @@ func joinName(root, path string) string {
 // split splits name into its root, which is an author id or a registry host, and the remaining path.
 func (n Names) split(name string) (root, path string, err error) {
 	bad := func(why string) (string, string, error) {
-		return "", "", fmt.Errorf("%w: %.200q: %s", ErrBadName, name, why)
+		return "", "", fmt.Errorf("%w: %.200q: %s", api.ErrBadName, name, why)
 	}
 	first, rest, more := strings.Cut(strings.TrimSuffix(name, "/"), "/")
 	if id, ok := n.author(first); ok {
@@ -163,13 +164,13 @@ func (n Names) pattern(text string) (pattern, error) {
 	case text == "*":
 		return pattern{wildcard: true}, nil
 	case base == "":
-		return pattern{}, fmt.Errorf("%w: %q: use the name of an image, such as debian, or * for all", ErrBadName, text)
+		return pattern{}, fmt.Errorf("%w: %q: use the name of an image, such as debian, or * for all", api.ErrBadName, text)
 	}
 	if strings.ContainsAny(base, "*?@") {
-		return pattern{}, fmt.Errorf("%w: %.200q: a rule covers one name or, with /* at its end, all names below it", ErrBadName, text)
+		return pattern{}, fmt.Errorf("%w: %.200q: a rule covers one name or, with /* at its end, all names below it", api.ErrBadName, text)
 	}
 	if i := strings.LastIndexByte(base, ':'); i > strings.LastIndexByte(base, '/') && strings.Contains(base, "/") {
-		return pattern{}, fmt.Errorf("%w: %.200q: a rule covers all tags of a name; leave out %s", ErrBadName, text, base[i:])
+		return pattern{}, fmt.Errorf("%w: %.200q: a rule covers all tags of a name; leave out %s", api.ErrBadName, text, base[i:])
 	}
 	root, path, err := n.split(base)
 	if err != nil {
@@ -179,11 +180,11 @@ func (n Names) pattern(text string) (pattern, error) {
 	case below && path == "":
 		return pattern{root + "/", true}, nil
 	case below && root == dockerHub && !strings.ContainsAny(base, "./"):
-		return pattern{}, fmt.Errorf("%w: %.200q: %s", ErrBadName, text, unknownAuthorHint(base))
+		return pattern{}, fmt.Errorf("%w: %.200q: %s", api.ErrBadName, text, unknownAuthorHint(base))
 	case below:
 		return pattern{root + "/" + path + "/", true}, nil
 	case path == "":
-		return pattern{}, fmt.Errorf("%w: %.200q is not an image; %s/* covers all images there", ErrBadName, text, base)
+		return pattern{}, fmt.Errorf("%w: %.200q is not an image; %s/* covers all images there", api.ErrBadName, text, base)
 	}
 	return pattern{joinName(root, path), false}, nil
 }

@@ -10,20 +10,21 @@ import (
 
 	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Read parses a trust file in any common text encoding. It rejects a truncated file, which could be missing rules.
 func Read(text []byte) (*Trust, error) {
 	t, err := read(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBadFile, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadTrustFile, err)
 	}
 	return t, nil
 }
 
 func read(text []byte) (*Trust, error) {
-	if len(text) > MaxFile {
-		return nil, fmt.Errorf("%d bytes, the limit is %d", len(text), MaxFile)
+	if len(text) > api.MaxTrustFile {
+		return nil, fmt.Errorf("%d bytes, the limit is %d", len(text), api.MaxTrustFile)
 	}
 	plain, err := typed.Decode(text)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 )
 
@@ -40,7 +41,7 @@ func TestHandWrittenFiles(t *testing.T) {
 		"[[rule]\nimages = 1\n": "line 1: ",
 		"[[person]]\nname = 'carol'\nkeys = ['''\nsignatures = 1\n''']\n": "line 3: keys: this key cannot be used",
 	} {
-		if _, err := people.Read([]byte(file)); !errors.Is(err, people.ErrBadFile) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "struct") {
+		if _, err := people.Read([]byte(file)); !errors.Is(err, api.ErrBadTrustFile) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "struct") {
 			t.Errorf("%v, want %q, of\n%s", err, want, file)
 		}
 	}
@@ -55,7 +56,7 @@ func TestFilesCutShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	for n := range len(file) - 1 { // the last byte is a line end
-		if _, err := people.Read(file[:n]); !errors.Is(err, people.ErrBadFile) {
+		if _, err := people.Read(file[:n]); !errors.Is(err, api.ErrBadTrustFile) {
 			t.Fatalf("%d of %d bytes are taken: %v\n%s", n, len(file), err, file[:n])
 		}
 	}

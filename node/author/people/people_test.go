@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 )
 
@@ -93,7 +94,7 @@ func TestUnclearNames(t *testing.T) {
 	t.Parallel()
 	for _, images := range []string{"", "bitnami/redis", "bitnami/*", "debian:12", "debian*", "quay.io", "alice", "quay.io/org/**", "docker.io/*/x", "me/app", "/", "/*", "debian/", "https://github.com/org/repo", "hub.docker.com/search?q=debian"} {
 		_, err := trusting(t).Change(func(n *people.Trust) error { return n.Require(people.Rule{Images: images, Signatures: 1}, now) })
-		if !errors.Is(err, people.ErrBadName) {
+		if !errors.Is(err, api.ErrBadName) {
 			t.Errorf("%q: %v", images, err)
 		}
 	}
@@ -157,7 +158,7 @@ func TestFilesOfKeys(t *testing.T) {
 		old + pem("CERTIFICATE", []byte("x")):            "key 2 of 2 in the file: not a public key of cosign: it is a CERTIFICATE",
 		old[:len(old)/2]:                                 "not a public key of cosign",
 	} {
-		if _, err := people.ReadKeys([]byte(text)); !errors.Is(err, people.ErrBadKey) || !strings.Contains(err.Error(), want) {
+		if _, err := people.ReadKeys([]byte(text)); !errors.Is(err, api.ErrBadKey) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q, of\n%s", err, want, text)
 		}
 	}
@@ -222,11 +223,11 @@ func TestInvalidRules(t *testing.T) {
 		},
 		"one who is needed": func(n *people.Trust) error { return n.Remove("bob") },
 	} {
-		if _, err := all.Change(change); !errors.Is(err, people.ErrUnfulfillable) {
+		if _, err := all.Change(change); !errors.Is(err, api.ErrUnfulfillable) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := all.Change(func(n *people.Trust) error { n.Add("eve", key(t, author("bob"))...); return nil }); !errors.Is(err, people.ErrTaken) {
+	if _, err := all.Change(func(n *people.Trust) error { n.Add("eve", key(t, author("bob"))...); return nil }); !errors.Is(err, api.ErrKeyTaken) {
 		t.Errorf("bob's key for eve: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 var roleRegexp = lazyregexp.New(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
@@ -15,7 +16,7 @@ var roleRegexp = lazyregexp.New(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
 func normalizeRole(text string) (string, error) {
 	role := strings.ToLower(typed.Word(text))
 	if len(role) > ledger.MaxRole || !roleRegexp().MatchString(role) {
-		return "", fmt.Errorf("%w: %.100q: a role is one word, such as rebuilt or security-review", ErrBadName, text)
+		return "", fmt.Errorf("%w: %.100q: a role is one word, such as rebuilt or security-review", api.ErrBadName, text)
 	}
 	return role, nil
 }

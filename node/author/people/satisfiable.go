@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
-// CheckRule returns [ErrUnfulfillable] if too few people can give a signature that counts for r, one of t.Rules.
+// CheckRule returns [api.ErrUnfulfillable] if too few people can give a signature that counts for r, one of t.Rules.
 func (t *Trust) CheckRule(r Rule, now time.Time) error {
 	hasRoles := func(k Key) bool { return k.Cosign == nil && k.State(now) == nil }
 	can := 0
@@ -25,7 +27,7 @@ func (t *Trust) CheckRule(r Rule, now time.Time) error {
 	}
 	if r.Signatures < 0 || can < r.Signatures {
 		return fmt.Errorf("%w: %d signatures are required for %s, but only %d of its people have keys that count now%s",
-			ErrUnfulfillable, r.Signatures, r.Images, can, why.String())
+			api.ErrUnfulfillable, r.Signatures, r.Images, can, why.String())
 	}
 	return nil
 }

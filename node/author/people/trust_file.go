@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Person is a trusted signer with one or more keys.
@@ -53,9 +54,9 @@ var nameRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 func CheckName(name string) error {
 	switch _, err := ledger.ParseAuthorID(name); {
 	case !nameRegexp().MatchString(name):
-		return fmt.Errorf("%w: %.100q: use 1 to 64 of a-z 0-9 . _ - and begin with a letter or digit", ErrBadName, name)
+		return fmt.Errorf("%w: %.100q: use 1 to 64 of a-z 0-9 . _ - and begin with a letter or digit", api.ErrBadName, name)
 	case name == "me" || err == nil:
-		return fmt.Errorf("%w: %q has another meaning; choose another name", ErrBadName, name)
+		return fmt.Errorf("%w: %q has another meaning; choose another name", api.ErrBadName, name)
 	}
 	return nil
 }
@@ -87,9 +88,9 @@ func (t *Trust) validatePerson(p *Person, twice bool) error {
 	case err != nil:
 		return err
 	case twice:
-		return fmt.Errorf("%w: %s appears twice", ErrBadName, p.Name)
+		return fmt.Errorf("%w: %s appears twice", api.ErrBadName, p.Name)
 	case len(p.Keys) == 0:
-		return fmt.Errorf("%w: %s has no key", ErrBadKey, p.Name)
+		return fmt.Errorf("%w: %s has no key", api.ErrBadKey, p.Name)
 	}
 	return t.indexKeys(p)
 }
@@ -101,7 +102,7 @@ func (t *Trust) indexKeys(p *Person) error {
 		twice := false
 		for _, name := range k.names() {
 			if o, taken := t.owners[name]; taken && o.person != p.Name {
-				return fmt.Errorf("%w: %s of %s is %s's already", ErrTaken, name, p.Name, o.person)
+				return fmt.Errorf("%w: %s of %s is %s's already", api.ErrKeyTaken, name, p.Name, o.person)
 			} else if taken && o.key.ID() == k.ID() {
 				twice = true
 				continue
@@ -127,7 +128,7 @@ func (t *Trust) validateRule(i int) (err error) {
 	}
 	for _, other := range t.Rules[:i] {
 		if other.pattern == r.pattern && other.As == r.As {
-			return fmt.Errorf("%w: there are two rules for %s", ErrBadName, r.Images)
+			return fmt.Errorf("%w: there are two rules for %s", api.ErrBadName, r.Images)
 		}
 	}
 	var of []string
@@ -138,7 +139,7 @@ func (t *Trust) validateRule(i int) (err error) {
 	}
 	r.Of = of
 	if can := len(t.PeopleOf(*r)); r.Signatures < 0 || can < r.Signatures {
-		return fmt.Errorf("%w: %d signatures are required for %s, but only %d of its people have keys", ErrUnfulfillable, r.Signatures, r.Images, can)
+		return fmt.Errorf("%w: %d signatures are required for %s, but only %d of its people have keys", api.ErrUnfulfillable, r.Signatures, r.Images, can)
 	}
 	return nil
 }
@@ -230,7 +231,7 @@ func (t *Trust) Write(text []byte) ([]byte, error) {
 	}
 	whole := addFrame(strings.Join(append(t.personTexts(), t.ruleTexts()...), "\n"))
 	if again, err := Read([]byte(whole)); err != nil || !again.equal(t) {
-		return nil, errors.Join(fmt.Errorf("%w: writing and reading it again changes it", ErrBadFile), err)
+		return nil, errors.Join(fmt.Errorf("%w: writing and reading it again changes it", api.ErrBadTrustFile), err)
 	}
 	return []byte(whole), nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -186,7 +186,7 @@ func (c *Client) ask(ctx context.Context, p peer.ID, q index.Query) (answer, err
 		}
 	}
 	err = c.addTexts(ctx, p, a.results)
-	if errdefs.IsForgery(err) || errors.Is(err, errdefs.ErrMalformed) {
+	if api.IsForgery(err) || errors.Is(err, api.ErrMalformed) {
 		return answer{}, err
 	}
 	return a, nil // the results are proven, even if their texts did not arrive
@@ -249,9 +249,9 @@ func (c *Client) penalize(p peer.ID, err error) {
 	switch {
 	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, sentinel.ErrPeerBusy):
 		return
-	case errdefs.IsForgery(err):
+	case api.IsForgery(err):
 		c.deps.Peers.Penalize(p, reputation.BadSignature)
-	case errors.Is(err, errdefs.ErrMalformed), errors.Is(err, sentinel.ErrMessageTooLarge):
+	case errors.Is(err, api.ErrMalformed), errors.Is(err, sentinel.ErrMessageTooLarge):
 		c.deps.Peers.Penalize(p, reputation.BrokenPromise)
 	default:
 		c.deps.Peers.Penalize(p, reputation.Timeout)

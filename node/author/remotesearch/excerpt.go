@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -58,7 +58,7 @@ func (c *Client) decodeExcerpt(ctx context.Context, author ledger.AuthorID, b []
 		return nil, err
 	}
 	if len(b) > maxResponse || len(w.Proofs) > maxExcerptProofs {
-		return nil, fmt.Errorf("%w: the excerpt is too large", errdefs.ErrMalformed)
+		return nil, fmt.Errorf("%w: the excerpt is too large", api.ErrMalformed)
 	}
 	return c.verifyExcerpt(ctx, author, w)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/descriptions"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -28,7 +28,7 @@ type testLog struct {
 	*ledger.Ledger
 	author ledger.AuthorID
 	hits   []index.Hit
-	lag    authorlog.Lag
+	lag    api.LogLag
 }
 
 func keySet(n uint64) ledger.KeySet {
@@ -69,10 +69,10 @@ func (l *testLog) Rank(_ context.Context, _ index.Query, hits []index.Hit) ([]in
 	return hits, nil
 }
 
-func (l *testLog) OfEntry(*ledger.Entry) *authorlog.Block { return nil }
+func (l *testLog) OfEntry(*ledger.Entry) *api.Block { return nil }
 
 func (l *testLog) server() *Server {
-	deps := ServerDeps{Ledger: l.Ledger, Index: l, Blocks: l, Lag: func() authorlog.Lag { return l.lag }}
+	deps := ServerDeps{Ledger: l.Ledger, Index: l, Blocks: l, Lag: func() api.LogLag { return l.lag }}
 	deps.Descriptions = descriptions.NewFinder(l.Ledger)
 	deps.Excerpts = NewExcerpts(ServerConfig{}, ExcerptsDeps{}, discard)
 	return NewServer(ServerConfig{FullIndex: true}, deps, discard)

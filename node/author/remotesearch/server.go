@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/descriptions"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -47,7 +47,7 @@ type ServerDeps struct {
 	Shares       sharerLister
 	Blocks       blocklist
 	Descriptions *descriptions.Finder
-	Lag          func() authorlog.Lag // returns the progress of indexing
+	Lag          func() api.LogLag // returns the progress of indexing
 }
 
 type announcer interface {
@@ -64,7 +64,7 @@ type sharerLister interface {
 }
 
 type blocklist interface {
-	OfEntry(*ledger.Entry) *authorlog.Block
+	OfEntry(*ledger.Entry) *api.Block
 }
 
 // A Server answers other nodes' searches. It never logs their words.
@@ -121,7 +121,7 @@ func (s *Server) Requests() map[string]uint64 {
 func (s *Server) checkReady() error {
 	switch {
 	case !s.cfg.FullIndex:
-		return errdefs.ErrNotFound
+		return api.ErrNotFound
 	case s.deps.Lag().Total > 0:
 		return fmt.Errorf("%w: the index is being rebuilt", sentinel.ErrPeerBusy)
 	}
@@ -170,7 +170,7 @@ func (s *Server) limited(ctx context.Context, from peer.ID, respond func(context
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("%w: the request took too long", sentinel.ErrPeerBusy)
 	case errors.Is(err, index.ErrBadQuery):
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	case err != nil:
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -38,7 +38,7 @@ func (s *Server) handleExcerpt(ctx context.Context, from peer.ID, req []byte) ([
 		return nil, err
 	}
 	if _, err := ledger.ParseAuthorID(string(theirs.Author)); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	// A log with only its first entry has no releases, and may be hidden from peers.
 	ours, _ := storedVersion(s.deps.Ledger, theirs.Author)

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -72,7 +72,7 @@ func TestOrdinaryNodeAnswersNoSearch(t *testing.T) {
 	s.Announce(t.Context())
 	for _, op := range s.Operations() {
 		_, err := op.Answer(t.Context(), "a", []byte("{}"))
-		if op.Name != opExcerpt && op.Name != opTexts && !errors.Is(err, errdefs.ErrNotFound) {
+		if op.Name != opExcerpt && op.Name != opTexts && !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("%s: %v", op.Name, err)
 		}
 	}
@@ -128,7 +128,7 @@ func FuzzWire(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s := log.server()
 		check := func(res []byte, err error) {
-			if len(res) > maxResponse || err != nil && !errors.Is(err, errdefs.ErrMalformed) && !errors.Is(err, sentinel.ErrPeerBusy) {
+			if len(res) > maxResponse || err != nil && !errors.Is(err, api.ErrMalformed) && !errors.Is(err, sentinel.ErrPeerBusy) {
 				t.Errorf("%d bytes, %v", len(res), err)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/descriptions"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -44,7 +44,7 @@ func (s *Server) handleTexts(ctx context.Context, from peer.ID, b []byte) ([]byt
 		return nil, err
 	}
 	if len(req.Releases) > maxExcerptProofs {
-		return nil, fmt.Errorf("%w: %d releases, the limit is %d", errdefs.ErrMalformed, len(req.Releases), maxExcerptProofs)
+		return nil, fmt.Errorf("%w: %d releases, the limit is %d", api.ErrMalformed, len(req.Releases), maxExcerptProofs)
 	}
 	return s.limited(ctx, from, func(ctx context.Context) (any, error) { return s.texts(ctx, req.Releases), nil })
 }
@@ -147,7 +147,7 @@ func (c *Client) addTexts(ctx context.Context, p peer.ID, results []Result) erro
 		return err
 	}
 	if len(res.Proofs) > 2*len(req.Releases) { // a title and a description each
-		return fmt.Errorf("%w: %d texts for %d releases", errdefs.ErrMalformed, len(res.Proofs), len(req.Releases))
+		return fmt.Errorf("%w: %d texts for %d releases", api.ErrMalformed, len(res.Proofs), len(req.Releases))
 	}
 	return c.attachTexts(ctx, results, res.Proofs)
 }

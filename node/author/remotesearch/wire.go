@@ -6,7 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -66,11 +66,11 @@ func decodeSearchRequest(b []byte) (index.Query, error) {
 		return index.Query{}, err
 	}
 	if r.Limit < 1 || r.Limit > maxResults {
-		return index.Query{}, fmt.Errorf("%w: the limit must be 1 to %d", errdefs.ErrMalformed, maxResults)
+		return index.Query{}, fmt.Errorf("%w: the limit must be 1 to %d", api.ErrMalformed, maxResults)
 	}
 	parsed, err := index.Parse(r.Text)
 	if err != nil || parsed.Author != "" {
-		return index.Query{}, fmt.Errorf("%w: the text is invalid, or names an author", errdefs.ErrMalformed)
+		return index.Query{}, fmt.Errorf("%w: the text is invalid, or names an author", api.ErrMalformed)
 	}
 	return index.Query{
 		Text:     r.Text,
@@ -103,7 +103,7 @@ func decodeSearchResponse(b []byte, limit int) (searchResponse, error) {
 		return searchResponse{}, err
 	}
 	if len(r.Results) > limit {
-		return searchResponse{}, fmt.Errorf("%w: %d results, the limit is %d", errdefs.ErrMalformed, len(r.Results), limit)
+		return searchResponse{}, fmt.Errorf("%w: %d results, the limit is %d", api.ErrMalformed, len(r.Results), limit)
 	}
 	return r, nil
 }
@@ -123,11 +123,11 @@ func decodeHeadsRequest(b []byte) ([]logVersion, error) {
 		return nil, err
 	}
 	if len(r.Logs) > maxLogs {
-		return nil, fmt.Errorf("%w: %d logs, the limit is %d", errdefs.ErrMalformed, len(r.Logs), maxLogs)
+		return nil, fmt.Errorf("%w: %d logs, the limit is %d", api.ErrMalformed, len(r.Logs), maxLogs)
 	}
 	for _, l := range r.Logs {
 		if _, err := ledger.ParseAuthorID(string(l.Author)); err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 	}
 	return r.Logs, nil

@@ -5,33 +5,14 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
-// Appended is an entry that was added to this author's log, or a proposal for one.
-type Appended struct {
-	Type     string `json:"type"` // entry type
-	What     string `json:"what"` // one-line summary
-	Author   string `json:"author"`
-	Entry    uint64 `json:"entry"`
-	Existed  bool   `json:"existed,omitempty"`  // nothing was added, because the log already had an equivalent entry
-	Proposal string `json:"proposal,omitempty"` // the proposed entry for other key holders to sign, if none was added
-	Image    string `json:"image,omitempty"`    // the endorsed image, as REPOSITORY@DIGEST
-	Text     string `json:"text,omitempty"`     // the text to sign with an OpenPGP key, if requested
-}
-
-// Way are the options common to all signing requests.
-type Way struct {
-	Propose bool `json:"propose,omitempty"` // makes a proposal for others to sign, and adds nothing to the log
-	// Keeper is the address of the node that must store the entry first, or "none". The default is the node's setting.
-	Keeper string `json:"keeper,omitempty"`
-}
-
 // AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if
 // that returns the index of an equivalent entry.
-func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts Way, findExisting func() (uint64, bool, error)) (Appended, error) {
+func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts api.Way, findExisting func() (uint64, bool, error)) (api.Said, error) {
 	out, p, err := signer.appendAndProve(ctx, st, opts, findExisting)
 	if p != nil && !out.Existed {
 		signer.Gossip(ctx, p)
@@ -42,9 +23,9 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 // appendAndProve is AppendStatement for entries that the caller announces. It also returns the new or existing entry
 // with its proof, or nil for a proposal.
 func (signer *Signer) appendAndProve(
-	ctx context.Context, st ledger.Statement, opts Way, findExisting func() (uint64, bool, error),
-) (Appended, *ledger.Proved, error) {
-	out := Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
+	ctx context.Context, st ledger.Statement, opts api.Way, findExisting func() (uint64, bool, error),
+) (api.Said, *ledger.Proved, error) {
+	out := api.Said{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
 	p := &Pending{Statement: st, FindExisting: findExisting}
 	s, err := signer.OpenKeeper(ctx, opts)
 	if err != nil {
@@ -167,7 +148,7 @@ func (signer *Signer) commitAll(ctx context.Context, all []ledger.Statement) ([]
 	}
 	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, all...))
 	if err != nil {
-		return nil, errdefs.SpaceError(WrapBadEntry(err))
+		return nil, api.SpaceError(WrapBadEntry(err))
 	}
 	return proved, signer.indexOwn(ctx, proved...)
 }

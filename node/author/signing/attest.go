@@ -12,24 +12,12 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/intoto"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// AttestRequest asks to attach a signed statement to an image, as an in-toto predicate.
-type AttestRequest struct {
-	Target        string `json:"target"` // the image: a name, a magnet link or a digest
-	PredicateType string `json:"predicate_type,omitempty"`
-	// Predicate is a JSON object. It can also be an in-toto statement about this image, which has its own type: plain,
-	// in a DSSE envelope, in a Sigstore bundle, or in an array of these. With Content, the statement is only checked.
-	Predicate json.RawMessage            `json:"predicate,omitempty"`
-	Content   *authorlog.AttestedContent `json:"content,omitempty"` // where the predicate is, instead of Predicate
-	Way
-}
 
 // BuildAttest builds the unsigned attestation for req. If the image has no release, it is looked up in the registries
 // given by in.
-func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sources) (*ledger.Attest, error) {
+func (signer *Signer) BuildAttest(ctx context.Context, req api.AttestRequest, in Sources) (*ledger.Attest, error) {
 	st := &ledger.Attest{PredicateType: typed.Word(req.PredicateType)}
 	if rec, err := signer.knownImage(ctx, req.Target); err == nil {
 		st.Name, st.Subject = rec.Repo+":"+rec.Tag, rec.Digest
@@ -52,10 +40,10 @@ func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sou
 }
 
 // Attest signs an attestation about a release, or about any other image that [Signer.Endorse] accepts.
-func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources) (Appended, error) {
+func (signer *Signer) Attest(ctx context.Context, req api.AttestRequest, in Sources) (api.Said, error) {
 	st, err := signer.BuildAttest(ctx, req, in)
 	if err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		return signer.findStatement(string(st.Subject), func(s ledger.Statement) bool {
@@ -71,12 +59,12 @@ func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources)
 func setPredicate(st *ledger.Attest, document []byte) error {
 	statements, err := intoto.Parse(document)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if len(statements) > 0 {
 		s, err := selectStatement(statements, st.Subject, st.PredicateType)
 		if err != nil {
-			return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		st.PredicateType, document = s.PredicateType, s.Predicate
 		if st.Content != nil {
@@ -88,7 +76,7 @@ func setPredicate(st *ledger.Attest, document []byte) error {
 	}
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, document); err != nil {
-		return fmt.Errorf("%w: the predicate is not JSON: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: the predicate is not JSON: %w", api.ErrBadRequest, err)
 	}
 	st.Predicate = compact.Bytes()
 	return nil

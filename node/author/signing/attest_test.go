@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestSetPredicate(t *testing.T) {
@@ -44,7 +44,7 @@ func TestSetPredicate(t *testing.T) {
 		}
 		err := setPredicate(st, []byte(tt.document))
 		if tt.wantErr != "" {
-			if !errors.Is(err, errdefs.ErrBadRequest) || !strings.Contains(err.Error(), tt.wantErr) {
+			if !errors.Is(err, api.ErrBadRequest) || !strings.Contains(err.Error(), tt.wantErr) {
 				t.Errorf("%s: got error %v, want %q", tt.name, err, tt.wantErr)
 			}
 		} else if got := st.PredicateType + " " + string(st.Predicate); err != nil || got != tt.want {

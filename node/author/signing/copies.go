@@ -5,8 +5,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Identity identifies the author that a node signs for, and how recent the node's key is. Rank is 1 for the
@@ -56,14 +55,14 @@ func (signer *Signer) checkSoleSigner(ctx context.Context, opts checkOptions) (l
 	case c == nil:
 		return true, nil
 	case c.Decided: // a second change of keys would freeze the log for good
-		return false, fmt.Errorf("%w, at %s", errdefs.ErrReplaced, c.Where())
+		return false, fmt.Errorf("%w, at %s", api.ErrReplaced, c.Where())
 	case !opts.besideCopy:
-		return false, fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
+		return false, fmt.Errorf("%w, at %s", api.ErrCopied, c.Where())
 	}
 	return false, nil
 }
 
-func (signer *Signer) signingCopy() *identity.Copy {
+func (signer *Signer) signingCopy() *api.Copy {
 	for _, c := range signer.deps.CopyFinder.Copies() {
 		if c.Signs {
 			return &c

@@ -8,38 +8,23 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
-// EndorseRequest is a request to sign an approval of an image.
-type EndorseRequest struct {
-	// Target is a reference, a magnet link or a digest, a name in another registry, or the name under
-	// which the image was pushed here.
-	Target  string `json:"target"`
-	Role    string `json:"role,omitempty"`    // the role in which somebody approves it
-	Comment string `json:"comment,omitempty"` // the approver's comment, on one line
-	Ask     bool   `json:"ask,omitempty"`     // only return the text to sign with an OpenPGP key
-	// OpenPGP is the approver's detached signature, in base64, of the text that Ask returns.
-	OpenPGP string `json:"openpgp,omitempty"`
-	// Digest is the digest that Target must still resolve to, if set.
-	Digest string `json:"digest,omitempty"`
-	Way
-}
-
 // Endorse signs an approval of an image. For another author's release it appends an endorsement. For any other image,
 // or with an OpenPGP signature, it appends a signature over the repository and digest.
-func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Sources) (Appended, error) {
+func (signer *Signer) Endorse(ctx context.Context, req api.EndorseRequest, in Sources) (api.Said, error) {
 	find := imageFinder{signer, in}
 	img, err := find.find(ctx, req.Target)
 	if err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	if req.Digest != "" && req.Digest != img.digest.String() {
-		return Appended{}, fmt.Errorf("%w: %s means %s now, and not %.100s", errdefs.ErrUndecided, req.Target, img.digest, req.Digest)
+		return api.Said{}, fmt.Errorf("%w: %s means %s now, and not %.100s", api.ErrUndecided, req.Target, img.digest, req.Digest)
 	}
 	if err := find.checkSignable(img); err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	if !req.Ask && req.OpenPGP == "" && img.publisher != "" && img.publisher != signer.deps.Me.ID {
 		return find.endorse(ctx, img, req)
@@ -47,15 +32,15 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 	s := ledger.ImageSignature{Repository: img.repository(), Digest: img.digest, Role: req.Role, Comment: req.Comment}
 	if req.OpenPGP != "" {
 		if s.OpenPGP, err = detachedSignature(req.OpenPGP); err != nil {
-			return Appended{}, err
+			return api.Said{}, err
 		}
 	}
 	st, err := s.Attest()
 	if err != nil {
-		return Appended{}, WrapBadEntry(err)
+		return api.Said{}, WrapBadEntry(err)
 	}
 	if req.Ask {
-		return Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID), Image: img.String(), Text: string(s.Text())}, nil
+		return api.Said{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID), Image: img.String(), Text: string(s.Text())}, nil
 	}
 	out, err := signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		return signer.findStatement(string(s.Digest), func(other ledger.Statement) bool { return isSameSignature(other, s) })
@@ -64,7 +49,7 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 	return out, err
 }
 
-func (i imageFinder) endorse(ctx context.Context, img signTarget, req EndorseRequest) (Appended, error) {
+func (i imageFinder) endorse(ctx context.Context, img signTarget, req api.EndorseRequest) (api.Said, error) {
 	st := &ledger.Endorse{Author: img.publisher, Repo: img.name, Digest: img.digest, Role: req.Role, Comment: req.Comment}
 	out, err := i.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		return i.findStatement(string(img.digest), func(s ledger.Statement) bool {
@@ -94,14 +79,14 @@ func (i imageFinder) checkSignable(img signTarget) error {
 func detachedSignature(text string) ([]byte, error) {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the OpenPGP signature is not in base64", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: the OpenPGP signature is not in base64", api.ErrBadRequest)
 	}
 	found, err := openpgp.ReadSignatures(b)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if len(found) != 1 {
-		return nil, fmt.Errorf("%w: %d OpenPGP signatures at once; add them one by one", errdefs.ErrBadRequest, len(found))
+		return nil, fmt.Errorf("%w: %d OpenPGP signatures at once; add them one by one", api.ErrBadRequest, len(found))
 	}
 	return found[0].Bytes(), nil
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -93,8 +93,8 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 		return upstreamImage(ctx, name, i.sources.Registries)
 	}
 	img, err := i.findOwn(ctx, "", name)
-	if errdefs.IsNotFound(err) {
-		err = fmt.Errorf("%w: %s, and nothing was pushed here as %s; for Docker Hub's image, write docker.io/%s", errdefs.ErrNoAlias, first, name, name)
+	if api.IsNotFound(err) {
+		err = fmt.Errorf("%w: %s, and nothing was pushed here as %s; for Docker Hub's image, write docker.io/%s", api.ErrNoAlias, first, name, name)
 	}
 	return img, err
 }
@@ -104,10 +104,10 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return signTarget{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return signTarget{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	d, err := r.DigestToSign(ctx, ref)
-	if err != nil && (ref.Digest == "" || ctx.Err() != nil || errors.Is(err, errdefs.ErrNotFound)) {
+	if err != nil && (ref.Digest == "" || ctx.Err() != nil || errors.Is(err, api.ErrNotFound)) {
 		return signTarget{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
 	if ref.Digest != "" {
@@ -123,10 +123,10 @@ func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, 
 func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarget, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if err != nil {
-		return signTarget{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return signTarget{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	rec, err := i.knownImage(ctx, ref.String())
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		return signTarget{}, err
 	}
 	released := err == nil
@@ -139,7 +139,7 @@ func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarge
 	case released:
 		return signTarget{}, fmt.Errorf(
 			"%w: %s was released as %s, but %s was pushed here; name the one that you mean: me/%s@DIGEST",
-			errdefs.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
+			api.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
 	case there == "":
 		return signTarget{}, err
 	}
@@ -167,7 +167,7 @@ func pushedDigest(s LocalRegistry, name string, ref image.Ref) (digest.Digest, e
 // findByDigest returns the repository that contains image d. An unreleased image must be in exactly one.
 func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTarget, error) {
 	rec, err := i.knownImage(ctx, d.String())
-	if err == nil || !errdefs.IsNotFound(err) {
+	if err == nil || !api.IsNotFound(err) {
 		return releasedImage(rec), err
 	}
 	pulled, perr := i.sources.Registries.NamesOf(d)
@@ -192,11 +192,11 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 	}
 	switch len(all) {
 	case 0:
-		return signTarget{}, fmt.Errorf("%w: this node does not know in which repository %s is; name it, as in quay.io/org/app@%s", errdefs.ErrNotFound, d, d)
+		return signTarget{}, fmt.Errorf("%w: this node does not know in which repository %s is; name it, as in quay.io/org/app@%s", api.ErrNotFound, d, d)
 	case 1:
 		return all[0], nil
 	}
-	return signTarget{}, fmt.Errorf("%w: %s is in several repositories, but a signature covers one: name %s or %s", errdefs.ErrBadRequest, d, all[0], all[1])
+	return signTarget{}, fmt.Errorf("%w: %s is in several repositories, but a signature covers one: name %s or %s", api.ErrBadRequest, d, all[0], all[1])
 }
 
 // knownImage resolves a name, magnet link or digest to a release in the local ledger.
@@ -207,7 +207,7 @@ func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record
 			return index.Record{}, err
 		}
 		if len(records) == 0 {
-			return index.Record{}, fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, text)
+			return index.Record{}, fmt.Errorf("%w: no author known to this node has released %s", api.ErrNotFound, text)
 		}
 		return records[0], nil
 	}

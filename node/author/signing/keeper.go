@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 )
@@ -38,7 +38,7 @@ type KeeperConfig struct {
 
 // OpenKeeper connects to the keeper that opts or the setting names, and makes both copies of the log equal. It returns
 // nil if there is no keeper.
-func (signer *Signer) OpenKeeper(ctx context.Context, opts Way) (*keeper.Session, error) {
+func (signer *Signer) OpenKeeper(ctx context.Context, opts api.Way) (*keeper.Session, error) {
 	signer.deps.Syncer.Deferred.End()
 	return signer.openKeeper(ctx, opts, false)
 }
@@ -47,11 +47,11 @@ func (signer *Signer) OpenKeeper(ctx context.Context, opts Way) (*keeper.Session
 func (signer *Signer) ConfirmKeeper(ctx context.Context, address string) error {
 	switch {
 	case signer.deps.Keeper.IsJob:
-		return fmt.Errorf("%w: a key for CI cannot confirm a log; use the author's machine", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: a key for CI cannot confirm a log; use the author's machine", api.ErrBadRequest)
 	case signer.deps.Me.Restored.Unsure():
-		return fmt.Errorf("%w: %s", errdefs.ErrRestored, signer.deps.Me.Restored.Lacks())
+		return fmt.Errorf("%w: %s", api.ErrRestored, signer.deps.Me.Restored.Lacks())
 	}
-	s, err := signer.openKeeper(ctx, Way{Keeper: address}, true)
+	s, err := signer.openKeeper(ctx, api.Way{Keeper: address}, true)
 	s.Close()
 	return err
 }
@@ -64,24 +64,24 @@ func (signer *Signer) isSoleSigner() bool {
 }
 
 // HasKeeper reports whether opts or the setting names a keeper.
-func (signer *Signer) HasKeeper(opts Way) bool {
+func (signer *Signer) HasKeeper(opts api.Way) bool {
 	address, err := signer.keeperAddress(opts)
 	return err == nil && address != keeper.NoKeeper
 }
 
-func (signer *Signer) keeperAddress(opts Way) (string, error) {
+func (signer *Signer) keeperAddress(opts api.Way) (string, error) {
 	return keeper.NormalizeSetting(cmp.Or(opts.Keeper, signer.deps.Keeper.Address, keeper.NoKeeper))
 }
 
-func (signer *Signer) openKeeper(ctx context.Context, opts Way, nobodyElse bool) (*keeper.Session, error) {
+func (signer *Signer) openKeeper(ctx context.Context, opts api.Way, nobodyElse bool) (*keeper.Session, error) {
 	address, err := signer.keeperAddress(opts)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%w: the keeper: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: the keeper: %w", api.ErrBadRequest, err)
 	case address == keeper.NoKeeper || opts.Propose:
 		return nil, nil
 	case signer.deps.KeeperNet == nil:
-		return nil, fmt.Errorf("asking the keeper: %w", errdefs.ErrOffline)
+		return nil, fmt.Errorf("asking the keeper: %w", api.ErrOffline)
 	}
 	me := signer.deps.Me
 	own := keeper.Signer{
@@ -135,7 +135,7 @@ func (signer *Signer) offerNewLog(ctx context.Context, to peer.ID) error {
 func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) (err error) {
 	me := signer.deps.Me.ID
 	if least := signer.deps.Keeper.MinSize; s.Head.Size < least {
-		return fmt.Errorf("%w: %d entries, and the keeper has %d", errdefs.ErrBehind, least, s.Head.Size)
+		return fmt.Errorf("%w: %d entries, and the keeper has %d", api.ErrBehind, least, s.Head.Size)
 	}
 	if UsesProofs(s) {
 		return nil
@@ -149,7 +149,7 @@ func (signer *Signer) catchUpWithKeeper(ctx context.Context, s *keeper.Session) 
 			return nil
 		}
 		s.Close()
-		return fmt.Errorf("%w: %v", errdefs.ErrKeeperAbsent, err)
+		return fmt.Errorf("%w: %v", api.ErrKeeperAbsent, err)
 	})
 }
 
@@ -190,7 +190,7 @@ func (signer *Signer) takeTurn(ctx context.Context, s *keeper.Session, build bat
 		})
 	}
 	if err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	defer s.EndTurn()
 	err = s.Append(ctx, b)
@@ -202,7 +202,7 @@ func (signer *Signer) takeTurn(ctx context.Context, s *keeper.Session, build bat
 	case len(b.Leaves) == 0 || UsesProofs(s):
 		return nil
 	}
-	return errdefs.SpaceError(signer.deps.Syncer.AppendAt(context.WithoutCancel(ctx), signer.deps.Me.ID, b))
+	return api.SpaceError(signer.deps.Syncer.AppendAt(context.WithoutCancel(ctx), signer.deps.Me.ID, b))
 }
 
 // signBatch signs the new ones among all as the entries after head, without storing them.
@@ -266,7 +266,7 @@ func (signer *Signer) checkReadyAt(ctx context.Context, head keeper.Head) error 
 	if err == nil {
 		err = signer.checkWitnessedSize(ctx)
 	}
-	if errors.Is(err, errdefs.ErrBehind) { // perhaps only because the lease has ended
+	if errors.Is(err, api.ErrBehind) { // perhaps only because the lease has ended
 		return fmt.Errorf("%w: %w", keeper.ErrMoved, err)
 	}
 	if err != nil {
@@ -287,7 +287,7 @@ func (signer *Signer) checkAnswered(ctx context.Context) error {
 		return nil
 	}
 	if string(position) == strconv.FormatUint(signer.deps.Syncer.LocalSize(ctx, signer.deps.Me.ID), 10) {
-		return errdefs.ErrUnanswered
+		return api.ErrUnanswered
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
@@ -68,7 +68,7 @@ func (signer *Signer) dialKeeper(ctx context.Context, address string, own keeper
 		signer.recordKeeper(s.Address)
 		return s, nil
 	}
-	isAway := errors.Is(err, errdefs.ErrKeeperAbsent) || errors.Is(err, errdefs.ErrKeeperChanged)
+	isAway := errors.Is(err, api.ErrKeeperAbsent) || errors.Is(err, api.ErrKeeperChanged)
 	if c := signer.Keeper(); isAway && c.Address == contactAt(address).Address {
 		c.Failed = time.Now()
 		signer.keeperContact.Store(&c)

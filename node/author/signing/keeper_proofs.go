@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
@@ -26,7 +27,7 @@ func (signer *Signer) mayDeferLog() bool {
 
 // OpenKeeperToPublish is [Signer.OpenKeeper], but may leave the log at the keeper. The caller must call
 // [Signer.Settle] or [Signer.FetchLog] before each use of the local log.
-func (signer *Signer) OpenKeeperToPublish(ctx context.Context, opts Way) (*keeper.Session, error) {
+func (signer *Signer) OpenKeeperToPublish(ctx context.Context, opts api.Way) (*keeper.Session, error) {
 	return signer.openKeeper(ctx, opts, false)
 }
 

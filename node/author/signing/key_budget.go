@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -38,7 +38,7 @@ func (signer *Signer) checkRotation(keys int) error {
 	if err != nil || left > reservedRecoveries {
 		return err
 	}
-	return fmt.Errorf("%w: %s", errdefs.ErrBadRequest, keyWarning(left))
+	return fmt.Errorf("%w: %s", api.ErrBadRequest, keyWarning(left))
 }
 
 // keyWarning returns the warning for the given number of remaining key changes, or "" if enough remain.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/signing"
@@ -55,7 +56,7 @@ func TestRotationsLeaveTwoRecoveries(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, rotated := signer.RotateKeys(ctx)
-	_, proposed := signer.ProposeKeys(ctx, signing.KeyChange{Threshold: 1})
+	_, proposed := signer.ProposeKeys(ctx, api.KeyChange{Threshold: 1})
 	for _, err := range []error{rotated, proposed} {
 		if err == nil || !strings.Contains(err.Error(), "author recover") {
 			t.Fatalf("a rotation into the reserve: %v", err)
@@ -63,7 +64,7 @@ func TestRotationsLeaveTwoRecoveries(t *testing.T) {
 	}
 	for i, want := range []error{nil, nil, ledger.ErrTooLarge} {
 		size := uint64(current + 2 + 2*i)
-		if _, err := signer.RecoverKeys(ctx, signing.RecoverRequest{VoidFrom: &size}); !errors.Is(err, want) {
+		if _, err := signer.RecoverKeys(ctx, api.RecoverRequest{VoidFrom: &size}); !errors.Is(err, want) {
 			t.Fatalf("recovery %d: got %v, want %v", i+1, err, want)
 		}
 	}

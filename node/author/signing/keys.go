@@ -10,48 +10,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
-
-// AuthorStatus describes an author's signing keys, log and quota, according to this node's copy of the log.
-type AuthorStatus struct {
-	Author string           `json:"author"`
-	Names  []authorlog.Name `json:"names,omitempty"` // the author's verified domains and accounts
-	Keys   []string         `json:"keys"`            // fingerprints of the author's signing keys
-	// VerifierKeys are the signing keys as C2SP vkeys, with which other tools can verify the log's checkpoints.
-	VerifierKeys  []string `json:"verifier_keys"`
-	Threshold     int      `json:"threshold"`
-	Next          []string `json:"next"` // fingerprints of the next keys; none: the keys can never change
-	NextThreshold int      `json:"next_threshold"`
-	Size          uint64   `json:"size"`    // number of entries in the log
-	Work          int      `json:"work"`    // difficulty of the log's proof of work, in bits
-	Vouches       int      `json:"vouches"` // number of trusted authors who vouch for it
-	Room          int64    `json:"room"`    // the log's quota on this node in bytes; 0 if unlimited
-	Used          int64    `json:"used"`    // size of the log on this node in bytes
-	Retired       bool     `json:"retired"`
-	Frozen        string   `json:"frozen,omitempty"`
-	Thaws         bool     `json:"thaws,omitempty"` // dockchain author recover can unfreeze the log
-	CanSign       bool     `json:"can_sign"`        // the key is on this node
-
-	// QuotaWarning says that your own log is close to the quota that other nodes give it.
-	QuotaWarning string `json:"quota_warning,omitempty"`
-	// KeyWarning says that your own log allows few more changes of keys.
-	KeyWarning string `json:"key_warning,omitempty"`
-
-	RevokedKeys []RevokedKey        `json:"revoked_keys,omitempty"`
-	Vouchers    []authorlog.Voucher `json:"vouchers,omitempty"`    // authors who vouch for this one
-	VouchesFor  []authorlog.Voucher `json:"vouches_for,omitempty"` // authors for whom this one vouches
-}
-
-// RevokedKey is a revoked signing key of an author. Its signatures are valid only up to a given entry of the author's
-// log.
-type RevokedKey struct {
-	Key       string `json:"key"`        // fingerprint of the revoked key
-	Entry     uint64 `json:"entry"`      // the entry that revokes it
-	LastValid uint64 `json:"last_valid"` // the last entry for which the key is valid
-}
 
 // Keys in a log's state (see package ledger) that record retirement and revoked keys.
 const (
@@ -60,48 +21,48 @@ const (
 )
 
 // Author returns the keys, quota and vouches of the named author.
-func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, error) {
+func (signer *Signer) Author(ctx context.Context, name string) (api.AuthorStatus, error) {
 	signer.deps.Syncer.RequireAuthor(ctx, name)
 	author, head, err := signer.deps.Reader.LogOf(name)
 	if err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	s, err := signer.describeKeys(author)
 	if err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	s.Size, s.Names = head.Size, signer.deps.Catalog.Claims().NamesOf(author)
 	if err := signer.describeQuota(ctx, author, &s); err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	if author == signer.deps.Me.ID && !s.Retired {
 		left, err := signer.keyChangesLeft(len(s.Keys))
 		if err != nil {
-			return AuthorStatus{}, err
+			return api.AuthorStatus{}, err
 		}
 		s.KeyWarning = keyWarning(left)
 	}
 	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	return s, nil
 }
 
 // OwnState returns the part of [Signer.Author] that says whether this node can go on signing. It is cheap enough to
 // poll.
-func (signer *Signer) OwnState(ctx context.Context) (AuthorStatus, error) {
+func (signer *Signer) OwnState(ctx context.Context) (api.AuthorStatus, error) {
 	s, err := signer.describeKeys(signer.deps.Me.ID)
 	s.QuotaWarning = signer.QuotaWarning(ctx)
 	return s, err
 }
 
 // describeKeys returns an author's keys, and whether they can sign.
-func (signer *Signer) describeKeys(author ledger.AuthorID) (AuthorStatus, error) {
+func (signer *Signer) describeKeys(author ledger.AuthorID) (api.AuthorStatus, error) {
 	keys, err := signer.deps.Ledger.Keys(author)
 	if err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
-	s := AuthorStatus{
+	s := api.AuthorStatus{
 		Author: string(author), Keys: []string{}, VerifierKeys: []string{}, Threshold: keys.Threshold,
 		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold,
 	}
@@ -111,10 +72,10 @@ func (signer *Signer) describeKeys(author ledger.AuthorID) (AuthorStatus, error)
 		s.VerifierKeys = append(s.VerifierKeys, vkey.String())
 	}
 	if s.Retired, err = signer.IsRetired(author); err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	if s.Frozen, err = signer.deps.Reader.FrozenReason(author); err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
 	if author == signer.deps.Me.ID {
@@ -124,7 +85,7 @@ func (signer *Signer) describeKeys(author ledger.AuthorID) (AuthorStatus, error)
 }
 
 // addRevocationsAndVouches fills in s.RevokedKeys, s.Vouchers and s.VouchesFor.
-func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) (err error) {
+func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledger.AuthorID, s *api.AuthorStatus) (err error) {
 	items, err := signer.deps.Ledger.States(author)
 	if err != nil {
 		return err
@@ -138,7 +99,7 @@ func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledge
 		if err := json.Unmarshal(it.Value, &v); err != nil {
 			return fmt.Errorf("reading the state of the log: %w", err)
 		}
-		s.RevokedKeys = append(s.RevokedKeys, RevokedKey{key, v.Index, v.LastValid})
+		s.RevokedKeys = append(s.RevokedKeys, api.RevokedKey{key, v.Index, v.LastValid})
 	}
 	if s.Vouchers, err = signer.deps.Catalog.VouchersFor(author); err != nil {
 		return err
@@ -180,13 +141,13 @@ func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 // WrapBadEntry wraps a ledger.ErrBadEntry in ErrBadRequest. Other errors are returned unchanged.
 func WrapBadEntry(err error) error {
 	if errors.Is(err, ledger.ErrBadEntry) {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return err
 }
 
 // describeQuota fills in the quota, usage, proof of work and vouch count of s.
-func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) error {
+func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID, s *api.AuthorStatus) error {
 	begin, err := signer.deps.Ledger.Leaves(author, 0, 1)
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // knownHeadKey is the database key of the knownHead, an encoded ledger.Proved.
@@ -67,7 +67,7 @@ func (k *knownHead) add(head *ledger.Proved) error {
 	}
 	k.head = head
 	if err := k.bucket.Update(func(tx kv.Txn) error { return tx.Set(knownHeadKey, head.Encode()) }); err != nil {
-		return fmt.Errorf("saving the newest known head of your log: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving the newest known head of your log: %w", api.SpaceError(err))
 	}
 	return nil
 }
@@ -85,11 +85,11 @@ func (signer *Signer) checkKnownHead(opts checkOptions) error {
 		return err
 	case gap.Keys && opts.withoutMissing:
 		return fmt.Errorf("%w; that change is among the missing entries, and a second one would freeze your log for good",
-			errdefs.ErrReplaced)
+			api.ErrReplaced)
 	case !gap.Keys && signer.deps.Validator.IsFrozen(signer.deps.Me.ID):
 		return nil // the ledger accepts only a change of keys, which abandons the other history
 	default:
-		return fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, gap.Want, gap.Have)
+		return fmt.Errorf("%w: %d entries, and this node has %d", api.ErrBehind, gap.Want, gap.Have)
 	}
 }
 

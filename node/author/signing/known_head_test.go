@@ -6,7 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/signing"
@@ -53,11 +53,11 @@ func TestKnownHead(t *testing.T) {
 	}{
 		{"none", nil, nil, nil, nil},
 		{"forged", heads{&forged}, nil, nil, nil},
-		{"newer", heads{short}, nil, errdefs.ErrBehind, nil},
+		{"newer", heads{short}, nil, api.ErrBehind, nil},
 		{"caught up", heads{short}, getFirst, nil, nil},
-		{"an older one is replayed", heads{short, long, short}, getFirst, errdefs.ErrBehind, nil},
+		{"an older one is replayed", heads{short, long, short}, getFirst, api.ErrBehind, nil},
 		{"abandoned", heads{long}, func(t *testing.T, me *authortest.Author) { rotate(t, me) }, nil, nil},
-		{"a change of keys", heads{long, rotated, long}, nil, errdefs.ErrBehind, errdefs.ErrReplaced},
+		{"a change of keys", heads{long, rotated, long}, nil, api.ErrBehind, api.ErrReplaced},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			stores := authortest.OpenStores(t)

@@ -6,36 +6,26 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
-// KeyChange requests a proposal to change an author's keys. The new key set consists of this node's next key and the
-// keys of Holders.
-type KeyChange struct {
-	Threshold int      `json:"threshold"`           // how many of the keys must sign
-	Holders   []string `json:"holders,omitempty"`   // the other key holders, each an encoded ledger.Holder
-	VoidFrom  uint64   `json:"void_from,omitempty"` // revokes entries from this one on; 0: none
-	// WithoutMissing abandons entries that other nodes have seen but that no peer serves. It needs VoidFrom.
-	WithoutMissing bool `json:"without_missing,omitempty"`
-}
-
 // ProposeKeys returns a proposal to change the author's keys. The new keys must sign it.
-func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
+func (signer *Signer) ProposeKeys(ctx context.Context, req api.KeyChange) (api.Said, error) {
 	signer.appendMu.Lock()
 	defer signer.appendMu.Unlock()
 	next, err := signer.deps.Me.Files.Next()
 	if err != nil {
-		return Appended{}, fmt.Errorf("reading the next key: %w", err)
+		return api.Said{}, fmt.Errorf("reading the next key: %w", err)
 	}
 	upcoming, err := signer.deps.Me.Files.Upcoming()
 	if err != nil {
-		return Appended{}, fmt.Errorf("creating the key after the next: %w", err)
+		return api.Said{}, fmt.Errorf("creating the key after the next: %w", err)
 	}
 	holders, err := parseHolders(req.Holders)
 	if err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	set := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Next: []string{upcoming.Public().Fingerprint()}}.With(req.Threshold, holders...)
 	var st ledger.Statement = &ledger.Rotate{KeySet: set}
@@ -44,11 +34,11 @@ func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended,
 	}
 	opts := checkOptions{withoutMissing: req.WithoutMissing && req.VoidFrom > 0}
 	if err := signer.ensureReady(ctx, opts); err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	if req.VoidFrom == 0 {
 		if err := signer.checkRotation(len(set.Keys)); err != nil {
-			return Appended{}, err
+			return api.Said{}, err
 		}
 	}
 	return signer.propose(ctx, st, next)
@@ -59,7 +49,7 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 	for _, line := range lines {
 		h, err := ledger.ParseHolder([]byte(line))
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		holders = append(holders, h)
 	}
@@ -67,25 +57,25 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 }
 
 // proposeIfNew returns a proposal for p, unless the log has it.
-func (signer *Signer) proposeIfNew(ctx context.Context, p *Pending) (Appended, error) {
+func (signer *Signer) proposeIfNew(ctx context.Context, p *Pending) (api.Said, error) {
 	signer.appendMu.Lock()
 	defer signer.appendMu.Unlock()
 	if err := signer.ensureReady(ctx, checkOptions{}); err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	if fresh, _, err := newAmong([]*Pending{p}, signer.prover(ctx)); len(fresh) == 0 {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	return signer.propose(ctx, p.Statement, signer.deps.Me.Key)
 }
 
 // propose returns a proposal for st that is signed with key, for the other key holders to sign. The caller holds
 // appendMu, and has called ensureReady.
-func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
-	out := Appended{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
+func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledger.Key) (api.Said, error) {
+	out := api.Said{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
 	p, err := signer.deps.Ledger.Propose(ctx, signer.deps.Me.ID, st, key)
 	if err != nil {
-		return out, errdefs.SpaceError(WrapBadEntry(err))
+		return out, api.SpaceError(WrapBadEntry(err))
 	}
 	said, err := p.Verify()
 	if err != nil {
@@ -101,21 +91,21 @@ type Upload func(s *keeper.Session, r *ledger.Release) error
 // AppendProposal adds this node's signature to an entry that enough other key holders have signed, and appends it. Once
 // the entry is in the log it is returned, even with an error. The caller announces it.
 func (signer *Signer) AppendProposal(
-	ctx context.Context, prop *ledger.Proposal, opts Way, upload Upload,
-) (_ Appended, proved *ledger.Proved, _ error) {
+	ctx context.Context, prop *ledger.Proposal, opts api.Way, upload Upload,
+) (_ api.Said, proved *ledger.Proved, _ error) {
 	said, err := prop.Verify()
 	if err != nil {
-		return Appended{}, nil, WrapBadEntry(err)
+		return api.Said{}, nil, WrapBadEntry(err)
 	}
 	e, changesKeys := said.Entry, said.MustChange > 0
-	out := Appended{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
+	out := api.Said{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
 	if e.Author != signer.deps.Me.ID {
-		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
+		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", api.ErrNotYours, e.Author)
 	}
 	if changesKeys {
 		opts.Keeper = keeper.NoKeeper
 	}
-	s, err := signer.OpenKeeper(ctx, Way{Keeper: opts.Keeper})
+	s, err := signer.OpenKeeper(ctx, api.Way{Keeper: opts.Keeper})
 	if err != nil {
 		return out, nil, err
 	}
@@ -189,7 +179,7 @@ func (signer *Signer) appendProposalHere(
 	}
 	proved, err := signer.deps.Ledger.AppendProposal(ctx, prop)
 	if err != nil {
-		return nil, errdefs.SpaceError(WrapBadEntry(err))
+		return nil, api.SpaceError(WrapBadEntry(err))
 	}
 	if changesKeys {
 		if key, err = signer.settleKeyFiles(); err == nil {
@@ -205,7 +195,7 @@ func (signer *Signer) appendProposalHere(
 // checks for a key change. Otherwise it checks for an ordinary log entry, and also fails if the log is frozen.
 func (signer *Signer) CheckSingleKey(change bool) error {
 	if f, err := signer.deps.Ledger.Fault(signer.deps.Me.ID); err == nil && !change && !f.Final() {
-		return fmt.Errorf("%w: its first %d entries stay valid", errdefs.ErrOwnFrozen, f.Common)
+		return fmt.Errorf("%w: its first %d entries stay valid", api.ErrOwnFrozen, f.Common)
 	}
 	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err != nil {
@@ -216,7 +206,7 @@ func (signer *Signer) CheckSingleKey(change bool) error {
 		must = keys.NextThreshold
 	}
 	if must > 1 {
-		return fmt.Errorf("%w: %d keys", errdefs.ErrNeedsOthers, must)
+		return fmt.Errorf("%w: %d keys", api.ErrNeedsOthers, must)
 	}
 	return nil
 }

@@ -9,41 +9,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/notices"
 )
-
-// RecoverRequest is a request to replace the author's keys after the signing key was stolen or the author's log has
-// forked.
-type RecoverRequest struct {
-	// VoidFrom is the first entry to revoke. If nil, a frozen log is revoked from the point where it forked;
-	// otherwise, with WithoutMissing or Alone, nothing is revoked. A dry run accepts any number beyond the log's end.
-	VoidFrom *uint64 `json:"void_from,omitempty"`
-	// WithoutMissing abandons entries that other nodes have seen but that no peer serves.
-	WithoutMissing bool `json:"without_missing,omitempty"`
-	// Alone also gives this node a new peer id, which no copy of its data directory has.
-	Alone bool `json:"alone,omitempty"`
-	// SignAgain selects, by log index, which revocations, member removals and similar entries the new key signs again
-	// after the recovery invalidates them. If omitted, all are signed again.
-	SignAgain *[]uint64 `json:"sign_again,omitempty"`
-	// DryRun only lists the entries, and leaves the keys as they are.
-	DryRun bool `json:"dry_run,omitempty"`
-}
-
-// Recovered is the result of a key recovery: the author's new keys, and the log entries that are no longer valid.
-type Recovered struct {
-	AuthorStatus
-	VoidFrom uint64               `json:"void_from"`
-	Dropped  []authorlog.LogEntry `json:"dropped"` // entries that no longer count, the first 1,000 of them
-	// Protective lists the log entries invalidated by the recovery that had withdrawn trust or access, such as
-	// revocations and removals of members. Those of another history have an index beyond the end of the log.
-	Protective []authorlog.LogEntry `json:"protective,omitempty"`
-	// SignedAgain are the indexes of the voided entries that the new key has signed again.
-	SignedAgain []uint64 `json:"signed_again,omitempty"`
-	// MovedBack lists the tags that had another image in a voided entry or in another history.
-	MovedBack []MovedTag `json:"moved_back,omitempty"`
-}
 
 // maxDropped limits how many invalidated log entries the result of a key recovery lists.
 const maxDropped = 1000
@@ -52,33 +21,33 @@ const maxDropped = 1000
 // Invalidated entries that withdrew trust or access, such as revocations, are signed again in the same commit. It also
 // unfreezes a forked log: the valid branch is the one signed with the successor key that the author declared in
 // advance.
-func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
+func (signer *Signer) RecoverKeys(ctx context.Context, req api.RecoverRequest) (api.Recovered, error) {
 	opts := checkOptions{besideCopy: true, withoutMissing: req.WithoutMissing}
 	if req.DryRun {
 		return signer.previewRecovery(ctx, req, opts)
 	}
-	var out Recovered
+	var out api.Recovered
 	status, err := signer.rekey(ctx, opts, func() (plan rekeyPlan, err error) {
 		out, plan, err = signer.planRecovery(ctx, req)
 		return plan, err
 	})
 	if err != nil {
-		return Recovered{}, err
+		return api.Recovered{}, err
 	}
 	out.AuthorStatus = status
 	return out, nil
 }
 
-func (signer *Signer) previewRecovery(ctx context.Context, req RecoverRequest, opts checkOptions) (Recovered, error) {
+func (signer *Signer) previewRecovery(ctx context.Context, req api.RecoverRequest, opts checkOptions) (api.Recovered, error) {
 	signer.appendMu.Lock()
 	err := signer.ensureLogComplete(ctx, opts)
 	signer.appendMu.Unlock()
 	if err != nil {
-		return Recovered{}, err
+		return api.Recovered{}, err
 	}
 	out, _, err := signer.planRecovery(ctx, req)
 	if err != nil {
-		return Recovered{}, err
+		return api.Recovered{}, err
 	}
 	out.AuthorStatus, err = signer.Author(ctx, authorlog.SelfAuthor)
 	return out, err
@@ -86,19 +55,19 @@ func (signer *Signer) previewRecovery(ctx context.Context, req RecoverRequest, o
 
 // planRecovery prepares a key recovery without changing the log. It returns the report for the user, and a plan that
 // says which log entries to invalidate and which of them, such as revocations, to sign again with the new key.
-func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Recovered, rekeyPlan, error) {
+func (signer *Signer) planRecovery(ctx context.Context, req api.RecoverRequest) (api.Recovered, rekeyPlan, error) {
 	from, err := signer.voidFrom(req)
 	if err != nil {
-		return Recovered{}, rekeyPlan{}, err
+		return api.Recovered{}, rekeyPlan{}, err
 	}
-	out, plan := Recovered{VoidFrom: from, Dropped: []authorlog.LogEntry{}}, rekeyPlan{voidFrom: &from}
+	out, plan := api.Recovered{VoidFrom: from, Dropped: []api.LogEntry{}}, rekeyPlan{voidFrom: &from}
 	if isEmpty, err := signer.voidsNothing(from); err != nil || (isEmpty && req.SignAgain == nil) {
 		return out, plan, err // the log may be long, so do not read it
 	}
 	granted := map[grant]time.Time{}
 	invited := map[string]bool{} // member keys listed before the first voided entry
 	// offer lists e under the number in shown, and plans to sign it again if req selects it.
-	offer := func(e *ledger.Entry, shown authorlog.LogEntry) error {
+	offer := func(e *ledger.Entry, shown api.LogEntry) error {
 		again := signer.deps.FounderKey != nil && signer.deps.FounderKey.RemovesFounderKey(e) // never optional
 		if !again && isProtective(e, granted) {
 			out.Protective = append(out.Protective, shown)
@@ -139,7 +108,7 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 	for _, index := range *req.SignAgain {
 		if !slices.Contains(out.SignedAgain, index) {
 			return out, plan, fmt.Errorf("%w: entry %d is not among the protective entries from %d on",
-				errdefs.ErrBadRequest, index, from)
+				api.ErrBadRequest, index, from)
 		}
 	}
 	return out, plan, nil
@@ -157,7 +126,7 @@ func (signer *Signer) voidsNothing(from uint64) (bool, error) {
 // foreignProtective returns the protective statements that only another history of this author's log has. Any change
 // of keys undoes them, unless it signs them again.
 func (signer *Signer) foreignProtective(ctx context.Context) ([]ledger.Statement, error) {
-	_, plan, err := signer.planRecovery(ctx, RecoverRequest{VoidFrom: new(uint64(math.MaxUint64))})
+	_, plan, err := signer.planRecovery(ctx, api.RecoverRequest{VoidFrom: new(uint64(math.MaxUint64))})
 	return plan.signAgain, err
 }
 
@@ -167,12 +136,12 @@ func (signer *Signer) checkNoForeignProtective(ctx context.Context) error {
 	if err != nil || len(undone) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w: this would undo revocations or removals in the other history", errdefs.ErrOwnFrozen)
+	return fmt.Errorf("%w: this would undo revocations or removals in the other history", api.ErrOwnFrozen)
 }
 
 // eachForeignRestriction calls f for each restriction that only another history of this author's log has. Users select
 // entries by number, so shown.Index is one that no other entry has: 1003 for entry 3.
-func (signer *Signer) eachForeignRestriction(f func(e *ledger.Entry, shown authorlog.LogEntry) error) error {
+func (signer *Signer) eachForeignRestriction(f func(e *ledger.Entry, shown api.LogEntry) error) error {
 	l, me := signer.deps.Ledger, signer.deps.Me.ID
 	head, headErr := l.Head(me)
 	valid, validErr := l.StandingSize(me)
@@ -226,7 +195,7 @@ func (signer *Signer) recordGrant(granted map[grant]time.Time, e *ledger.Entry) 
 }
 
 // voidFrom returns the index of the first entry that req revokes.
-func (signer *Signer) voidFrom(req RecoverRequest) (uint64, error) {
+func (signer *Signer) voidFrom(req api.RecoverRequest) (uint64, error) {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
 		return 0, err
@@ -242,5 +211,5 @@ func (signer *Signer) voidFrom(req RecoverRequest) (uint64, error) {
 	case req.WithoutMissing, req.Alone:
 		return head.Size, nil
 	}
-	return 0, fmt.Errorf("%w: the log is not frozen, so name the first entry to revoke", errdefs.ErrBadRequest)
+	return 0, fmt.Errorf("%w: the log is not frozen, so name the first entry to revoke", api.ErrBadRequest)
 }

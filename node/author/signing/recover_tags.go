@@ -9,26 +9,15 @@ import (
 	"sort"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// MovedTag is a tag that a recovery gives back to an earlier image.
-type MovedTag struct {
-	Ref  string `json:"ref"`  // me/REPO:TAG
-	From string `json:"from"` // the digest that it loses
-	To   string `json:"to"`   // the digest that it has after the recovery
-	// OtherHistory is set if the lost release is not in this node's log.
-	OtherHistory bool `json:"other_history,omitempty"`
-	Local        bool `json:"local,omitempty"` // the image that the tag loses is on this node
-	// WasRevoked is set if the release that the tag returns to is revoked. As the current one, it may be valid again.
-	WasRevoked bool `json:"was_revoked,omitempty"`
-}
-
 // movedTags returns the tags that change their image if the entries from voidFrom on, and all other histories, no
 // longer count.
-func (signer *Signer) movedTags(ctx context.Context, voidFrom uint64) (moved []MovedTag, _ error) {
+func (signer *Signer) movedTags(ctx context.Context, voidFrom uint64) (moved []api.MovedTag, _ error) {
 	l, me := signer.deps.Ledger, signer.deps.Me.ID
 	var logged []*ledger.Entry
 	logErr := l.EntriesOf(ctx, me, 0, func(e *ledger.Entry) error {
@@ -58,7 +47,7 @@ func (signer *Signer) movedTags(ctx context.Context, voidFrom uint64) (moved []M
 			if err != nil {
 				return nil, err
 			}
-			moved = append(moved, MovedTag{
+			moved = append(moved, api.MovedTag{
 				Ref:          authorlog.SelfAuthor + "/" + name,
 				From:         from.String(),
 				To:           to.Release.Image.Digest.String(),

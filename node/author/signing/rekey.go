@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
@@ -32,7 +32,7 @@ type rekeyPlan struct {
 // RotateKeys replaces the author's keys with new ones that no backup or clone of the data directory has. If the author
 // founded this private network, it also replaces their membership key. If the log has forked, the other history stops
 // counting, so RotateKeys signs all its protective entries again. RecoverKeys can select among them.
-func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
+func (signer *Signer) RotateKeys(ctx context.Context) (api.AuthorStatus, error) {
 	return signer.rekey(ctx, checkOptions{besideCopy: true}, func() (rekeyPlan, error) {
 		if err := signer.checkRotation(1); err != nil {
 			return rekeyPlan{}, err
@@ -43,7 +43,7 @@ func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 }
 
 // RetireAuthor ends this author's log, for good. It fails if that would undo protective entries of another history.
-func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
+func (signer *Signer) RetireAuthor(ctx context.Context) (api.AuthorStatus, error) {
 	return signer.changeKeys(ctx, checkOptions{}, func(next ledger.Key) ([]ledger.Draft, error) {
 		if err := signer.checkNoForeignProtective(ctx); err != nil {
 			return nil, err
@@ -58,7 +58,7 @@ func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 // rekey calls makePlan with appendMu held, once the local log is up to date.
 func (signer *Signer) rekey(
 	ctx context.Context, opts checkOptions, makePlan func() (rekeyPlan, error),
-) (AuthorStatus, error) {
+) (api.AuthorStatus, error) {
 	signer.findCopies(ctx) // a copy may have changed the keys already
 	return signer.changeKeys(ctx, opts, func(next ledger.Key) ([]ledger.Draft, error) {
 		plan, err := makePlan()
@@ -113,13 +113,13 @@ func signedBy(key ledger.Key, statements ...ledger.Statement) []ledger.Draft {
 type keyChangeFunc func(next ledger.Key) ([]ledger.Draft, error)
 
 // changeKeys appends and announces a change of keys. After a crash, the next start makes the key files match the log.
-func (signer *Signer) changeKeys(ctx context.Context, opts checkOptions, change keyChangeFunc) (AuthorStatus, error) {
+func (signer *Signer) changeKeys(ctx context.Context, opts checkOptions, change keyChangeFunc) (api.AuthorStatus, error) {
 	event, err := signer.commitKeyChange(ctx, opts, change)
 	if event != nil {
 		signer.Gossip(ctx, event)
 	}
 	if err != nil {
-		return AuthorStatus{}, errdefs.SpaceError(WrapBadEntry(err))
+		return api.AuthorStatus{}, api.SpaceError(WrapBadEntry(err))
 	}
 	return signer.Author(ctx, authorlog.SelfAuthor)
 }

@@ -5,11 +5,12 @@ import (
 	"maps"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // ProposeRelease returns r as a proposal for the author's other key holders to sign.
-func (signer *Signer) ProposeRelease(ctx context.Context, r ledger.Release) (Appended, error) {
-	return signer.AppendStatement(ctx, &r, Way{Propose: true}, func() (uint64, bool, error) {
+func (signer *Signer) ProposeRelease(ctx context.Context, r ledger.Release) (api.Said, error) {
+	return signer.AppendStatement(ctx, &r, api.Way{Propose: true}, func() (uint64, bool, error) {
 		return 0, false, nil
 	})
 }

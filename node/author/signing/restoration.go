@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
@@ -98,13 +98,13 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 		return nil
 	}
 	if x.deps.Net == nil {
-		return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrRestored)
+		return fmt.Errorf("%w: only a running node can ask them", api.ErrRestored)
 	}
 	x.awaitKnownPeers(ctx)
 	missing := errors.Join(r.queryHolders(ctx), r.queryWitnesses(ctx), x.reconcileKeys())
 	if lost := x.deps.Validator.LostEntries(x.deps.Me.ID); lost != "" && !opts.withoutMissing {
 		x.deps.Me.Restored.Say(lost)
-		return fmt.Errorf("%w: %s", errdefs.ErrRestored, lost)
+		return fmt.Errorf("%w: %s", api.ErrRestored, lost)
 	}
 	x.updateIdentity() // copies know each other by the key
 	x.findCopies(ctx)
@@ -113,7 +113,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 		missing = behind // first, because the hint for too few answers would be wrong
 	} else if lacks := r.missingResponses(); lacks != "" {
 		x.deps.Me.Restored.Say(lacks)
-		return fmt.Errorf("%w: %s", errdefs.ErrRestored, lacks)
+		return fmt.Errorf("%w: %s", api.ErrRestored, lacks)
 	} else if x.deps.Validator.IsFrozen(x.deps.Me.ID) {
 		missing = nil
 	}
@@ -129,7 +129,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 		if opts.besideCopy {
 			return nil
 		}
-		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
+		return fmt.Errorf("%w, at %s", api.ErrCopied, c.Where())
 	}
 	if missing != nil {
 		return nil // settled when the keys are changed
@@ -153,23 +153,23 @@ func (r *Restoration) done() error {
 // NobodyElse lets a node that was restored from backup append to its log without confirmation from peers, on the
 // user's assurance that no other node has newer entries. It returns ErrBehind if a peer or the DHT has proved
 // otherwise, and so does signing if they prove it later. On a keeper, the assurance covers all kept logs.
-func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
+func (r *Restoration) NobodyElse(ctx context.Context) (api.AuthorStatus, error) {
 	x := r.signer
 	x.appendMu.Lock()
 	err := r.trustUser()
 	x.appendMu.Unlock()
 	if err != nil {
-		return AuthorStatus{}, err
+		return api.AuthorStatus{}, err
 	}
 	if err := errors.Join(x.deps.Keeper.State.ConfirmAll(), x.deps.Validator.GiveUpLostEntries()); err != nil {
-		return AuthorStatus{}, fmt.Errorf("confirming the logs that this node keeps: %w", err)
+		return api.AuthorStatus{}, fmt.Errorf("confirming the logs that this node keeps: %w", err)
 	}
 	return x.Author(ctx, authorlog.SelfAuthor)
 }
 
 func (r *Restoration) trustUser() error {
 	if c := r.signer.signingCopy(); c != nil && r.signer.deps.Me.Restored.Unsure() {
-		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
+		return fmt.Errorf("%w, at %s", api.ErrCopied, c.Where())
 	}
 	if err := r.signer.checkKnownHead(checkOptions{}); err != nil {
 		return err
@@ -248,12 +248,12 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 			defer mu.Unlock()
 			switch {
 			case errors.Is(err, witness.ErrFork):
-				missing = errors.Join(missing, fmt.Errorf("%w: %w", errdefs.ErrDiverged, err))
+				missing = errors.Join(missing, fmt.Errorf("%w: %w", api.ErrDiverged, err))
 			case err != nil || size == 0: // one that never saw the log cannot say how long it is
 				x.log.Debug("cannot get the size of this node's log from a witness", "witness", w.Key().Name, "err", err)
 				return
 			case size > head.Size:
-				missing = errors.Join(missing, fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, size, head.Size))
+				missing = errors.Join(missing, fmt.Errorf("%w: %d entries, and this node has %d", api.ErrBehind, size, head.Size))
 			}
 			for _, member := range x.deps.Validator.Rule.Policy.Witnesses {
 				if member.Key.SameKey(w.Key()) {
@@ -285,10 +285,10 @@ func (r *Restoration) Replaced() bool {
 // orReplaced returns ErrReplaced if another node has rotated the author's keys and err is nil or ErrRestored: waiting
 // for peers to confirm the restored log cannot help then. Otherwise it returns err.
 func (r *Restoration) orReplaced(err error) error {
-	if (err != nil && !errors.Is(err, errdefs.ErrRestored)) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
+	if (err != nil && !errors.Is(err, api.ErrRestored)) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
 		return err
 	}
-	return fmt.Errorf("%w: with the keys here, a %w", errdefs.ErrReplaced, ledger.ErrBadSignature)
+	return fmt.Errorf("%w: with the keys here, a %w", api.ErrReplaced, ledger.ErrBadSignature)
 }
 
 func (r *Restoration) known() []peer.ID {

@@ -11,46 +11,15 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// RevokeRequest asks to revoke a release or a key of this author.
-type RevokeRequest struct {
-	Target string `json:"target,omitempty"` // the release to revoke: a digest, me/REPO:TAG, or a name with the digest
-	// Key is the fingerprint of a key of this author, or at least its first 8 digits, instead of
-	// Target.
-	Key       string `json:"key,omitempty"`
-	Reason    string `json:"reason,omitempty"`
-	LastValid uint64 `json:"last_valid,omitempty"` // the last entry of the log that is still valid
-	// DryRun signs nothing, and only lists the tags that end with a digest.
-	DryRun bool `json:"dry_run,omitempty"`
-	Way
-}
-
-// Revoked is the result of a revocation.
-type Revoked struct {
-	What    string `json:"what"` // what was revoked: a digest, REPO:TAG, or "key" and a fingerprint
-	Author  string `json:"author"`
-	Entry   uint64 `json:"entry"`             // index of the revocation in the log
-	Existed bool   `json:"existed,omitempty"` // the log already had this revocation
-	// Proposal is the revocation for the other key holders to sign, if a proposal was requested.
-	Proposal string `json:"proposal,omitempty"`
-	// ValidDigest is the image of a revoked tag, if other releases of its author keep it valid.
-	ValidDigest string `json:"valid_digest,omitempty"`
-	// ValidTags lists that author's tags that still point to the image, separated by commas.
-	ValidTags string `json:"valid_tags,omitempty"`
-	// Ended is the newest image of a revoked tag that can no longer be pulled by digest, as NAME@DIGEST.
-	Ended string `json:"ended,omitempty"`
-	// EndingTags lists, in a dry run, the valid tags that point to the digest, separated by commas.
-	EndingTags string `json:"ending_tags,omitempty"`
-}
-
 // Revoke revokes a tag, a digest or a key. A revoked tag can be released again. Revoking a digest is permanent, and
 // also works for images that were only endorsed or attested. The founder of a private network can also revoke a former
 // member's release.
-func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+func (signer *Signer) Revoke(ctx context.Context, req api.RevokeRequest) (api.Revoked, error) {
 	if req.DryRun {
 		return signer.previewRevocation(ctx, req)
 	}
@@ -64,10 +33,10 @@ func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, e
 	return res, nil
 }
 
-func (signer *Signer) revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+func (signer *Signer) revoke(ctx context.Context, req api.RevokeRequest) (api.Revoked, error) {
 	w, err := signer.withdrawalFor(ctx, req)
 	if err != nil {
-		return Revoked{}, err
+		return api.Revoked{}, err
 	}
 	if w == nil {
 		return signer.revokeOwn(ctx, req)
@@ -80,10 +49,10 @@ func (signer *Signer) revoke(ctx context.Context, req RevokeRequest) (Revoked, e
 	return res, err
 }
 
-func (signer *Signer) revokeOwn(ctx context.Context, req RevokeRequest) (Revoked, error) {
+func (signer *Signer) revokeOwn(ctx context.Context, req api.RevokeRequest) (api.Revoked, error) {
 	st, err := signer.revocation(req)
 	if err != nil {
-		return Revoked{}, err
+		return api.Revoked{}, err
 	}
 	said, err := signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		released, err := signer.lastReleased(ctx, st)
@@ -91,7 +60,7 @@ func (signer *Signer) revokeOwn(ctx context.Context, req RevokeRequest) (Revoked
 			return 0, false, err
 		}
 		if released <= st.LastValid {
-			return 0, false, fmt.Errorf("%w: nothing about %s comes after entry %d", errdefs.ErrBadRequest, st, st.LastValid)
+			return 0, false, fmt.Errorf("%w: nothing about %s comes after entry %d", api.ErrBadRequest, st, st.LastValid)
 		}
 		earlier, isRevoked, err := signer.isRevoked(st, released)
 		if err == nil && !isRevoked {
@@ -99,7 +68,7 @@ func (signer *Signer) revokeOwn(ctx context.Context, req RevokeRequest) (Revoked
 		}
 		return earlier, isRevoked, err
 	})
-	return Revoked{What: st.String(), Author: said.Author, Entry: said.Entry, Existed: said.Existed, Proposal: said.Proposal}, err
+	return api.Revoked{What: st.String(), Author: said.Author, Entry: said.Entry, Existed: said.Existed, Proposal: said.Proposal}, err
 }
 
 // checkLastValid refuses st if it would revoke a release that it means to spare. A log's state joins all revocations of
@@ -113,16 +82,16 @@ func (signer *Signer) checkLastValid(ctx context.Context, st *ledger.Revoke, ear
 			return nil
 		}
 		return fmt.Errorf("%w: entry %d has revoked %s before, so another revocation would also end entry %d; "+
-			"revoke the bad images by digest, or leave out --last-valid", errdefs.ErrBadRequest, earlier, st, e.Index)
+			"revoke the bad images by digest, or leave out --last-valid", api.ErrBadRequest, earlier, st, e.Index)
 	})
 }
 
 // revocation builds the unsigned revocation for req.
-func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
+func (signer *Signer) revocation(req api.RevokeRequest) (*ledger.Revoke, error) {
 	st := &ledger.Revoke{Reason: req.Reason, LastValid: req.LastValid}
 	if req.Key != "" {
 		if req.Target != "" {
-			return nil, fmt.Errorf("%w: revoke an image or a key, not both", errdefs.ErrBadRequest)
+			return nil, fmt.Errorf("%w: revoke an image or a key, not both", api.ErrBadRequest)
 		}
 		var err error
 		if st.Key, err = signer.ownKey(req.Key); err == nil {
@@ -143,11 +112,11 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 	case err != nil:
 		return nil, err
 	case t.Magnet != nil:
-		return nil, fmt.Errorf("%w: revoke a tag or a digest, not a magnet link", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: revoke a tag or a digest, not a magnet link", api.ErrBadRequest)
 	case t.Author != signer.deps.Me.ID:
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotYours, req.Target)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotYours, req.Target)
 	case t.Ref.Digest != "" && t.Ref.Tag != "":
-		return nil, fmt.Errorf("%w: revoke a tag or a digest, not both: %s", errdefs.ErrBadRequest, req.Target)
+		return nil, fmt.Errorf("%w: revoke a tag or a digest, not both: %s", api.ErrBadRequest, req.Target)
 	case t.Ref.Digest != "":
 		st.Digest = t.Ref.Digest
 	default:
@@ -170,7 +139,7 @@ func (i imageFinder) attestedDigest(name string) (d digest.Digest, ok bool) {
 // ownKey expands a fingerprint prefix, which must match exactly one current or former key of this author.
 func (signer *Signer) ownKey(prefix string) (string, error) {
 	if len(prefix) < 8 {
-		return "", fmt.Errorf("%w: at least 8 digits of the key's fingerprint are needed", errdefs.ErrBadRequest)
+		return "", fmt.Errorf("%w: at least 8 digits of the key's fingerprint are needed", api.ErrBadRequest)
 	}
 	found := ""
 	sets, err := signer.deps.Ledger.KeySets(signer.deps.Me.ID)
@@ -181,7 +150,7 @@ func (signer *Signer) ownKey(prefix string) (string, error) {
 		for _, k := range set.Keys {
 			f := k.Fingerprint()
 			if strings.HasPrefix(f, prefix) && found != "" && found != f {
-				return "", fmt.Errorf("%w: several keys begin with %s", errdefs.ErrBadRequest, prefix)
+				return "", fmt.Errorf("%w: several keys begin with %s", api.ErrBadRequest, prefix)
 			}
 			if strings.HasPrefix(f, prefix) {
 				found = f
@@ -189,7 +158,7 @@ func (signer *Signer) ownKey(prefix string) (string, error) {
 		}
 	}
 	if found == "" {
-		return "", fmt.Errorf("%w: no key of yours begins with %s", errdefs.ErrNotFound, prefix)
+		return "", fmt.Errorf("%w: no key of yours begins with %s", api.ErrNotFound, prefix)
 	}
 	return found, nil
 }
@@ -202,7 +171,7 @@ func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 	}
 	inUse := slices.ContainsFunc(keys.Keys, func(k ledger.PublicKey) bool { return k.Fingerprint() == fingerprint })
 	if inUse && len(keys.Keys) <= keys.Threshold {
-		return fmt.Errorf("%w: too few keys would be left; rotate or recover instead", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: too few keys would be left; rotate or recover instead", api.ErrBadRequest)
 	}
 	return nil
 }
@@ -210,14 +179,14 @@ func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 // lastReleased returns the index of this author's last log entry that releases, signs or shares the tag or digest that
 // st revokes, or ErrNotFound. If st revokes a key, it returns the log's size.
 func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint64, error) {
-	never := fmt.Errorf("%w: you have not released %s", errdefs.ErrNotFound, st)
+	never := fmt.Errorf("%w: you have not released %s", api.ErrNotFound, st)
 	if st.Key != "" {
 		head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 		return head.Size, err // a key can be revoked without voiding any entry
 	}
 	if st.Digest == "" {
 		rec, err := signer.deps.Catalog.Resolve(ctx, signer.deps.Me.ID, st.Repo, st.Tag)
-		if errdefs.IsNotFound(err) {
+		if api.IsNotFound(err) {
 			return 0, never
 		}
 		return rec.Index, err

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -28,7 +29,7 @@ func (v tagRevocation) covers(r authorlog.Release) bool {
 }
 
 // addEffects adds to res what stays valid and what ends, if req revokes a tag.
-func (signer *Signer) addEffects(ctx context.Context, res *Revoked, req RevokeRequest) error {
+func (signer *Signer) addEffects(ctx context.Context, res *api.Revoked, req api.RevokeRequest) error {
 	catalog := signer.deps.Catalog
 	t, err := catalog.ParseTarget(req.Target)
 	if err != nil || !t.IsByTag() {
@@ -51,8 +52,8 @@ func (signer *Signer) addEffects(ctx context.Context, res *Revoked, req RevokeRe
 }
 
 // previewRevocation returns the tags that end if req revokes a digest.
-func (signer *Signer) previewRevocation(ctx context.Context, req RevokeRequest) (Revoked, error) {
-	res := Revoked{Author: string(signer.deps.Me.ID)}
+func (signer *Signer) previewRevocation(ctx context.Context, req api.RevokeRequest) (api.Revoked, error) {
+	res := api.Revoked{Author: string(signer.deps.Me.ID)}
 	w, err := signer.withdrawalFor(ctx, req)
 	if err != nil {
 		return res, err

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -60,7 +60,7 @@ type checkOptions struct {
 
 // excuses reports whether signing may go on despite err.
 func (o checkOptions) excuses(err error) bool {
-	return o.withoutMissing && (errors.Is(err, errdefs.ErrBehind) || errors.Is(err, errdefs.ErrDiverged))
+	return o.withoutMissing && (errors.Is(err, api.ErrBehind) || errors.Is(err, api.ErrDiverged))
 }
 
 // EnsureReady returns an error unless it is safe to append to this node's log. In a private network it also appends
@@ -124,7 +124,7 @@ func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error
 func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
 	if signer.deps.Net == nil {
 		if signer.requiresQuorum() {
-			return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrUnwitnessed)
+			return fmt.Errorf("%w: only a running node can ask them", api.ErrUnwitnessed)
 		}
 		return signer.fetchRest(ctx)
 	}
@@ -170,12 +170,12 @@ func (signer *Signer) fetchRest(ctx context.Context) error {
 		return err
 	}
 	if signer.deps.Net == nil {
-		return fmt.Errorf("%w: the database was lost, and only a running node can ask for the rest of the log", errdefs.ErrBehind)
+		return fmt.Errorf("%w: the database was lost, and only a running node can ask for the rest of the log", api.ErrBehind)
 	}
 	if answered := signer.deps.Syncer.FetchRest(ctx, signer.deps.Me.ID); answered {
 		return nil
 	}
-	return fmt.Errorf("%w: the data directory was lost, and no node that may have the rest of the log answers", errdefs.ErrBehind)
+	return fmt.Errorf("%w: the data directory was lost, and no node that may have the rest of the log answers", api.ErrBehind)
 }
 
 // awaitKnownPeers waits up to knownPeerTimeout for a first connection, if the node has saved peers from an earlier
@@ -301,7 +301,7 @@ func (signer *Signer) reconcileKeys() error {
 func (signer *Signer) checkWitnessedSize(ctx context.Context) error {
 	if len(signer.deps.Witnesses.Set.Clients) == 0 {
 		if signer.requiresQuorum() {
-			return fmt.Errorf("%w: the policy has no addresses for them", errdefs.ErrUnwitnessed)
+			return fmt.Errorf("%w: the policy has no addresses for them", api.ErrUnwitnessed)
 		}
 		return nil
 	}
@@ -326,9 +326,9 @@ func (signer *Signer) checkWitnessedSize(ctx context.Context) error {
 		err := <-answers
 		switch {
 		case errors.Is(err, witness.ErrAhead):
-			forbids = errors.Join(forbids, fmt.Errorf("%w: %w, and this node has %d", errdefs.ErrBehind, err, head.Size))
+			forbids = errors.Join(forbids, fmt.Errorf("%w: %w, and this node has %d", api.ErrBehind, err, head.Size))
 		case errors.Is(err, witness.ErrFork), errors.Is(err, witness.ErrInconsistent):
-			forbids = errors.Join(forbids, fmt.Errorf("%w: %w", errdefs.ErrDiverged, err))
+			forbids = errors.Join(forbids, fmt.Errorf("%w: %w", api.ErrDiverged, err))
 		case err == nil, errors.Is(err, witness.ErrUnknownLog), errors.Is(err, witness.ErrUntrusted):
 			answered = true
 		default:
@@ -339,7 +339,7 @@ func (signer *Signer) checkWitnessedSize(ctx context.Context) error {
 	case forbids != nil:
 		return forbids
 	case !answered && signer.requiresQuorum():
-		return fmt.Errorf("%w: %w", errdefs.ErrUnwitnessed, failed)
+		return fmt.Errorf("%w: %w", api.ErrUnwitnessed, failed)
 	}
 	return nil
 }

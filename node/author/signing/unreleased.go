@@ -5,7 +5,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -23,7 +23,7 @@ func (signer *Signer) Unreleased(ctx context.Context, name string, pushed LocalR
 type noRegistries struct{}
 
 func (noRegistries) DigestToSign(context.Context, upstream.Ref) (digest.Digest, error) {
-	return "", errdefs.ErrNotFound
+	return "", api.ErrNotFound
 }
 
 func (noRegistries) NamesOf(digest.Digest) ([]string, error) { return nil, nil }

@@ -9,26 +9,19 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
-// VouchRequest asks to vouch for another author, which raises that author's log quota on nodes that trust you.
-type VouchRequest struct {
-	Author string    `json:"author"` // alias or id of the author to vouch for
-	Until  time.Time `json:"until"`  // when the vouch expires; a time in the past ends an earlier vouch
-	Way
-}
-
 // Vouch vouches for another author until req.Until, which raises that author's log quota on nodes that trust this one.
 // It replaces any earlier vouch for that author.
-func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, error) {
+func (signer *Signer) Vouch(ctx context.Context, req api.VouchRequest) (api.Said, error) {
 	author, err := signer.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
-		return Appended{}, err
+		return api.Said{}, err
 	}
 	if author == signer.deps.Me.ID {
-		return Appended{}, fmt.Errorf("%w: you cannot vouch for yourself", errdefs.ErrBadRequest)
+		return api.Said{}, fmt.Errorf("%w: you cannot vouch for yourself", api.ErrBadRequest)
 	}
 	st := &ledger.Vouch{For: author, Expires: req.Until.UTC().Truncate(time.Second)}
 	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return signer.findVouch(st) })
@@ -56,12 +49,12 @@ func (signer *Signer) findVouch(st *ledger.Vouch) (entry uint64, isSame bool, er
 }
 
 // vouchesBy returns the unexpired vouches that the given author has made.
-func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]authorlog.Voucher, error) {
+func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]api.Voucher, error) {
 	names, err := signer.deps.Catalog.NamedAuthors()
 	if err != nil {
 		return nil, err
 	}
-	latest := map[ledger.AuthorID]authorlog.Voucher{}
+	latest := map[ledger.AuthorID]api.Voucher{}
 	err = signer.deps.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
 		s, ok := e.Statement.(*ledger.Vouch)
 		if !ok {
@@ -72,18 +65,18 @@ func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]auth
 			return err
 		}
 		name, trusted := signer.deps.Catalog.NameIn(names, s.For)
-		latest[s.For] = authorlog.Voucher{Author: string(s.For), Name: name, Trusted: trusted, Entry: e.Index, Until: s.Expires}
+		latest[s.For] = api.Voucher{Author: string(s.For), Name: name, Trusted: trusted, Entry: e.Index, Until: s.Expires}
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading for whom %s vouches: %w", by, err)
 	}
-	var out []authorlog.Voucher
+	var out []api.Voucher
 	for _, v := range latest {
 		if v.Until.After(signer.deps.Clock.Now()) {
 			out = append(out, v)
 		}
 	}
-	slices.SortFunc(out, func(a, b authorlog.Voucher) int { return cmp.Compare(a.Author, b.Author) })
+	slices.SortFunc(out, func(a, b api.Voucher) int { return cmp.Compare(a.Author, b.Author) })
 	return out[:min(len(out), authorlog.MaxOpinions)], nil
 }

@@ -6,13 +6,13 @@ import (
 	"math"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // withdrawalFor builds the statement with which a private network's founder revokes the release that req names. It
 // returns nil unless that release is by a former member.
-func (signer *Signer) withdrawalFor(ctx context.Context, req RevokeRequest) (*ledger.Withdrawal, error) {
+func (signer *Signer) withdrawalFor(ctx context.Context, req api.RevokeRequest) (*ledger.Withdrawal, error) {
 	catalog := signer.deps.Catalog
 	if req.Key != "" || !catalog.IsPrivate() {
 		return nil, nil
@@ -36,7 +36,7 @@ func (signer *Signer) withdrawalFor(ctx context.Context, req RevokeRequest) (*le
 // if no former member did. It also returns nil if this node's author has signed entries about the digest, because
 // revoking the digest then applies to those entries.
 func (signer *Signer) withdrawalByDigest(ctx context.Context, w *ledger.Withdrawal) (*ledger.Withdrawal, error) {
-	if _, err := signer.lastReleased(ctx, &ledger.Revoke{Digest: w.Digest}); !errdefs.IsNotFound(err) {
+	if _, err := signer.lastReleased(ctx, &ledger.Revoke{Digest: w.Digest}); !api.IsNotFound(err) {
 		return nil, err
 	}
 	releases, err := signer.deps.Store.ReleasesOfDigest(w.Digest)
@@ -53,7 +53,7 @@ func (signer *Signer) withdrawalByDigest(ctx context.Context, w *ledger.Withdraw
 	}
 	for _, at := range releases {
 		if at.Author != w.Author {
-			return nil, fmt.Errorf("%w: several authors released it; use NAME/REPO@DIGEST", errdefs.ErrBadRequest)
+			return nil, fmt.Errorf("%w: several authors released it; use NAME/REPO@DIGEST", api.ErrBadRequest)
 		}
 	}
 	return w, nil
@@ -61,7 +61,7 @@ func (signer *Signer) withdrawalByDigest(ctx context.Context, w *ledger.Withdraw
 
 // withdraw appends w, the network founder's revocation of a former member's releases, to this node's log. It covers
 // only the matching releases that this node knows now, and returns ErrNotFound if there are none.
-func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way Way) (Revoked, error) {
+func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way api.Way) (api.Revoked, error) {
 	unbounded := w
 	unbounded.Through = math.MaxUint64
 	err := signer.deps.Ledger.EntriesOf(ctx, w.Author, 0, func(e *ledger.Entry) error {
@@ -71,21 +71,21 @@ func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way Way
 		return nil
 	})
 	if err != nil {
-		return Revoked{}, err
+		return api.Revoked{}, err
 	}
 	if w.Through == 0 {
 		name := signer.deps.Catalog.NameOf(w.Author)
-		return Revoked{}, fmt.Errorf("%w: %s has no release of %s to revoke", errdefs.ErrNotFound, name, w)
+		return api.Revoked{}, fmt.Errorf("%w: %s has no release of %s to revoke", api.ErrNotFound, name, w)
 	}
 	st, err := w.Attest(signer.deps.Me.ID)
 	if err != nil {
-		return Revoked{}, WrapBadEntry(err)
+		return api.Revoked{}, WrapBadEntry(err)
 	}
 	said, err := signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) {
 		entry, ok := signer.deps.Catalog.Members().FindWithdrawal(w)
 		return entry, ok, nil
 	})
-	return Revoked{
+	return api.Revoked{
 		What:     w.String(),
 		Author:   said.Author,
 		Entry:    said.Entry,

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // docs/talk.md, "Who sees a text": until the author answers, only the author and those who trust the writer do.
@@ -29,9 +29,9 @@ func TestVisibility(t *testing.T) {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			w.node("friend").trust("bob")
 			w.node(tt.reader).threads() // cache the empty board
-			id := w.node(tt.writer).say(SayRequest{Text: "Q"})
+			id := w.node(tt.writer).say(api.SayRequest{Text: "Q"})
 			if tt.answered {
-				w.node("alice").respond(id, ReplyRequest{Text: "A"})
+				w.node("alice").respond(id, api.ReplyRequest{Text: "A"})
 			}
 			if got := w.node(tt.reader).texts(); got != tt.want {
 				t.Errorf("texts = %#v, want %#v", got, tt.want)
@@ -54,12 +54,12 @@ func TestAnswerPublishes(t *testing.T) {
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice, bob := w.node("alice"), w.node("bob")
-			id := bob.say(SayRequest{Text: "Q"})
-			bob.respond(id, ReplyRequest{Text: "more"})
+			id := bob.say(api.SayRequest{Text: "Q"})
+			bob.respond(id, api.ReplyRequest{Text: "more"})
 			w.node("friend").trust("bob")
-			w.node("friend").respond(id, ReplyRequest{Text: "aside"})
-			alice.respond(alice.threads().Threads[0].Texts[tt.answered].ID, ReplyRequest{Text: "A"})
-			bob.respond(id, ReplyRequest{Text: "later"})
+			w.node("friend").respond(id, api.ReplyRequest{Text: "aside"})
+			alice.respond(alice.threads().Threads[0].Texts[tt.answered].ID, api.ReplyRequest{Text: "A"})
+			bob.respond(id, api.ReplyRequest{Text: "later"})
 			if got := w.node("carol").texts(); got != tt.want {
 				t.Errorf("texts = %#v, want %#v", got, tt.want)
 			}
@@ -73,20 +73,20 @@ func TestModeration(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name           string
-		actions        []ReplyRequest
+		actions        []api.ReplyRequest
 		author, public string
 		reply          error
 	}{
 		{"open", nil, "Q A more", "Q A", nil},
-		{"closed", []ReplyRequest{{Close: true}}, "Q A", "Q A", errdefs.ErrNoQuestions},
-		{"hidden", []ReplyRequest{{Hide: true}}, "Q A", "", nil},
-		{"reopened", []ReplyRequest{{Close: true}, {Hide: true}, {Text: "B"}}, "Q A more B", "Q A B", nil},
+		{"closed", []api.ReplyRequest{{Close: true}}, "Q A", "Q A", api.ErrNoQuestions},
+		{"hidden", []api.ReplyRequest{{Hide: true}}, "Q A", "", nil},
+		{"reopened", []api.ReplyRequest{{Close: true}, {Hide: true}, {Text: "B"}}, "Q A more B", "Q A B", nil},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice, bob := w.node("alice"), w.node("bob")
-			id := bob.say(SayRequest{Text: "Q"})
-			alice.respond(id, ReplyRequest{Text: "A"})
-			bob.respond(id, ReplyRequest{Text: "more"})
+			id := bob.say(api.SayRequest{Text: "Q"})
+			alice.respond(id, api.ReplyRequest{Text: "A"})
+			bob.respond(id, api.ReplyRequest{Text: "more"})
 			w.node("carol").threads()
 			for _, req := range tt.actions {
 				alice.respond(id, req)
@@ -97,11 +97,11 @@ func TestModeration(t *testing.T) {
 			if got := w.node("carol").texts(); got != tt.public {
 				t.Errorf("public texts = %#v, want %#v", got, tt.public)
 			}
-			if _, err := bob.Reply(t.Context(), id, ReplyRequest{Text: "again"}); !errors.Is(err, tt.reply) {
+			if _, err := bob.Reply(t.Context(), id, api.ReplyRequest{Text: "again"}); !errors.Is(err, tt.reply) {
 				t.Errorf("Reply: got %v, want %v", err, tt.reply)
 			}
-			if _, err := bob.Reply(t.Context(), id, ReplyRequest{Hide: true}); !errors.Is(err, errdefs.ErrNotYours) {
-				t.Errorf("hiding by the asker: got %v, want %v", err, errdefs.ErrNotYours)
+			if _, err := bob.Reply(t.Context(), id, api.ReplyRequest{Hide: true}); !errors.Is(err, api.ErrNotYours) {
+				t.Errorf("hiding by the asker: got %v, want %v", err, api.ErrNotYours)
 			}
 		})
 	}
@@ -126,15 +126,15 @@ func TestInboxLimit(t *testing.T) {
 			for i := range 100 {
 				stranger := w.node(fmt.Sprint("stranger", i%5))
 				alice.vouches[stranger.me.ID] = 1
-				stranger.say(SayRequest{Text: "spam"})
+				stranger.say(api.SayRequest{Text: "spam"})
 			}
 			if tt.trusted {
 				alice.trust("bob")
 			}
-			bob.say(SayRequest{Text: "Q"})
-			in, err := alice.Threads(t.Context(), Request{})
+			bob.say(api.SayRequest{Text: "Q"})
+			in, err := alice.Threads(t.Context(), api.TalkRequest{})
 			w.check(err)
-			shown := len(slices.DeleteFunc(in.Threads, func(th Thread) bool { return th.Texts[0].Name != "bob" }))
+			shown := len(slices.DeleteFunc(in.Threads, func(th api.Thread) bool { return th.Texts[0].Name != "bob" }))
 			if shown != tt.shown || in.More != tt.more {
 				t.Errorf("got %d of bob's threads and %d left out, want %d and %d", shown, in.More, tt.shown, tt.more)
 			}

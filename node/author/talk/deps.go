@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -55,8 +55,8 @@ type syncer interface {
 // A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts signing.Way, exists func() (uint64, bool, error),
-	) (signing.Appended, error)
+		ctx context.Context, st ledger.Statement, opts api.Way, exists func() (uint64, bool, error),
+	) (api.Said, error)
 	IsRetired(ledger.AuthorID) (bool, error)
 }
 

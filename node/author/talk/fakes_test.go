@@ -13,11 +13,10 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
@@ -51,7 +50,7 @@ func (*world) ReleasesOfDigestBy(digest.Digest, ledger.AuthorID) ([]store.Releas
 }
 
 func (*world) Newest(context.Context, ledger.AuthorID, string, func(string) bool) (index.Record, error) {
-	return index.Record{}, errdefs.ErrNotFound
+	return index.Record{}, api.ErrNotFound
 }
 
 func (w *world) ParseTarget(s string) (target authorlog.Target, _ error) {
@@ -109,13 +108,13 @@ func (n *testNode) runFor(d time.Duration) {
 }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ signing.Way, exists func() (uint64, bool, error),
-) (signing.Appended, error) {
+	_ context.Context, st ledger.Statement, _ api.Way, exists func() (uint64, bool, error),
+) (api.Said, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {
 		entry, err = n.world.Append(n.me, st)
 	}
-	return signing.Appended{Entry: entry, Existed: existed}, err
+	return api.Said{Entry: entry, Existed: existed}, err
 }
 
 func (*testNode) IsRetired(ledger.AuthorID) (bool, error) { return false, nil }
@@ -126,7 +125,7 @@ func (n *testNode) trust(name string) { n.trusted = []ledger.AuthorID{n.world.Na
 const testRepo = "alice/app"
 
 // say sends req one second from now, and returns the ID of the new thread.
-func (n *testNode) say(req SayRequest) string {
+func (n *testNode) say(req api.SayRequest) string {
 	n.world.t.Helper()
 	time.Sleep(time.Second)
 	req.Repo = testRepo
@@ -136,7 +135,7 @@ func (n *testNode) say(req SayRequest) string {
 }
 
 // respond reads the threads, and then sends req.
-func (n *testNode) respond(id string, req ReplyRequest) {
+func (n *testNode) respond(id string, req api.ReplyRequest) {
 	n.world.t.Helper()
 	time.Sleep(time.Second)
 	n.threads()
@@ -144,8 +143,8 @@ func (n *testNode) respond(id string, req ReplyRequest) {
 	n.world.check(err)
 }
 
-func (n *testNode) threads() Threads {
-	out, err := n.Threads(n.world.t.Context(), Request{Repo: testRepo})
+func (n *testNode) threads() api.Threads {
+	out, err := n.Threads(n.world.t.Context(), api.TalkRequest{Repo: testRepo})
 	n.world.check(err)
 	return out
 }
@@ -189,7 +188,7 @@ func (f fakeNet) FindProviders(context.Context, []byte, int) <-chan peer.AddrInf
 func (f fakeNet) Request(ctx context.Context, to peer.ID, name string, req []byte) ([]byte, error) {
 	n := f.world.nodes[string(to)]
 	if time.Now().Before(n.offlineUntil) {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	if name == peers.OpTime { // a ping
 		return nil, nil
@@ -199,5 +198,5 @@ func (f fakeNet) Request(ctx context.Context, to peer.ID, name string, req []byt
 			return op.Answer(ctx, f.id, req)
 		}
 	}
-	return nil, errdefs.ErrOffline
+	return nil, api.ErrOffline
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Database key prefixes that mark, in order: repositories whose threads are kept up to date, read messages, muted
@@ -71,7 +71,7 @@ func (s *flagStore) set(on bool, kind string, keys ...string) error {
 		return err
 	})
 	if err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	for _, key := range changed {
 		if s.keys[kind][key] = true; !on {

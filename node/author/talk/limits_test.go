@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // docs/talk.md, "For authors": the inbox takes 100 private texts of strangers, and more from trusted people.
@@ -33,16 +34,16 @@ func TestPrivateLimit(t *testing.T) {
 			}
 			var last string
 			for i := range tt.byOthers {
-				last = w.node(fmt.Sprint("stranger", i%5)).say(SayRequest{Text: "earlier", Private: true})
+				last = w.node(fmt.Sprint("stranger", i%5)).say(api.SayRequest{Text: "earlier", Private: true})
 			}
 			for range tt.byBob {
-				last = bob.say(SayRequest{Text: "earlier", Private: true})
+				last = bob.say(api.SayRequest{Text: "earlier", Private: true})
 			}
-			id := bob.say(SayRequest{Text: "secret", Private: true})
+			id := bob.say(api.SayRequest{Text: "secret", Private: true})
 			if got := slices.Contains(alice.threadIDs(), id); got != tt.arrives {
 				t.Errorf("arrived = %t, want %t", got, tt.arrives)
 			}
-			alice.respond(last, ReplyRequest{Close: true})
+			alice.respond(last, api.ReplyRequest{Close: true})
 			bob.runFor(time.Minute)
 			if !slices.Contains(alice.threadIDs(), id) {
 				t.Error("the text did not arrive after another one was deleted")

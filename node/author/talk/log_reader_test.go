@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -34,8 +35,8 @@ func TestNewTextReadsOneEntry(t *testing.T) {
 			n.threads()
 			logs := &countingLogs{world: w}
 			n.deps.Catalog, n.deps.Entries = logs, logs
-			alice.say(SayRequest{Text: "new"})
-			alice.respond(ids[0], ReplyRequest{Text: "reply"})
+			alice.say(api.SayRequest{Text: "new"})
+			alice.respond(ids[0], api.ReplyRequest{Text: "reply"})
 			if got := len(n.threadIDs()); got != 31 || logs.reads != 2 {
 				t.Errorf("got %d threads with %d reads, want 31 with 2", got, logs.reads)
 			}
@@ -48,7 +49,7 @@ func TestCachedMessagesFollowLog(t *testing.T) {
 	run(t, "indexed twice, then revoked", func(t *testing.T, w *world) {
 		alice, bob := w.node("alice"), w.node("bob")
 		alice.threads()
-		done, err := bob.Say(t.Context(), SayRequest{Repo: testRepo, Text: "Q"})
+		done, err := bob.Say(t.Context(), api.SayRequest{Repo: testRepo, Text: "Q"})
 		w.check(err)
 		alice.threads()
 		e, _, err := w.EntryAt(store.EntryAt{Author: bob.me.ID, Index: done.Signed.Entry})

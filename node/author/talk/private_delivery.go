@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -132,7 +132,7 @@ func decodeDelivery(b []byte) (q delivery, doc ledger.TalkText, by *ledger.Prove
 		by, err = ledger.DecodeProved(q.Author)
 	}
 	if err != nil {
-		return q, doc, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, doc, nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return q, doc, by, nil
 }
@@ -145,18 +145,18 @@ func (t *Talk) handlePrivate(_ context.Context, from peer.ID, req []byte) ([]byt
 	case by == nil && t.isMine(q.Repo):
 		return t.signToken("node", q.Nonce, from, t.deps.Net.ID())
 	case by == nil || !t.isMine(doc.Repo):
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	_, head, err := by.Verify()
 	if err != nil || by.Author() != doc.By || doc.By == t.deps.Me.ID {
-		return nil, errdefs.ErrMalformed
+		return nil, api.ErrMalformed
 	}
 	keys, err := by.KeysAt(head.Size)
 	if here, herr := t.deps.Ledger.Head(doc.By); herr == nil && here.Size > head.Size {
 		keys, err = t.deps.Ledger.Keys(doc.By)
 	}
 	if err != nil || !isSigned([]byte(q.Signed), t.token(doc.By, "text", digest.FromBytes(q.Text)), keys) {
-		return nil, errdefs.ErrMalformed
+		return nil, api.ErrMalformed
 	}
 	return nil, t.acceptPrivate(doc, q.Text)
 }
@@ -179,7 +179,7 @@ func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
 		}
 	}
 	if t.flags.has(mutedKey+string(doc.By)) || bySender >= maxPerDay || (strangers >= maxUntrusted && !slices.Contains(circle, doc.By)) {
-		return errdefs.ErrNotFound
+		return api.ErrNotFound
 	}
 	defer t.notify()
 	_, err := t.private.Put(b)

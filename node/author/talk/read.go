@@ -11,77 +11,12 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
 // fetchTimeout is how long a request for discussion threads waits for missing message bodies to download.
 const fetchTimeout = 4 * time.Second
-
-// Request selects the threads of a repository, or one thread. With neither, it selects the inbox.
-type Request struct {
-	Repo   string // the repository, as AUTHOR/REPO; a tag may follow
-	Thread string // id of the thread or of a message in it; at least 4 characters
-	After  uint64 // Version of an earlier result; blocks up to Wait for a change
-	Wait   time.Duration
-}
-
-// Threads lists the threads that you can see, newest first. In the inbox, threads of people you trust come first.
-type Threads struct {
-	Threads   []Thread `json:"threads"`
-	More      int      `json:"more,omitempty"`      // questions from untrusted authors that exceed the inbox limit
-	Off       bool     `json:"off,omitempty"`       // the repository's owner has turned questions off
-	Elsewhere string   `json:"elsewhere,omitempty"` // URL where the owner accepts questions instead
-	Muted     []string `json:"muted,omitempty"`     // in the inbox: the people whom you muted
-	HasSpoken bool     `json:"has_spoken"`          // you have posted a public message before
-	Version   uint64   `json:"version"`
-}
-
-// Thread is a question with its replies.
-type Thread struct {
-	ID        string `json:"id"`
-	About     string `json:"about"`            // the repository, with the tag that the first message is about
-	Newest    string `json:"newest,omitempty"` // the repository's newest tag, if the thread is about an older image
-	IsYours   bool   `json:"yours,omitempty"`  // you own the repository
-	Published bool   `json:"published"`        // everybody sees the thread
-	Private   bool   `json:"private,omitempty"`
-	Closed    bool   `json:"closed,omitempty"`
-	Hidden    bool   `json:"hidden,omitempty"`
-	Waits     string `json:"waits,omitempty"` // whose answer is pending, and any reason for a delay
-	Texts     []Text `json:"texts"`
-}
-
-// Text is one message in a thread.
-type Text struct {
-	ID        string    `json:"id"`
-	Author    string    `json:"author"`
-	Name      string    `json:"name"`                // your name for the author
-	ByAuthor  bool      `json:"by_author,omitempty"` // written by the repository's owner
-	Stranger  bool      `json:"stranger,omitempty"`  // the writer is outside your trust circle
-	At        time.Time `json:"at"`                  // time claimed by the writer
-	Published bool      `json:"published"`
-	Unread    bool      `json:"unread,omitempty"`
-	Text      string    `json:"text"` // the message in Markdown; empty if not downloaded yet
-}
-
-// Counts holds the numbers of threads with unread messages.
-type Counts struct {
-	Questions int `json:"questions"` // number of unread threads about your images
-	Answers   int `json:"answers"`   // number of unread threads that you wrote in
-}
-
-// String returns a human-readable summary, or "" if both counts are zero.
-func (c Counts) String() string {
-	var parts []string
-	plural := map[bool]string{false: "s"}
-	if c.Questions > 0 {
-		parts = append(parts, fmt.Sprintf("%d question%s about your images", c.Questions, plural[c.Questions == 1]))
-	}
-	if c.Answers > 0 {
-		parts = append(parts, fmt.Sprintf("%d answer%s for you", c.Answers, plural[c.Answers == 1]))
-	}
-	return strings.Join(parts, ", ")
-}
 
 func (t *Talk) hasEntries(repo string) (has bool) {
 	_ = t.deps.Entries.EachAbout(string(ledger.TalkSubject(repo)), "", func(store.EntryAt) bool {
@@ -119,9 +54,9 @@ func (t *Talk) concerns(repo string, th threadView) (concerns, unread bool) {
 }
 
 // Unread counts the threads with unread messages. It returns nil if there are none.
-func (t *Talk) Unread() (*Counts, error) {
+func (t *Talk) Unread() (*api.TalkCounts, error) {
 	all, err := t.trackedViews()
-	var c Counts
+	var c api.TalkCounts
 	for _, s := range all {
 		for _, th := range s.threads {
 			if _, unread := t.concerns(s.repo, th); unread && t.isMine(s.repo) {
@@ -136,14 +71,14 @@ func (t *Talk) Unread() (*Counts, error) {
 			c.Questions++
 		}
 	}
-	if c == (Counts{}) {
+	if c == (api.TalkCounts{}) {
 		return nil, err
 	}
 	return &c, err
 }
 
 // Threads returns the requested threads. It waits up to fetchTimeout for missing message bodies to download.
-func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error) {
+func (t *Talk) Threads(ctx context.Context, req api.TalkRequest) (out api.Threads, err error) {
 	t.eventsMu.Lock()
 	changed, version := t.changed, t.version
 	t.eventsMu.Unlock()
@@ -167,12 +102,12 @@ func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error
 	}
 	out.Version, out.HasSpoken = version, slices.ContainsFunc(t.flags.all(ownKey), func(d string) bool { return !t.private.Has(digest.Digest(d)) })
 	if out.Threads == nil {
-		out.Threads = []Thread{}
+		out.Threads = []api.Thread{}
 	}
 	return out, err
 }
 
-func (t *Talk) repoThreads(ctx context.Context, name string) (out Threads, err error) {
+func (t *Talk) repoThreads(ctx context.Context, name string) (out api.Threads, err error) {
 	repo, _, err := t.repoOf(ctx, name)
 	if err != nil {
 		return out, err
@@ -195,12 +130,12 @@ func (t *Talk) repoThreads(ctx context.Context, name string) (out Threads, err e
 		t.mu.Unlock()
 		t.fetch(ctx, t.missing(all))
 	}
-	out = Threads{More: all[0].overflow, Off: all[0].off, Elsewhere: all[0].redirect}
+	out = api.Threads{More: all[0].overflow, Off: all[0].off, Elsewhere: all[0].redirect}
 	out.Threads = append(t.privateThreads(repo), t.describe(context.WithoutCancel(ctx), all[0], func(threadView) bool { return true })...)
 	return out, nil
 }
 
-func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
+func (t *Talk) inboxThreads(ctx context.Context) (out api.Threads, err error) {
 	all, err := t.trackedViews()
 	out.Threads = t.privateThreads("")
 	for _, s := range all {
@@ -210,10 +145,10 @@ func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
 			return unread || (concerns && t.isUnanswered(s.repo, th))
 		})...)
 	}
-	isStrangers := func(th Thread) bool {
-		return !slices.ContainsFunc(th.Texts, func(x Text) bool { return !x.Stranger })
+	isStrangers := func(th api.Thread) bool {
+		return !slices.ContainsFunc(th.Texts, func(x api.TalkText) bool { return !x.Stranger })
 	}
-	slices.SortStableFunc(out.Threads, func(a, b Thread) int {
+	slices.SortStableFunc(out.Threads, func(a, b api.Thread) int {
 		if order := trueFirst(isStrangers(b), isStrangers(a)); order != 0 {
 			return order
 		}
@@ -238,7 +173,7 @@ type threadMatch struct {
 // private messages, and the repositories whose threads this node keeps up to date.
 func (t *Talk) find(id string) (f threadMatch, err error) {
 	if id = strings.ToLower(typed.Word(id)); len(id) < 4 {
-		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", errdefs.ErrBadRequest, id)
+		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", api.ErrBadRequest, id)
 	}
 	all, err := t.trackedViews()
 	var ids []string
@@ -261,24 +196,24 @@ func (t *Talk) find(id string) (f threadMatch, err error) {
 	switch {
 	case err == nil && len(ids) == 0:
 		err = fmt.Errorf("%w: no thread here is called %s; dockchain talk AUTHOR/REPO lists those of a repository",
-			errdefs.ErrNotFound, id)
+			api.ErrNotFound, id)
 	case len(ids) > 1:
-		err = fmt.Errorf("%w: %s can mean %s", errdefs.ErrBadRequest, id, strings.Join(ids, " or "))
+		err = fmt.Errorf("%w: %s can mean %s", api.ErrBadRequest, id, strings.Join(ids, " or "))
 	}
 	return f, err
 }
 
-func (t *Talk) oneThread(ctx context.Context, id string) (Threads, error) {
+func (t *Talk) oneThread(ctx context.Context, id string) (api.Threads, error) {
 	f, err := t.find(id)
 	if err != nil {
-		return Threads{}, err
+		return api.Threads{}, err
 	}
 	if f.private != "" {
-		return Threads{Threads: slices.DeleteFunc(t.privateThreads(""), func(th Thread) bool { return th.ID != idOf(f.private.String()) })}, nil
+		return api.Threads{Threads: slices.DeleteFunc(t.privateThreads(""), func(th api.Thread) bool { return th.ID != idOf(f.private.String()) })}, nil
 	}
 	f.threads = []threadView{f.thread}
 	fetching, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	t.fetch(fetching, t.missing([]boardView{f.boardView}))
-	return Threads{Threads: t.describe(ctx, f.boardView, func(threadView) bool { return true })}, nil
+	return api.Threads{Threads: t.describe(ctx, f.boardView, func(threadView) bool { return true })}, nil
 }

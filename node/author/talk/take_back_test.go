@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // After a crash or a restore, the log has a take-back that TakeBack did not carry out on this disk.
@@ -16,8 +17,8 @@ func TestTakeBackInLogDeletesOwnText(t *testing.T) {
 	} {
 		run(t, name, func(t *testing.T, w *world) {
 			bob := w.node("bob")
-			bob.say(SayRequest{Text: "kept"})
-			done, err := bob.Say(t.Context(), SayRequest{Repo: testRepo, Text: "password"})
+			bob.say(api.SayRequest{Text: "kept"})
+			done, err := bob.Say(t.Context(), api.SayRequest{Repo: testRepo, Text: "password"})
 			w.check(err)
 			_, err = w.Append(bob.me, ledger.Talk{
 				Repo:    string(w.Named("alice").ID) + "/app",

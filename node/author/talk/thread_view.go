@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -20,7 +20,7 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 	target, err := t.deps.Catalog.ParseTarget(name)
 	if err == nil && target.Magnet != nil {
 		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link",
-			errdefs.ErrBadRequest)
+			api.ErrBadRequest)
 	}
 	if err != nil {
 		return "", "", err
@@ -35,7 +35,7 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 	}
 	if err == nil && !o.Owned && o.Transferred == "" {
 		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows",
-			errdefs.ErrNotFound, t.deps.Catalog.NameOf(owner), ref.Repo)
+			api.ErrNotFound, t.deps.Catalog.NameOf(owner), ref.Repo)
 	}
 	if version = ref.Digest.String(); version == "" && strings.HasSuffix(strings.TrimSpace(name), ":"+ref.Tag) {
 		version = ref.Tag
@@ -95,7 +95,7 @@ func (t *Talk) awaitedAuthor(repo string) string {
 	return who
 }
 
-func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView) bool) (all []Thread) {
+func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView) bool) (all []api.Thread) {
 	owner, _ := ownerOf(s.repo)
 	waitsFor := sync.OnceValue(func() string { return t.awaitedAuthor(s.repo) })
 	newest := sync.OnceValue(func() index.Record {
@@ -106,7 +106,7 @@ func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView
 		if !wanted(th) {
 			continue
 		}
-		one := Thread{ID: th.id, IsYours: owner == t.deps.Me.ID, Closed: th.closed, Hidden: th.hidden}
+		one := api.Thread{ID: th.id, IsYours: owner == t.deps.Me.ID, Closed: th.closed, Hidden: th.hidden}
 		concerns, _ := t.concerns(s.repo, th)
 		var image digest.Digest
 		for _, x := range th.messages {
@@ -117,7 +117,7 @@ func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView
 			if one.Published = one.Published || x.published; image == "" {
 				image = doc.Image
 			}
-			one.Texts = append(one.Texts, Text{
+			one.Texts = append(one.Texts, api.TalkText{
 				ID: x.id, Author: string(x.at.Author), Name: t.deps.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= rankPublic,
 				At: x.At, Published: x.published, Text: doc.Text,
 				Unread: concerns && doc.Text != "" && t.isUnread(&x), // the text may have arrived after the lookup above

@@ -12,45 +12,12 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// SayRequest starts a thread or changes discussion settings. Set exactly one of text, off, on, elsewhere, mute and
-// unmute.
-type SayRequest struct {
-	Repo    string `json:"repo,omitempty"` // AUTHOR/REPO; a tag or digest says which release the text is for
-	Text    string `json:"text,omitempty"` // the message in Markdown, at most 16 KiB
-	Private bool   `json:"private,omitempty"`
-
-	Off       bool   `json:"off,omitempty"`       // stop accepting questions about your repository
-	On        bool   `json:"on,omitempty"`        // accept questions again
-	Elsewhere string `json:"elsewhere,omitempty"` // send people to this URL
-
-	Mute   string `json:"mute,omitempty"` // an author whose texts are deleted here, and no longer fetched
-	Unmute string `json:"unmute,omitempty"`
-	signing.Way
-}
-
-// ReplyRequest replies to a thread or changes its state. Set exactly one of text, read, close and hide.
-type ReplyRequest struct {
-	Text  string `json:"text,omitempty"`
-	Read  bool   `json:"read,omitempty"`  // mark the thread as read
-	Close bool   `json:"close,omitempty"` // close the thread (owner only); deletes a private message
-	Hide  bool   `json:"hide,omitempty"`  // unpublish the thread (owner only)
-	signing.Way
-}
-
-// Done is the result of posting or moderating a message.
-type Done struct {
-	Thread string            `json:"thread,omitempty"`
-	Says   string            `json:"says"` // human-readable outcome
-	Signed *signing.Appended `json:"signed,omitempty"`
-}
 
 func exactlyOne(fields ...bool) error {
 	if len(slices.DeleteFunc(fields, func(is bool) bool { return !is })) != 1 {
-		return fmt.Errorf("%w: give either a text or exactly one action", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: give either a text or exactly one action", api.ErrBadRequest)
 	}
 	return nil
 }
@@ -60,22 +27,22 @@ func NormalizeText(text string) (string, error) {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
 	text = strings.TrimRight(strings.TrimLeft(text, "\n"), " \t\n")
 	if err := ledger.CheckTalk(text); err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return text, nil
 }
 
 // Say starts a thread, sets whether a repository accepts questions, or mutes or unmutes an author.
-func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
+func (t *Talk) Say(ctx context.Context, req api.SayRequest) (api.TalkDone, error) {
 	if err := exactlyOne(req.Text != "", req.Off, req.On, req.Elsewhere != "", req.Mute != "", req.Unmute != ""); err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	if req.Mute+req.Unmute != "" {
 		return t.mute(req.Mute+req.Unmute, req.Mute != "")
 	}
 	repo, version, err := t.repoOf(ctx, req.Repo)
 	if err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	switch {
 	case req.Off:
@@ -84,7 +51,7 @@ func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOn}, req.Way, "it takes questions here")
 	case req.Elsewhere != "":
 		if err := ledger.CheckTalkURL(req.Elsewhere); err != nil {
-			return Done{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return api.TalkDone{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way,
 			"people with questions are sent to "+req.Elsewhere)
@@ -105,17 +72,17 @@ func (t *Talk) currentName(repo string) string {
 	return string(owner) + "/" + name
 }
 
-func (t *Talk) startThread(ctx context.Context, repo, version string, req SayRequest) (_ Done, err error) {
+func (t *Talk) startThread(ctx context.Context, repo, version string, req api.SayRequest) (_ api.TalkDone, err error) {
 	doc := ledger.TalkText{By: t.deps.Me.ID, Repo: repo}
 	if doc.Text, err = NormalizeText(req.Text); err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	if doc.Image, err = digest.Parse(version); err != nil {
 		rec, err := t.release(ctx, repo, version)
 		if doc.Image = rec.Digest; err != nil && version != "" { // questions about a revoked tag are allowed
 			owner, name := ownerOf(repo)
 			if _, err := t.deps.Ledger.Tagged(owner, name, version); err != nil {
-				return Done{}, fmt.Errorf("%w: %s has no tag %s", errdefs.ErrNotFound, t.subjectName(repo, ""), version)
+				return api.TalkDone{}, fmt.Errorf("%w: %s has no tag %s", api.ErrNotFound, t.subjectName(repo, ""), version)
 			}
 		}
 	}
@@ -127,29 +94,29 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 
 // write posts a public message. It stores the body doc, and appends said, the entry that refers to it, to this node's
 // log. way holds the signing options.
-func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way signing.Way) (Done, error) {
+func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way api.Way) (api.TalkDone, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
 	b := doc.Encode()
 	said.Repo, said.At, said.Size, said.Text = doc.Repo, t.deps.Clock.Now().UTC().Truncate(time.Second), int64(len(b)), digest.FromBytes(b)
 	if err := t.checkWrite(said); err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	err := t.flags.set(true, ownKey, said.Text.String())
 	if err == nil {
 		_, err = t.public.Put(b)
 	}
 	if err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	signed, err := t.sign(ctx, said, way)
 	if err != nil && signed.Entry == 0 {
-		return Done{}, errors.Join(err, t.forget(t.public.Remove, said.Text))
+		return api.TalkDone{}, errors.Join(err, t.forget(t.public.Remove, said.Text))
 	}
 	t.mu.Lock()
 	t.track(doc.Repo) // without a running node, nothing else handles the new entry
 	t.mu.Unlock()
-	done := Done{Thread: idOf(ledger.TalkPlace(t.deps.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
+	done := api.TalkDone{Thread: idOf(ledger.TalkPlace(t.deps.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
 	if !t.isMine(doc.Repo) {
 		done.Says = "it waits for " + t.awaitedAuthor(doc.Repo) + "; until the answer, only people who trust you see it too"
 	}
@@ -160,7 +127,7 @@ func (t *Talk) forget(remove func(digest.Digest) error, d digest.Digest) error {
 	return errors.Join(remove(d), t.flags.set(false, ownKey, d.String()), t.flags.set(false, sentKey, d.String()))
 }
 
-func (t *Talk) sign(ctx context.Context, said ledger.Talk, way signing.Way) (signing.Appended, error) {
+func (t *Talk) sign(ctx context.Context, said ledger.Talk, way api.Way) (api.Said, error) {
 	return t.deps.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
@@ -179,37 +146,37 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	}
 	switch startsThread := said.Thread == ""; {
 	case startsThread && b.off:
-		return fmt.Errorf("%w: %s takes no questions", errdefs.ErrNoQuestions, t.subjectName(said.Repo, ""))
+		return fmt.Errorf("%w: %s takes no questions", api.ErrNoQuestions, t.subjectName(said.Repo, ""))
 	case startsThread && b.redirect != "":
-		return fmt.Errorf("%w: %s takes them at %s", errdefs.ErrNoQuestions, t.subjectName(said.Repo, ""), b.redirect)
+		return fmt.Errorf("%w: %s takes them at %s", api.ErrNoQuestions, t.subjectName(said.Repo, ""), b.redirect)
 	}
 	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.deps.Me.ID]), func(x *message) bool {
 		return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400
 	})
 	if len(today) >= maxPerDay {
 		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository",
-			errdefs.ErrNoQuestions, maxPerDay)
+			api.ErrNoQuestions, maxPerDay)
 	}
 	return nil
 }
 
 // signAction appends said, a moderation action or a retraction, to this node's log. It then deletes the message bodies
 // that are no longer visible. says is the outcome to show to the user.
-func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way signing.Way, says string) (Done, error) {
+func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way api.Way, says string) (api.TalkDone, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
-		return Done{}, fmt.Errorf("%w: only the author of %s decides that",
-			errdefs.ErrNotYours, t.subjectName(said.Repo, ""))
+		return api.TalkDone{}, fmt.Errorf("%w: only the author of %s decides that",
+			api.ErrNotYours, t.subjectName(said.Repo, ""))
 	}
 	said.At = t.deps.Clock.Now().UTC().Truncate(time.Second)
 	signed, err := t.sign(ctx, said, way)
 	if err == nil {
 		_, err = t.prune()
 	}
-	return Done{Says: says, Signed: &signed}, err
+	return api.TalkDone{Says: says, Signed: &signed}, err
 }
 
 // Reply posts to a thread, closes it or hides it, and marks it as read.
-func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Done, err error) {
+func (t *Talk) Reply(ctx context.Context, id string, req api.ReplyRequest) (done api.TalkDone, err error) {
 	if err := exactlyOne(req.Text != "", req.Read, req.Close, req.Hide); err != nil {
 		return done, err
 	}
@@ -248,15 +215,15 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 // reply posts an answer to the message that f names or, if f names a thread, to its last message. For the repository's
 // owner, that default is the last message by whoever started the thread. An owner's answer makes public only the
 // answered person's messages, up to the answered one. Spam that others add to the thread stays hidden.
-func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Done, err error) {
+func (t *Talk) reply(ctx context.Context, f threadMatch, req api.ReplyRequest) (_ api.TalkDone, err error) {
 	isMine := t.isMine(f.repo)
 	if f.thread.closed && !isMine {
-		return Done{}, fmt.Errorf("%w: the repository's author has closed this thread", errdefs.ErrNoQuestions)
+		return api.TalkDone{}, fmt.Errorf("%w: the repository's author has closed this thread", api.ErrNoQuestions)
 	}
 	to := cmp.Or(f.named, &f.thread.messages[len(f.thread.messages)-1])
 	if isMine {
 		if to, err = t.lastRead(f); err != nil {
-			return Done{}, err
+			return api.TalkDone{}, err
 		}
 	}
 	doc := ledger.TalkText{By: t.deps.Me.ID, Repo: f.repo, Reply: f.thread.rootKey}
@@ -264,7 +231,7 @@ func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Do
 		doc.Reply = to.key
 	}
 	if doc.Text, err = NormalizeText(req.Text); err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	done, err := t.write(ctx, doc, ledger.Talk{Thread: f.thread.rootKey, Reply: doc.Reply}, req.Way)
 	if isMine {
@@ -293,16 +260,16 @@ func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 	}
 	if to == nil && len(byWriter) > 0 {
 		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread",
-			errdefs.ErrNotFound)
+			api.ErrNotFound)
 	}
 	return to, nil
 }
 
 // TakeBack retracts the user's messages in a thread. Every node that receives the retraction deletes them.
-func (t *Talk) TakeBack(ctx context.Context, id string, way signing.Way) (Done, error) {
+func (t *Talk) TakeBack(ctx context.Context, id string, way api.Way) (api.TalkDone, error) {
 	f, err := t.find(id)
 	if err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	if f.private != "" {
 		return t.retractPrivate(f.private)
@@ -319,7 +286,7 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way signing.Way) (Done, 
 	}
 	t.mu.Unlock()
 	if texts == nil {
-		return Done{}, fmt.Errorf("%w: you have no text in this thread", errdefs.ErrNotFound)
+		return api.TalkDone{}, fmt.Errorf("%w: you have no text in this thread", api.ErrNotFound)
 	}
 	done, err := t.signAction(ctx, said, way, "your texts in this thread are deleted here, and on every node that hears of it")
 	for _, d := range texts {
@@ -330,27 +297,27 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way signing.Way) (Done, 
 	return done, err
 }
 
-func (t *Talk) mute(name string, mutes bool) (Done, error) {
+func (t *Talk) mute(name string, mutes bool) (api.TalkDone, error) {
 	author, err := t.deps.Catalog.ResolveAuthor(name)
 	if err == nil && author == t.deps.Me.ID {
-		err = fmt.Errorf("%w: that is you; --take-back removes your texts", errdefs.ErrBadRequest)
+		err = fmt.Errorf("%w: that is you; --take-back removes your texts", api.ErrBadRequest)
 	}
 	if err == nil {
 		err = t.flags.set(mutes, mutedKey, string(author))
 	}
 	if err != nil {
-		return Done{}, err
+		return api.TalkDone{}, err
 	}
 	t.mu.Lock()
 	t.invalidateBoards()
 	t.mu.Unlock()
 	if _, err = t.prune(); !mutes {
-		return Done{Says: "the texts of " + t.deps.Catalog.NameOf(author) + " are shown again"}, err
+		return api.TalkDone{Says: "the texts of " + t.deps.Catalog.NameOf(author) + " are shown again"}, err
 	}
 	for d, doc := range t.privateTexts() {
 		if doc.By == author {
 			err = errors.Join(err, t.private.Remove(d))
 		}
 	}
-	return Done{Says: "the texts of " + t.deps.Catalog.NameOf(author) + " are deleted here, and no more are fetched"}, err
+	return api.TalkDone{Says: "the texts of " + t.deps.Catalog.NameOf(author) + " are deleted here, and no more are fetched"}, err
 }

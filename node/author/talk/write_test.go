@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // docs/talk.md, "For authors": --off and --elsewhere refuse questions until --on.
@@ -15,18 +14,18 @@ func TestQuestionsOff(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name     string
-		settings []SayRequest
+		settings []api.SayRequest
 		want     error
 	}{
-		{"off", []SayRequest{{Off: true}}, errdefs.ErrNoQuestions},
-		{"elsewhere", []SayRequest{{Elsewhere: "https://example.org/issues"}}, errdefs.ErrNoQuestions},
-		{"on again", []SayRequest{{Off: true}, {On: true}}, nil},
+		{"off", []api.SayRequest{{Off: true}}, api.ErrNoQuestions},
+		{"elsewhere", []api.SayRequest{{Elsewhere: "https://example.org/issues"}}, api.ErrNoQuestions},
+		{"on again", []api.SayRequest{{Off: true}, {On: true}}, nil},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			for _, req := range tt.settings {
 				w.node("alice").say(req)
 			}
-			_, err := w.node("bob").Say(t.Context(), SayRequest{Repo: testRepo, Text: "Q"})
+			_, err := w.node("bob").Say(t.Context(), api.SayRequest{Repo: testRepo, Text: "Q"})
 			if !errors.Is(err, tt.want) {
 				t.Errorf("Say: got %v, want %v", err, tt.want)
 			}
@@ -40,20 +39,20 @@ func TestTakeBackAndMute(t *testing.T) {
 	for _, tt := range []struct {
 		name         string
 		takeBack     bool
-		byCarol      []SayRequest
+		byCarol      []api.SayRequest
 		alice, carol string
 	}{
 		{"taken back", true, nil, "A", "A"},
-		{"muted", false, []SayRequest{{Mute: "bob"}}, "Q A", "A"},
-		{"unmuted", false, []SayRequest{{Mute: "bob"}, {Unmute: "bob"}}, "Q A", "Q A"},
+		{"muted", false, []api.SayRequest{{Mute: "bob"}}, "Q A", "A"},
+		{"unmuted", false, []api.SayRequest{{Mute: "bob"}, {Unmute: "bob"}}, "Q A", "Q A"},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice, bob, carol := w.node("alice"), w.node("bob"), w.node("carol")
-			id := bob.say(SayRequest{Text: "Q"})
-			alice.respond(id, ReplyRequest{Text: "A"})
+			id := bob.say(api.SayRequest{Text: "Q"})
+			alice.respond(id, api.ReplyRequest{Text: "A"})
 			carol.threads()
 			if tt.takeBack {
-				_, err := bob.TakeBack(t.Context(), id, signing.Way{})
+				_, err := bob.TakeBack(t.Context(), id, api.Way{})
 				w.check(err)
 			}
 			for _, req := range tt.byCarol {
@@ -78,7 +77,7 @@ func TestDailyLimit(t *testing.T) {
 		wait   time.Duration
 		want   error
 	}{
-		{"same day", "bob", 59 * time.Minute, errdefs.ErrNoQuestions},
+		{"same day", "bob", 59 * time.Minute, api.ErrNoQuestions},
 		{"after midnight", "bob", time.Hour, nil},
 		{"own repository", "alice", 0, nil},
 	} {
@@ -86,10 +85,10 @@ func TestDailyLimit(t *testing.T) {
 			n := w.node(tt.writer)
 			time.Sleep(23 * time.Hour)
 			for range 20 {
-				n.say(SayRequest{Text: "Q"})
+				n.say(api.SayRequest{Text: "Q"})
 			}
 			time.Sleep(tt.wait)
-			if _, err := n.Say(t.Context(), SayRequest{Repo: testRepo, Text: "Q"}); !errors.Is(err, tt.want) {
+			if _, err := n.Say(t.Context(), api.SayRequest{Repo: testRepo, Text: "Q"}); !errors.Is(err, tt.want) {
 				t.Errorf("Say: got %v, want %v", err, tt.want)
 			}
 		})
@@ -105,14 +104,14 @@ func TestTextLimits(t *testing.T) {
 		want error
 	}{
 		{"16 KiB", strings.Repeat("x", 16<<10), nil},
-		{"too long", strings.Repeat("x", 16<<10+1), errdefs.ErrBadRequest},
+		{"too long", strings.Repeat("x", 16<<10+1), api.ErrBadRequest},
 		{"Windows line ends", "a\r\nb", nil},
-		{"not UTF-8", "\xff", errdefs.ErrBadRequest},
-		{"control character", "\x1b[31m", errdefs.ErrBadRequest},
-		{"direction override", "a\u202eb", errdefs.ErrBadRequest},
+		{"not UTF-8", "\xff", api.ErrBadRequest},
+		{"control character", "\x1b[31m", api.ErrBadRequest},
+		{"direction override", "a\u202eb", api.ErrBadRequest},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
-			_, err := w.node("bob").Say(t.Context(), SayRequest{Repo: testRepo, Text: tt.text})
+			_, err := w.node("bob").Say(t.Context(), api.SayRequest{Repo: testRepo, Text: tt.text})
 			if !errors.Is(err, tt.want) {
 				t.Errorf("Say: got %v, want %v", err, tt.want)
 			}
@@ -130,15 +129,15 @@ func TestPrivateDelivery(t *testing.T) {
 	}{
 		{"online", func(*testNode) {}, "secret"},
 		{"returns later", func(n *testNode) { n.offlineUntil = time.Now().Add(54 * time.Minute) }, "secret"},
-		{"questions off", func(n *testNode) { n.say(SayRequest{Off: true}) }, "secret"},
-		{"writer muted", func(n *testNode) { n.say(SayRequest{Mute: "bob"}) }, ""},
+		{"questions off", func(n *testNode) { n.say(api.SayRequest{Off: true}) }, "secret"},
+		{"writer muted", func(n *testNode) { n.say(api.SayRequest{Mute: "bob"}) }, ""},
 		{"wrong key", func(n *testNode) { n.me.Key = n.world.Named("carol").Key }, ""},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice, bob, carol := w.node("alice"), w.node("bob"), w.node("carol")
 			carol.trust("bob") // so she would see an entry in his log
 			tt.prepare(alice)
-			bob.say(SayRequest{Text: "secret", Private: true})
+			bob.say(api.SayRequest{Text: "secret", Private: true})
 			bob.runFor(time.Hour)
 			if got := alice.texts(); got != tt.want {
 				t.Errorf("alice's texts = %#v, want %#v", got, tt.want)

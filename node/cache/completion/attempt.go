@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -73,7 +73,7 @@ func (c *completion) prepareSpace(
 	unreserve, err := c.deps.Blobs.ReserveCached(ctx, space)
 	if err != nil {
 		lease.Release()
-		return nil, errdefs.SpaceError(err)
+		return nil, api.SpaceError(err)
 	}
 	unreserve() // each download makes its own reservation
 	return lease.Release, nil

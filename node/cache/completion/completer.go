@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/clock"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -129,7 +129,7 @@ func (c *Completer) Jobs(makeSpace MakeSpace) (jobs []Job) {
 		case len(e.Incomplete) == 0 || !c.deps.Pulled.IsRecorded(e.Ref.Name(), e.Root()):
 			c.deps.Clients.EndEnginePull(e)
 		default:
-			run := func(ctx context.Context, report func(transfers.Progress)) error {
+			run := func(ctx context.Context, report func(api.Progress)) error {
 				return c.attempt(ctx, e, makeSpace, report)
 			}
 			jobs = append(jobs, Job{Key: e.Ref.Name() + "@" + e.Root().String(), Run: run})
@@ -203,7 +203,7 @@ func (c *Completer) review(e transfers.EnginePull) (_ transfers.EnginePull, isFi
 
 // attempt completes the manifests of e, and ends e unless another attempt could do better.
 func (c *Completer) attempt(
-	ctx context.Context, e transfers.EnginePull, makeSpace MakeSpace, report func(transfers.Progress),
+	ctx context.Context, e transfers.EnginePull, makeSpace MakeSpace, report func(api.Progress),
 ) (err error) {
 	e, isPending := c.deps.Clients.UpdateEnginePull(e, func(e *transfers.EnginePull) { e.Attempts++ })
 	if !isPending {
@@ -219,7 +219,7 @@ func (c *Completer) attempt(
 	if err == nil || e.Attempts >= maxCompletionAttempts || mirror.IsFinal(err) {
 		c.deps.Clients.EndEnginePull(e)
 	}
-	if e.IsUpToDate && errdefs.IsFull(err) {
+	if e.IsUpToDate && api.IsFull(err) {
 		return nil // full is normal, and the forecast lists the image
 	}
 	return err
@@ -234,7 +234,7 @@ func (c *Completer) spaceRule(e transfers.EnginePull, makeSpace MakeSpace) func(
 		case !e.IsUpToDate || need == 0:
 			return nil
 		case slices.ContainsFunc(c.deps.Clients.NamesIn(e.Ref.Repository()), wasCompleted):
-			return fmt.Errorf("%w: the image was evicted", errdefs.ErrStorageQuota)
+			return fmt.Errorf("%w: the image was evicted", api.ErrStorageQuota)
 		}
 		return makeSpace(ctx, need, c.deps.Clock.Now().Add(-transfers.UseWindow))
 	}

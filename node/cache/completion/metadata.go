@@ -14,7 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/signatures"
@@ -113,7 +113,7 @@ func (k *MetadataKeeper) Renew(ctx context.Context, name string, d digest.Digest
 // Keep stores the metadata of image d, if it is cached as name (HOST/REPO). If it gives up on other platforms, it
 // reports and returns a warning that names them.
 func (k *MetadataKeeper) Keep(
-	ctx context.Context, name string, d digest.Digest, report func(transfers.Progress),
+	ctx context.Context, name string, d digest.Digest, report func(api.Progress),
 ) (warning string) {
 	key := name + "@" + d.String()
 	ref, err := upstream.ParseRef(key)
@@ -126,7 +126,7 @@ func (k *MetadataKeeper) Keep(
 		return ""
 	}
 	warn := func(text string) {
-		transfers.Reporter(report)(transfers.Progress{Step: "find", Item: "other platforms", Warning: text})
+		transfers.Reporter(report)(api.Progress{Step: "find", Item: "other platforms", Warning: text})
 	}
 	isLimited, err := k.deps.Limits.IsLimited(ctx, ref)
 	isFree := err == nil && !isLimited
@@ -135,7 +135,7 @@ func (k *MetadataKeeper) Keep(
 		k.renewAt.Set(key, time.Now().Add(signatureInterval))
 	}
 	// A 429 to the probe hides whether a limit is announced. The first manifest will show it.
-	isUnknown := !isLimited && errors.Is(err, upstream.ErrRateLimited)
+	isUnknown := !isLimited && errors.Is(err, api.ErrRegistryRateLimited)
 	hasMirror := k.deps.Registries.Route(ctx, ref).HasFreeMirror
 	var failure error
 	if isFree || isUnknown || hasMirror {
@@ -191,7 +191,7 @@ func (k *MetadataKeeper) keepPlatforms(ctx context.Context, ref upstream.Ref, ha
 		var err error
 		if !isPaced {
 			err = k.obtain(unpaced, ref, blob)
-			isPaced = errors.Is(err, upstream.ErrRateLimited)
+			isPaced = errors.Is(err, api.ErrRegistryRateLimited)
 		}
 		if isPaced {
 			err = k.obtainPaced(ctx, ref, blob, warn)
@@ -260,7 +260,7 @@ func (k *MetadataKeeper) missingPlatforms(ref upstream.Ref) string {
 func (k *MetadataKeeper) obtain(ctx context.Context, ref upstream.Ref, blob image.Descriptor) error {
 	who := access.Requester{Role: access.Local, Uncounted: true}
 	err := k.deps.Puller.Obtain(ctx, who, ref.Name(), blob, func(int64) {})
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return nil // some registries have only a few platforms of an index
 	}
 	return err

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/completion"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -123,7 +123,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 		return err
 	}
 	survey, q := copySurvey{me: own}, peers.Encode(copiesRequest{Planner: me})
-	_, err = c.deps.Site.AskMembers(ctx, peers.OpSpread, q, func(from site.Member, b []byte) error {
+	_, err = c.deps.Site.AskMembers(ctx, peers.OpSpread, q, func(from api.SiteMember, b []byte) error {
 		p, err := peer.Decode(from.Peer)
 		if err == nil {
 			survey[p], err = peers.DecodeMessage[copyInventory](b)
@@ -151,7 +151,7 @@ func (c *Copier) orderCopies(ctx context.Context) error {
 // HandleCopies answers a member's request about copies.
 func (c *Copier) HandleCopies(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if !c.deps.Site.HasSecret() || !c.deps.Site.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	q, err := peers.DecodeMessage[copiesRequest](req)
 	switch {
@@ -191,13 +191,13 @@ func (c *Copier) Jobs(makeSpace completion.MakeSpace) []completion.Job {
 	if !ok {
 		return nil
 	}
-	return []completion.Job{{Key: "copy " + o.Key, Run: func(ctx context.Context, report func(transfers.Progress)) error {
+	return []completion.Job{{Key: "copy " + o.Key, Run: func(ctx context.Context, report func(api.Progress)) error {
 		if next, _ := c.nextOrder(); next.Key != o.Key {
 			return nil // the queue has repeated a finished job
 		}
 		held, err := c.take(ctx, o, makeSpace, completion.ProgressTo(report))
 		c.finish(o, held, err)
-		if errdefs.IsFull(err) || errors.Is(err, errRemoved) {
+		if api.IsFull(err) || errors.Is(err, errRemoved) {
 			return nil // both are normal, and the planner turns to another member
 		}
 		return err
@@ -228,7 +228,7 @@ func (c *Copier) finish(o copyOrder, held heldImage, err error) {
 		delete(c.declined, o.Key)
 	case errors.Is(err, errRemoved):
 		c.decline(o.Key, declinedCopy{period: copyWindow, endsWithUse: true})
-	case errdefs.IsFull(err):
+	case api.IsFull(err):
 		c.decline(o.Key, declinedCopy{period: time.Hour})
 	default:
 		c.decline(o.Key, declinedCopy{period: copyRetry})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/completion"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -34,7 +34,7 @@ func (c *Copier) take(
 	err, isHeld := site.ErrNoCopy, false
 	var copied []copiedImage
 	for _, holder := range o.Holders {
-		if errdefs.IsFull(err) {
+		if api.IsFull(err) {
 			break
 		}
 		if holder == c.deps.Net.ID() {
@@ -80,7 +80,7 @@ func (c *Copier) keep(ctx context.Context, key string, makeSpace completion.Make
 	}
 	for _, b := range borrowed {
 		if err := c.deps.Layers.Keep(ctx, b.Digest); err != nil {
-			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
+			return heldImage{}, fmt.Errorf("copying a layer from containerd's store: %w", api.SpaceError(err))
 		}
 	}
 	return heldImage{name: img.PulledAs.Name(), root: img.Root.Digest}, nil
@@ -100,7 +100,7 @@ func (c *Copier) askHolder(ctx context.Context, holder peer.ID, key string) (cop
 	ref, _ := upstream.ParseRef(d.Name) // validated
 	ref.Tag = ""
 	if copyKey(listing.ImageID{Repository: ref.Repository(), Digest: d.Root.Digest}, d.Manifest.Digest) != key {
-		return copiedImage{}, fmt.Errorf("%w: the description of another image", errdefs.ErrMalformed)
+		return copiedImage{}, fmt.Errorf("%w: the description of another image", api.ErrMalformed)
 	}
 	err = c.deps.Site.ConnectMember(ctx, holder)
 	return copiedImage{copyDescription: d, ref: ref, holder: holder, sentAt: sentAt}, err
@@ -118,7 +118,7 @@ func (c *Copier) CopyBlob(
 	}
 	for _, holder := range c.deps.Site.Members() {
 		dl := copyDownload{copier: c, ref: ref, holder: holder, onProgress: onProgress}
-		if err := dl.storeBlob(ctx, blob); err == nil || errdefs.IsFull(err) {
+		if err := dl.storeBlob(ctx, blob); err == nil || api.IsFull(err) {
 			return err
 		}
 	}
@@ -198,7 +198,7 @@ func (dl copyDownload) storeBlob(ctx context.Context, blob image.Descriptor) err
 		case !c.deps.Puller.HasLayer(blob):
 			err = c.deps.Layers.Link(blob.Digest, blob.Size)
 		}
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	})
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/store/contentstore"
@@ -186,7 +186,7 @@ func (c *Copier) find(ctx context.Context, key string) (listing.CachedImage, lis
 			}
 		}
 	}
-	return listing.CachedImage{}, listing.Blob{}, cmp.Or(err, errdefs.ErrNotFound)
+	return listing.CachedImage{}, listing.Blob{}, cmp.Or(err, api.ErrNotFound)
 }
 
 // describe returns what a member needs to copy the image with this key.

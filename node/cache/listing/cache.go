@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
@@ -35,7 +35,7 @@ type Deps struct {
 	IsPinned    func(root digest.Digest) bool
 	// IsRestricted reports whether a repository has needed a client's login.
 	IsRestricted func(upstream.Ref) bool
-	BlockOf      func(name string, d digest.Digest) *authorlog.Block
+	BlockOf      func(name string, d digest.Digest) *api.Block
 }
 
 // These are the methods of package seed that this package uses.

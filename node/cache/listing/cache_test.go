@@ -12,6 +12,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -140,7 +141,7 @@ func FuzzCacheDecoders(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if q, _ := decodeHoldsRequest(b); len(q.Keys) > MaxHolderQuery {
+		if q, _ := decodeHoldsRequest(b); len(q.Keys) > api.MaxHolderQuery {
 			t.Errorf("%d keys", len(q.Keys))
 		}
 		a, _ := decodeHoldsResponse(b, 2)

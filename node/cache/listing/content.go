@@ -10,8 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -28,7 +27,7 @@ type CachedContent struct {
 	Complete  bool     // at least one platform is complete, or the artifact
 	Size      int64    // bytes of all that the stored documents list
 	Created   time.Time
-	Blobs     []authorlog.ShownBlob // the stored documents, and their configs and layers
+	Blobs     []api.ShownBlob // the stored documents, and their configs and layers
 }
 
 // HasAllPlatforms reports whether every platform is complete.
@@ -43,9 +42,9 @@ func (c *Cache) Inspect(img CachedImage) CachedContent {
 }
 
 // Describe returns the API's form of img, and the result of [Cache.Inspect].
-func (c *Cache) Describe(img CachedImage) (*authorlog.Cached, CachedContent) {
+func (c *Cache) Describe(img CachedImage) (*api.Cached, CachedContent) {
 	content := c.Inspect(img)
-	cached := &authorlog.Cached{
+	cached := &api.Cached{
 		Repository: img.Repository,
 		Tags:       img.Tags,
 		LastPull:   img.LastPull,
@@ -79,7 +78,7 @@ func (c *Cache) Documents(img CachedImage) image.Getter {
 		if !pulled.IsDocument(d) {
 			return nil, nil
 		}
-		return nil, fmt.Errorf("%w: this platform of %s is not cached on this node", errdefs.ErrNotFound, img.Ref())
+		return nil, fmt.Errorf("%w: this platform of %s is not cached on this node", api.ErrNotFound, img.Ref())
 	}
 }
 
@@ -165,7 +164,7 @@ func (in *inspection) has(b Blob) bool {
 	isHere = err == nil && size == b.Size && in.cache.gate.Allows(context.Background(), in.who, in.repository, b.Digest)
 	in.isHere[b.Digest] = isHere
 	if in.Size += b.Size; isHere || !b.IsManifest {
-		in.Blobs = append(in.Blobs, authorlog.ShownBlob{Digest: b.Digest.String(), Size: b.Size, Local: isHere})
+		in.Blobs = append(in.Blobs, api.ShownBlob{Digest: b.Digest.String(), Size: b.Size, Local: isHere})
 	}
 	return isHere
 }

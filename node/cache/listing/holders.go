@@ -12,8 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -40,20 +39,15 @@ type (
 )
 
 const (
-	// MaxHolderQuery limits the images in one call of [Cache.Holders].
-	MaxHolderQuery = 500
 	// maxHeldPlatforms limits the platforms of one image in a response.
 	maxHeldPlatforms = 32
 )
 
-// A Holder is a node that has all files of a cached image, for at least one platform.
-type Holder = authorlog.CacheHolder
-
 // Holders is the result of [Cache.Holders].
 type Holders struct {
-	Of      [][]Holder       // for each image: this node first, and then by name
-	Offered map[int][]string // for each image with a holder: those of the given platforms that it is built for
-	Unknown int              // members that did not answer or are too old, and so may have any of the images
+	Of      [][]api.CacheHolder // for each image: this node first, and then by name
+	Offered map[int][]string    // for each image with a holder: those of the given platforms that it is built for
+	Unknown int                 // members that did not answer or are too old, and so may have any of the images
 }
 
 // Key returns the hash by which members name the image.
@@ -68,8 +62,8 @@ func (c *Cache) HasSite() bool { return c.deps.Site.HasSecret() }
 // Holders returns the nodes that have each image, with one request to each member. The images need not be cached here.
 // Without a site, it looks only at this node.
 func (c *Cache) Holders(ctx context.Context, ids []ImageID, platforms ...string) (Holders, error) {
-	if len(ids) > MaxHolderQuery {
-		return Holders{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, MaxHolderQuery)
+	if len(ids) > api.MaxHolderQuery {
+		return Holders{}, fmt.Errorf("%w: more than %d images", api.ErrBadRequest, api.MaxHolderQuery)
 	}
 	q := holdsRequest{Platforms: platforms[:min(len(platforms), maxHeldPlatforms)]}
 	for _, id := range ids {
@@ -79,30 +73,30 @@ func (c *Cache) Holders(ctx context.Context, ids []ImageID, platforms ...string)
 	if err != nil {
 		return Holders{}, err
 	}
-	all := Holders{Of: make([][]Holder, len(ids)), Offered: map[int][]string{}}
+	all := Holders{Of: make([][]api.CacheHolder, len(ids)), Offered: map[int][]string{}}
 	if c.HasSite() && len(ids) > 0 {
 		if all, err = c.askMembers(ctx, q); err != nil {
 			return Holders{}, err
 		}
 	}
-	var me site.Member
+	var me api.SiteMember
 	if c.deps.Site.IsOnline() {
 		me = c.deps.Site.LocalMember()
 	}
 	maps.Copy(all.Offered, own.Offered)
 	for i, platforms := range own.Held {
-		all.Of[i] = slices.Insert(all.Of[i], 0, Holder{Peer: me.Peer, Name: me.Name, Self: true, Platforms: platforms})
+		all.Of[i] = slices.Insert(all.Of[i], 0, api.CacheHolder{Peer: me.Peer, Name: me.Name, Self: true, Platforms: platforms})
 	}
 	return all, nil
 }
 
 func (c *Cache) askMembers(ctx context.Context, q holdsRequest) (Holders, error) {
-	of, offered := make([][]Holder, len(q.Keys)), map[int][]string{}
-	missed, err := c.deps.Site.AskMembers(ctx, peers.OpHolds, peers.Encode(q), func(from site.Member, b []byte) error {
+	of, offered := make([][]api.CacheHolder, len(q.Keys)), map[int][]string{}
+	missed, err := c.deps.Site.AskMembers(ctx, peers.OpHolds, peers.Encode(q), func(from api.SiteMember, b []byte) error {
 		a, err := decodeHoldsResponse(b, len(q.Keys))
 		maps.Copy(offered, a.Offered)
 		for i, platforms := range a.Held {
-			of[i] = append(of[i], Holder{Peer: from.Peer, Name: a.Name, Platforms: platforms})
+			of[i] = append(of[i], api.CacheHolder{Peer: from.Peer, Name: a.Name, Platforms: platforms})
 		}
 		return err
 	})
@@ -112,7 +106,7 @@ func (c *Cache) askMembers(ctx context.Context, q holdsRequest) (Holders, error)
 	return Holders{Of: of, Offered: offered, Unknown: len(missed)}, err
 }
 
-func compareHolders(a, b Holder) int {
+func compareHolders(a, b api.CacheHolder) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer))
 }
 
@@ -125,7 +119,7 @@ func validPlatforms(all []string) bool {
 // HandleHolds tells a member which of the images in its request this node can serve completely.
 func (c *Cache) HandleHolds(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if !c.HasSite() || !c.deps.Site.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	q, err := decodeHoldsRequest(req)
 	if err != nil {
@@ -172,8 +166,8 @@ func (c *Cache) held(role access.Role, q holdsRequest) (holdsResponse, error) {
 }
 
 func decodeHoldsRequest(b []byte) (q holdsRequest, err error) {
-	if json.Unmarshal(b, &q) != nil || len(q.Keys) > MaxHolderQuery || len(q.Platforms) > maxHeldPlatforms {
-		return holdsRequest{}, fmt.Errorf("%w: invalid request for held images", errdefs.ErrMalformed)
+	if json.Unmarshal(b, &q) != nil || len(q.Keys) > api.MaxHolderQuery || len(q.Platforms) > maxHeldPlatforms {
+		return holdsRequest{}, fmt.Errorf("%w: invalid request for held images", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -187,7 +181,7 @@ func decodeHoldsResponse(b []byte, keys int) (a holdsResponse, err error) {
 		}
 	}
 	if !ok {
-		return holdsResponse{}, fmt.Errorf("%w: invalid list of held images", errdefs.ErrMalformed)
+		return holdsResponse{}, fmt.Errorf("%w: invalid list of held images", api.ErrMalformed)
 	}
 	a.Name = peers.CleanText(a.Name, site.MaxHostname)
 	return a, nil

@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -20,13 +20,13 @@ import (
 // memberCopies is what members say about an image that this node lacks. It is only shown, and never decides a pull.
 type memberCopies struct {
 	content CachedContent
-	holders []Holder
+	holders []api.CacheHolder
 }
 
 // A memberMatch is one image in one member's response.
 type memberMatch struct {
 	memberImage
-	holder Holder
+	holder api.CacheHolder
 }
 
 // SearchMembers returns the images that other members have, and whose names and digests contain all terms, the most
@@ -37,10 +37,10 @@ func (c *Cache) SearchMembers(ctx context.Context, own []CachedImage, terms []st
 		return nil, nil
 	}
 	var matches []memberMatch
-	_, err := c.deps.Site.AskMembers(ctx, peers.OpCached, peers.Encode(q), func(from site.Member, b []byte) error {
+	_, err := c.deps.Site.AskMembers(ctx, peers.OpCached, peers.Encode(q), func(from api.SiteMember, b []byte) error {
 		a, err := decodeCachedResponse(b)
 		for _, m := range a.Images {
-			matches = append(matches, memberMatch{m, Holder{Peer: from.Peer, Name: a.Name, Platforms: m.Held}})
+			matches = append(matches, memberMatch{m, api.CacheHolder{Peer: from.Peer, Name: a.Name, Platforms: m.Held}})
 		}
 		return err
 	})
@@ -95,7 +95,7 @@ func (m memberImage) untagged() CachedImage {
 // HandleCached answers a member's search with the images that every member may pull from this node.
 func (c *Cache) HandleCached(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if !c.HasSite() || !c.deps.Site.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	q, err := decodeCachedRequest(req)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -57,7 +57,7 @@ func (q cachedRequest) isValid() bool {
 
 func decodeCachedRequest(b []byte) (q cachedRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil || !q.isValid() {
-		return cachedRequest{}, fmt.Errorf("%w: invalid search for cached images", errdefs.ErrMalformed)
+		return cachedRequest{}, fmt.Errorf("%w: invalid search for cached images", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -65,7 +65,7 @@ func decodeCachedRequest(b []byte) (q cachedRequest, err error) {
 // decodeCachedResponse decodes a member's matches, and drops the invalid ones.
 func decodeCachedResponse(b []byte) (a cachedResponse, err error) {
 	if err := json.Unmarshal(b, &a); err != nil || len(a.Images) > MaxMemberMatches {
-		return cachedResponse{}, fmt.Errorf("%w: invalid list of cached images", errdefs.ErrMalformed)
+		return cachedResponse{}, fmt.Errorf("%w: invalid list of cached images", api.ErrMalformed)
 	}
 	a.Name = peers.CleanText(a.Name, site.MaxHostname)
 	a.Images = slices.DeleteFunc(a.Images, func(m memberImage) bool { return !m.isValid() })

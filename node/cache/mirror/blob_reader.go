@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -65,7 +65,7 @@ func (r *blobReader) Seek(offset int64, whence int) (int64, error) {
 		offset += r.desc.Size
 	}
 	if offset < 0 {
-		return 0, fmt.Errorf("%w: seeking before the first byte", errdefs.ErrBadRequest)
+		return 0, fmt.Errorf("%w: seeking before the first byte", api.ErrBadRequest)
 	}
 	if r.off = offset; r.shared != nil {
 		return r.shared.Seek(offset, io.SeekStart)
@@ -169,7 +169,7 @@ func (r *blobReader) leavesShared(err error) bool {
 		return false
 	}
 	level := slog.LevelWarn
-	if errdefs.IsFull(err) && r.puller.deps.Layers.Suffices() {
+	if api.IsFull(err) && r.puller.deps.Layers.Suffices() {
 		level = slog.LevelDebug
 	}
 	if !errors.Is(err, access.ErrWithheld) {
@@ -211,6 +211,6 @@ func (r *blobReader) Close() error {
 
 // isLocalError reports whether a download failed because of a problem on this node, such as a full disk.
 func isLocalError(err error) bool {
-	return err != nil && !isUpstreamError(err) && !errors.Is(err, errdefs.ErrTimeout) &&
-		!errors.Is(err, errdefs.ErrOffline) && !errors.Is(err, context.Canceled) && !errors.Is(err, swarmdefs.ErrWrongContent)
+	return err != nil && !isUpstreamError(err) && !errors.Is(err, api.ErrTimeout) &&
+		!errors.Is(err, api.ErrOffline) && !errors.Is(err, context.Canceled) && !errors.Is(err, swarmdefs.ErrWrongContent)
 }

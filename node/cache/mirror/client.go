@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -88,7 +88,7 @@ func (c *Client) ask(
 	ctx context.Context, ids []login.Identity, ref upstream.Ref, send func(context.Context, access.Registry) error,
 ) (sent login.Sent, err error) {
 	if c.deps.Registries == nil {
-		return 0, errdefs.ErrOffline
+		return 0, api.ErrOffline
 	}
 	for i, id := range ids {
 		ctx := ctx
@@ -151,7 +151,7 @@ func (c *Client) Check(
 	ctx context.Context, id login.Identity, ref upstream.Ref, kind access.Kind,
 ) (d digest.Digest, sent login.Sent, err error) {
 	if c.deps.Registries == nil {
-		return "", 0, fmt.Errorf("%w: the node is offline", upstream.ErrUnreachable)
+		return "", 0, fmt.Errorf("%w: the node is offline", api.ErrRegistryUnreachable)
 	}
 	var trace login.Trace
 	if registry := c.deps.Registries.As(id, &trace); kind == access.ReadBlob {

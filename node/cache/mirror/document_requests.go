@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -37,7 +37,7 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 			return doc, nil
 		}
 		if !errors.Is(err, errNotShownPublic) {
-			return fetchedDocument{}, errdefs.UpstreamError(err)
+			return fetchedDocument{}, api.UpstreamError(err)
 		}
 	}
 	doc, err := p.getDocument(ctx, p.deps.Client.identities(who, ref), ref)
@@ -48,7 +48,7 @@ func (p *Puller) requestDocument(ctx context.Context, who access.Requester, ref 
 		p.deps.Tags.RecordLoginResult(who, ref, err)
 	}
 	if err != nil {
-		return doc, errdefs.UpstreamError(err)
+		return doc, api.UpstreamError(err)
 	}
 	return doc, nil
 }

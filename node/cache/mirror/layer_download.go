@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -111,7 +111,7 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	space := blobs.Want{Digest: l.desc.Digest, Size: max(l.desc.Size, blobfetch.MaxFileSize(l.desc.Size))}
 	unreserve, err := x.deps.Blobs.ReserveCached(ctx, space)
 	if err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	defer unreserve()
 	if err := l.claimPartial(ctx); err != nil {
@@ -121,7 +121,7 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	want := x.deps.Site.Want(l.desc, l.terms(), l.partial)
 	defer want.End()
 	if err := l.download(ctx, want); err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	if err := x.origins.CommitPartial(l.desc.Digest); err != nil {
 		x.log.Warn("cannot save where a blob came from; it will need a proof after a restart", "err", err)
@@ -241,8 +241,8 @@ func (s layerStore) Demand() blobfetch.Demand {
 
 // isUpstreamError reports whether err was caused by a registry rather than by this node.
 func isUpstreamError(err error) bool {
-	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) ||
-		errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
+	return errors.Is(err, api.ErrUpstream) || errors.Is(err, api.ErrUpstreamDenied) ||
+		errors.Is(err, api.ErrUpstreamLimited) || errors.Is(err, api.ErrNotFound)
 }
 
 // holdIfReleased starts seeding the images pulled under name that contain blob d, if they are now complete and an
@@ -264,7 +264,7 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
 			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
 			// The blobs are already cached and will only be seeded, so the user's rules do not apply.
-			req := fetch.FetchRequest{Target: target, Behind: true, OnlyCached: true}
+			req := api.FetchRequest{Target: target, Behind: true, OnlyCached: true}
 			if _, err := p.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, nil); err == nil {
 				break
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
@@ -177,7 +178,7 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 		case err == nil:
 			a.at = p.deps.Clock.Now()
 			return a, p.savePermit(ref, a)
-		case errors.Is(err, upstream.ErrNotFound): // another tag may have the same layer
+		case errors.Is(err, api.ErrRegistryNotFound): // another tag may have the same layer
 			err = p.revokePermit(ref, a.root)
 		case access.IsRefusal(err):
 			return permit{}, errors.Join(err, p.revokePermit(ref, ""))

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
@@ -42,7 +42,7 @@ func (p *Puller) saveConsent(ref upstream.Ref, t site.Terms, permit *site.Permit
 	}
 	now := []byte(p.deps.Clock.Now().UTC().Format(time.RFC3339Nano))
 	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return tx.Set(consentKeyOf(ref), now) })
-	return errdefs.SpaceError(err)
+	return api.SpaceError(err)
 }
 
 // consentPermit returns a permit for members, made from the saved record that the registry has let a client's login
@@ -154,7 +154,7 @@ func (p *Puller) OpenMounted(
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	desc, isListed := p.deps.Pulled.Find(name, d)
 	if err != nil || !isListed {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	if q, permit := p.findConsent(who, name, d); permit != nil {
 		who = q.who

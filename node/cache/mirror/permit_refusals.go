@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
@@ -40,11 +41,11 @@ func setRefusal(tx kv.Txn, ref upstream.Ref, what string, at time.Time) error {
 func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer error) error {
 	records, now := p.deps.Store.Upstream(), p.deps.Clock.Now()
 	switch {
-	case errors.Is(answer, upstream.ErrDenied) && access.IsRefusal(answer):
+	case errors.Is(answer, api.ErrRegistryDenied) && access.IsRefusal(answer):
 		return records.Update(func(tx kv.Txn) error {
 			return errors.Join(setRefusal(tx, ref, d.String(), now), setRefusal(tx, ref, allBlobs, now))
 		})
-	case errors.Is(answer, upstream.ErrNotFound):
+	case errors.Is(answer, api.ErrRegistryNotFound):
 		return records.Update(func(tx kv.Txn) error { return setRefusal(tx, ref, d.String(), now) })
 	case answer == nil && p.isWithdrawn(ref, d):
 		return records.Update(func(tx kv.Txn) error {

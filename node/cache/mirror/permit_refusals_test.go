@@ -8,6 +8,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -38,14 +39,14 @@ func TestRefusalLastsUntilAccessSucceeds(t *testing.T) {
 		}
 	}
 	given := permit{root.Digest, time.Now()}
-	check("outage", p.recordBlobAccess(ref, refused.Digest, upstream.ErrUnreachable), false, false)
-	check("layer denied", p.recordBlobAccess(ref, refused.Digest, upstream.ErrDenied), true, true)
+	check("outage", p.recordBlobAccess(ref, refused.Digest, api.ErrRegistryUnreachable), false, false)
+	check("layer denied", p.recordBlobAccess(ref, refused.Digest, api.ErrRegistryDenied), true, true)
 	check("manifest given", p.savePermit(ref, given), true, true)
 	check("sibling given", p.recordBlobAccess(ref, sibling.Digest, nil), true, false)
 	check("layer given", p.recordBlobAccess(ref, refused.Digest, nil), false, false)
 	check("manifest denied", p.revokePermit(ref, ""), true, true)
 	check("manifest given again", p.savePermit(ref, given), false, false)
-	check("layer hidden", p.recordBlobAccess(ref, refused.Digest, upstream.ErrNotFound), true, false)
+	check("layer hidden", p.recordBlobAccess(ref, refused.Digest, api.ErrRegistryNotFound), true, false)
 }
 
 func FuzzSavedPermit(f *testing.F) {

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -48,7 +49,7 @@ func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 	switch {
 	case result == nil:
 		err = p.savePermit(ref, permit{ref.Digest, p.deps.Clock.Now()})
-	case errors.Is(result, upstream.ErrNotFound):
+	case errors.Is(result, api.ErrRegistryNotFound):
 		err = p.revokePermit(ref, ref.Digest)
 	case access.IsRefusal(result):
 		err = p.revokePermit(ref, "")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -61,7 +62,7 @@ func (p *Puller) proveLayer(
 	if who = p.approveStored(ctx, who, ref, access.ReadBlob); isProven() {
 		return who
 	}
-	err := upstream.ErrUnreachable
+	err := api.ErrRegistryUnreachable
 	if !p.isUnreachable(ref) {
 		err = p.shareProof(ctx, who, ref, func(ctx context.Context) error { return p.proveBySample(ctx, who, ref, blob) })
 	}
@@ -244,7 +245,7 @@ func (p *Puller) takeSample(
 		return nil, errNoSample
 	}
 	if p.isUnreachable(ref) {
-		return nil, upstream.ErrUnreachable
+		return nil, api.ErrRegistryUnreachable
 	}
 	return site.TakeSample(ctx, layer.Size, func(ctx context.Context, b []byte, off int64) (access.Origin, error) {
 		body, origin, err := p.requestBlob(ctx, who, ref, layer.Digest, off, off+int64(len(b)))

@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -222,7 +222,7 @@ func (p *Puller) proveAll(ctx context.Context, who access.Requester, ref upstrea
 }
 
 // proveOnce tries to give a stored blob an origin that lets who read it. It does nothing if the blob has one, or is not
-// stored. It returns [upstream.ErrDenied] if the registry does not prove the blob, and then does not ask again for
+// stored. It returns [api.ErrRegistryDenied] if the registry does not prove the blob, and then does not ask again for
 // proofRetry.
 func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstream.Ref, blob image.Descriptor) error {
 	isProven := func() bool { return access.Decide(who, ref.Repository(), p.origins.Of(blob.Digest)...) == access.Allow }
@@ -236,10 +236,10 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 	key, now := access.RequestKey(who, ref), p.deps.Clock.Now()
 	if at, ok := p.failedProofs.Get(key); (ok && now.Sub(at).Abs() < proofRetry) ||
 		(!who.Identity().Node && p.deps.Client.IsKnownPrivate(ref)) {
-		return upstream.ErrDenied
+		return api.ErrRegistryDenied
 	}
 	if p.isUnreachable(ref) {
-		return upstream.ErrUnreachable
+		return api.ErrRegistryUnreachable
 	}
 	p.awaitCommit(ctx, blob.Digest)
 	if p.approveStored(ctx, who, ref, accessKind(blob)); isProven() {
@@ -248,7 +248,7 @@ func (p *Puller) proveOnce(ctx context.Context, who access.Requester, ref upstre
 	err := p.proveWithRegistry(ctx, who, ref, blob)
 	if !isProven() && (err == nil || access.IsRefusal(err) || errors.Is(err, errProofMismatch)) {
 		p.failedProofs.Set(key, now)
-		return upstream.ErrDenied
+		return api.ErrRegistryDenied
 	}
 	return err
 }
@@ -291,7 +291,7 @@ func (p *Puller) pruneOrigins() {
 			return
 		}
 		_, partialErr := os.Stat(p.deps.Blobs.Partial(d))
-		if _, err := p.deps.Layers.Stat(d); errdefs.IsNotFound(err) && errors.Is(partialErr, fs.ErrNotExist) {
+		if _, err := p.deps.Layers.Stat(d); api.IsNotFound(err) && errors.Is(partialErr, fs.ErrNotExist) {
 			forget()
 		}
 	})

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -33,7 +33,7 @@ func (l *PullLimits) IsLimited(ctx context.Context, ref upstream.Ref) (bool, err
 		ctx, cancel := context.WithTimeout(ctx, limitProbeTimeout)
 		defer cancel()
 		_, _, err := l.client.Head(upstream.Promptly(ctx), access.As(access.Local), ref)
-		if err != nil && !errdefs.IsNotFound(errdefs.UpstreamError(err)) {
+		if err != nil && !api.IsNotFound(api.UpstreamError(err)) {
 			return false, err
 		}
 		l.probed.Set(ref.Host, time.Now().Add(limitProbeInterval))

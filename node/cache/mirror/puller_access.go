@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -73,7 +73,7 @@ func (p *Puller) checkAccess(
 		who, err = access.As(who.Role), nil
 	}
 	if err != nil {
-		return who, wrapTimeout(ctx, errdefs.UpstreamError(err))
+		return who, wrapTimeout(ctx, api.UpstreamError(err))
 	}
 	if kind == access.Resolve && !who.Approved && !who.Waived {
 		for _, d := range append([]digest.Digest{ref.Digest}, p.deps.Pulled.IndexesWith(ref.Name(), ref.Digest)...) {
@@ -109,7 +109,7 @@ func explainDenial(who access.Requester, name string, err error) error {
 		return err
 	}
 	host, _, _ := strings.Cut(name, "/")
-	err = fmt.Errorf("%w: %s %w for %s", errdefs.ErrUpstreamDenied, host, access.ErrNeedsLogin, name)
+	err = fmt.Errorf("%w: %s %w for %s", api.ErrUpstreamDenied, host, access.ErrNeedsLogin, name)
 	switch who.Role {
 	case access.OtherAccount: // the registry knows the account, and adds its advice
 		return err

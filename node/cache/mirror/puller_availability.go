@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
@@ -121,7 +121,7 @@ func (p *Puller) checkBlobs(
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if unreachable {
-		ctx, cancel = context.WithTimeoutCause(ctx, ensureTimeout, errdefs.ErrTimeout)
+		ctx, cancel = context.WithTimeoutCause(ctx, ensureTimeout, api.ErrTimeout)
 		defer cancel()
 	}
 	name := ref.Name()
@@ -143,7 +143,7 @@ func (p *Puller) checkBlobs(
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
 	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, who, ref, root, site.AllNeighbours) {
-		return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, root.Digest)
+		return fmt.Errorf("%w: %s is not here", api.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
 	b, err := get(ctx, root)
@@ -155,14 +155,14 @@ func (p *Puller) checkBlobs(
 		return nil //nolint:nilerr // not an image; the client decides whether it is valid
 	}
 	hasProgress := func(context.Context) bool { return p.upstreamStats.bytes.Load() > before }
-	ctx, stop := cancelWhen(ctx, errdefs.ErrTimeout, ensureTimeout, hasProgress)
+	ctx, stop := cancelWhen(ctx, api.ErrTimeout, ensureTimeout, hasProgress)
 	defer stop()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxProbes)
 	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
 			if unreachable && !shared && !p.neighboursHave(ctx, who, ref, *doc.Config, site.AllNeighbours) {
-				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
+				return fmt.Errorf("%w: %s is not here", api.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // the client needs the config next anyway
 			return err
@@ -176,7 +176,7 @@ func (p *Puller) checkBlobs(
 		}
 	}
 	err = g.Wait()
-	if errors.Is(err, errdefs.ErrTimeout) && hasProgress(ctx) {
+	if errors.Is(err, api.ErrTimeout) && hasProgress(ctx) {
 		return nil // the probe was queued behind downloads that made progress
 	}
 	if err != nil {
@@ -228,9 +228,9 @@ func (p *Puller) probeLayer(
 ) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
-	err = upstream.ErrUnreachable
+	err = api.ErrRegistryUnreachable
 	if !unreachable {
 		if p.neighboursHave(ctx, who, ref, l, site.HealthyNeighbours) {
 			return nil
@@ -245,5 +245,5 @@ func (p *Puller) probeLayer(
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("%s: %w", l.Digest, errdefs.UpstreamError(err))
+	return fmt.Errorf("%s: %w", l.Digest, api.UpstreamError(err))
 }

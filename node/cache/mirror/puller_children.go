@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -39,7 +39,7 @@ func (p *Puller) DiscoverBlob(ctx context.Context, who access.Requester, name st
 			}
 			if _, err := p.Document(ctx, who, ref); err != nil {
 				p.log.Debug("cannot download a manifest of an index", "ref", ref, "err", err)
-				if !errors.Is(err, errdefs.ErrNotFound) {
+				if !errors.Is(err, api.ErrNotFound) {
 					downloads = 0 // the others would fail too, but some may be stored
 				}
 				continue

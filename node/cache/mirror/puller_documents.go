@@ -3,7 +3,7 @@ package mirror
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -104,7 +104,7 @@ func (p *Puller) downloadDocument(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (doc fetchedDocument, err error) {
 	if p.deps.Registries == nil {
-		return doc, errdefs.ErrOffline
+		return doc, api.ErrOffline
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -144,7 +144,7 @@ func (p *Puller) storeDocument(ctx context.Context, doc fetchedDocument) error {
 	if doc.sent&login.ViaPassedOnMirror != 0 {
 		p.noteMirrorDownload()
 	}
-	if errdefs.IsFull(err) {
+	if api.IsFull(err) {
 		p.log.Warn("passing on a blob without saving it", "digest", doc.Digest, "err", err)
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -110,7 +110,7 @@ func (p *Puller) OpenArrival(ctx context.Context, d image.Descriptor) (io.ReadCl
 	if !ok {
 		f, err := p.deps.Layers.Open(d.Digest)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrNotFound, err)
 		}
 		return p.deps.Transfers.PullList.Yielding(f), nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -20,7 +20,7 @@ import (
 // digestLookupTimeout limits how long a command waits for the digest of a tag.
 const digestLookupTimeout = 20 * time.Second
 
-var errNoAnswer = fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream)
+var errNoAnswer = fmt.Errorf("%w: the registry does not answer", api.ErrUpstream)
 
 // DigestOf resolves ref to its current digest in the registry. Unlike a pull, it never falls back to a stale result,
 // because the user may be about to sign the digest.
@@ -36,7 +36,7 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 		return root.Digest, p.deps.Pulled.Add(ref.Name(), root)
 	}
 	last, known := p.CachedTag(ref)
-	if known && errors.Is(err, errdefs.ErrUpstream) {
+	if known && errors.Is(err, api.ErrUpstream) {
 		err = fmt.Errorf("%w; the last time, it was %s; name the digest to sign that", err, last.Root.Digest)
 	}
 	return "", wrapTimeout(ctx, err)

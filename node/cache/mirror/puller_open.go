@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
@@ -45,11 +45,11 @@ func (p *Puller) OpenUpstream(
 	}
 	want, ok := p.deps.Pulled.Find(name, d)
 	if !ok {
-		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", errdefs.ErrNotFound, d, name)
+		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", api.ErrNotFound, d, name)
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if p.isCheckedByDownload(who, ref, want) {
 		who.Approved = false
@@ -76,7 +76,7 @@ func (p *Puller) openDocument(
 			return nil, err
 		}
 		if got.Size != want.Size {
-			return nil, fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, want.Digest, got.Size, want.Size)
+			return nil, fmt.Errorf("%w: %s has %d bytes, not %d", api.ErrUpstream, want.Digest, got.Size, want.Size)
 		}
 		who = p.approveStored(ctx, who, ref, access.ReadManifest)
 	}
@@ -100,7 +100,7 @@ func (p *Puller) openBlob(
 			return transfers.FileContent(f, want.Size), nil
 		case isStored && errors.Is(err, access.ErrWithheld):
 			return r, nil
-		case !errdefs.IsNotFound(err): // containerd may have just deleted it
+		case !api.IsNotFound(err): // containerd may have just deleted it
 			return nil, err
 		}
 	}
@@ -122,7 +122,7 @@ func (p *Puller) newBlobReader(
 func (p *Puller) joinDownload(ctx context.Context, r *blobReader) (transfers.Content, error) {
 	who, ref, want, background := r.who, r.ref, r.desc, transfers.IsBackground(ctx)
 	if p.deps.Registries == nil {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	// Each login has its own download task. The tasks take turns writing the one partial file, so if one login expires,
 	// the next task continues where it stopped.

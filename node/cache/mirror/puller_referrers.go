@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -35,7 +35,7 @@ type ReferrersResult struct {
 // For a dockchain author's image, it reads the index of referrers that the author published as a separate release (see
 // package publish). That release is verified and fetched like any other.
 //
-// If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the
+// If no source is available it returns api.ErrNotFound, so that clients fall back to the tag schema. If the
 // author's log is stored and has no such release, the list is empty.
 func (p *Puller) Referrers(ctx context.Context, who access.Requester, req ReferrersRequest) (ReferrersResult, error) {
 	if p.IsThirdParty(req.Name) {
@@ -43,7 +43,7 @@ func (p *Puller) Referrers(ctx context.Context, who access.Requester, req Referr
 	}
 	for overtaken := 0; ; overtaken++ {
 		list, err := p.releasedReferrers(ctx, who, req)
-		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
+		if overtaken == api.MaxSupersededRetries || !api.IsSuperseded(err) {
 			return ReferrersResult{Manifests: list}, err
 		}
 	}
@@ -67,11 +67,11 @@ func (p *Puller) releasedReferrers(
 	index := transfers.PullRequest{Target: target, Client: req.Client, Peek: req.Peek}
 	got, err := p.deps.Fetcher.PullReleased(ctx, index)
 	switch {
-	case errdefs.IsNotFound(err), errors.Is(err, errdefs.ErrTimeout), errors.Is(err, errdefs.ErrOffline):
+	case api.IsNotFound(err), errors.Is(err, api.ErrTimeout), errors.Is(err, api.ErrOffline):
 		if none, err := p.isKnownMissing(ctx, t); none || err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: no reachable node has the referrers of %s: %w", errdefs.ErrNotFound, req.Subject, err)
+		return nil, fmt.Errorf("%w: no reachable node has the referrers of %s: %w", api.ErrNotFound, req.Subject, err)
 	case err != nil || !image.IsIndex(got.Root.MediaType):
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (p *Puller) readIndex(
 		return nil, err
 	}
 	if root.Digest.Algorithm().FromBytes(b) != root.Digest {
-		return nil, fmt.Errorf("%w: %s is damaged", errdefs.ErrMalformed, root.Digest)
+		return nil, fmt.Errorf("%w: %s is damaged", api.ErrMalformed, root.Digest)
 	}
 	doc, err := image.Parse(root.MediaType, b)
 	if err != nil {

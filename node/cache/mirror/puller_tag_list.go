@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -20,10 +20,10 @@ func (p *Puller) ListTags(
 ) (names []string, next url.Values, err error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if p.deps.Registries == nil {
-		return nil, nil, errdefs.ErrOffline
+		return nil, nil, api.ErrOffline
 	}
 	var cached []string
 	hasCached := func(ctx context.Context) bool {
@@ -39,7 +39,7 @@ func (p *Puller) ListTags(
 	if stop(); err == nil {
 		return names, next, nil
 	}
-	err = errdefs.UpstreamError(wrapTimeout(asking, err))
+	err = api.UpstreamError(wrapTimeout(asking, err))
 	if !p.deps.Tags.AllowsOldAnswer(ctx, who, ref, err, hasCached) {
 		return nil, nil, explainDenial(who, name, err)
 	}

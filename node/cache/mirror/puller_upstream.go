@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -42,10 +42,10 @@ func (p *Puller) pullUpstream(
 ) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
-		return transfers.Pulled{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return transfers.Pulled{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if p.deps.Registries == nil {
-		return transfers.Pulled{}, errdefs.ErrOffline
+		return transfers.Pulled{}, api.ErrOffline
 	}
 	if err := p.deps.Pulled.CheckBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err

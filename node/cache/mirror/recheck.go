@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -54,9 +54,9 @@ func (p *Puller) recheck(ctx context.Context, d digest.Digest, mark access.Origi
 	case err != nil:
 		return err
 	case p.deps.Registries == nil:
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	case p.isInKnownOutage(mark.Host()):
-		return upstream.ErrUnreachable
+		return api.ErrRegistryUnreachable
 	}
 	return p.awaitProof(ctx, "recheck "+ref.String(), func(ctx context.Context) error {
 		if !p.origins.Current(d, mark).IsOldMark() {
@@ -111,16 +111,16 @@ func (p *Puller) askAnonymously(ctx context.Context, ref upstream.Ref, kind acce
 	defer cancel()
 	anonymous := access.As(access.Guest).Identity()
 	_, _, err := p.deps.Client.Check(ctx, anonymous, ref, kind)
-	if errors.Is(err, upstream.ErrNotFound) {
+	if errors.Is(err, api.ErrRegistryNotFound) {
 		_, _, err = p.deps.Registries.As(anonymous, nil).Tags(ctx, ref, url.Values{"n": {"1"}})
 	}
 	if err == nil || response.HostOf(err).IsStorage { // a redirect to storage is the registry's consent
 		return nil
 	}
-	if isTimeout(err) || errors.Is(err, upstream.ErrRateLimited) { // other failures cost a pull no time
+	if isTimeout(err) || errors.Is(err, api.ErrRegistryRateLimited) { // other failures cost a pull no time
 		p.failedRechecks.Set(access.HostOf(ref), time.Now().Add(recheckOutage))
 	}
-	return errdefs.UpstreamError(err)
+	return api.UpstreamError(err)
 }
 
 func isTimeout(err error) bool {

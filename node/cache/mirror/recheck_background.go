@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -110,7 +111,7 @@ func (p *Puller) recheckSlowly(ctx context.Context, blob image.Descriptor, pause
 		}
 		err := p.recheck(ctx, blob.Digest, mark)
 		pauses.update(mark.Repository, err == nil)
-		pauses.update(mark.Host(), !upstream.IsAway(err) && !errors.Is(err, upstream.ErrRateLimited))
+		pauses.update(mark.Host(), !upstream.IsAway(err) && !errors.Is(err, api.ErrRegistryRateLimited))
 	}
 }
 

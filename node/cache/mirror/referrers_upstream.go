@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
@@ -27,10 +27,10 @@ func (p *Puller) upstreamReferrers(
 ) (ReferrersResult, error) {
 	ref, err := upstream.ParseRef(req.Name + "@" + req.Subject.String())
 	if err != nil {
-		return ReferrersResult{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return ReferrersResult{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if p.deps.Registries == nil {
-		return ReferrersResult{}, fmt.Errorf("%w: this node asks no other registries", errdefs.ErrNotFound)
+		return ReferrersResult{}, fmt.Errorf("%w: this node asks no other registries", api.ErrNotFound)
 	}
 	var old oldReferrers
 	hasOld := func(ctx context.Context) bool {
@@ -48,7 +48,7 @@ func (p *Puller) upstreamReferrers(
 		p.rememberReferrers(ctx, who, ref, &list, nil)
 		return ReferrersResult{Manifests: list.Manifests}, nil
 	}
-	err = errdefs.UpstreamError(wrapTimeout(asking, err))
+	err = api.UpstreamError(wrapTimeout(asking, err))
 	if !p.allowsOldReferrers(ctx, who, ref, err, hasOld) {
 		p.rememberReferrers(ctx, who, ref, nil, err)
 		if imported, ok := p.importedReferrers(ctx, who, ref, req.ArtifactType, err); ok {
@@ -63,7 +63,7 @@ func (p *Puller) upstreamReferrers(
 }
 
 func errStillMissing(what string) error {
-	return errdefs.UpstreamError(fmt.Errorf("%w; it had no such %s, and now it does not answer", upstream.ErrNotFound, what))
+	return api.UpstreamError(fmt.Errorf("%w; it had no such %s, and now it does not answer", api.ErrRegistryNotFound, what))
 }
 
 func (p *Puller) requestReferrers(
@@ -86,7 +86,7 @@ func (p *Puller) allowsOldReferrers(
 ) bool {
 	rec := p.deps.Pulled.Referrers(subject)
 	hasList := rec.List != nil && (who.Identity().Node || !rec.HiddenFromOthers)
-	if !errors.Is(err, upstream.ErrNotFound) {
+	if !errors.Is(err, api.ErrRegistryNotFound) {
 		mayHaveOld := hasList || (rec.NotFound && tags.IsOutage(err))
 		return mayHaveOld && p.deps.Tags.AllowsOldAnswer(ctx, who, subject, err, hasOld)
 	}
@@ -110,7 +110,7 @@ func (p *Puller) answersAsRegistry(ctx context.Context, ref upstream.Ref) bool {
 func (p *Puller) rememberReferrers(
 	ctx context.Context, who access.Requester, subject upstream.Ref, list *pulled.ReferrerList, err error,
 ) {
-	isNotFound := errors.Is(err, upstream.ErrNotFound)
+	isNotFound := errors.Is(err, api.ErrRegistryNotFound)
 	isRefusal := tags.IsDenial(err) && !p.deps.Answers.IsPartOfOutage(subject, err)
 	isAnswer := err == nil || isNotFound || isRefusal
 	if !isAnswer || !p.countsAsAnswer(ctx, who, subject, err) {
@@ -228,7 +228,7 @@ func (p *Puller) resolveTag(ctx context.Context, who access.Requester, ref upstr
 		if absentAt.After(got.Stale) && !got.Deleted { // a pin has seen that the signature was deleted
 			return transfers.Pulled{}, errStillMissing("tag")
 		}
-	case errors.Is(err, upstream.ErrNotFound) && !tags.IsOutage(err):
+	case errors.Is(err, api.ErrRegistryNotFound) && !tags.IsOutage(err):
 		res := response.Of(err)
 		// An error without a status is a remembered answer of package tags, not a new one from the registry.
 		if res.Status != 0 && p.countsAsAnswer(ctx, who, subject, err) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -82,7 +83,7 @@ func (r *registrySource) failure(err error) error {
 	switch limit, ok := errors.AsType[*upstream.RateError](err); {
 	case ok:
 		f.RetryAfter = max(limit.Until.Sub(r.download.puller.deps.Clock.Now()), time.Millisecond)
-	case errors.Is(err, upstream.ErrRateLimited): // the limits of a client's login are not tracked
+	case errors.Is(err, api.ErrRegistryRateLimited): // the limits of a client's login are not tracked
 		f.RetryAfter = time.Second + rand.N(time.Second/2)
 	default:
 		f.Permanent = isPermanent(err)
@@ -93,6 +94,6 @@ func (r *registrySource) failure(err error) error {
 
 // isPermanent reports whether retrying a registry request at once would give the same error.
 func isPermanent(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied) ||
-		errors.Is(err, upstream.ErrRateLimited)
+	return errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, api.ErrRegistryDenied) ||
+		errors.Is(err, api.ErrRegistryRateLimited)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -66,11 +66,11 @@ func (s *blobSources) run(ctx context.Context, job blobfetch.Job) error {
 	err := blobfetch.Run(ctx, job, policy)
 	switch _, isRegistry := errors.AsType[*blobfetch.SourceError](err); {
 	case errors.Is(err, blobfetch.ErrMismatch):
-		return fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarmdefs.ErrWrongContent, blobs.ErrDigestMismatch)
+		return fmt.Errorf("%w: %w: %w", api.ErrUpstream, swarmdefs.ErrWrongContent, blobs.ErrDigestMismatch)
 	case errors.Is(err, blobfetch.ErrStalled):
-		return errdefs.UpstreamError(fmt.Errorf("%w: %w", upstream.ErrUnreachable, err))
+		return api.UpstreamError(fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, err))
 	case isRegistry:
-		return errdefs.UpstreamError(err)
+		return api.UpstreamError(err)
 	}
 	return err
 }

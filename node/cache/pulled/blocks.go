@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
@@ -17,7 +18,7 @@ import (
 
 // BlockOf returns the blocklist entry that forbids serving blob d as name (HOST/REPO), or nil. A blob of a blocked
 // image is still served if another image of that name contains it.
-func (g *Index) BlockOf(name string, d digest.Digest) *authorlog.Block {
+func (g *Index) BlockOf(name string, d digest.Digest) *api.Block {
 	blocks := g.deps.Blocks
 	if b := cmp.Or(blocks.OfUpstream(name), blocks.Of(d.String())); b != nil {
 		return b

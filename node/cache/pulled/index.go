@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -134,7 +134,7 @@ func (g *Index) AddAt(name string, root image.Descriptor, at time.Time) error {
 		return err
 	}
 	if err := g.RecordImage(name, root, at); err != nil {
-		g.log.Warn("cannot save the record of a cached image", "err", errdefs.SpaceError(err))
+		g.log.Warn("cannot save the record of a cached image", "err", api.SpaceError(err))
 	}
 	r := g.lock(name)
 	defer g.unlock(name, r)

@@ -14,6 +14,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
@@ -226,7 +227,7 @@ func TestIndexBlockImageWithManyPaths(t *testing.T) {
 		all, parts = append(all, f.index(all...)), append(parts, all[i].Digest)
 	}
 	f.must(f.pull(all...))
-	block := authorlog.Block{Kind: authorlog.BlockedImage, ID: all[len(all)-1].Digest.String()}
+	block := api.Block{Kind: authorlog.BlockedImage, ID: all[len(all)-1].Digest.String()}
 	f.must(f.deps.Blocks.Put(authorlog.BlockRecord{Block: block, Parts: parts}))
 	if f.BlockOf(indexRepo, parts[0]) == nil {
 		t.Error("the config of a blocked image is served")

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -113,7 +113,7 @@ func (h *Finder) queryLayer(ctx context.Context, p peer.ID, want image.Descripto
 	}
 	ih, size, err := decodeLayerResponse(b)
 	if err == nil && size != want.Size {
-		err = fmt.Errorf("%w: wrong size for %s", errdefs.ErrMalformed, want.Digest)
+		err = fmt.Errorf("%w: wrong size for %s", api.ErrMalformed, want.Digest)
 	}
 	if err != nil {
 		h.deps.Peers.Penalize(p, reputation.BrokenPromise)
@@ -128,7 +128,7 @@ func decodeLayerResponse(b []byte) (metainfo.Infohash, int64, error) {
 	}
 	ih, err := metainfo.ParseInfohash(a.Infohash)
 	if err != nil || a.Size <= 0 || ih.String() != a.Infohash {
-		return metainfo.Infohash{}, 0, fmt.Errorf("%w: invalid layer response", errdefs.ErrMalformed)
+		return metainfo.Infohash{}, 0, fmt.Errorf("%w: invalid layer response", api.ErrMalformed)
 	}
 	return ih, a.Size, nil
 }
@@ -141,14 +141,14 @@ func (h *Finder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) ([]byte
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if !h.deps.Gates.MayServeBlob(ctx, q.Digest) || h.deps.Inventory.IsPartialRoot(q.Digest) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	t, err := h.deps.Content.KnownLayer(q.Digest)
 	if err != nil {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return peers.Encode(layerResponse{Infohash: t.Infohash, Size: t.Size}), nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -24,7 +24,7 @@ type imageDownload struct {
 	sharer *Sharer
 	who    access.Requester
 	ref    upstream.Ref
-	report func(transfers.Progress)
+	report func(api.Progress)
 }
 
 // read returns the content of the manifest, index or config d, and downloads it again if the stored copy is damaged.
@@ -57,7 +57,7 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 	for _, blob := range img.Blobs {
 		g.Go(func() error {
 			err := b.downloadBlob(ctx, blob.Descriptor, func(n int64) {
-				b.report(transfers.Progress{Step: "import", Item: b.ref.String(), Done: done.Add(n), Total: total})
+				b.report(api.Progress{Step: "import", Item: b.ref.String(), Done: done.Add(n), Total: total})
 			})
 			if err != nil {
 				return err
@@ -116,5 +116,5 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 		return err
 	}
 	release()
-	return fmt.Errorf("%w: %s was fetched, but not saved", errdefs.ErrBroken, d.Digest)
+	return fmt.Errorf("%w: %s was fetched, but not saved", api.ErrBroken, d.Digest)
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -67,12 +67,12 @@ func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
 // FetchShared fetches an image from the nodes that share it, even if its registry no longer serves it. It falls back
 // to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out.
 func (s *Sharer) FetchShared(
-	ctx context.Context, name SharedName, req fetch.FetchRequest,
-	approve fetch.Approve, report func(transfers.Progress),
-) (got fetch.Fetched, err error) {
+	ctx context.Context, name SharedName, req api.FetchRequest,
+	approve fetch.Approve, report func(api.Progress),
+) (got api.Fetched, err error) {
 	ref := name.ref
 	report = transfers.Reporter(report)
-	report(transfers.Progress{Step: "find", Item: ref.String()})
+	report(api.Progress{Step: "find", Item: ref.String()})
 	tag, err := s.resolve(ctx, ref, name.sharers, name.more)
 	if err != nil {
 		return got, err
@@ -83,7 +83,7 @@ func (s *Sharer) FetchShared(
 		isShared := err == nil
 		got, err = s.FetchUpstream(ctx, ref, root, req, approve, report)
 		got.Sources = nil // it names the registry, but any bytes came from members
-		if isShared && errors.Is(err, errdefs.ErrUpstream) {
+		if isShared && errors.Is(err, api.ErrUpstream) {
 			got, err = s.fromSharers(ctx, shared, false, req, approve, report)
 		}
 		got.Old = tag.old
@@ -92,7 +92,7 @@ func (s *Sharer) FetchShared(
 	switch {
 	case err == nil:
 		got, err = s.fromSharers(ctx, shared, registryUp, req, approve, report)
-		if !registryUp || !errors.Is(err, errdefs.ErrTimeout) {
+		if !registryUp || !errors.Is(err, api.ErrTimeout) {
 			return got, err
 		}
 	case !registryUp:
@@ -115,7 +115,7 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 	if ref.Digest != "" {
 		return resolution{root: ref.Digest, registryUp: s.deps.Registries != nil}, nil
 	}
-	got, why := transfers.Pulled{}, errdefs.ErrOffline
+	got, why := transfers.Pulled{}, api.ErrOffline
 	if s.deps.Registries != nil {
 		got, why = s.deps.Puller.ResolveTag(ctx, ref, sharedTagTimeout)
 	}
@@ -133,7 +133,7 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 		return resolution{}, context.Cause(ctx)
 	case len(sharers) == 0:
 		return resolution{}, fmt.Errorf("%w; and nobody known to this node shares %s", why, ref)
-	case errors.Is(why, errdefs.ErrNotFound):
+	case errors.Is(why, api.ErrNotFound):
 		return resolution{}, fmt.Errorf("%w; it was %s", why, authorlog.Choices(ref, sharers, more))
 	}
 	s.log.Debug("cannot resolve a tag with its registry", "ref", ref, "err", why)
@@ -151,7 +151,7 @@ func trustedDigest(
 		}
 		if agreed != "" && agreed != share.Root().Digest {
 			return "", since, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s",
-				errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
+				api.ErrUndecided, authorlog.Choices(ref, sharers, more))
 		}
 		agreed = share.Root().Digest
 		if share.Created.After(since) {
@@ -160,7 +160,7 @@ func trustedDigest(
 	}
 	if agreed == "" {
 		return "", since, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; "+
-			"strangers say that it was %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
+			"strangers say that it was %s", api.ErrUndecided, authorlog.Choices(ref, sharers, more))
 	}
 	return agreed, since, nil
 }
@@ -169,9 +169,9 @@ func trustedDigest(
 // platform or all. It tries the next variant after a timeout, because the peers that seed the smallest may be offline.
 // registryUp says whether the caller can fall back to the registry.
 func (s *Sharer) fromSharers(
-	ctx context.Context, shared []authorlog.Target, registryUp bool, req fetch.FetchRequest,
-	approve fetch.Approve, report func(transfers.Progress),
-) (got fetch.Fetched, err error) {
+	ctx context.Context, shared []authorlog.Target, registryUp bool, req api.FetchRequest,
+	approve fetch.Approve, report func(api.Progress),
+) (got api.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
 		if soon.Timeout == 0 || soon.Timeout > sharerAttemptTimeout {
@@ -179,7 +179,7 @@ func (s *Sharer) fromSharers(
 		}
 		for _, t := range shared {
 			got, err = s.deps.Fetcher.FetchTarget(ctx, t, soon, approve, report)
-			if !errors.Is(err, errdefs.ErrTimeout) {
+			if !errors.Is(err, api.ErrTimeout) {
 				return got, err
 			}
 		}
@@ -197,7 +197,7 @@ func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform strin
 	if platform != "" {
 		p, err := image.ParsePlatform(typed.Word(platform))
 		if err != nil {
-			return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return t, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		want = image.FormatPlatform(p)
 	}
@@ -224,7 +224,7 @@ func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform strin
 	case len(have) > 0:
 		return t, fmt.Errorf("%w: %s is shared for %s, and not for %s", image.ErrNoPlatform, ref, strings.Join(have, ", "), want)
 	default:
-		return t, fmt.Errorf("%w: nobody known to this node shares %s as %s", errdefs.ErrNotFound, ref, root)
+		return t, fmt.Errorf("%w: nobody known to this node shares %s as %s", api.ErrNotFound, ref, root)
 	}
 	// Prefer trusted sharers, then those who shared the image under the requested tag.
 	slices.SortStableFunc(all, func(a, b authorlog.Sharer) int {
@@ -250,9 +250,9 @@ func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform strin
 // FetchUpstream downloads image d as a client's pull would, from neighbours or its registry, and loads or exports it
 // if req says so. The image is not seeded.
 func (s *Sharer) FetchUpstream(
-	ctx context.Context, ref upstream.Ref, d digest.Digest, req fetch.FetchRequest,
-	approve fetch.Approve, report func(transfers.Progress),
-) (got fetch.Fetched, err error) {
+	ctx context.Context, ref upstream.Ref, d digest.Digest, req api.FetchRequest,
+	approve fetch.Approve, report func(api.Progress),
+) (got api.Fetched, err error) {
 	report = transfers.Reporter(report)
 	start := time.Now()
 	defer s.deps.Blobs.NewLease().AddImage(d).Release()
@@ -267,12 +267,12 @@ func (s *Sharer) FetchUpstream(
 		return got, err
 	}
 	b := imageDownload{sharer: s, who: access.As(access.Local), ref: ref, report: report}
-	t, err := b.selectImage(ctx, root, ShareRequest{Platform: req.Platform})
+	t, err := b.selectImage(ctx, root, api.ShareRequest{Platform: req.Platform})
 	if err != nil {
 		return got, err
 	}
 	img := t.img
-	got = fetch.Fetched{
+	got = api.Fetched{
 		Ref:     ref.String(),
 		Digest:  img.Root.Digest.String(),
 		Size:    img.Size(),
@@ -304,7 +304,7 @@ func (s *Sharer) FetchUpstream(
 		err = b.save(ctx, root, img.Root)
 	}
 	if err != nil {
-		return got, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
+		return got, fmt.Errorf("fetching %s: %w", ref, api.SpaceError(err))
 	}
 	s.deps.LocalImages.Touch(d) // the download may have taken long
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
@@ -316,7 +316,7 @@ func (s *Sharer) FetchUpstream(
 	}
 	handed, err := fetch.ExportLocal(ctx, s.deps.Fetcher, req, seed.NamedImage{Release: &share.Release, Share: share, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
-	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
+	if err = api.DamageError(err); errors.Is(err, api.ErrDamaged) {
 		for _, blob := range img.Blobs {
 			_ = s.deps.Blobs.Check(ctx, blob.Digest) // so that the next attempt downloads it
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/mirror"
@@ -83,7 +83,7 @@ func TestResolveByTrustedSharers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, errdefs.ErrUndecided) {
+	if _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, api.ErrUndecided) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -72,18 +72,18 @@ func (s *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 		return err
 	}
 	if s.deps.Registries == nil {
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	}
-	asking, cancel := context.WithTimeoutCause(ctx, s.deps.Transfers.PullConfig.Patience, errdefs.ErrUpstream)
+	asking, cancel := context.WithTimeoutCause(ctx, s.deps.Transfers.PullConfig.Patience, api.ErrUpstream)
 	d, _, err := s.deps.Client.Head(asking, access.As(access.Local), ref)
 	cancel()
 	if err != nil {
-		return errdefs.UpstreamError(err)
+		return api.UpstreamError(err)
 	}
 	if said, err := s.describe(e); err == nil && said.Digest == d.String() {
 		return nil
 	}
-	req := ShareRequest{Name: e.name, Follow: true, Platform: e.platform}
+	req := api.ShareRequest{Name: e.name, Follow: true, Platform: e.platform}
 	if e.platform == allPlatforms {
 		req.Platform, req.AllPlatforms = "", true
 	}

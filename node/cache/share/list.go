@@ -6,22 +6,22 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Shares returns the images that this node shares, sorted by name.
-func (s *Sharer) Shares(context.Context) ([]Shared, error) {
+func (s *Sharer) Shares(context.Context) ([]api.SharedImage, error) {
 	all, err := s.records("")
 	if err != nil {
 		return nil, err
 	}
-	out := []Shared{}
+	out := []api.SharedImage{}
 	for _, e := range all {
 		share, err := s.describe(e)
-		if errdefs.IsNotFound(err) {
+		if api.IsNotFound(err) {
 			continue // the share was never signed, or was revoked
 		}
 		if err != nil {
@@ -33,28 +33,28 @@ func (s *Sharer) Shares(context.Context) ([]Shared, error) {
 }
 
 // describe returns the user-facing description of shared tag e, built from its stored state and its signed entry in
-// the author's log. It returns errdefs.ErrNotFound if the log has no such entry.
-func (s *Sharer) describe(e shareEntry) (Shared, error) {
+// the author's log. It returns api.ErrNotFound if the log has no such entry.
+func (s *Sharer) describe(e shareEntry) (api.SharedImage, error) {
 	places, err := s.deps.Store.Shares(e.Current.Infohash, s.deps.Me.ID, 16)
 	if err != nil {
-		return Shared{}, err
+		return api.SharedImage{}, err
 	}
 	for _, at := range places {
 		said, err := s.deps.Catalog.Shares.At(at, e.name)
-		if errdefs.IsNotFound(err) {
+		if api.IsNotFound(err) {
 			continue // shared under another name, or revoked
 		}
 		if err != nil {
-			return Shared{}, err
+			return api.SharedImage{}, err
 		}
 		ih, err := metainfo.ParseInfohash(said.Share.Infohash)
 		if err != nil {
-			return Shared{}, err
+			return api.SharedImage{}, err
 		}
-		out := Shared{
+		out := api.SharedImage{
 			Name: e.name, Digest: said.Share.Root().Digest.String(), Since: said.Share.Created, Size: said.Share.Size, Entry: at.Index, Follow: e.Follow,
-			Magnet: s.deps.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
-			State:  State{Checked: e.Checked, Failed: e.Failed},
+			Magnet:     s.deps.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
+			ShareState: api.ShareState{Checked: e.Checked, Failed: e.Failed},
 		}
 		if out.Platform = e.platform; e.platform == allPlatforms {
 			if out.Platform = ""; len(said.Share.Platforms) == 1 {
@@ -64,7 +64,7 @@ func (s *Sharer) describe(e shareEntry) (Shared, error) {
 		_, out.Given = s.deps.Inventory.Complete(ih)
 		return out, nil
 	}
-	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", errdefs.ErrNotFound, e.name)
+	return api.SharedImage{}, fmt.Errorf("%w: your log does not say that you share %s", api.ErrNotFound, e.name)
 }
 
 // Unshare stops seeding a shared image and following its tag. Signed entries stay in the log.
@@ -87,7 +87,7 @@ func (s *Sharer) Unshare(ctx context.Context, name string) error {
 		return err
 	}
 	if len(all) == 0 {
-		return fmt.Errorf("%w: you do not share %s", errdefs.ErrNotFound, ref)
+		return fmt.Errorf("%w: you do not share %s", api.ErrNotFound, ref)
 	}
 	var images []seededImage
 	err = kv.MakeRoom(s.deps.Store.Sharing(), func(tx kv.Txn) error {

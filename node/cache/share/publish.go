@@ -9,12 +9,11 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -30,9 +29,9 @@ type taggedImage struct {
 // publish signs a log entry stating that this node's author shares image t, then seeds and announces the image. If the
 // entry needs other people's signatures, publish saves it as a proposal instead, and keeps the image stored until they
 // have signed.
-func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
+func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req api.ShareRequest) (out api.SharedImage, err error) {
 	d, err := s.deps.Content.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
-		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
+		b.report(api.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return out, fmt.Errorf("deriving torrents: %w", err)
@@ -40,7 +39,7 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	defer s.deps.Blobs.NewLease().Add(digest.FromBytes(d.MapBytes)).Release()
 	mapDigest, err := s.deps.Content.PutBytes(ctx, d.MapBytes)
 	if err == nil {
-		err = errdefs.SpaceError(s.deps.Content.RecordTorrent(d))
+		err = api.SpaceError(s.deps.Content.RecordTorrent(d))
 	}
 	if err != nil {
 		return out, fmt.Errorf("storing the torrent map: %w", err)
@@ -59,22 +58,22 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 		err = s.deps.Publisher.RetainProposed(t.root.Digest, mapDigest)
 	}
 	if err != nil {
-		return out, errdefs.SpaceError(err)
+		return out, api.SpaceError(err)
 	}
 	said, p, err := signing.Share(ctx, s.deps.Signer, share, req.Way)
 	if err != nil {
 		return out, fmt.Errorf("signing the share of %s: %w", b.ref, err)
 	}
 	if said.Proposal != "" {
-		return Shared{
-			Name: share.Name(), Digest: t.root.Digest.String(), Since: share.Created, Size: share.Size, Entry: said.Entry, Came: Came{Proposal: said.Proposal},
+		return api.SharedImage{
+			Name: share.Name(), Digest: t.root.Digest.String(), Since: share.Created, Size: share.Size, Entry: said.Entry, ShareCame: api.ShareCame{Proposal: said.Proposal},
 			Magnet: s.deps.Seeder.LinkTo(d.Infohash, "", share.Name(), share.Size).String(), Follow: req.Follow,
 		}, nil
 	}
 	s.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
 	s.deps.LocalImages.RecordName(seed.NamedImage{Author: s.deps.Me.ID, Release: &share.Release, Share: share})
 	s.deps.LocalImages.AddParentIndex(d.Infohash, share)
-	b.report(transfers.Progress{Step: "announce", Item: share.Infohash})
+	b.report(api.Progress{Step: "announce", Item: share.Infohash})
 	s.deps.Seeder.Announce(ctx, d.Infohash, d.Map, p)
 	e, _, err := s.find(share.Name(), t.platform)
 	if err != nil {
@@ -114,7 +113,7 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	}
 	hold, here := s.deps.Inventory.Complete(ih)
 	if !here {
-		return fmt.Errorf("%w: the content of %s; share it again", errdefs.ErrNotFound, share.Name())
+		return fmt.Errorf("%w: the content of %s; share it again", api.ErrNotFound, share.Name())
 	}
 	s.deps.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil

@@ -11,70 +11,26 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// ShareRequest asks to share an image of another registry.
-type ShareRequest struct {
-	Name   string `json:"name"`             // the image to share: HOST/REPO[:TAG], or a short name such as postgres:17
-	Follow bool   `json:"follow,omitempty"` // also shares later images of the tag
-	// Platform is the only platform to share, as os/arch[/variant]. The default is the node's platform.
-	Platform     string `json:"platform,omitempty"`
-	AllPlatforms bool   `json:"all_platforms,omitempty"` // shares all platforms
-	// FromPrivate allows sharing layers that are known only from another, private network.
-	FromPrivate bool `json:"from_private,omitempty"`
-	// PrivateLayers allows sharing only the listed layers from a private network, as comma-separated digests.
-	PrivateLayers string `json:"private_layers,omitempty"`
-	signing.Way
-}
-
-// Shared is an image of another registry that this node shares.
-type Shared struct {
-	Name     string    `json:"name"`               // the shared image's name, as HOST/REPO:TAG
-	Digest   string    `json:"digest"`             // the digest that the tag pointed to
-	Platform string    `json:"platform,omitempty"` // the shared platform; empty for all platforms
-	Since    time.Time `json:"since"`              // the day on which you shared this image
-	Magnet   string    `json:"magnet"`
-	Size     int64     `json:"size"`
-	Entry    uint64    `json:"entry"` // index of the entry in your log
-	Follow   bool      `json:"follow,omitempty"`
-	Came
-	State
-}
-
-// Came is the outcome of a request to share an image.
-type Came struct {
-	Existed bool `json:"existed,omitempty"` // the log already had this entry
-	// Foreign is the number of non-distributable layers that were left out.
-	Foreign  int    `json:"foreign,omitempty"`
-	Proposal string `json:"proposal,omitempty"` // the proposed log entry, if others must sign it first
-}
-
-// State is the current status of a shared image.
-type State struct {
-	Given   bool      `json:"given"`            // this node is seeding the image
-	Checked time.Time `json:"checked,omitzero"` // when the followed tag was last checked
-	Failed  string    `json:"failed,omitempty"` // why the followed tag's current image could not be shared
-}
-
 // oldDigestTTL is how long a shared tag's previous image is seeded after the tag has moved.
 const oldDigestTTL = 30 * 24 * time.Hour
 
 // Share downloads an upstream image, records the tag's current digest in the author's log, and seeds the image to
 // everyone. The share is durable once Share returns without error.
-func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
+func (s *Sharer) Share(ctx context.Context, req api.ShareRequest, report func(api.Progress)) (api.SharedImage, error) {
 	ref, err := s.parseTag(req.Name)
 	if err != nil {
-		return Shared{}, err
+		return api.SharedImage{}, err
 	}
 	unlock, err := s.nameLocks.Lock(ctx, ref.String())
 	if err != nil {
-		return Shared{}, err
+		return api.SharedImage{}, err
 	}
 	defer unlock()
 	return s.share(ctx, ref, req, transfers.Reporter(report))
@@ -82,30 +38,30 @@ func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transf
 
 // share downloads image ref from its registry, records the tag's digest in the author's log, and seeds the image. The
 // caller holds the lock for ref's name.
-func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	report(transfers.Progress{Step: "find", Item: ref.String()})
+func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req api.ShareRequest, report func(api.Progress)) (api.SharedImage, error) {
+	report(api.Progress{Step: "find", Item: ref.String()})
 	root, err := s.queryTag(ctx, ref)
 	if err != nil {
-		return Shared{}, fmt.Errorf("asking for %s: %w", ref, err)
+		return api.SharedImage{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
 	defer s.deps.Blobs.NewLease().AddImage(root.Digest).Release() // until the image is seeded
 	if err := s.deps.Pulled.CheckBlocked(ref.Name(), root.Digest); err != nil {
-		return Shared{}, err
+		return api.SharedImage{}, err
 	}
 	b := imageDownload{sharer: s, who: access.As(access.Guest), ref: ref, report: report}
 	t, err := b.selectImage(ctx, root, req)
 	if err != nil {
-		return Shared{}, err
+		return api.SharedImage{}, err
 	}
 	if err := b.downloadAll(ctx, t.img); err != nil {
-		return Shared{}, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
+		return api.SharedImage{}, fmt.Errorf("fetching %s: %w", ref, api.SpaceError(err))
 	}
 	if err := image.CheckLayers(ctx, t.img.Root, s.deps.Content.ReadDocument); err != nil {
-		return Shared{}, err
+		return api.SharedImage{}, err
 	}
 	if s.deps.Registries.IsInner(ctx, ref) { // layers from a public registry cannot leak
 		if err := s.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate, req.PrivateLayers); err != nil {
-			return Shared{}, err
+			return api.SharedImage{}, err
 		}
 	}
 	return s.publish(ctx, b, t, req)
@@ -118,21 +74,21 @@ func (s *Sharer) parseTag(name string) (upstream.Ref, error) {
 	case err != nil:
 		return ref, err
 	case !ok:
-		return ref, fmt.Errorf("%w: %s is not an image of another registry; to publish your own, use dockchain publish", errdefs.ErrBadRequest, name)
+		return ref, fmt.Errorf("%w: %s is not an image of another registry; to publish your own, use dockchain publish", api.ErrBadRequest, name)
 	case ref.Tag == "":
-		return ref, fmt.Errorf("%w: share a tag, not a digest: %s", errdefs.ErrBadRequest, name)
+		return ref, fmt.Errorf("%w: share a tag, not a digest: %s", api.ErrBadRequest, name)
 	}
 	return ref, nil
 }
 
-// queryTag resolves a tag in its registry. It returns errdefs.ErrNotOpen if the image requires a login.
+// queryTag resolves a tag in its registry. It returns api.ErrNotOpen if the image requires a login.
 func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
 	if s.deps.Net == nil {
-		return root, errdefs.ErrOffline
+		return root, api.ErrOffline
 	}
 	ref.Digest, err = s.deps.Puller.DigestToSign(ctx, ref)
-	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub also denies access to unknown names
-		return root, fmt.Errorf("%w, or does not exist: %v", errdefs.ErrNotOpen, err) //nolint:errorlint // a login would not help
+	if errors.Is(err, api.ErrUpstreamDenied) { // Docker Hub also denies access to unknown names
+		return root, fmt.Errorf("%w, or does not exist: %v", api.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}
 	if err != nil {
 		return root, err
@@ -140,9 +96,9 @@ func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Des
 	ref.Tag = ""
 	switch _, err := s.deps.Client.CheckOpen(ctx, access.As(access.Guest), ref); {
 	case upstream.IsAccessDenied(err):
-		return root, errdefs.ErrNotOpen
+		return root, api.ErrNotOpen
 	case err != nil:
-		return root, fmt.Errorf("cannot check whether the image is public: %w", errdefs.UpstreamError(err))
+		return root, fmt.Errorf("cannot check whether the image is public: %w", api.UpstreamError(err))
 	}
 	return s.deps.Puller.Document(ctx, access.As(access.Guest), ref)
 }
@@ -168,14 +124,14 @@ func (s *Sharer) updateRecord(e shareEntry) error {
 }
 
 // selectImage selects the platforms of root that req asks for, and reads their manifests.
-func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, req ShareRequest) (taggedImage, error) {
+func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, req api.ShareRequest) (taggedImage, error) {
 	t := taggedImage{root: root, platform: allPlatforms}
 	one := root
 	want := ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH}
 	if req.Platform != "" {
 		var err error
 		if want, err = image.ParsePlatform(typed.Word(req.Platform)); err != nil {
-			return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return t, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 	}
 	if !req.AllPlatforms && (image.IsIndex(root.MediaType) || req.Platform != "") {

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger/cosign"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -34,7 +34,7 @@ func (s *Finder) CosignSignatures(
 ) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	last := s.loadRecord(ref)
 	now := s.deps.Clock.Now()
@@ -67,7 +67,7 @@ func (s *Finder) CachedSignatures(
 ) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return s.loadRecord(ref).all(), nil
 }
@@ -79,10 +79,10 @@ func (s *Finder) searchSignatures(
 	ctx context.Context, who access.Requester, ref upstream.Ref, last signatureRecord,
 ) (signatureRecord, error) {
 	if s.deps.Registries == nil {
-		return newSignatureRecord(), errdefs.ErrOffline
+		return newSignatureRecord(), api.ErrOffline
 	}
 	if s.cooldown.Active(ref.Host, time.Now()) {
-		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", errdefs.ErrUpstream, ref.Host)
+		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", api.ErrUpstream, ref.Host)
 	}
 	task, leave, err := s.searches.Join(access.RequestKey(who, ref),
 		func() *signatureSearch { return newSignatureSearch(s, who, ref, last) },
@@ -99,7 +99,7 @@ func (s *Finder) searchSignatures(
 			s.cooldown.Set(ref.Host, time.Now().Add(signatureCooldown))
 			found := task.Value.snapshot()
 			s.mergeRecord(ref, last, found)
-			return found, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host)
+			return found, fmt.Errorf("%w: %s does not answer", api.ErrUpstream, ref.Host)
 		}
 		select {
 		case <-task.Done:

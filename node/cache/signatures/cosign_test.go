@@ -18,7 +18,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/ledger/cosign"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
@@ -177,7 +177,7 @@ func TestCosignSignaturesOfSilentRegistry(t *testing.T) {
 	if n := r.Times(".sig"); n > 3 {
 		t.Errorf("it is asked %d times", n)
 	}
-	if _, err := x.CosignSignatures(t.Context(), local, repository, digest.FromString("another")); !errors.Is(err, errdefs.ErrUpstream) {
+	if _, err := x.CosignSignatures(t.Context(), local, repository, digest.FromString("another")); !errors.Is(err, api.ErrUpstream) {
 		t.Errorf("of an image that it was never asked about: %v", err)
 	}
 }

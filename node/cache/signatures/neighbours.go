@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger/cosign"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -75,14 +75,14 @@ func (s *Finder) CopyFromMembers(ctx context.Context, repository string, d diges
 func DecodeResponse(b []byte, d digest.Digest) ([]cosign.Signature, error) {
 	var a signaturesResponse
 	if len(b) > MaxResponse {
-		return nil, fmt.Errorf("%w: %d bytes of signatures", errdefs.ErrMalformed, len(b))
+		return nil, fmt.Errorf("%w: %d bytes of signatures", api.ErrMalformed, len(b))
 	}
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return nil, err
 	}
 	for _, one := range a.Signatures {
 		if len(one.Payload) > cosign.MaxPayload || !one.Names(d) {
-			return nil, fmt.Errorf("%w: a signature is too large or for another image", errdefs.ErrMalformed)
+			return nil, fmt.Errorf("%w: a signature is too large or for another image", api.ErrMalformed)
 		}
 	}
 	return a.Signatures, nil
@@ -95,7 +95,7 @@ func (s *Finder) HandleSignatures(_ context.Context, from peer.ID, req []byte) (
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	a := signaturesResponse{Signatures: []cosign.Signature{}}
 	if s.deps.Site == nil || !s.deps.Site.IsNeighbour(from) {

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -53,7 +53,7 @@ func NewReleased(deps ReleasedDeps) *Released {
 func (s *Released) CosignSignatures(
 	ctx context.Context, _ access.Requester, repository string, d digest.Digest,
 ) ([]cosign.Signature, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, releasedSignatureTimeout, errdefs.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, releasedSignatureTimeout, api.ErrTimeout)
 	defer cancel()
 	return s.find(ctx, repository, d, true)
 }
@@ -73,7 +73,7 @@ func (s *Released) find(
 	w := &signatureWalk{budget: maxSignatureBytes}
 	for _, tag := range []string{image.ReferrersTag(d) + ".sig", image.ReferrersTag(d)} {
 		rec, err := s.deps.Catalog.Resolve(ctx, ledger.AuthorID(author), repo, tag)
-		if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || rec.Revoked != "" {
+		if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || rec.Revoked != "" {
 			continue
 		}
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -54,7 +55,7 @@ func (s *signatureSearch) noteTag(tag string, d digest.Digest, err error) {
 	switch {
 	case err == nil:
 		s.responses.Tags[tag] = d
-	case errors.Is(err, upstream.ErrNotFound):
+	case errors.Is(err, api.ErrRegistryNotFound):
 		s.responses.Tags[tag] = ""
 		s.responses.MayHideContent = s.responses.MayHideContent || response.Of(err).FromMirror
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger/cosign"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -26,7 +26,7 @@ import (
 // maxSignatureBytes limits the total size of one image's signature data, in bytes.
 const maxSignatureBytes = 32 << 20
 
-var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more than %d bytes", errdefs.ErrUpstream, maxSignatureBytes)
+var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more than %d bytes", api.ErrUpstream, maxSignatureBytes)
 
 // signatureSearch queries a registry for an image's signatures, in the places where cosign and others store them:
 //
@@ -86,7 +86,7 @@ func (s *signatureSearch) run(ctx context.Context) error {
 				return
 			}
 		}
-		cancel(fmt.Errorf("%w: it does not answer", upstream.ErrUnreachable))
+		cancel(fmt.Errorf("%w: it does not answer", api.ErrRegistryUnreachable))
 	}()
 	at := s.finder.deps.Clock.Now().UTC()
 	s.wg.Go(func() { s.readLegacyTag(ctx) })
@@ -124,7 +124,7 @@ func (s *signatureSearch) recordError(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err == nil {
-		s.err = errdefs.UpstreamError(err)
+		s.err = api.UpstreamError(err)
 	}
 }
 
@@ -308,7 +308,7 @@ func signaturesIn(l image.Descriptor, b []byte) ([]cosign.Signature, error) {
 // isMissing reports whether err means missing, invalid or oversized content. Such errors do not fail a signature
 // search.
 func isMissing(err error) bool {
-	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, image.ErrBadManifest) || errors.Is(err, image.ErrTooLarge)
+	return errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, image.ErrBadManifest) || errors.Is(err, image.ErrTooLarge)
 }
 
 // isPublic reports whether neighbours may have the signatures: the repository serves the image without credentials, and

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/passphrase"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Config controls with which nodes a node exchanges cached blobs. The zero value means the local network.
@@ -91,7 +91,7 @@ func (c Config) Validate() error {
 	case n > maxName || !utf8.ValidString(c.Name) || strings.ContainsFunc(c.Name, unicode.IsControl):
 		return fmt.Errorf("the name has %d characters: use 1 to %d that are readable", n, maxName)
 	case c.Name != "" && c.SecretFile == "" && c.NetworkSecret == "":
-		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", errdefs.ErrSiteSecret, c.Name)
+		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", api.ErrSiteSecret, c.Name)
 	case c.Name == "" && c.SecretFile != "":
 		return errors.New("a secret without the name of its site: add --site NAME")
 	case c.Copies < 0:
@@ -111,14 +111,14 @@ func (c Config) Validate() error {
 func ReadSecret(name string) ([]byte, error) {
 	text, err := typed.ReadFile(name, maxSecret)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrSiteSecret, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrSiteSecret, err)
 	}
 	text = []byte(passphrase.Normalize(string(text)))
 	switch n := utf8.RuneCount(text); {
 	case n == 0:
-		return nil, fmt.Errorf("%w: %s is empty", errdefs.ErrSiteSecret, name)
+		return nil, fmt.Errorf("%w: %s is empty", api.ErrSiteSecret, name)
 	case n < minSecret:
-		return nil, fmt.Errorf("%w: %s has %d characters, which can be guessed; use at least %d", errdefs.ErrSiteSecret, name, n, minSecret)
+		return nil, fmt.Errorf("%w: %s has %d characters, which can be guessed; use at least %d", api.ErrSiteSecret, name, n, minSecret)
 	}
 	return text, nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
@@ -76,7 +76,7 @@ func termsWith(permit *Permit) Terms {
 	t := Terms{
 		Expected:   publicOrigin,
 		Authorize:  func(context.Context, bool, Scope) (*Permit, bool) { return permit, true },
-		TakeSample: func(context.Context) (*Sample, error) { return nil, errdefs.ErrNotFound },
+		TakeSample: func(context.Context) (*Sample, error) { return nil, api.ErrNotFound },
 	}
 	if permit != nil {
 		t.Expected = permit.origin

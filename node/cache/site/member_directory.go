@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -50,8 +51,8 @@ type memberRecord struct {
 	roster roster
 }
 
-func (m memberRecord) member() Member {
-	return Member{Peer: m.Peer.String(), Name: m.Name, LastContact: m.Contact.UTC().Truncate(time.Second)}
+func (m memberRecord) member() api.SiteMember {
+	return api.SiteMember{Peer: m.Peer.String(), Name: m.Name, LastContact: m.Contact.UTC().Truncate(time.Second)}
 }
 
 func newMemberDirectory() *memberDirectory {

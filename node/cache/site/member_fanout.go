@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -35,8 +37,8 @@ const (
 //
 // op must be in forwardedOps. req may have 32 KiB, and a response MaxViewResponse bytes.
 func (s *Site) AskMembers(
-	ctx context.Context, op string, req []byte, accept func(from Member, response []byte) error,
-) (missed []Member, err error) {
+	ctx context.Context, op string, req []byte, accept func(from api.SiteMember, response []byte) error,
+) (missed []api.SiteMember, err error) {
 	if !s.HasSecret() {
 		return nil, errNoSite
 	}
@@ -129,7 +131,7 @@ type fanoutBranch struct {
 }
 
 // fanOut calls ask with a route to each member, concurrently, and returns the members that did not answer.
-func (s *Site) fanOut(ctx context.Context, ask func(context.Context, route) routeOutcome) (missed []Member) {
+func (s *Site) fanOut(ctx context.Context, ask func(context.Context, route) routeOutcome) (missed []api.SiteMember) {
 	ctx, cancel := context.WithTimeout(ctx, fanoutTimeout)
 	defer cancel()
 	f := &fanout{site: s, ask: ask, targets: map[peer.ID]*fanoutTarget{}, branches: map[peer.ID]*fanoutBranch{}}
@@ -223,7 +225,7 @@ func (f *fanout) finish(ctx context.Context, b *fanoutBranch, t *fanoutTarget, o
 }
 
 // missed returns the targets that did not answer, and the recent members to which nobody has a connection.
-func (f *fanout) missed() (all []Member) {
+func (f *fanout) missed() (all []api.SiteMember) {
 	directory := f.site.members.directory
 	add := func(record memberRecord, reason string) {
 		m := record.member()
@@ -246,7 +248,7 @@ func (f *fanout) missed() (all []Member) {
 	return all
 }
 
-func compareMembers(a, b Member) int {
+func compareMembers(a, b api.SiteMember) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Peer, b.Peer))
 }
 

@@ -15,9 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // newNamedSite returns the members of a simulated site. Each knows the names of its connected members.
@@ -62,7 +61,7 @@ func (m *simulatedNode) wrapOp(op string, before func(), after func(response []b
 }
 
 // wantView checks that m lists total members, and misses those in reasons, by name.
-func (m *simulatedNode) wantView(total int, reasons map[string]string) []MemberStatus {
+func (m *simulatedNode) wantView(total int, reasons map[string]string) []api.MemberStatus {
 	t := m.v.t
 	t.Helper()
 	list, err := m.site.SiteMembers(t.Context())
@@ -207,7 +206,7 @@ func TestForwardingIsRestricted(t *testing.T) {
 		all := newNamedSite(t, seed, 3)
 		s, member, stranger := all[0].site, all[1].id, all[2].id
 		s.Disconnected(stranger)
-		if _, err := s.handleRoster(t.Context(), stranger, []byte("{}")); !errors.Is(err, errdefs.ErrNotFound) {
+		if _, err := s.handleRoster(t.Context(), stranger, []byte("{}")); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("a stranger asks for the roster: %v", err)
 		}
 		for name, tt := range map[string]struct {
@@ -216,12 +215,12 @@ func TestForwardingIsRestricted(t *testing.T) {
 			op    string
 			err   error
 		}{
-			"from a stranger": {stranger, route{member}, peers.OpView, errdefs.ErrNotFound},
+			"from a stranger": {stranger, route{member}, peers.OpView, api.ErrNotFound},
 			"to a stranger":   {member, route{stranger}, peers.OpView, nil},
-			"a permit":        {member, route{member}, peers.OpPermit, errdefs.ErrMalformed},
-			"nested":          {member, route{member}, peers.OpForward, errdefs.ErrMalformed},
-			"no route":        {member, nil, peers.OpView, errdefs.ErrMalformed},
-			"long route":      {member, slices.Repeat(route{member}, maxHops), peers.OpView, errdefs.ErrMalformed},
+			"a permit":        {member, route{member}, peers.OpPermit, api.ErrMalformed},
+			"nested":          {member, route{member}, peers.OpForward, api.ErrMalformed},
+			"no route":        {member, nil, peers.OpView, api.ErrMalformed},
+			"long route":      {member, slices.Repeat(route{member}, maxHops), peers.OpView, api.ErrMalformed},
 		} {
 			req := peers.Encode(routedRequest{Route: tt.route, Op: tt.op, Timeout: time.Second})
 			_, err := s.handleForward(t.Context(), tt.from, req)
@@ -236,7 +235,7 @@ func TestDropOlderPulls(t *testing.T) {
 	t.Parallel()
 	at := func(seconds ...int64) (a viewResponse) {
 		for _, s := range seconds {
-			a.Pulls = append(a.Pulls, transfers.PullRecord{Started: time.Unix(s, 0)})
+			a.Pulls = append(a.Pulls, api.PullRecord{Started: time.Unix(s, 0)})
 		}
 		return a
 	}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -154,7 +154,7 @@ func (s *Site) handleForward(ctx context.Context, from peer.ID, req []byte) ([]b
 		return nil, err
 	}
 	if !s.HasSecret() || !s.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	if !s.slots.forwards.TryAcquire(1) {
 		return []byte{byte(outcomeNoRoute)}, nil

@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -56,7 +56,7 @@ func (s *Site) handleLeave(_ context.Context, from peer.ID, _ []byte) ([]byte, e
 	defer m.mu.Unlock()
 	was, known := m.known.Peek(from)
 	if !known {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	was.leaving = true
 	m.known.Set(from, was)

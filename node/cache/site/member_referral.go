@@ -5,7 +5,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -74,5 +74,5 @@ func (s *Site) handleCard(_ context.Context, from peer.ID, req []byte) ([]byte, 
 	if card := s.cardOf(q.Peer); s.IsMember(from) && len(card) > 0 {
 		return card, nil
 	}
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -86,7 +86,7 @@ func (s *Site) handleRoster(_ context.Context, from peer.ID, req []byte) ([]byte
 		return nil, err
 	}
 	if !s.HasSecret() || !s.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	a := rosterResponse{Name: s.LocalMember().Name, Uptime: time.Since(s.began)}
 	if a.Members, a.Version = s.members.roster(); a.Version == q.Version {

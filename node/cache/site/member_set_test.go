@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -76,7 +76,7 @@ func TestReadSecret(t *testing.T) {
 		if c.bad == "" && (err != nil || string(got) != aSecret) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
-		if c.bad != "" && (!errors.Is(err, errdefs.ErrSiteSecret) || !strings.Contains(err.Error(), c.bad)) {
+		if c.bad != "" && (!errors.Is(err, api.ErrSiteSecret) || !strings.Contains(err.Error(), c.bad)) {
 			t.Errorf("%s: %v, want %q", name, err, c.bad)
 		}
 	}
@@ -95,7 +95,7 @@ func TestReadSecret(t *testing.T) {
 	if same[0] != same[1] {
 		t.Errorf("one secret is %q", same)
 	}
-	if _, err := ReadSecret(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) || !errors.Is(err, errdefs.ErrSiteSecret) {
+	if _, err := ReadSecret(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) || !errors.Is(err, api.ErrSiteSecret) {
 		t.Errorf("a missing file: %v", err)
 	}
 }

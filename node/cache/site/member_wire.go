@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -31,7 +31,7 @@ func decodeProofRequest(b []byte) (q proofRequest, err error) {
 		return q, err
 	}
 	if len(q.Proof) != sha256.Size || utf8.RuneCountInString(q.Site) > maxName {
-		return q, fmt.Errorf("%w: invalid site membership proof", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid site membership proof", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -41,7 +41,7 @@ func decodeProofResponse(b []byte) (a proofResponse, err error) {
 		return a, err
 	}
 	if len(a.Proof) != 0 && len(a.Proof) != sha256.Size {
-		return a, fmt.Errorf("%w: invalid site membership proof", errdefs.ErrMalformed)
+		return a, fmt.Errorf("%w: invalid site membership proof", api.ErrMalformed)
 	}
 	return a, nil
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -41,7 +41,7 @@ func decodeZoneMessage(b []byte) (m zoneMessage, err error) {
 		err = CheckZone(m.Zone)
 	}
 	if err != nil {
-		return zoneMessage{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return zoneMessage{}, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return m, nil
 }
@@ -207,7 +207,7 @@ func (s *Site) HandleZone(_ context.Context, from peer.ID, req []byte) ([]byte, 
 		return nil, err
 	}
 	if !s.members.zones.update(from, func(m *memberZone) { m.zone = theirs.Zone }) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return peers.Encode(zoneMessage{Zone: s.members.zones.local()}), nil
 }

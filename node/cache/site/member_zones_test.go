@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestMembersLearnZones(t *testing.T) {
@@ -40,7 +40,7 @@ func TestMembersLearnZones(t *testing.T) {
 			}
 		}
 		a.Disconnected("b")
-		if got, err := a.HandleZone(t.Context(), "b", []byte(`{"zone":"east"}`)); !errors.Is(err, errdefs.ErrNotFound) {
+		if got, err := a.HandleZone(t.Context(), "b", []byte(`{"zone":"east"}`)); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("a peer that is no member got %q, %v", got, err)
 		}
 	})

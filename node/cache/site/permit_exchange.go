@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -46,13 +46,13 @@ type permitMessage struct {
 
 func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, ref, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, ref, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Age < 0 || q.Age > int64(MaxLoginValid/time.Millisecond) {
-		return q, ref, fmt.Errorf("%w: invalid permit", errdefs.ErrMalformed)
+		return q, ref, fmt.Errorf("%w: invalid permit", api.ErrMalformed)
 	}
 	if ref, err = upstream.ParseRef(q.Name + "@" + q.Digest.String()); err != nil {
-		return q, ref, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, ref, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return q, ref, nil
 }
@@ -134,7 +134,7 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 	}
 	left := max(s.cfg.LoginValid, permitResendInterval) - time.Duration(q.Age)*time.Millisecond // a fresh permit is always valid
 	if !s.HasSecret() || !s.IsMember(from) || left <= 0 {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	s.permits.add(from, peerPermit{
 		repository: ref.Repository(),

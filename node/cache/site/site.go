@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/store"
@@ -59,7 +60,7 @@ type Deps struct {
 	// IsHere reports whether a connected peer runs on this machine. If it is nil, none does.
 	IsHere func(peer.ID) bool
 	// LocalStatus returns the status that this node reports to the other nodes of its site. It may be nil.
-	LocalStatus func(context.Context) MemberStatus
+	LocalStatus func(context.Context) api.MemberStatus
 }
 
 // imageContent has the methods of package seed that this package uses.

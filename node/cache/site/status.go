@@ -1,29 +1,16 @@
 package site
 
 import (
-	"time"
-
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
-// Status describes the neighbours with which a running node exchanges cached images.
-type Status struct {
-	Off        bool   `json:"off,omitempty"`  // the exchange with neighbours is disabled
-	Name       string `json:"name,omitempty"` // the site's name; empty if the node is in no site
-	Neighbours int    `json:"neighbours"`     // number of connected neighbours
-	// Members is the number of neighbours, on any network, that proved that they know the site's secret.
-	Members int      `json:"members"`
-	Differ  []string `json:"differ,omitempty"` // connected peers with the same site name and another secret
-	// Since is when the node began to look for other members.
-	Since *time.Time `json:"since,omitempty"`
-}
-
 // Status returns the name of this node's site, the number of nodes with which it exchanges cached blobs, and how many
 // of those belong to the site.
-func (s *Site) Status() Status {
-	out := Status{Off: s.cfg.Off, Name: s.members.site}
+func (s *Site) Status() api.SiteStatus {
+	out := api.SiteStatus{Off: s.cfg.Off, Name: s.members.site}
 	if s.cfg.Off || s.deps.Net == nil || s.deps.SiteNetwork == nil {
 		return out
 	}
@@ -53,14 +40,14 @@ func (m *memberSet) mismatchedPeers() []string {
 	return peers.PeerStrings(ids)
 }
 
-// Values of peers.PeerStatus.Site: a connected peer's relation to this node.
+// Values of api.PeerStatus.Site: a connected peer's relation to this node.
 const (
 	roleMember    = "member"
 	roleNeighbour = "neighbour"
 )
 
 // AnnotatePeers marks the neighbours and members in list, and adds the host names of members.
-func (s *Site) AnnotatePeers(list []peers.PeerStatus) {
+func (s *Site) AnnotatePeers(list []api.PeerStatus) {
 	if s.cfg.Off || s.deps.SiteNetwork == nil {
 		return
 	}

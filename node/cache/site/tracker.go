@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -148,7 +148,7 @@ func (s *Site) handleTrack(_ context.Context, from peer.ID, req []byte) ([]byte,
 		return nil, err
 	}
 	if !s.IsNeighbour(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	s.health.markResponsive(from)
 	s.health.clearNoTracker(from)
@@ -162,7 +162,7 @@ func (s *Site) handleTrackers(_ context.Context, from peer.ID, req []byte) ([]by
 		return nil, err
 	}
 	if !s.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	var a peerList
 	all := s.localTrackers(q.Key)

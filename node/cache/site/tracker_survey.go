@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/signatures"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
@@ -117,7 +117,7 @@ func (s *Site) handleSurvey(ctx context.Context, from peer.ID, req []byte) ([]by
 		return nil, err
 	}
 	if !s.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	a, err := s.survey(ctx, q)
 	if err != nil {

@@ -9,57 +9,17 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/api/podcheck"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// Member identifies one node of a site.
-type Member struct {
-	Peer string `json:"peer"`           // the node's peer ID
-	Name string `json:"name,omitempty"` // the machine name that the node reports
-	// LastContact is when this node or another member last heard from it, to within about a minute.
-	LastContact time.Time `json:"last_contact,omitzero"`
-	// Reason says why a request to the site missed it: "silent" (it is down or hangs), "left" (it announced its
-	// shutdown), "unsupported" (it runs another release) or "unreached" (no member could forward the request in time).
-	Reason string `json:"reason,omitempty"`
-}
-
-// MemberStatus is the status of one node of a site.
-type MemberStatus struct {
-	Member
-	Silent  bool                   `json:"silent,omitempty"` // the member was missed; Reason says why
-	Zone    string                 `json:"zone,omitempty"`   // the node's availability zone
-	Version string                 `json:"version,omitempty"`
-	Started time.Time              `json:"started,omitzero"`
-	Peers   int                    `json:"peers"`           // number of connected peers
-	Images  int                    `json:"images"`          // number of images held and seeded
-	Bytes   int64                  `json:"bytes"`           // total size of stored blobs
-	Today   *transfers.PullFigures `json:"today,omitempty"` // pull statistics since midnight UTC
-	Quota   int64                  `json:"quota,omitempty"` // the storage quota in bytes, if it has one
-	Free    int64                  `json:"free,omitempty"`  // free bytes on its disk
-	// RateLimits are the node's remaining pull quotas at registries.
-	RateLimits []RateLimit `json:"rate_limits,omitempty"`
-	// Problems lists why pulls bypass a node in Kubernetes.
-	Problems []podcheck.Problem `json:"problems,omitempty"`
-}
-
-// RateLimit is a registry's pull quota for a machine or user.
-type RateLimit struct {
-	Registry  string    `json:"registry"`
-	Limit     int       `json:"limit"`     // pulls allowed per window
-	Remaining int       `json:"remaining"` // pulls left, as last reported by the registry
-	Window    int       `json:"window_seconds,omitzero"`
-	Checked   time.Time `json:"checked"` // when the registry reported these numbers
-}
-
 // errNoSite means that the other nodes of a site cannot be queried, because this node is offline or has no site secret.
 var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: "+
-	"dockchain config set site=NAME site_secret=FILE && dockchain restart", errdefs.ErrBadRequest)
+	"dockchain config set site=NAME site_secret=FILE && dockchain restart", api.ErrBadRequest)
 
 // SitePulls returns the image pulls of all nodes in this node's site, newest first, and the nodes that did not respond.
-func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all []transfers.PullRecord, silent []Member, err error) {
+func (s *Site) SitePulls(ctx context.Context, req api.PullsRequest) (all []api.PullRecord, silent []api.SiteMember, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
 	}
@@ -77,13 +37,13 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 			all = append(all, r)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b transfers.PullRecord) int { return b.Started.Compare(a.Started) })
+	slices.SortStableFunc(all, func(a, b api.PullRecord) int { return b.Started.Compare(a.Started) })
 	return all[:min(len(all), req.Limit)], silent, err
 }
 
 // SiteFigures returns the pull statistics summed over all nodes in this node's site, and the nodes that did not
 // respond.
-func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (all []transfers.RegistryFigures, silent []Member, err error) {
+func (s *Site) SiteFigures(ctx context.Context, req api.FiguresRequest) (all []api.RegistryFigures, silent []api.SiteMember, err error) {
 	if all, err = s.deps.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
 	}
@@ -95,21 +55,21 @@ func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (a
 }
 
 // SiteMembers returns the status of each node in this node's site, this node first.
-func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
+func (s *Site) SiteMembers(ctx context.Context) ([]api.MemberStatus, error) {
 	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStatus})
 	if err != nil {
 		return nil, err
 	}
-	var all []MemberStatus
+	var all []api.MemberStatus
 	for _, a := range responses {
-		a.Status.Member = a.Member
+		a.Status.SiteMember = a.Member
 		all = append(all, *a.Status)
 	}
 	for _, m := range silent {
-		all = append(all, MemberStatus{Member: m, Silent: true})
+		all = append(all, api.MemberStatus{SiteMember: m, Silent: true})
 	}
-	slices.SortFunc(all, func(a, b MemberStatus) int { return compareMembers(a.Member, b.Member) })
-	return append([]MemberStatus{s.LocalStatus(ctx)}, all...), nil
+	slices.SortFunc(all, func(a, b api.MemberStatus) int { return compareMembers(a.SiteMember, b.SiteMember) })
+	return append([]api.MemberStatus{s.LocalStatus(ctx)}, all...), nil
 }
 
 // shortNames maps the peer ID of each node in responses to a display name. That is the machine name, followed by the
@@ -133,17 +93,17 @@ func shortNames(responses []viewResponse) map[string]string {
 }
 
 // LocalMember returns this node's peer ID and name.
-func (s *Site) LocalMember() Member {
-	return Member{Peer: s.deps.Net.ID().String(), Name: peers.CleanText(s.cfg.Machine, MaxHostname)}
+func (s *Site) LocalMember() api.SiteMember {
+	return api.SiteMember{Peer: s.deps.Net.ID().String(), Name: peers.CleanText(s.cfg.Machine, MaxHostname)}
 }
 
 // LocalStatus returns the status of this node, which must be running.
-func (s *Site) LocalStatus(ctx context.Context) MemberStatus {
-	m := MemberStatus{}
+func (s *Site) LocalStatus(ctx context.Context) api.MemberStatus {
+	m := api.MemberStatus{}
 	if s.deps.LocalStatus != nil {
 		m = s.deps.LocalStatus(ctx)
 	}
-	m.Member, m.Zone = s.LocalMember(), s.members.zones.local()
+	m.SiteMember, m.Zone = s.LocalMember(), s.members.zones.local()
 	m.LastContact = time.Now().UTC().Truncate(time.Second)
 	return m
 }
@@ -154,8 +114,8 @@ func (s *Site) HasSecret() bool {
 }
 
 // queryMembers sends q to all other members. It returns the valid responses, and the members that it missed.
-func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []viewResponse, missed []Member, err error) {
-	missed, err = s.AskMembers(ctx, peers.OpView, peers.Encode(q), func(from Member, b []byte) error {
+func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []viewResponse, missed []api.SiteMember, err error) {
+	missed, err = s.AskMembers(ctx, peers.OpView, peers.Encode(q), func(from api.SiteMember, b []byte) error {
 		a, err := decodeViewResponse(b, q)
 		if err != nil {
 			return err
@@ -185,7 +145,7 @@ func dropOlderPulls(responses []viewResponse, limit int) {
 		return
 	}
 	slices.SortFunc(starts, time.Time.Compare)
-	isOlder := func(r transfers.PullRecord) bool { return r.Started.Before(starts[len(starts)-limit]) }
+	isOlder := func(r api.PullRecord) bool { return r.Started.Before(starts[len(starts)-limit]) }
 	for i, a := range responses {
 		responses[i].Pulls = slices.Clone(slices.DeleteFunc(a.Pulls, isOlder))
 	}
@@ -201,16 +161,16 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		return nil, err
 	}
 	if !s.HasSecret() || !s.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	s.members.directory.setName(from, q.Name)
 	s.members.noteServer(q.Serves)
 	a := viewResponse{Name: s.LocalMember().Name, Serves: s.deps.ServesOthers}
 	switch q.Kind {
 	case viewPulls:
-		a.Pulls, err = s.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit, Running: q.Running})
+		a.Pulls, err = s.deps.Transfers.Pulls(ctx, api.PullsRequest{Limit: q.Limit, Running: q.Running})
 	case viewStats:
-		a.Stats, err = s.deps.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
+		a.Stats, err = s.deps.Transfers.Savings.Savings(ctx, api.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
 		a.Stats = transfers.CollapseRows(a.Stats, maxStatsRows)
 	case viewStatus:
 		m := s.LocalStatus(ctx)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -28,7 +28,7 @@ func visited(t *testing.T, s *Site, machine, tag string) {
 		t.Fatal(err)
 	}
 	s.cfg.Machine = machine
-	s.deps.LocalStatus = func(context.Context) MemberStatus { return MemberStatus{Version: "v1\x1b", Images: 3} }
+	s.deps.LocalStatus = func(context.Context) api.MemberStatus { return api.MemberStatus{Version: "v1\x1b", Images: 3} }
 	o := s.deps.Transfers.PullList.Begin(transfers.PullRequest{Target: "quay.io/org/app:" + tag, Client: "docker"}, "quay.io/org/app")
 	s.deps.Transfers.PullList.SetResolved(o, transfers.Pulled{Root: image.Descriptor{Digest: aDigest}}, nil)
 }
@@ -58,19 +58,19 @@ func TestSiteView(t *testing.T) {
 		}
 		return nil, context.DeadlineExceeded
 	}
-	missing := []Member{{Peer: peer.ID("c").String(), Name: ""}, {Peer: peer.ID("d").String(), Name: "four"}}
-	same := func(a, b Member) bool { return compareMembers(a, b) == 0 }
-	pulls, absent, err := a.SitePulls(t.Context(), transfers.PullsRequest{})
+	missing := []api.SiteMember{{Peer: peer.ID("c").String(), Name: ""}, {Peer: peer.ID("d").String(), Name: "four"}}
+	same := func(a, b api.SiteMember) bool { return compareMembers(a, b) == 0 }
+	pulls, absent, err := a.SitePulls(t.Context(), api.PullsRequest{})
 	if err != nil || len(pulls) != 2 || !slices.EqualFunc(absent, missing, same) {
 		t.Fatalf("pulls are %+v, missing %+v, %v", pulls, absent, err)
 	}
 	if pulls[0].Member != "two" || pulls[1].Member != "one" || pulls[0].Name != "quay.io/org/app:2" {
 		t.Errorf("pulls are %+v", pulls)
 	}
-	if pulls, _, err = a.SitePulls(t.Context(), transfers.PullsRequest{Limit: 1}); err != nil || len(pulls) != 1 || pulls[0].Member != "two" {
+	if pulls, _, err = a.SitePulls(t.Context(), api.PullsRequest{Limit: 1}); err != nil || len(pulls) != 1 || pulls[0].Member != "two" {
 		t.Errorf("the newest is %+v, %v", pulls, err)
 	}
-	figures, absent, err := a.SiteFigures(t.Context(), transfers.FiguresRequest{})
+	figures, absent, err := a.SiteFigures(t.Context(), api.FiguresRequest{})
 	if err != nil || len(figures) != 1 || figures[0].Pulls != 2 || !slices.EqualFunc(absent, missing, same) {
 		t.Errorf("figures are %+v, missing %+v, %v", figures, absent, err)
 	}
@@ -81,10 +81,10 @@ func TestSiteView(t *testing.T) {
 	if len(c.asked["x"]) > 0 {
 		t.Error("a stranger is asked")
 	}
-	if _, err := b.HandleView(t.Context(), "x", peers.Encode(viewRequest{Kind: viewPulls})); !errors.Is(err, errdefs.ErrNotFound) {
+	if _, err := b.HandleView(t.Context(), "x", peers.Encode(viewRequest{Kind: viewPulls})); !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("a stranger is told: %v", err)
 	}
-	if _, _, err := stranger.SitePulls(t.Context(), transfers.PullsRequest{}); !errors.Is(err, errdefs.ErrBadRequest) {
+	if _, _, err := stranger.SitePulls(t.Context(), api.PullsRequest{}); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("a node without a site says %v", err)
 	}
 }
@@ -92,7 +92,7 @@ func TestSiteView(t *testing.T) {
 // Members with the same machine name get distinct display names.
 func TestShortNames(t *testing.T) {
 	t.Parallel()
-	got := shortNames([]viewResponse{{Member: Member{Peer: "12D3KooWA11111", Name: "ci"}}, {Member: Member{Peer: "12D3KooWB22222", Name: "ci"}}, {Member: Member{Peer: "12D3KooWC", Name: "db"}}, {Member: Member{Peer: "12D3KooWD"}}})
+	got := shortNames([]viewResponse{{Member: api.SiteMember{Peer: "12D3KooWA11111", Name: "ci"}}, {Member: api.SiteMember{Peer: "12D3KooWB22222", Name: "ci"}}, {Member: api.SiteMember{Peer: "12D3KooWC", Name: "db"}}, {Member: api.SiteMember{Peer: "12D3KooWD"}}})
 	want := map[string]string{"12D3KooWA11111": "ci/A11111", "12D3KooWB22222": "ci/B22222", "12D3KooWC": "db", "12D3KooWD": "12D3KooWD"}
 	if !maps.Equal(got, want) {
 		t.Errorf("%v", got)
@@ -120,7 +120,7 @@ func TestViewIsChecked(t *testing.T) {
 		`{"registries":[{"registry":"a","pulls":1}]}`:                    {Kind: viewStats, Daily: true},
 		`{"registries":[{"registry":"\u0007","pulls":1}]}`:               {Kind: viewStats},
 	} {
-		if a, err := decodeViewResponse([]byte(said), q); !errors.Is(err, errdefs.ErrMalformed) {
+		if a, err := decodeViewResponse([]byte(said), q); !errors.Is(err, api.ErrMalformed) {
 			t.Errorf("%.80s is read as %+v, %v", said, a, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -51,20 +51,20 @@ type viewRequest struct {
 }
 
 type viewResponse struct {
-	Name   string                      `json:"name,omitempty"`   // the machine's name
-	Serves bool                        `json:"serves,omitempty"` // as in viewRequest
-	Status *MemberStatus               `json:"status,omitempty"`
-	Pulls  []transfers.PullRecord      `json:"pulls,omitempty"`
-	Stats  []transfers.RegistryFigures `json:"registries,omitempty"`
-	Member Member                      `json:"-"` // the sender; set by the receiver
+	Name   string                `json:"name,omitempty"`   // the machine's name
+	Serves bool                  `json:"serves,omitempty"` // as in viewRequest
+	Status *api.MemberStatus     `json:"status,omitempty"`
+	Pulls  []api.PullRecord      `json:"pulls,omitempty"`
+	Stats  []api.RegistryFigures `json:"registries,omitempty"`
+	Member api.SiteMember        `json:"-"` // the sender; set by the receiver
 }
 
 func decodeViewRequest(b []byte) (q viewRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if (q.Kind != viewPulls && q.Kind != viewStats && q.Kind != viewStatus) || q.Limit < 0 || q.Limit > transfers.MaxPulls {
-		return q, fmt.Errorf("%w: invalid site report request", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid site report request", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -74,18 +74,18 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 // summed.
 func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	bad := func(what string) (viewResponse, error) {
-		return viewResponse{}, fmt.Errorf("%w: a member sent %s", errdefs.ErrMalformed, what)
+		return viewResponse{}, fmt.Errorf("%w: a member sent %s", api.ErrMalformed, what)
 	}
 	if len(b) > MaxViewResponse {
 		return bad("an oversized response")
 	}
 	if err := json.Unmarshal(b, &a); err != nil {
-		return viewResponse{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return viewResponse{}, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	a.Name = peers.CleanText(a.Name, MaxHostname)
 	switch q.Kind {
 	case viewStatus:
-		if a.Status == nil || !a.Status.check() {
+		if a.Status == nil || !checkMemberStatus(a.Status) {
 			return bad("an invalid status")
 		}
 		return viewResponse{Name: a.Name, Status: a.Status}, nil
@@ -99,7 +99,7 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 			}
 		}
 		if q.Running {
-			a.Pulls = slices.DeleteFunc(a.Pulls, func(r transfers.PullRecord) bool { return r.State != transfers.PullRunning })
+			a.Pulls = slices.DeleteFunc(a.Pulls, func(r api.PullRecord) bool { return r.State != api.PullRunning })
 		}
 		return viewResponse{Name: a.Name, Serves: a.Serves, Pulls: a.Pulls}, nil
 	}
@@ -114,8 +114,8 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	return viewResponse{Name: a.Name, Stats: a.Stats}, nil
 }
 
-func (m *MemberStatus) check() bool {
-	m.Member, m.Silent, m.Version = Member{}, false, peers.CleanText(m.Version, MaxHostname)
+func checkMemberStatus(m *api.MemberStatus) bool {
+	m.SiteMember, m.Silent, m.Version = api.SiteMember{}, false, peers.CleanText(m.Version, MaxHostname)
 	m.Zone = peers.CleanText(m.Zone, maxZone)
 	m.Quota, m.Free = max(m.Quota, 0), max(m.Free, 0)
 	m.Problems = m.Problems[:min(len(m.Problems), maxProblems)]
@@ -134,25 +134,25 @@ func (m *MemberStatus) check() bool {
 		(m.Today == nil || validStats(*m.Today))
 }
 
-func checkPull(r *transfers.PullRecord) bool {
+func checkPull(r *api.PullRecord) bool {
 	for _, s := range []*string{&r.Name, &r.Client, &r.Why, &r.Cause.Kind, &r.Cause.Host, &r.Cause.Text} {
 		*s = peers.CleanText(*s, MaxText)
 	}
 	r.Member = ""
 	t := r.PullTimes
 	return (r.Digest == "" || image.CheckDigest(digest.Digest(r.Digest)) == nil) &&
-		(r.State == transfers.PullRunning || r.State == transfers.PullDone || r.State == transfers.PullFailed) &&
+		(r.State == api.PullRunning || r.State == api.PullDone || r.State == api.PullFailed) &&
 		peers.ValidAmounts(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk, r.Done, r.Total, r.Rate) &&
 		validSeconds(r.Seconds, t.Answer, t.Queue, t.Silence, t.Registry, t.Neighbours, t.Peers)
 }
 
-func checkStats(r *transfers.RegistryFigures, daily bool) bool {
+func checkStats(r *api.RegistryFigures, daily bool) bool {
 	r.Registry = peers.CleanText(r.Registry, MaxText)
 	_, err := time.Parse(time.DateOnly, r.Day)
 	return r.Registry != "" && (err == nil) == daily && (daily || r.Day == "") && validStats(r.PullFigures)
 }
 
-func validStats(f transfers.PullFigures) bool {
+func validStats(f api.PullFigures) bool {
 	return peers.ValidAmounts(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -194,7 +194,7 @@ func (w *Want) request(c net.Conn, r *bufio.Reader, q downloadRequest) (download
 	}
 	got, err := decodeDownloadResponse(line)
 	if err == nil && got.size != 0 && ((w.blob.Size != 0 && got.size != w.blob.Size) || got.size < q.From) {
-		err = fmt.Errorf("%w: a blob of %d bytes, not %d", errdefs.ErrMalformed, got.size, w.blob.Size)
+		err = fmt.Errorf("%w: a blob of %d bytes, not %d", api.ErrMalformed, got.size, w.blob.Size)
 	}
 	return got, err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -41,7 +41,7 @@ func decodeSeekRequest(b []byte) (seekRequest, error) {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Offset < probeOffset {
-		return q, fmt.Errorf("%w: invalid seek request", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid seek request", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -55,7 +55,7 @@ func decodeSeekResponse(b []byte) (seekResponse, error) {
 	case BlobComplete, BlobDownloading, blobSeeking, blobAbsent:
 		return a, nil
 	}
-	return a, fmt.Errorf("%w: unknown blob state", errdefs.ErrMalformed)
+	return a, fmt.Errorf("%w: unknown blob state", api.ErrMalformed)
 }
 
 // downloadRequest is the first line of a download stream. It requests a blob from offset From.
@@ -123,7 +123,7 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 			return line, err
 		}
 	}
-	return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, errLongLine)
+	return nil, fmt.Errorf("%w: %w", api.ErrMalformed, errLongLine)
 }
 
 func decodeDownloadRequest(line []byte) (downloadRequest, error) {
@@ -132,7 +132,7 @@ func decodeDownloadRequest(line []byte) (downloadRequest, error) {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 || (q.To != 0 && q.To <= q.From) {
-		return q, fmt.Errorf("%w: invalid download request", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid download request", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -143,20 +143,20 @@ func decodeDownloadResponse(line []byte) (downloadHeader, error) {
 		return downloadHeader{}, err
 	}
 	if a.Size < 0 || len(a.Redirects) > maxDownloaders {
-		return downloadHeader{}, fmt.Errorf("%w: invalid download response", errdefs.ErrMalformed)
+		return downloadHeader{}, fmt.Errorf("%w: invalid download response", api.ErrMalformed)
 	}
 	t := downloadHeader{size: a.Size, said: a.Origin}
 	for _, s := range a.Redirects {
 		p, err := peer.Decode(s)
 		if err != nil {
-			return downloadHeader{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return downloadHeader{}, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 		t.redirects = append(t.redirects, p)
 	}
 	if a.Via != "" {
 		p, err := peer.Decode(a.Via)
 		if err != nil {
-			return downloadHeader{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return downloadHeader{}, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 		t.via = p
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -221,7 +221,7 @@ func (ts *Resolver) CheckForbidden(ctx context.Context, who access.Requester, re
 	_, sent, err := ts.deps.Source.Check(ctx, who.Identity(), ref, access.ReadManifest)
 	switch {
 	case access.IsRefusal(err):
-		return errdefs.UpstreamError(err)
+		return api.UpstreamError(err)
 	case err != nil:
 		return r.err()
 	}

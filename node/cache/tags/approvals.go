@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
@@ -153,11 +153,11 @@ func (ts *Resolver) loginRequest(who access.Requester, ref upstream.Ref) error {
 	if !ts.deps.Restricted.Has(ref) || who.Login.IsFor(ref.Repository()) {
 		return nil
 	}
-	err := fmt.Errorf("%w: %s requires a login", upstream.ErrDenied, ref.Repository())
+	err := fmt.Errorf("%w: %s requires a login", api.ErrRegistryDenied, ref.Repository())
 	if ts.deps.Source.Challenge(who, err) == "" {
 		return nil
 	}
-	return errdefs.UpstreamError(err)
+	return api.UpstreamError(err)
 }
 
 // Admit checks a request for ref.Digest. It returns an error if the repository is restricted and the request gets no

@@ -9,8 +9,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
-	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
 
@@ -19,7 +19,7 @@ func TestApprovals(t *testing.T) {
 	manifest, errSilent := digest.FromString("one"), errors.New("no answer")
 	expiry := time.Date(2000, 1, 1, 0, 5, 0, 0, time.UTC) // synctest starts at midnight
 	jwt := "Bearer e30." + base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, expiry.Unix())) + ".x"
-	down, denied, gone := upstream.ErrUnreachable, upstream.ErrDenied, upstream.ErrNotFound
+	down, denied, gone := api.ErrRegistryUnreachable, api.ErrRegistryDenied, api.ErrRegistryNotFound
 	layer := digest.FromString("layer")
 	type step struct {
 		after        time.Duration
@@ -109,7 +109,7 @@ func TestApprovals(t *testing.T) {
 func TestLoginDoesNotRestrictPublicRepository(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		pod := access.Requester{Role: access.Local, Login: login.NewClient(app.Repository(), "Basic alice"), Approved: true}
-		for _, answer := range []error{nil, upstream.ErrRateLimited, upstream.ErrUnreachable} {
+		for _, answer := range []error{nil, api.ErrRegistryRateLimited, api.ErrRegistryUnreachable} {
 			r.set(func(r *registry) { r.fails = always(answer) })
 			who, err := nodes[0].Admit(t.Context(), pod, access.WithDigest(app, digest.FromString("one")), access.Resolve)
 			if err != nil || nodes[0].deps.Restricted.Has(app) || who.Approved {

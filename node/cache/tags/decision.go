@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
@@ -99,7 +99,7 @@ func outcomeOf(err error) outcome {
 	switch {
 	case err == nil:
 		return answered
-	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, errdefs.ErrOffline):
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, api.ErrOffline):
 		return localFault
 	case errors.Is(err, login.ErrHelperFailed):
 		return helperFailed
@@ -109,14 +109,14 @@ func outcomeOf(err error) outcome {
 		return refused
 	case res.Form == response.Page, res.Form == response.Text && res.Status == http.StatusNotFound:
 		return down
-	case errors.Is(err, upstream.ErrNotFound):
+	case errors.Is(err, api.ErrRegistryNotFound):
 		return missing
 	case upstream.IsAccessDenied(err):
 		return refused
-	case errors.Is(err, upstream.ErrRateLimited):
+	case errors.Is(err, api.ErrRegistryRateLimited):
 		return limited
-	case errors.Is(err, errdefs.ErrUpstream), errors.Is(err, upstream.ErrUnreachable),
-		errors.Is(err, upstream.ErrPrivateAddress):
+	case errors.Is(err, api.ErrUpstream), errors.Is(err, api.ErrRegistryUnreachable),
+		errors.Is(err, api.ErrPrivateAddress):
 		return down
 	}
 	return localFault
@@ -139,7 +139,7 @@ func faultOf(err error) fault {
 	switch {
 	case isLimited && limit.Busy: // 503 with Retry-After
 		return serverError
-	case err == nil, outcomeOf(errdefs.UpstreamError(err)) != down:
+	case err == nil, outcomeOf(api.UpstreamError(err)) != down:
 	case res.Status == http.StatusUnauthorized, res.Status == http.StatusTooManyRequests:
 	case res.Status >= http.StatusInternalServerError, res.ReadOnly && !res.FromTokenServer:
 		return serverError
@@ -163,4 +163,4 @@ func mayBeLoggedOut(err error) bool { return errors.Is(err, login.ErrHelperHasNo
 
 // ErrRegistrySilent means that the node has stopped waiting for a registry's first byte, either after a timeout or
 // because another node has the content.
-var ErrRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", upstream.ErrUnreachable)
+var ErrRegistrySilent = fmt.Errorf("%w: it has sent nothing yet", api.ErrRegistryUnreachable)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
@@ -60,20 +60,20 @@ func TestDecideTag(t *testing.T) {
 func TestOutcomeOf(t *testing.T) {
 	t.Parallel()
 	status := func(code int, form response.Form, err error) error {
-		return errdefs.UpstreamError(&response.Error{Status: code, Form: form, Err: err})
+		return api.UpstreamError(&response.Error{Status: code, Form: form, Err: err})
 	}
 	for want, errs := range map[outcome][]error{
 		answered:     {nil},
-		localFault:   {errdefs.ErrNoSpace, errdefs.ErrStorageQuota, syscall.EIO, errdefs.UpstreamError(syscall.EMFILE)},
+		localFault:   {api.ErrNoSpace, api.ErrStorageQuota, syscall.EIO, api.UpstreamError(syscall.EMFILE)},
 		limited:      {&upstream.RateError{}},
-		helperFailed: {errdefs.UpstreamError(errors.Join(login.ErrHelperFailed, upstream.ErrDenied))},
+		helperFailed: {api.UpstreamError(errors.Join(login.ErrHelperFailed, api.ErrRegistryDenied))},
 		down: {
-			&upstream.RateError{Busy: true}, ErrRegistrySilent, upstream.ErrPrivateAddress,
-			status(403, response.Page, upstream.ErrDenied), status(404, response.Page, upstream.ErrNotFound),
-			status(404, response.Text, upstream.ErrNotFound), status(500, response.JSON, upstream.ErrUnreachable),
+			&upstream.RateError{Busy: true}, ErrRegistrySilent, api.ErrPrivateAddress,
+			status(403, response.Page, api.ErrRegistryDenied), status(404, response.Page, api.ErrRegistryNotFound),
+			status(404, response.Text, api.ErrRegistryNotFound), status(500, response.JSON, api.ErrRegistryUnreachable),
 		},
-		refused: {status(403, response.JSON, upstream.ErrDenied), status(412, response.Page, upstream.ErrDenied)},
-		missing: {status(404, response.JSON, upstream.ErrNotFound), status(404, response.Empty, upstream.ErrNotFound)},
+		refused: {status(403, response.JSON, api.ErrRegistryDenied), status(412, response.Page, api.ErrRegistryDenied)},
+		missing: {status(404, response.JSON, api.ErrRegistryNotFound), status(404, response.Empty, api.ErrRegistryNotFound)},
 	} {
 		for _, err := range errs {
 			if got := outcomeOf(err); got != want {

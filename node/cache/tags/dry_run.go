@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -60,7 +60,7 @@ func (ts *Resolver) responseIn(ref upstream.Ref, offer Offer) answerResponse {
 	return a
 }
 
-var errDryRun = fmt.Errorf("%w: the registry is assumed to be down", errdefs.ErrUpstream)
+var errDryRun = fmt.Errorf("%w: the registry is assumed to be down", api.ErrUpstream)
 
 // downRegistry fails every request without sending it.
 type downRegistry struct{ Source }

@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -71,7 +71,7 @@ func hangs(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	<-ctx.Done()
-	return fmt.Errorf("%w: %w", upstream.ErrUnreachable, ctx.Err())
+	return fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, ctx.Err())
 }
 
 func slow(d time.Duration) func(context.Context) error {
@@ -175,7 +175,7 @@ func (n *node) Document(ctx context.Context, _ access.Requester, ref upstream.Re
 	if ref.Digest == "" {
 		d, err := r.Head(ctx, ref)
 		if err != nil {
-			return image.Descriptor{}, errdefs.UpstreamError(err)
+			return image.Descriptor{}, api.UpstreamError(err)
 		}
 		ref.Digest = d
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -28,7 +28,7 @@ func (ts *Resolver) HandleAnswer(ctx context.Context, from peer.ID, req []byte) 
 		return nil, err
 	}
 	if !ts.deps.Site.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	ref, _ := upstream.ParseRef(q.Ref) // validated
 	var a answerResponse

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/machine"
@@ -73,18 +73,18 @@ func TestOnlyMembers(t *testing.T) {
 		question := peers.Encode(answerRequest{Ref: canonicalTag(app)})
 		told := func() bool {
 			response, err := a.HandleAnswer(t.Context(), b.net.id, question)
-			if err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+			if err != nil && !errors.Is(err, api.ErrNotFound) {
 				t.Error(err)
 			}
 			answer, _ := peers.DecodeMessage[answerResponse](response) // empty after an error
 			return answer.isKnown()
 		}
 		a.strange = true
-		if b.fails(t, app, errdefs.ErrUpstream); told() {
+		if b.fails(t, app, api.ErrUpstream); told() {
 			t.Error("a stranger is told of a tag")
 		}
 		a.strange, r.closed = false, true
-		if b.fails(t, app, errdefs.ErrUpstream); told() {
+		if b.fails(t, app, api.ErrUpstream); told() {
 			t.Error("a member is told of a tag that is not for anybody")
 		}
 		if r.closed = false; !told() {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -48,14 +48,14 @@ type refusal struct {
 }
 
 func (r *refusal) err() error {
-	err := upstream.ErrDenied
+	err := api.ErrRegistryDenied
 	if r.Missing {
-		err = upstream.ErrNotFound
+		err = api.ErrRegistryNotFound
 	} else if r.Reason != "" {
 		err = fmt.Errorf("%w (%s)", err, r.Reason)
 	}
 	at := r.At.UTC().Format(time.RFC3339)
-	return errdefs.UpstreamError(fmt.Errorf("%w; that was its answer of %s, and now it does not answer", err, at))
+	return api.UpstreamError(fmt.Errorf("%w; that was its answer of %s, and now it does not answer", err, at))
 }
 
 // An answer is what a registry last said about a tag, an image, a repository or itself (see answerKey). It holds the

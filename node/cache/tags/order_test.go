@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/clock"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -120,14 +120,14 @@ func TestMirrorLacksTag(t *testing.T) {
 	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
 		nodes[0].pull(t, app, "one")
 		time.Sleep(time.Minute)
-		notFound := &response.Error{Status: 404, Err: upstream.ErrNotFound, FromMirror: true}
+		notFound := &response.Error{Status: 404, Err: api.ErrRegistryNotFound, FromMirror: true}
 		r.set(func(r *registry) { r.fails = always(notFound) })
 		for _, x := range nodes {
 			if got, _ := x.pull(t, app, "one"); got.Old() == "" {
 				t.Error("the old answer has no warning")
 			}
 		}
-		nodes[0].fails(t, upstream.Ref{Host: app.Host, Repo: app.Repo, Tag: "typo"}, errdefs.ErrNotFound)
+		nodes[0].fails(t, upstream.Ref{Host: app.Host, Repo: app.Repo, Tag: "typo"}, api.ErrNotFound)
 		r.set(func(r *registry) { r.fails = refuses })
 		nodes[0].pull(t, app, "one")
 	})

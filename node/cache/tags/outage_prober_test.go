@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
@@ -19,7 +19,7 @@ import (
 
 func TestOutageProber(t *testing.T) {
 	t.Parallel()
-	status := func(code int) error { return &response.Error{Status: code, Err: upstream.ErrUnreachable} }
+	status := func(code int) error { return &response.Error{Status: code, Err: api.ErrRegistryUnreachable} }
 	dial := func(err error) error { return &net.OpError{Op: "dial", Err: err} }
 	for name, c := range map[string]struct {
 		answers []error // the last one repeats
@@ -35,7 +35,7 @@ func TestOutageProber(t *testing.T) {
 		"404":                {[]error{status(404)}, false},
 		"429":                {[]error{&upstream.RateError{}}, false},
 		"helper":             {[]error{login.ErrHelperFailed}, false},
-		"unknown CA":         {[]error{fmt.Errorf("%w: %w", upstream.ErrUnreachable, x509.UnknownAuthorityError{})}, false},
+		"unknown CA":         {[]error{fmt.Errorf("%w: %w", api.ErrRegistryUnreachable, x509.UnknownAuthorityError{})}, false},
 		"no descriptors":     {[]error{dial(syscall.EMFILE)}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -71,10 +71,10 @@ func (f fakeTarget) tokenServerFailsAll(context.Context, upstream.Ref) bool { re
 
 func TestScopeOfOutages(t *testing.T) {
 	t.Parallel()
-	status := func(code int) error { return &response.Error{Status: code, Err: upstream.ErrUnreachable} }
-	denied := &response.Error{Status: 401, Err: upstream.ErrDenied}
-	hidden := &response.Error{Status: 404, Err: upstream.ErrNotFound}
-	page := &response.Error{Status: 403, Err: upstream.ErrDenied, Form: response.Page}
+	status := func(code int) error { return &response.Error{Status: code, Err: api.ErrRegistryUnreachable} }
+	denied := &response.Error{Status: 401, Err: api.ErrRegistryDenied}
+	hidden := &response.Error{Status: 404, Err: api.ErrRegistryNotFound}
+	page := &response.Error{Status: 403, Err: api.ErrRegistryDenied, Form: response.Page}
 	late := context.DeadlineExceeded
 	for name, c := range map[string]struct {
 		anonymous, withLogin, root error
@@ -85,7 +85,7 @@ func TestScopeOfOutages(t *testing.T) {
 		"5xx for all":                  {status(503), status(503), status(503), ofRepository},
 		"5xx behind the login":         {denied, status(503), nil, behindLogin},
 		"an expired login":             {denied, denied, nil, noOutage},
-		"a limited login":              {denied, upstream.ErrRateLimited, nil, noOutage},
+		"a limited login":              {denied, api.ErrRegistryRateLimited, nil, noOutage},
 		"an ingress without a route":   {hidden, hidden, status(404), ofRepository},
 		"a proxy's page":               {page, errNoLogin, status(403), ofRepository},
 		"a page for those without one": {page, nil, status(403), noOutage},
@@ -112,7 +112,7 @@ func TestOwnDistrustIsNoOutage(t *testing.T) {
 		tls.RecordHeaderError{}: passOn,
 		&tls.CertificateVerificationError{Err: x509.CertificateInvalidError{Reason: x509.Expired}}: serveOld,
 	} {
-		err := errdefs.UpstreamError(cause)
+		err := api.UpstreamError(cause)
 		if got := decideTag(tagFacts{registry: outcomeOf(err), hasImage: true}); got != want || faultOf(err) != noFault {
 			t.Errorf("%v: got action %d and fault %d", cause, got, faultOf(err))
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -201,9 +202,9 @@ func (ts *Resolver) explain(who access.Requester, ref upstream.Ref, err error, i
 		return Refused
 	case isRestricted && !ts.deps.Waivers.Concern(who, ref):
 		return NeedsLogin
-	case errors.Is(err, upstream.ErrNotFound):
+	case errors.Is(err, api.ErrRegistryNotFound):
 		return Deleted
-	case errors.Is(err, upstream.ErrDenied):
+	case errors.Is(err, api.ErrRegistryDenied):
 		return Refused
 	case isOffered && ts.mayQueryMembers(ref):
 		return OtherImage

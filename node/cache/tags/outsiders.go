@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -147,7 +147,7 @@ func (ts *Resolver) DigestBehindMirror(ctx context.Context, ref upstream.Ref, d 
 	hasNamedAnother := last != nil && !last.FromMirror && last.Root.Digest != d
 	if isDown && hasNamedAnother {
 		return "", fmt.Errorf("%w: it has last named %s, but your mirror has %s; name the digest to sign one of them",
-			errdefs.ErrUpstream, last.Root.Digest, d)
+			api.ErrUpstream, last.Root.Digest, d)
 	}
 	return cmp.Or(current, d), nil
 }

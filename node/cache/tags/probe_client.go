@@ -8,14 +8,14 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
-var errNoLogin = fmt.Errorf("%w: no login is known", upstream.ErrDenied)
+var errNoLogin = fmt.Errorf("%w: no login is known", api.ErrRegistryDenied)
 
 // probeClient sends the requests that test for an outage to real registries. It implements probeTarget.
 type probeClient struct {
@@ -33,7 +33,7 @@ type acceptedLogin struct {
 
 func (c probeClient) ping(ctx context.Context, ref upstream.Ref) error {
 	if c.registries == nil {
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	}
 	return c.registries.As(login.Identity{Node: true}, nil).Ping(ctx, ref) // with the client certificate
 }
@@ -79,7 +79,7 @@ func (c probeClient) tokenServerFailsAll(ctx context.Context, ref upstream.Ref) 
 
 func (c probeClient) ask(ctx context.Context, id login.Identity, ref upstream.Ref) error {
 	if c.registries == nil {
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	}
 	_, err := c.registries.As(id, nil).CheckManifest(ctx, ref)
 	return err

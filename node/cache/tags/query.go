@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -208,7 +208,7 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 		d, sent, err := ts.askApproval(ctx, q.who, ref, access.Resolve)
 		timer.Stop()
 		if err != nil {
-			return errdefs.UpstreamError(err)
+			return api.UpstreamError(err)
 		}
 		if err := ts.restrict(q.who, ref); err != nil {
 			return err
@@ -227,7 +227,7 @@ func (ts *Resolver) queryOnce(ctx context.Context, t *querySlot, q *tagQuery, si
 		q.isOpen = d != "" && sent.IsAnonymous()
 		q.via = sent
 		if err != nil {
-			return errdefs.UpstreamError(err)
+			return api.UpstreamError(err)
 		}
 		if q.hasLast && d == q.last.Root.Digest {
 			q.root = q.last.Root

@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -49,7 +49,7 @@ func (ts *Resolver) Recent(ctx context.Context, ref upstream.Ref, age time.Durat
 	}
 	if p := ts.Leader(ctx, ref); p != "" && age > 0 {
 		a, err := ts.recentFromMember(ctx, who, p, ref, age)
-		sharesRateLimit := errors.Is(err, upstream.ErrRateLimited) && !ts.deps.Source.HasLogin(ref)
+		sharesRateLimit := errors.Is(err, api.ErrRegistryRateLimited) && !ts.deps.Source.HasLogin(ref)
 		if err == nil || sharesRateLimit {
 			return a, err
 		}
@@ -76,7 +76,7 @@ func (ts *Resolver) cachedWithin(who access.Requester, ref upstream.Ref, age tim
 func (ts *Resolver) recentFromRegistry(
 	ctx context.Context, who access.Requester, ref upstream.Ref, age time.Duration,
 ) (pulled.TagRecord, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host))
+	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", api.ErrUpstream, ref.Host))
 	defer cancel()
 	unlock, err := ts.recent.Lock(ctx, canonicalTag(ref))
 	if err != nil {
@@ -107,7 +107,7 @@ func (ts *Resolver) recentFromMember(
 		return pulled.TagRecord{}, err
 	}
 	if said.Root == nil {
-		return pulled.TagRecord{}, errdefs.UpstreamError(&upstream.RateError{Until: ts.deps.Clock.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
+		return pulled.TagRecord{}, api.UpstreamError(&upstream.RateError{Until: ts.deps.Clock.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
 	}
 	a := answerResponse{Root: said.Root, Age: said.Age}
 	ts.hear(p, ref, a, sentAt)
@@ -124,12 +124,12 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 		err = image.CheckDescriptor(*a.Root)
 	}
 	if err != nil {
-		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return a, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	hasValidAge := a.Age >= 0 && a.Age <= MaxAge.Milliseconds()
 	isEmpty := a.Root == nil && a.RetryAfter <= 0
 	if !hasValidAge || isEmpty {
-		return a, fmt.Errorf("%w: invalid tag response", errdefs.ErrMalformed)
+		return a, fmt.Errorf("%w: invalid tag response", api.ErrMalformed)
 	}
 	a.RetryAfter = min(a.RetryAfter, maxRetryAfter.Milliseconds())
 	return a, nil
@@ -137,12 +137,12 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 
 func decodeRecentRequest(b []byte) (ref upstream.Ref, q recentRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return ref, q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return ref, q, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	ref, err = upstream.ParseRef(q.Ref)
 	hasValidAge := q.Age > 0 && q.Age <= MaxAge.Milliseconds()
 	if err != nil || ref.Tag == "" || !hasValidAge {
-		return ref, q, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
+		return ref, q, fmt.Errorf("%w: invalid tag request", api.ErrMalformed)
 	}
 	return ref, q, nil
 }
@@ -155,7 +155,7 @@ func (ts *Resolver) HandleRecent(ctx context.Context, from peer.ID, req []byte) 
 		return nil, err
 	}
 	if !ts.mayTell(from, ref, q.Insecure) || ts.deps.Source.IsKnownPrivate(ref) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	a, err := ts.recentFromRegistry(ctx, forMember(), ref, time.Duration(q.Age)*time.Millisecond)
 	if limit, ok := errors.AsType[*upstream.RateError](err); ok && !limit.Busy {
@@ -163,7 +163,7 @@ func (ts *Resolver) HandleRecent(ctx context.Context, from peer.ID, req []byte) 
 	}
 	// Only now is it known which endpoint has answered.
 	if err != nil || !ts.mayTell(from, ref, q.Insecure) || !ts.isDirect(ref, ts.answerFor(ref).Image) {
-		return nil, errdefs.ErrNotFound // the member may be able to reach the registry itself
+		return nil, api.ErrNotFound // the member may be able to reach the registry itself
 	}
 	root := image.Descriptor{MediaType: a.Root.MediaType, Digest: a.Root.Digest, Size: a.Root.Size}
 	return peers.Encode(recentResponse{Root: &root, Age: max(0, ts.deps.Clock.Now().Sub(a.Checked).Milliseconds())}), nil

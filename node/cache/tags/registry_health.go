@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -90,8 +90,8 @@ type outage struct {
 	lastWanted    time.Time // when a client last needed the registry
 	staleServed   int       // pulls that got an old answer
 	isLogged      bool
-	isRateLimited bool                // the last failure was a 429
-	cause         transfers.PullCause // of the last failure
+	isRateLimited bool          // the last failure was a 429
+	cause         api.PullCause // of the last failure
 }
 
 func newRegistryHealth(log *slog.Logger) *registryHealth {
@@ -143,8 +143,8 @@ func (h *registryHealth) fail(ref upstream.Ref, how symptom, sentAt time.Time, e
 			s.since, s.lastWanted = now, now
 		}
 		s.symptom = how
-		s.isRateLimited = errors.Is(err, upstream.ErrRateLimited)
-		s.cause = transfers.CauseOf(access.HostOf(ref), errdefs.UpstreamError(err))
+		s.isRateLimited = errors.Is(err, api.ErrRegistryRateLimited)
+		s.cause = transfers.CauseOf(access.HostOf(ref), api.UpstreamError(err))
 		if !s.isLogged && now.Sub(s.lastWarning) >= outageLogInterval {
 			s.isLogged = true
 			s.lastWarning = now
@@ -186,18 +186,11 @@ func (h *registryHealth) countStale(ref upstream.Ref) {
 	})
 }
 
-// UnreachableRegistry is a recently used registry that does not respond, or returns only errors.
-type UnreachableRegistry struct {
-	Host  string    `json:"host"`
-	Since time.Time `json:"since"`
-	Old   int       `json:"old_answers"` // number of pulls served from a stale tag during the outage
-}
-
 // outages returns the current outages, sorted by host. now is the time of the node's clock.
-func (h *registryHealth) outages(now time.Time) (all []UnreachableRegistry) {
+func (h *registryHealth) outages(now time.Time) (all []api.UnreachableRegistry) {
 	for _, c := range h.contacts(now) {
 		if c.Symptom != "" {
-			all = append(all, UnreachableRegistry{c.Host, c.FailingSince, c.OldAnswers})
+			all = append(all, api.UnreachableRegistry{c.Host, c.FailingSince, c.OldAnswers})
 		}
 	}
 	return all
@@ -213,7 +206,7 @@ type RegistryContact struct {
 	// These are zero unless the registry has an outage.
 	Symptom       string
 	IsRateLimited bool
-	Cause         transfers.PullCause
+	Cause         api.PullCause
 	FailingSince  time.Time
 	OldAnswers    int
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -72,7 +72,7 @@ func TestResolveReturnsCurrentTag(t *testing.T) {
 		if got, _ := x.pull(t, app, "four"); !got.Stale.IsZero() {
 			t.Error("the answer of a slow registry is marked as old")
 		}
-		for _, err := range []error{upstream.ErrNotFound, upstream.ErrDenied} {
+		for _, err := range []error{api.ErrRegistryNotFound, api.ErrRegistryDenied} {
 			r.set(func(r *registry) { r.fails = always(err) })
 			if d := x.fails(t, app, err); d > 0 {
 				t.Errorf("%v after %v", err, d)
@@ -80,7 +80,7 @@ func TestResolveReturnsCurrentTag(t *testing.T) {
 		}
 		// An outage does not undo that.
 		r.set(func(r *registry) { r.fails = refuses })
-		x.fails(t, app, errdefs.ErrUpstreamDenied)
+		x.fails(t, app, api.ErrUpstreamDenied)
 	})
 }
 
@@ -165,7 +165,7 @@ func TestUnreachableRegistry(t *testing.T) {
 			if _, took := x.pull(t, app, "one"); took > 10*time.Second {
 				t.Errorf("%s: the first pull took %v", name, took)
 			}
-			x.fails(t, other, errdefs.ErrUpstream)
+			x.fails(t, other, api.ErrUpstream)
 			for range 60 {
 				time.Sleep(5 * time.Second)
 				if got, took := x.pull(t, app, "one"); took > RecoveryTimeout || got.Stale.IsZero() {
@@ -189,7 +189,7 @@ func TestBusyRegistry(t *testing.T) {
 		x := nodes[0]
 		x.pull(t, app, "one")
 		time.Sleep(time.Minute)
-		r.set(func(r *registry) { r.fails = always(upstream.ErrRateLimited) })
+		r.set(func(r *registry) { r.fails = always(api.ErrRegistryRateLimited) })
 		r.questions()
 		for range 5 {
 			if got, took := x.pull(t, app, "one"); took > 0 || got.Stale.IsZero() {
@@ -226,7 +226,7 @@ func TestTrustedAuthorFallback(t *testing.T) {
 		other.Tag = "2.0"
 		r.set(func(r *registry) { r.means, r.fails = "two", refuses })
 		x.pull(t, app, "one")
-		x.fails(t, other, errdefs.ErrUpstream)
+		x.fails(t, other, api.ErrUpstream)
 		x.pullConfig.TrustPeople = true
 		if got, _ := x.pull(t, app, "one"); len(got.People) > 0 {
 			t.Errorf("what they said before: %+v", got)

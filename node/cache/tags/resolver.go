@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -154,7 +155,7 @@ func (ts *Resolver) Stop() {
 }
 
 // Unreachable returns the registries that are currently unreachable or failing, sorted by host.
-func (ts *Resolver) Unreachable() []UnreachableRegistry {
+func (ts *Resolver) Unreachable() []api.UnreachableRegistry {
 	return ts.health.outages(ts.deps.Clock.Now())
 }
 

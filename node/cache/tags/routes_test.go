@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
@@ -91,7 +92,7 @@ func TestSharingFollowsTheEndpointThatAnswered(t *testing.T) {
 func TestRefusalWithoutMirrorsLeavesTheirAnswers(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		nodes[0].pull(t, app, "one")
-		denial := &response.Error{Err: upstream.ErrDenied, Status: http.StatusUnauthorized, SkippedMirrors: true}
+		denial := &response.Error{Err: api.ErrRegistryDenied, Status: http.StatusUnauthorized, SkippedMirrors: true}
 		r.set(func(r *registry) { r.fails = always(denial) })
 		other := app
 		other.Tag = "other"

@@ -19,7 +19,7 @@ var errFewAnchors = errors.New("too few resume points have arrived")
 // adoptMetadata saves the holder's description of c, which the complete layer has confirmed. This node can then serve c
 // without inflating it. After an error, the first request has the layer indexed.
 func (s *Starter) adoptMetadata(ctx context.Context, c *pendingLayer) error {
-	format, _, err := s.deps.Indexer.CompressionOf(c.blob())
+	format, _, err := s.deps.Indexer.CompressionOf(blobOf(c.Mount))
 	if err != nil || c.points == nil || format == layerindex.Zstd {
 		return err
 	}
@@ -30,7 +30,7 @@ func (s *Starter) adoptMetadata(ctx context.Context, c *pendingLayer) error {
 	if t.Info, err = s.deps.Content.ReadBlob(c.info, metainfo.MaxInfo); err != nil {
 		return err
 	}
-	if own := claimAbout(c.blob(), t); own.Index.String() != c.Index || own.Pieces != c.Pieces {
+	if own := claimAbout(blobOf(c.Mount), t); own.Index.String() != c.Index || own.Pieces != c.Pieces {
 		return errors.New("the stored index is damaged")
 	}
 	var windows []byte
@@ -44,7 +44,7 @@ func (s *Starter) adoptMetadata(ctx context.Context, c *pendingLayer) error {
 	if c.Packed != "" && max(gap, c.Size-last) > maxAdoptedGap {
 		return errFewAnchors
 	}
-	return s.deps.Indexer.AdoptTar(ctx, c.blob(), t, windows)
+	return s.deps.Indexer.AdoptTar(ctx, blobOf(c.Mount), t, windows)
 }
 
 // forgetAdopted makes the next request index layer d, if its resume points are another node's.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -135,7 +135,7 @@ func (s *Starter) fetchBlocksFrom(holder peer.ID, c *pendingLayer, blocks []*blo
 	defer stream.Close()
 	var requests []request
 	for _, b := range blocks {
-		requests = append(requests, request{opBlock, c.blob(), uint32(b.From / blockSize)})
+		requests = append(requests, request{opBlock, blobOf(c.Mount), uint32(b.From / blockSize)})
 	}
 	if err := stream.send(requests...); err != nil {
 		return 0, err
@@ -143,7 +143,7 @@ func (s *Starter) fetchBlocksFrom(holder peer.ID, c *pendingLayer, blocks []*blo
 	for i, b := range blocks {
 		data, err := stream.receive(blockSize)
 		if err == nil && int64(len(data)) != b.Len() {
-			err = errdefs.ErrMalformed
+			err = api.ErrMalformed
 		}
 		if err != nil {
 			return i, err

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -66,7 +66,7 @@ func decodeClaim(b []byte) (c claim, signer peer.ID, err error) {
 		return c, "", err
 	}
 	if ok, err := key.Verify(append([]byte(claimContext), signed.Claim...), signed.Signature); !ok || err != nil {
-		return c, "", fmt.Errorf("%w: the claim has a wrong signature", errdefs.ErrMalformed)
+		return c, "", fmt.Errorf("%w: the claim has a wrong signature", api.ErrMalformed)
 	}
 	if err := peers.DecodeStrict(signed.Claim, &c); err != nil {
 		return c, "", err
@@ -92,8 +92,8 @@ func claimAbout(blob digest.Digest, t *seed.Tar) claim {
 
 // describe copies c into l. If c contradicts the image, it returns false and changes nothing.
 func (l *layer) describe(c claim) bool {
-	size, isPlain := l.blobSize(), c.Blob == c.DiffID
-	if c.Blob != l.blob() || c.DiffID != l.diffID || c.Size > seed.MaxTarSize(size) || (isPlain && c.Size != size) {
+	size, isPlain := blobSizeOf(l.Mount), c.Blob == c.DiffID
+	if c.Blob != blobOf(l.Mount) || c.DiffID != l.diffID || c.Size > seed.MaxTarSize(size) || (isPlain && c.Size != size) {
 		return false
 	}
 	if !isPlain {
@@ -115,8 +115,8 @@ func (l *layer) applyClaim(signed []byte, member peer.ID) error {
 // describeLocal fills in l from this node's own copy of its blob, which it may have to index first. The caller checks
 // that the client may read that blob.
 func (s *Starter) describeLocal(ctx context.Context, l *layer) error {
-	t, err := s.tarOf(ctx, l.blob())
-	if err == nil && !l.describe(claimAbout(l.blob(), t)) {
+	t, err := s.tarOf(ctx, blobOf(l.Mount))
+	if err == nil && !l.describe(claimAbout(blobOf(l.Mount), t)) {
 		err = errors.New("a stored layer does not match the image's config")
 	}
 	return err

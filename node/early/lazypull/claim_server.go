@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 )
@@ -26,7 +26,7 @@ func (ss *serverStream) beginClaim(q request) reply {
 		c, err := job.await(deadline)
 		switch {
 		case !ss.mayServe(q.digest): // the peer may have delayed this response
-			return nil, errdefs.ErrNotFound
+			return nil, api.ErrNotFound
 		case err != nil:
 			return refuse(err)
 		}
@@ -39,11 +39,11 @@ func (ss *serverStream) checkClaimable(q request) error {
 	s := ss.starter
 	switch {
 	case s.deps.Pause.Active():
-		return errdefs.ErrPaused
+		return api.ErrPaused
 	case !s.cfg.Site && s.deps.Site.MayServeMember(ss.to, q.digest):
 		return errSiteOff
 	case !ss.mayServe(q.digest):
-		return errdefs.ErrNotFound
+		return api.ErrNotFound
 	case !s.cfg.Site:
 		return errSiteOff
 	}
@@ -140,7 +140,7 @@ func (s *Starter) isMounted(blob digest.Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.layers {
-		if l.blob() == blob {
+		if blobOf(l.Mount) == blob {
 			return true
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
@@ -35,7 +35,7 @@ func (s *Starter) requesterOf(c *pendingLayer) (who access.Requester, other *mou
 	who = access.As(access.Local)
 	for _, p := range s.pulls {
 		switch {
-		case !p.isUpstream() || !p.lists(c.blob()):
+		case !p.isUpstream() || !p.lists(blobOf(c.Mount)):
 		case p.name == c.repo:
 			who = p.who
 		default:
@@ -46,17 +46,17 @@ func (s *Starter) requesterOf(c *pendingLayer) (who access.Requester, other *mou
 }
 
 func (p *mountPlan) lists(blob digest.Digest) bool {
-	return slices.ContainsFunc(p.layers, func(l *layer) bool { return l.blob() == blob })
+	return slices.ContainsFunc(p.layers, func(l *layer) bool { return blobOf(l.Mount) == blob })
 }
 
 // finishDownload makes one attempt to download the blob of c, a layer of another registry.
 func (s *Starter) finishDownload(ctx context.Context, c *pendingLayer) error {
 	who, other := s.requesterOf(c)
-	err := s.deps.Upstream.CacheMounted(ctx, who, c.repo, c.blob())
+	err := s.deps.Upstream.CacheMounted(ctx, who, c.repo, blobOf(c.Mount))
 	if !s.isPending(c) {
 		return nil // the attempt was for other layers of the image
 	}
-	if isRefused(err) && other != nil && s.deps.Upstream.CacheBlob(ctx, other.who, other.name, c.blob()) == nil {
+	if isRefused(err) && other != nil && s.deps.Upstream.CacheBlob(ctx, other.who, other.name, blobOf(c.Mount)) == nil {
 		err = nil
 	}
 	downloaded, _ := s.downloaded(c)
@@ -76,8 +76,8 @@ func (s *Starter) finishDownload(ctx context.Context, c *pendingLayer) error {
 }
 
 func isRefused(err error) bool {
-	_, isBlocked := errors.AsType[*errdefs.RejectedError](err)
-	return isBlocked || errors.Is(err, errdefs.ErrUpstreamDenied) || errors.Is(err, errdefs.ErrNotFound)
+	_, isBlocked := errors.AsType[*api.RejectedError](err)
+	return isBlocked || errors.Is(err, api.ErrUpstreamDenied) || errors.Is(err, api.ErrNotFound)
 }
 
 // setRefusals tells the mount service if c becomes stranded, or no longer is. The caller holds mu.
@@ -91,7 +91,7 @@ func (s *Starter) setRefusals(c *pendingLayer, streak refusalStreak) {
 // forgetRefusals gives the layers of a new pull another chance, before containerd lists its image. The caller holds mu.
 func (s *Starter) forgetRefusals(p *mountPlan) {
 	for _, c := range s.pending {
-		if p.lists(c.blob()) {
+		if p.lists(blobOf(c.Mount)) {
 			s.setRefusals(c, refusalStreak{})
 		}
 	}

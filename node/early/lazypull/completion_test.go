@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
@@ -32,10 +32,10 @@ func TestStrandedLayer(t *testing.T) {
 		lasts    time.Duration
 		stranded bool
 	}{
-		"login lost":      {errdefs.ErrUpstreamDenied, 3 * time.Minute, true},
-		"layer deleted":   {errdefs.ErrNotFound, 3 * time.Minute, true},
-		"holder restarts": {errdefs.ErrUpstreamDenied, time.Minute, false},
-		"outage":          {errdefs.ErrUpstream, 10 * time.Minute, false},
+		"login lost":      {api.ErrUpstreamDenied, 3 * time.Minute, true},
+		"layer deleted":   {api.ErrNotFound, 3 * time.Minute, true},
+		"holder restarts": {api.ErrUpstreamDenied, time.Minute, false},
+		"outage":          {api.ErrUpstream, 10 * time.Minute, false},
 	} {
 		runCase(t, name, func(t *testing.T, f *fixture) {
 			n, m := f.startChain()
@@ -44,15 +44,15 @@ func TestStrandedLayer(t *testing.T) {
 			for began := time.Now(); time.Since(began) < tt.lasts; synctest.Wait() {
 				n.finishFetch(tt.err)
 			}
-			if got := n.report(MountsReport{}).Stranded; slices.Contains(got, m.ID) != tt.stranded {
+			if got := n.report(api.MountsReport{}).Stranded; slices.Contains(got, m.ID) != tt.stranded {
 				t.Errorf("stranded layers: %q", got)
 			}
 			must(t, n.pull("r.example/other"))
-			if got := n.report(MountsReport{}).Stranded; got != nil {
+			if got := n.report(api.MountsReport{}).Stranded; got != nil {
 				t.Errorf("after a new pull: %q", got)
 			}
 			n.finishFetch(nil)
-			if advance(time.Minute); n.status().State != Whole {
+			if advance(time.Minute); n.status().State != api.MountWhole {
 				t.Errorf("layer = %+v", n.status())
 			}
 		})
@@ -66,10 +66,10 @@ func TestNoRelayAfterRestart(t *testing.T) {
 		f.relays = true
 		n, m := f.startChain()
 		must(t, os.WriteFile(n.piecesFile(), f.layer.tar, 0o600))
-		_, err := n.starter.relayPiece("member", m.blob(), 0)
+		_, err := n.starter.relayPiece("member", blobOf(m), 0)
 		must(t, err)
 		n.restart()
-		if _, err := n.starter.relayPiece("member", m.blob(), 0); err == nil {
+		if _, err := n.starter.relayPiece("member", blobOf(m), 0); err == nil {
 			t.Error("the node relays a piece that may be private")
 		}
 	})

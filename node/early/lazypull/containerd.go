@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
@@ -23,7 +23,7 @@ const (
 	maxPlans = 256
 )
 
-var errNoEarlyStart = fmt.Errorf("%w: the layer does not start early", errdefs.ErrNotFound)
+var errNoEarlyStart = fmt.Errorf("%w: the layer does not start early", api.ErrNotFound)
 
 // A recentPull is an image whose manifest containerd has requested.
 type recentPull struct {
@@ -125,27 +125,17 @@ func (p *recentPull) indexOf(chain string) int {
 	return slices.IndexFunc(p.layers, func(l *layer) bool { return l.Chain == chain })
 }
 
-// ChainRequest names a layer that containerd lacks.
-type ChainRequest struct {
-	Chain string `json:"chain"` // the layer's chain ID
-	// Free and Disk are the free and total bytes of the snapshotter's disk, or 0 if they are unknown.
-	Free int64 `json:"free,omitempty"`
-	Disk int64 `json:"disk,omitempty"`
-	// Owed is true if containerd has a snapshot of the layer from an earlier early start, and so never downloads it.
-	Owed bool `json:"owed,omitempty"`
-}
-
 // snapshotBytes returns what containerd and the snapshotter write for layers: each blob and its files.
 func snapshotBytes(layers ...*layer) (n int64) {
 	for _, l := range layers {
-		n += l.blobSize() + l.Size + l.Size/8 // small files take whole blocks
+		n += blobSizeOf(l.Mount) + l.Size + l.Size/8 // small files take whole blocks
 	}
 	return n
 }
 
 // checkSpace returns an error unless the snapshotter's disk can take layers, and those that are still arriving. If it
 // is not the node's disk, it keeps the same percentage free.
-func (s *Starter) checkSpace(req ChainRequest, layers []*layer) error {
+func (s *Starter) checkSpace(req api.ChainRequest, layers []*layer) error {
 	u, need := s.deps.Blobs.Usage(), snapshotBytes(layers...)
 	if req.Disk == 0 || u.Disk == 0 {
 		return nil
@@ -177,16 +167,16 @@ func (s *Starter) arrivingBytes(except []*layer) (n int64) {
 
 // MountChain starts a lazy pull of a layer that containerd lacks, and of those above it. It returns the layer to mount,
 // or ErrNotFound if containerd should download it.
-func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, error) {
+func (s *Starter) MountChain(ctx context.Context, req api.ChainRequest) (api.Mount, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errPrepareTimeout)
 	defer cancel()
 	pull, from := s.findPull(req.Chain)
 	if pull == nil {
-		return Mount{}, errNoEarlyStart
+		return api.Mount{}, errNoEarlyStart
 	}
 	unlock, err := s.prepareLocks.Lock(ctx, pull.manifest.String())
 	if err != nil {
-		return Mount{}, errors.Join(errNoEarlyStart, err)
+		return api.Mount{}, errors.Join(errNoEarlyStart, err)
 	}
 	defer unlock()
 	if !pull.tried {
@@ -210,7 +200,7 @@ func (s *Starter) MountChain(ctx context.Context, req ChainRequest) (Mount, erro
 	if req.Owed {
 		return s.mountOwed(pull, pull.layers[from])
 	}
-	return Mount{}, errNoEarlyStart
+	return api.Mount{}, errNoEarlyStart
 }
 
 // findPull returns the newest pull that has the layer with a chain ID, and that layer's position.

@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -25,9 +25,9 @@ func (f *fixture) inSite() *fixture {
 }
 
 // mountChain pulls an image as containerd does, and asks for its layer as the snapshotter does.
-func (n *testNode) mountChain(name string) (Mount, error) {
+func (n *testNode) mountChain(name string) (api.Mount, error) {
 	must(n.f.t, n.pull(name))
-	return n.starter.MountChain(n.f.t.Context(), ChainRequest{Chain: n.f.layer.diffID().String()})
+	return n.starter.MountChain(n.f.t.Context(), api.ChainRequest{Chain: n.f.layer.diffID().String()})
 }
 
 // forgePiece makes the layer's piece hashes those of a tar with another byte at off.
@@ -58,7 +58,7 @@ func TestMountChain(t *testing.T) {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			tt.setup(f.inSite())
 			n := f.start()
-			if _, err := n.mountChain(tt.image); (err == nil) != tt.early || err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+			if _, err := n.mountChain(tt.image); (err == nil) != tt.early || err != nil && !errors.Is(err, api.ErrNotFound) {
 				t.Errorf("MountChain = %v; fetches: %+v", err, n.starter.Fetches())
 			}
 			if got := n.starter.Fetches(); tt.why != "" && (len(got) != 1 || !strings.Contains(got[0].Why, tt.why)) {
@@ -83,7 +83,7 @@ func TestEarlyStartNeedsSpace(t *testing.T) {
 			n := f.inSite().start()
 			must(t, n.pull("r.example/app"))
 			free := int64(tt.copies * (len(f.layer.tar) + len(f.layer.blob)))
-			req := ChainRequest{Chain: f.layer.diffID().String(), Free: free, Disk: 1}
+			req := api.ChainRequest{Chain: f.layer.diffID().String(), Free: free, Disk: 1}
 			if tt.shared {
 				req.Disk = n.starter.deps.Blobs.Usage().Disk
 				n.starter.deps.Blobs.SetLimits(blobs.Limits{KeepFree: free / int64(tt.copies)}, nil)
@@ -102,12 +102,12 @@ func TestRuleAndSharedLayer(t *testing.T) {
 		n := f.inSite().start()
 		m, err := n.mountChain("r.example/app")
 		must(t, errors.Join(err, n.pull("r.example/other")))
-		if holds := n.report(MountsReport{}).Holds; len(holds) > 0 {
+		if holds := n.report(api.MountsReport{}).Holds; len(holds) > 0 {
 			t.Errorf("an image without a rule is held: %v", holds)
 		}
 		must(t, n.pull("r.example/signed"))
 		n.restart()
-		if holds := n.report(MountsReport{}).Holds; !slices.Contains(holds[m.ID], m.Chain) {
+		if holds := n.report(api.MountsReport{}).Holds; !slices.Contains(holds[m.ID], m.Chain) {
 			t.Errorf("holds = %v, want %s", holds, m.Chain)
 		}
 	})
@@ -130,7 +130,7 @@ func TestPublisherForgesPiece(t *testing.T) {
 			advance(headStart)
 			n.finishFetch(nil)
 			advance(time.Second)
-			if got := n.status(); got.State != Failed || got.Why != errPieceMismatch.Error() {
+			if got := n.status(); got.State != api.MountFailed || got.Why != errPieceMismatch.Error() {
 				t.Errorf("layer = %+v", got)
 			}
 		})
@@ -155,11 +155,11 @@ func TestFalseClaim(t *testing.T) {
 			advance(headStart)
 			n.finishFetch(nil)
 			advance(time.Second)
-			n.report(MountsReport{Users: map[string][]string{m.ID: {"container a"}}})
+			n.report(api.MountsReport{Users: map[string][]string{m.ID: {"container a"}}})
 			wasBanned := liar.banned.Swap(false)
 			n.restart()
 			got, _ := n.starter.Mounts(t.Context())
-			if !wasBanned || !liar.banned.Load() || len(got.FalseClaims) != 1 || got.Layers[0].State != Failed {
+			if !wasBanned || !liar.banned.Load() || len(got.FalseClaims) != 1 || got.Layers[0].State != api.MountFailed {
 				t.Fatalf("banned: %t, after a restart: %t; %+v", wasBanned, liar.banned.Load(), got)
 			}
 			proof := got.FalseClaims[0]
@@ -176,13 +176,13 @@ func TestReadWaitsForRegistry(t *testing.T) {
 		n := f.inSite().start()
 		m, err := n.mountChain("r.example/app")
 		f.nodes[0].offline.Store(true)
-		partial := n.blobs.Partial(m.blob())
+		partial := n.blobs.Partial(blobOf(m))
 		must(t, errors.Join(err, os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Now(), time.Now())))
-		if err := n.read(1); !errors.Is(err, errdefs.ErrDownloading) {
+		if err := n.read(1); !errors.Is(err, api.ErrDownloading) {
 			t.Errorf("while the download grows: %v", err)
 		}
 		advance(time.Minute)
-		if err := n.read(1); !errors.Is(err, errdefs.ErrTimeout) {
+		if err := n.read(1); !errors.Is(err, api.ErrTimeout) {
 			t.Errorf("after it has stalled: %v", err)
 		}
 	})
@@ -197,11 +197,11 @@ func TestInvisibleServiceDirectory(t *testing.T) {
 		n.restart()
 		_, err := n.mountChain("r.example/app")
 		must(t, err)
-		n.finishFetch(errdefs.ErrTimeout)
+		n.finishFetch(api.ErrTimeout)
 		n.noService = true
 		n.restart()
 		advance(2 * time.Minute)
-		if got := n.status(); got.State != Early {
+		if got := n.status(); got.State != api.MountEarly {
 			t.Fatalf("layer = %+v", got)
 		}
 		n.finishFetch(nil)

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
@@ -124,7 +125,7 @@ type documentGetter interface {
 
 // A fetcher downloads complete images, as opposed to the single pieces that containers wait for.
 type fetcher interface {
-	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
+	Fetch(context.Context, api.FetchRequest, pull.Options) (api.Fetched, error)
 	Open(context.Context, pull.Blob, pull.Options) (transfers.Content, error)
 }
 

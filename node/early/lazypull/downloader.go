@@ -10,7 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -227,7 +227,7 @@ func (d *downloader) runPeer(p peer.ID) {
 	if err != nil && d.s.ctx.Err() == nil {
 		d.s.log.Debug("cannot download a piece from a peer", "peer", p, "err", err)
 	}
-	malformed := errors.Is(err, errdefs.ErrMalformed)
+	malformed := errors.Is(err, api.ErrMalformed)
 	if malformed {
 		d.s.log.Info("peer sent wrong bytes", "peer", p)
 		d.s.deps.Peers.Penalize(p, reputation.BadPiece)
@@ -316,7 +316,7 @@ func (d *downloader) next(
 					d.failReferral(w)
 				}
 				w.requestedFrom, w.requestedAt = append(w.requestedFrom, p), time.Now()
-				requests = append(requests, request{kind, w.layer.blob(), uint32(w.piece)})
+				requests = append(requests, request{kind, blobOf(w.layer.Mount), uint32(w.piece)})
 				more, window = append(more, w), window-w.layer.layout.PieceLength
 			}
 		}
@@ -342,7 +342,7 @@ func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 		if w.layer.claim != nil && p != w.layer.claimant { // the claim may be false, and p right
 			return fmt.Errorf("piece %d of %s does not match the claim", w.piece, w.layer.digest)
 		}
-		return fmt.Errorf("%w: piece %d of %s is wrong", errdefs.ErrMalformed, w.piece, w.layer.digest)
+		return fmt.Errorf("%w: piece %d of %s is wrong", api.ErrMalformed, w.piece, w.layer.digest)
 	}
 	d.s.deps.Peers.Reward(p, n, time.Since(began))
 	d.markReceived(w.layer)

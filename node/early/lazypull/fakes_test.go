@@ -15,7 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
@@ -57,7 +57,7 @@ func (w fakeNetwork) EachPeer(_ context.Context, _ []byte, f func(peer.ID), _ fu
 func (w fakeNetwork) OpenBeside(_ context.Context, id string) (net.Conn, error) {
 	n := w.node(id)
 	if n.offline.Load() {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	client, server := net.Pipe()
 	go func() {
@@ -76,7 +76,7 @@ type fakeConn struct {
 
 func (c fakeConn) Write(b []byte) (int, error) {
 	if c.to.offline.Load() {
-		return 0, errdefs.ErrOffline
+		return 0, api.ErrOffline
 	}
 	return c.Conn.Write(b)
 }
@@ -192,17 +192,17 @@ func (fakeSeeder) PruneTars()                   {}
 // A fakeFetcher blocks each fetch until the test sends its result.
 type fakeFetcher chan error
 
-func (f fakeFetcher) Fetch(ctx context.Context, _ fetch.FetchRequest, _ pull.Options) (fetch.Fetched, error) {
+func (f fakeFetcher) Fetch(ctx context.Context, _ api.FetchRequest, _ pull.Options) (api.Fetched, error) {
 	select {
 	case err := <-f:
-		return fetch.Fetched{}, err
+		return api.Fetched{}, err
 	case <-ctx.Done():
-		return fetch.Fetched{}, ctx.Err()
+		return api.Fetched{}, ctx.Err()
 	}
 }
 
 func (fakeFetcher) Open(context.Context, pull.Blob, pull.Options) (transfers.Content, error) {
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }
 
 func (s fakeSeeder) ReleaseGate([]image.TorrentBlob) *access.Gate {
@@ -233,7 +233,7 @@ func (u fakeUpstream) CacheBlob(ctx context.Context, _ access.Requester, _ strin
 		u.own().put(image.MediaTypeDockerLayer, u.f.layerOf(d).blob)
 		return nil
 	}
-	_, err := u.fetcher.Fetch(ctx, fetch.FetchRequest{}, pull.Options{})
+	_, err := u.fetcher.Fetch(ctx, api.FetchRequest{}, pull.Options{})
 	return err
 }
 
@@ -250,7 +250,7 @@ func (u fakeUpstream) MembersWith(_ context.Context, _ access.Requester, _ strin
 }
 
 func (fakeUpstream) OpenArrival(context.Context, image.Descriptor) (io.ReadCloser, error) {
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }
 
 func (fakeUpstream) Arrivals() <-chan image.Descriptor            { return nil }

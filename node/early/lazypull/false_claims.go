@@ -3,11 +3,11 @@ package lazypull
 import (
 	"encoding/json"
 	"slices"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -15,23 +15,12 @@ import (
 // falseClaimKey + PEER/DIGEST holds a FalseClaim.
 const falseClaimKey = "false-claim/"
 
-// FalseClaim is the proof that a member of the site misstated the content of a layer.
-type FalseClaim struct {
-	Peer   string    `json:"peer"`
-	Image  string    `json:"image"`  // the image that the layer was pulled with
-	Digest string    `json:"digest"` // digest of the layer's gzip file
-	Why    string    `json:"why"`
-	Time   time.Time `json:"time"`
-	Users  []string  `json:"users,omitempty"` // the containers and images that used the layer
-	Claim  []byte    `json:"claim"`           // the member's signed statement
-}
-
-func falseClaimID(l *layer) string { return l.claimant().String() + "/" + l.blob().String() }
+func falseClaimID(l *layer) string { return l.claimant().String() + "/" + blobOf(l.Mount).String() }
 
 func (s *Starter) loadFalseClaims() error {
 	return s.deps.Store.View(func(tx kv.Txn) error {
 		for id, b := range tx.Each(falseClaimKey, "") {
-			var c FalseClaim
+			var c api.FalseClaim
 			if err := json.Unmarshal(b, &c); err != nil {
 				s.log.Warn("cannot read the proof of a false claim", "key", id, "err", err)
 				continue
@@ -49,14 +38,14 @@ func (s *Starter) loadFalseClaims() error {
 func (s *Starter) convict(l *layer) {
 	member := l.claimant()
 	s.log.Error("a member of the site made a false claim about a layer, and is banned",
-		"peer", member, "digest", l.blob())
+		"peer", member, "digest", blobOf(l.Mount))
 	s.deps.Site.BanMember(member)
 	s.deps.Swarm.Ban(member.String())
 	s.deps.Peers.Penalize(member, reputation.BadSignature)
-	s.saveFalseClaim(falseClaimID(l), FalseClaim{
+	s.saveFalseClaim(falseClaimID(l), api.FalseClaim{
 		Peer:   member.String(),
 		Image:  l.Image,
-		Digest: l.blob().String(),
+		Digest: blobOf(l.Mount).String(),
 		Why:    l.Broken,
 		Time:   s.deps.Clock.Now().UTC(),
 		Claim:  l.Claim,
@@ -64,7 +53,7 @@ func (s *Starter) convict(l *layer) {
 	for _, other := range s.layers {
 		if other.isPending() && other.Digest != l.Digest && other.claimant() == member {
 			s.log.Warn("another unverified layer rests on that member's word",
-				"image", other.Image, "digest", other.blob())
+				"image", other.Image, "digest", blobOf(other.Mount))
 		}
 	}
 }
@@ -77,13 +66,13 @@ func (s *Starter) recordUsers(l *layer, users []string) {
 	users = slices.Concat(users, c.Users)
 	slices.Sort(users)
 	if users = slices.Compact(users); ok && len(users) > len(c.Users) {
-		s.log.Error("these containers and images used a false layer", "digest", l.blob(), "users", users)
+		s.log.Error("these containers and images used a false layer", "digest", blobOf(l.Mount), "users", users)
 		c.Users = users
 		s.saveFalseClaim(id, c)
 	}
 }
 
-func (s *Starter) saveFalseClaim(id string, c FalseClaim) {
+func (s *Starter) saveFalseClaim(id string, c api.FalseClaim) {
 	s.falseClaims[id] = c
 	err := s.deps.Store.Update(func(tx kv.Txn) error { return tx.Set(falseClaimKey+id, peers.Encode(c)) })
 	if err != nil {

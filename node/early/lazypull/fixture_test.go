@@ -22,6 +22,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/release/documents"
@@ -222,7 +223,7 @@ func (n *testNode) restart() {
 
 // runMountService acknowledges each plan.
 func (n *testNode) runMountService(ctx context.Context) {
-	report := MountsReport{Dir: n.dir, Snapshotter: true}
+	report := api.MountsReport{Dir: n.dir, Snapshotter: true}
 	for ctx.Err() == nil {
 		plan, err := n.starter.SyncMounts(ctx, report)
 		if err != nil {
@@ -230,11 +231,11 @@ func (n *testNode) runMountService(ctx context.Context) {
 		}
 		report.Version, report.Mounts = plan.Version, nil
 		for _, m := range plan.Mounts {
-			state := MountState{ID: m.ID, Offered: m.Offered, State: Early, Why: n.f.mountError}
+			state := api.MountState{ID: m.ID, Offered: m.Offered, State: api.MountEarly, Why: n.f.mountError}
 			if state.Why != "" {
-				state.State = Failed
+				state.State = api.MountFailed
 			} else if m.Whole {
-				state.State = Whole
+				state.State = api.MountWhole
 			}
 			report.Mounts = append(report.Mounts, state)
 		}
@@ -242,7 +243,7 @@ func (n *testNode) runMountService(ctx context.Context) {
 }
 
 // report sends an extra report on behalf of the mount service.
-func (n *testNode) report(r MountsReport) MountsPlan {
+func (n *testNode) report(r api.MountsReport) api.MountsPlan {
 	r.Dir = n.dir
 	plan, err := n.starter.SyncMounts(n.f.t.Context(), r)
 	must(n.f.t, err)
@@ -280,18 +281,18 @@ func (n *testNode) pullLayers(name string, layers ...testLayer) error {
 func (n *testNode) startEarly() *testNode {
 	n.f.t.Helper()
 	must(n.f.t, n.pull("alice/app"))
-	if got := n.status(); got.State != Early {
+	if got := n.status(); got.State != api.MountEarly {
 		n.f.t.Fatalf("layer = %+v, want it mounted early; fetches: %+v", got, n.starter.Fetches())
 	}
 	return n
 }
 
 // status returns the layer's status, which is zero if it is not mounted.
-func (n *testNode) status() MountStatus {
+func (n *testNode) status() api.MountStatus {
 	all, err := n.starter.Mounts(n.f.t.Context())
 	must(n.f.t, err)
 	if len(all.Layers) == 0 {
-		return MountStatus{}
+		return api.MountStatus{}
 	}
 	return all.Layers[0]
 }
@@ -309,7 +310,7 @@ func (n *testNode) finishFetch(err error) {
 }
 
 func (n *testNode) read(piece int) error {
-	return n.starter.ReadPiece(n.f.t.Context(), PieceRequest{Digest: n.f.layer.diffID().String(), Piece: piece})
+	return n.starter.ReadPiece(n.f.t.Context(), api.PieceRequest{Digest: n.f.layer.diffID().String(), Piece: piece})
 }
 
 // piecesFile returns where the mount service looks for pieces of the only layer.

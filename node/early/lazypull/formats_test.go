@@ -19,6 +19,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -105,11 +106,11 @@ func TestHolderServesEveryFormat(t *testing.T) {
 		"zstd:chunked": slices.Concat(skippable, zstdFrame(head), zstdFrame(tail), skippable),
 	} {
 		d := h.put(blob)
-		local := layer{Mount: Mount{Digest: d.String(), Size: int64(len(blob))}, diffID: want.diffID()}
+		local := layer{Mount: api.Mount{Digest: d.String(), Size: int64(len(blob))}, diffID: want.diffID()}
 		claimed, other := local, local
 		signed, err := h.claim(d)
 		must(t, errors.Join(err, claimed.applyClaim(signed, h.id), h.starter.describeLocal(t.Context(), &local)))
-		if claimed.Mount != local.Mount || local.Pieces != want.infohash() || local.blob() != d {
+		if claimed.Mount != local.Mount || local.Pieces != want.infohash() || blobOf(local.Mount) != d {
 			t.Errorf("%s: claimed %+v, local %+v", name, claimed.Mount, local.Mount)
 		}
 		other.diffID = digest.FromString("other")
@@ -251,7 +252,7 @@ func TestClaimedPiecesStayOutOfTheDownload(t *testing.T) {
 			must(t, errors.Join(err, n.read(0)))
 			n.restart()
 			src, err := n.starter.MountSource(t.Context(), m.ID)
-			if err != nil || isMissing(src.Partial) || !isMissing(n.blobs.Partial(m.blob())) {
+			if err != nil || isMissing(src.Partial) || !isMissing(n.blobs.Partial(blobOf(m))) {
 				t.Fatalf("the piece is not only in %s: %v", src.Partial, err)
 			}
 			advance(headStart)
@@ -259,7 +260,7 @@ func TestClaimedPiecesStayOutOfTheDownload(t *testing.T) {
 			advance(time.Second)
 			got, _ := n.starter.Mounts(t.Context())
 			if f.nodes[0].banned.Load() != lies || lies && got.FalseClaims[0].Digest != m.Digest ||
-				!lies && got.Layers[0].State != Whole || !isMissing(src.Partial) || isMissing(src.Blob) {
+				!lies && got.Layers[0].State != api.MountWhole || !isMissing(src.Partial) || isMissing(src.Blob) {
 				t.Errorf("mounts: %+v", got)
 			}
 		})

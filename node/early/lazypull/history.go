@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Reasons for an ordinary pull that are known before any layer is looked at.
@@ -21,7 +21,7 @@ var (
 // decline records why an image is pulled normally instead of lazily.
 func (s *Starter) decline(p *mountPlan, why error) {
 	s.log.Debug("an image does not start early", "image", p.ref, "err", why)
-	text := strings.TrimPrefix(why.Error(), errdefs.ErrNotFound.Error()+": ")
+	text := strings.TrimPrefix(why.Error(), api.ErrNotFound.Error()+": ")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.deps.Clock.Now().UTC()
@@ -52,9 +52,9 @@ func (s *Starter) explain(client Client, name string, manifest digest.Digest, wh
 
 // recordMountError records that containerd downloads l itself, if the mount service has failed to mount it. The caller
 // holds mu.
-func (s *Starter) recordMountError(l *layer, said MountState) {
+func (s *Starter) recordMountError(l *layer, said api.MountState) {
 	st := s.active[l.Manifest]
-	if st == nil || said.State != Failed || l.Chain == "" || l.Broken != "" {
+	if st == nil || said.State != api.MountFailed || l.Chain == "" || l.Broken != "" {
 		return
 	}
 	st.update(func(f *Fetch) { f.Omitted = "no early start for a layer: " + said.Why })

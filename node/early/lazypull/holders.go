@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -40,7 +40,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 		}
 	}
 	if s.deps.Pause.Active() {
-		return nil, errdefs.ErrPaused
+		return nil, api.ErrPaused
 	}
 	s.mu.Lock()
 	st := s.active[p.manifest]
@@ -75,7 +75,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	written := s.deps.Blobs.Expect(snapshots)
 	if err := s.reserve(ctx, st, reserved); err != nil {
 		written()
-		return nil, errdefs.SpaceError(err)
+		return nil, api.SpaceError(err)
 	}
 	unreserve := st.release
 	st.release = func() {

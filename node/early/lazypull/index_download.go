@@ -59,7 +59,7 @@ func (s *Starter) fetchMetadata(
 			return nil, fmt.Errorf("getting the index of a layer: %w", cmp.Or(context.Cause(ctx), d.err))
 		}
 		from := src[d.layer.ID]
-		if own, err := s.orderOf(d.layer.blob()); err == nil {
+		if own, err := s.orderOf(blobOf(d.layer.Mount)); err == nil {
 			from.order = own
 		}
 		pending[i] = d.result
@@ -79,7 +79,7 @@ func (s *Starter) fetchMetadataFrom(ctx context.Context, lease *blobs.Lease, hol
 	var asks []request
 	for _, d := range all {
 		for _, kind := range []byte{opInfo, opIndex, opPoints} {
-			asks = append(asks, request{kind: kind, digest: d.layer.blob()})
+			asks = append(asks, request{kind: kind, digest: blobOf(d.layer.Mount)})
 		}
 	}
 	if c.send(asks...) != nil {

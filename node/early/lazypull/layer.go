@@ -16,7 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -25,7 +25,7 @@ import (
 
 // layer is the stored record of a mounted layer.
 type layer struct {
-	Mount
+	api.Mount
 	Info     digest.Digest   `json:"info,omitempty"` // blob with the info dictionary, until the layer is complete
 	Infohash string          `json:"infohash"`       // infohash of the image that the layer was pulled with
 	Manifest digest.Digest   `json:"manifest"`       // manifest of the image that the layer was pulled with
@@ -41,46 +41,21 @@ type layer struct {
 	diffID digest.Digest // as stated in the image's config; set during a pull
 }
 
-// Mount describes a layer that the mount service should mount.
-type Mount struct {
-	ID     string `json:"id"`               // podman's layer ID, or a hash of the chain ID
-	Parent string `json:"parent,omitempty"` // the ID of the layer below
-	Digest string `json:"digest"`
-	Size   int64  `json:"size"`  // size of the layer's uncompressed tar, in bytes
-	Index  string `json:"index"` // digest of the layer's file index
-	// Packed is the digest of the gzip-compressed layer, if the image uses one. The other fields describe the tar.
-	Packed     string `json:"packed,omitempty"`
-	PackedSize int64  `json:"packed_size,omitempty"` // size of the gzip-compressed layer, in bytes
-	// Whole is true once the layer is fully downloaded and matches its digest and file index.
-	Whole  bool   `json:"whole,omitempty"`
-	Broken string `json:"broken,omitempty"` // why the layer may no longer be read
-	// Offered is a version number that increases with each pull that uses the layer.
-	Offered uint64 `json:"offered"`
-	// Expires is when podman stops waiting. A layer that appeared later would break its ordinary pull.
-	Expires time.Time `json:"expires,omitzero"`
-	// Pieces is the infohash that verifies reads until the layer is complete. If it changes, the layer is mounted again.
-	Pieces string `json:"pieces,omitempty"`
-	// Chain is the chain ID of a layer for containerd. It is empty for podman.
-	Chain string `json:"chain,omitempty"`
-	// OldPodman is true if the client may be older than podman 5.
-	OldPodman bool `json:"old_podman,omitempty"`
-}
-
-// IDFor returns the ID that m must have if its tar has the digest diffID.
-func (m Mount) IDFor(diffID digest.Digest) string {
+// MountIDFor returns the ID that m must have if its tar has the digest diffID.
+func MountIDFor(m api.Mount, diffID digest.Digest) string {
 	if m.Chain != "" {
 		return LayerID(m.Chain, diffID)
 	}
 	return LayerID(m.Parent, diffID)
 }
 
-// blob returns the layer's digest in the image manifest: that of the gzip file, or else of the tar.
-func (m Mount) blob() digest.Digest { return digest.Digest(cmp.Or(m.Packed, m.Digest)) }
-func (m Mount) blobSize() int64     { return cmp.Or(m.PackedSize, m.Size) }
+// blobOf returns the layer's digest in the image manifest: that of the gzip file, or else of the tar.
+func blobOf(m api.Mount) digest.Digest { return digest.Digest(cmp.Or(m.Packed, m.Digest)) }
+func blobSizeOf(m api.Mount) int64     { return cmp.Or(m.PackedSize, m.Size) }
 
-// requiredBlobs returns the blobs for which m needs disk space, if its tar is written to the partial file of key.
-func (m Mount) requiredBlobs(key digest.Digest) []blobs.Want {
-	return slices.Compact([]blobs.Want{{Digest: key, Size: m.Size}, {Digest: m.blob(), Size: m.blobSize()}})
+// requiredBlobsOf returns the blobs for which m needs disk space, if its tar is written to the partial file of key.
+func requiredBlobsOf(m api.Mount, key digest.Digest) []blobs.Want {
+	return slices.Compact([]blobs.Want{{Digest: key, Size: m.Size}, {Digest: blobOf(m), Size: blobSizeOf(m)}})
 }
 
 func (l *layer) digest() digest.Digest { return digest.Digest(l.Digest) }
@@ -91,7 +66,7 @@ func (l *layer) key() string           { return seed.MountedKey + l.Digest + "/"
 func blobsOf(layers []*layer) []digest.Digest {
 	all := make([]digest.Digest, len(layers))
 	for i, l := range layers {
-		all[i] = l.blob()
+		all[i] = blobOf(l.Mount)
 	}
 	return all
 }
@@ -111,10 +86,10 @@ func decodeLayer(b []byte) (*layer, error) {
 	if err := json.Unmarshal(b, l); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(image.CheckDigest(l.digest()), image.CheckDigest(l.blob()), image.CheckDigest(l.Manifest)); err != nil {
+	if err := errors.Join(image.CheckDigest(l.digest()), image.CheckDigest(blobOf(l.Mount)), image.CheckDigest(l.Manifest)); err != nil {
 		return nil, err
 	}
-	if l.ID != l.IDFor(l.digest()) || l.Size <= 0 {
+	if l.ID != MountIDFor(l.Mount, l.digest()) || l.Size <= 0 {
 		return nil, errors.New("the layer record has a wrong ID or size")
 	}
 	return l, nil
@@ -150,7 +125,7 @@ func (s *Starter) put(all ...*layer) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("saving the mounted layers: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving the mounted layers: %w", api.SpaceError(err))
 	}
 	for _, l := range all {
 		s.layers[l.ID] = l
@@ -169,8 +144,8 @@ func (s *Starter) replan() {
 
 // drop forgets a layer that is no longer mounted. The caller holds mu.
 func (s *Starter) drop(l *layer) {
-	left := leftover{Image: l.Image, Size: l.Size, IsCopy: l.blob() != l.digest()}
-	if l.piecesKey() != l.blob() {
+	left := leftover{Image: l.Image, Size: l.Size, IsCopy: blobOf(l.Mount) != l.digest()}
+	if l.piecesKey() != blobOf(l.Mount) {
 		left.pieces = l.piecesKey()
 	}
 	left.isHeld = s.leftovers[l.digest()].isHeld || s.isHeld(l.digest(), s.deps.LoopFiles())

@@ -8,10 +8,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/release/seed"
-	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // failureTTL is how long a layer is not indexed again after it was unmountable, or space was short. Repairs and
@@ -105,7 +104,7 @@ func (m layerMetadata) size() int {
 }
 
 func isFull(err error) bool {
-	return errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota)
+	return errors.Is(err, api.ErrNoSpace) || errors.Is(err, api.ErrStorageQuota)
 }
 
 func (ps *pieceServer) addMetadata(m layerMetadata) {

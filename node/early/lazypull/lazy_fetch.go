@@ -11,10 +11,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -70,7 +69,7 @@ func newLazyFetch(of *layer, all []*layer) *lazyFetch {
 		st.state.Client = Containerd
 	}
 	for _, l := range all {
-		st.state.Total += l.blobSize()
+		st.state.Total += blobSizeOf(l.Mount)
 	}
 	return st
 }
@@ -87,9 +86,9 @@ func (s *Starter) startFetch(st *lazyFetch) {
 			continue
 		}
 		if c.claim == nil && c.points != nil {
-			c.blocks = newBlockTable(s.deps.OpenPrefill(c.blob(), c.PackedSize), c.PackedSize)
+			c.blocks = newBlockTable(s.deps.OpenPrefill(blobOf(c.Mount), c.PackedSize), c.PackedSize)
 		}
-		c.end, s.pending[c.digest] = s.deps.ReadPriority.MarkMounted(c.blob()), c
+		c.end, s.pending[c.digest] = s.deps.ReadPriority.MarkMounted(blobOf(c.Mount)), c
 		added = append(added, c)
 	}
 	ctx, stop := context.WithCancel(s.ctx)
@@ -206,13 +205,13 @@ func (s *Starter) fetch(ctx context.Context, st *lazyFetch) error {
 		return s.cacheLayers(ctx, st)
 	}
 	opts := pull.Options{SkipRules: pull.AlreadyApproved, Progress: st.progress}
-	_, err := s.deps.Pulls.Fetch(ctx, fetch.FetchRequest{Target: st.target}, opts)
+	_, err := s.deps.Pulls.Fetch(ctx, api.FetchRequest{Target: st.target}, opts)
 	return err
 }
 
 // isPermanent reports whether err means that the image was revoked or does not match its signed release.
 func isPermanent(err error) bool {
-	rejected, ok := errors.AsType[*errdefs.RejectedError](err)
+	rejected, ok := errors.AsType[*api.RejectedError](err)
 	return errors.Is(err, ledger.ErrRevoked) || (ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
 		return !r.OK && (r.Rule == ledger.RuleContent || r.Rule == ledger.RuleUnrevoked)
 	}))
@@ -227,7 +226,7 @@ func (s *Starter) finish(st *lazyFetch) {
 	s.saveOrders(st.pending...)
 	f := st.snapshot()
 	for _, c := range st.pending {
-		if _, err := s.deps.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
+		if _, err := s.deps.Blobs.Stat(blobOf(c.Mount)); err != nil && f.Why == "" {
 			return // the image was removed, or the node stops
 		}
 	}
@@ -242,7 +241,7 @@ func (s *Starter) finish(st *lazyFetch) {
 	s.addHistory(f)
 }
 
-func (st *lazyFetch) progress(p transfers.Progress) {
+func (st *lazyFetch) progress(p api.Progress) {
 	if p.Step != "fetch" {
 		return
 	}

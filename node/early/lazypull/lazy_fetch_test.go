@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Containers read a complete layer from the node's files, and a gzip file is unpacked for that. A
@@ -14,20 +14,20 @@ import (
 func TestFetchOutcome(t *testing.T) {
 	t.Parallel()
 	good, other := newTestLayer(t, "app"), newTestLayer(t, "other")
-	rejected := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: ledger.RuleContent}}}}
+	rejected := &api.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: ledger.RuleContent}}}}
 	for _, tt := range []struct {
 		name        string
 		blob, index []byte
 		err         error
 		want        string
 	}{
-		{"tar", good.tar, good.index, nil, Whole},
-		{"gzip", gzipped(t, good.tar), good.index, nil, Whole},
-		{"index of other files", good.tar, other.index, nil, Failed},
-		{"gzip of another tar", gzipped(t, other.tar), good.index, nil, Failed},
-		{"wrong content", good.tar, good.index, rejected, Failed},
-		{"revoked", good.tar, good.index, ledger.ErrRevoked, Failed},
-		{"timeout", good.tar, good.index, errdefs.ErrTimeout, Early},
+		{"tar", good.tar, good.index, nil, api.MountWhole},
+		{"gzip", gzipped(t, good.tar), good.index, nil, api.MountWhole},
+		{"index of other files", good.tar, other.index, nil, api.MountFailed},
+		{"gzip of another tar", gzipped(t, other.tar), good.index, nil, api.MountFailed},
+		{"wrong content", good.tar, good.index, rejected, api.MountFailed},
+		{"revoked", good.tar, good.index, ledger.ErrRevoked, api.MountFailed},
+		{"timeout", good.tar, good.index, api.ErrTimeout, api.MountEarly},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			f.layer.blob, f.layer.index = tt.blob, tt.index
@@ -40,7 +40,7 @@ func TestFetchOutcome(t *testing.T) {
 			}
 			n.restart()
 			_, err := n.starter.MountSource(t.Context(), LayerID("", good.diffID()))
-			if (err != nil) != (tt.want == Failed) {
+			if (err != nil) != (tt.want == api.MountFailed) {
 				t.Errorf("after a restart: MountSource = %v for a layer in state %q", err, tt.want)
 			}
 		})
@@ -55,7 +55,7 @@ func TestFetchBackoff(t *testing.T) {
 		want := []float64{1, 2, 4, 8, 16, 30, 30}
 		for range want {
 			start := time.Now()
-			n.finishFetch(errdefs.ErrTimeout)
+			n.finishFetch(api.ErrTimeout)
 			got = append(got, time.Since(start).Seconds())
 		}
 		if !slices.Equal(got, want) {

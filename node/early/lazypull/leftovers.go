@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
@@ -96,14 +97,14 @@ func (s *Starter) releaseLeftovers(loopFiles []string) (copies []digest.Digest) 
 }
 
 // heldLayers lists the leftovers that only containers still need. The caller holds mu.
-func (s *Starter) heldLayers() (all []MountStatus) {
+func (s *Starter) heldLayers() (all []api.MountStatus) {
 	unmounted := maps.Clone(s.leftovers)
 	for _, l := range s.layers {
 		delete(unmounted, l.digest())
 	}
 	for _, d := range slices.Sorted(maps.Keys(unmounted)) {
 		if left := unmounted[d]; left.isHeld {
-			all = append(all, MountStatus{Image: left.Image, Digest: d.String(), Size: left.Size, State: Whole})
+			all = append(all, api.MountStatus{Image: left.Image, Digest: d.String(), Size: left.Size, State: api.MountWhole})
 		}
 	}
 	return all

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func (n *testNode) discard(_ context.Context, all []digest.Digest) (err error) {
@@ -25,15 +27,15 @@ func (n *testNode) loopFiles() []string {
 }
 
 // startChain starts an image of another registry early.
-func (f *fixture) startChain() (*testNode, Mount) {
+func (f *fixture) startChain() (*testNode, api.Mount) {
 	n := f.inSite().start()
 	m, err := n.mountChain("r.example/app")
 	must(f.t, err)
 	return n, m
 }
 
-func (n *testNode) reportState(m Mount, state, why string) {
-	n.report(MountsReport{Mounts: []MountState{{ID: m.ID, Offered: m.Offered, State: state, Why: why}}})
+func (n *testNode) reportState(m api.Mount, state, why string) {
+	n.report(api.MountsReport{Mounts: []api.MountState{{ID: m.ID, Offered: m.Offered, State: state, Why: why}}})
 }
 
 func TestLeftovers(t *testing.T) {
@@ -49,7 +51,7 @@ func TestLeftovers(t *testing.T) {
 				advance(2 * leftoverInterval)
 				status, _ := n.starter.Mounts(t.Context())
 				kept := !isMissing(n.blobs.Path(tar)) || !isMissing(pieces)
-				if kept != want || (status.Held != nil) != want || isMissing(n.blobs.Path(m.blob())) == tt.complete {
+				if kept != want || (status.Held != nil) != want || isMissing(n.blobs.Path(blobOf(m))) == tt.complete {
 					t.Errorf("tar kept: %t, want %t; %+v", kept, want, status)
 				}
 			}
@@ -59,7 +61,7 @@ func TestLeftovers(t *testing.T) {
 				advance(time.Minute)
 			}
 			n.runsContainer.Store(tt.running)
-			n.reportState(m, Released, "")
+			n.reportState(m, api.MountReleased, "")
 			wantKept(tt.running)
 			n.restart()
 			wantKept(tt.running)
@@ -76,7 +78,7 @@ func TestFailedUnpackingIsNotDone(t *testing.T) {
 		n.finishFetch(nil)
 		advance(time.Minute)
 		for _, why := range []string{"no space", ""} {
-			n.reportState(m, Whole, why)
+			n.reportState(m, api.MountWhole, why)
 			if got := n.starter.Fetches()[0]; got.Why != why || got.Ended.IsZero() == (why == "") || n.status().Why != why {
 				t.Errorf("after %q: %+v, %+v", why, got, n.status())
 			}

@@ -11,17 +11,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
-)
-
-// States of a mount.
-const (
-	Early    = "early"    // the layer is still downloading; reads may wait for pieces
-	Whole    = "whole"    // the layer is complete; reads go directly to the blob file
-	Failed   = "failed"   // mounting failed, or the layer may no longer be read
-	Released = "released" // the layer is no longer used
 )
 
 const (
@@ -33,54 +25,10 @@ const (
 	serviceGoneAfter = 24 * time.Hour
 )
 
-// MountsReport is the state that the mount service reports to the node.
-type MountsReport struct {
-	Dir     string         `json:"dir"`            // the service's directory; removing it removes the mounts
-	Version uint64         `json:"version"`        // version of the last plan applied; 0: none
-	Mounts  []MountState   `json:"mounts"`         // the state of each layer that the service was told to mount
-	Read    []PieceRequest `json:"read,omitempty"` // pieces that containers read for the first time since the last report
-	// Snapshotter is true if the service also serves containerd.
-	Snapshotter bool `json:"snapshotter,omitempty"`
-	// Users lists the containers and images that used each broken layer, by layer ID.
-	Users map[string][]string `json:"users,omitempty"`
-	// Verdicts says, by layer ID, how a downloaded layer differs from what was signed, or "" if it does not. If the field is
-	// absent, the node verifies all layers itself.
-	Verdicts map[string]string `json:"verdicts,omitzero"`
-}
-
-// MountState is the state of one mount.
-type MountState struct {
-	ID      string `json:"id"`
-	Offered uint64 `json:"offered"` // the layer's "offered" value from the plan
-	State   string `json:"state"`   // early (still downloading), whole (complete), failed or released (unused)
-	Why     string `json:"why,omitempty"`
-}
-
-// MountsPlan lists all layers that the mount service should mount.
-type MountsPlan struct {
-	Version uint64  `json:"version"`
-	Mounts  []Mount `json:"mounts"`
-	// Holds lists the chain IDs that containerd must not use until a layer is verified, by that layer's ID.
-	Holds map[string][]string `json:"holds,omitempty"`
-	// Stranded lists the IDs of the layers whose download cannot finish without a new pull.
-	Stranded []string `json:"stranded,omitempty"`
-	// TakesVerdicts is true if reports may have the field "verdicts".
-	TakesVerdicts bool `json:"takes_verdicts,omitempty"`
-}
-
-// MountSource is the data from which a layer is mounted.
-type MountSource struct {
-	Index   []byte `json:"index"`
-	Info    []byte `json:"info,omitempty"` // the info dictionary that verifies pieces; absent for a complete layer
-	File    string `json:"file"`           // path of the layer once it is complete
-	Partial string `json:"partial"`        // path of the layer while it is downloading
-	Blob    string `json:"blob,omitempty"` // path of the complete layer as the manifest names it, which may be a gzip file
-}
-
 // mountService holds the last reported state of the privileged process that mounts layers.
 type mountService struct {
 	dir         string
-	mounts      map[string]MountState
+	mounts      map[string]api.MountState
 	waiting     int
 	lastSeen    time.Time
 	version     uint64
@@ -93,17 +41,17 @@ func (m *mountService) isRunning() bool { return m.waiting > 0 || time.Since(m.l
 
 // SyncMounts answers the long poll of the process that mounts layers. It records that process's report r,
 // and returns the list of layers to mount as soon as the list's version differs from r.Version, or after syncTimeout.
-func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
+func (s *Starter) SyncMounts(ctx context.Context, r api.MountsReport) (api.MountsPlan, error) {
 	defer s.applyReport(r)()
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	_ = s.await(ctx, func() bool { return s.version != r.Version }) // on timeout, return the same plan
 	if s.ctx.Err() != nil {
-		return MountsPlan{}, errdefs.ErrOffline
+		return api.MountsPlan{}, api.ErrOffline
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	plan := MountsPlan{Version: s.version, Mounts: []Mount{}, Holds: map[string][]string{}, TakesVerdicts: true}
+	plan := api.MountsPlan{Version: s.version, Mounts: []api.Mount{}, Holds: map[string][]string{}, TakesVerdicts: true}
 	for _, id := range slices.Sorted(maps.Keys(s.layers)) {
 		plan.Mounts = append(plan.Mounts, s.layers[id].Mount)
 		if c := s.pending[s.layers[id].digest()]; c != nil && c.refusals.isStranded {
@@ -116,13 +64,13 @@ func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, e
 	return plan, nil
 }
 
-func (s *Starter) applyReport(r MountsReport) (left func()) {
+func (s *Starter) applyReport(r api.MountsReport) (left func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if isMissing(r.Dir) { // this node runs in a pod
 		r.Dir = ""
 	}
-	s.service.dir, s.service.mounts = r.Dir, map[string]MountState{}
+	s.service.dir, s.service.mounts = r.Dir, map[string]api.MountState{}
 	s.service.version, s.service.snapshotter, s.service.users = r.Version, r.Snapshotter, r.Users
 	s.service.verdicts = r.Verdicts
 	s.service.waiting++
@@ -134,9 +82,9 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 	s.recordReads(r.Read)
 	for _, m := range r.Mounts {
 		l := s.layers[m.ID]
-		if l != nil && m.State == Released && m.Offered == l.Offered {
+		if l != nil && m.State == api.MountReleased && m.Offered == l.Offered {
 			s.drop(l)
-		} else if l != nil && m.State != Released {
+		} else if l != nil && m.State != api.MountReleased {
 			s.service.mounts[m.ID] = m
 			s.recordMountError(l, m)
 		}
@@ -150,7 +98,7 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 }
 
 // MountSource returns the file index and the paths needed to mount the layer with the given ID.
-func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, err error) {
+func (s *Starter) MountSource(ctx context.Context, id string) (src api.MountSource, err error) {
 	s.mu.Lock()
 	known, ok := s.layers[id]
 	var l layer
@@ -159,15 +107,15 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	}
 	s.mu.Unlock()
 	if !ok || l.Broken != "" {
-		return src, fmt.Errorf("%w: no such layer is to be mounted", errdefs.ErrNotFound)
+		return src, fmt.Errorf("%w: no such layer is to be mounted", api.ErrNotFound)
 	}
-	if err := s.deps.Blobs.Sync(l.digest(), l.blob()); err != nil { // the service saves these paths
+	if err := s.deps.Blobs.Sync(l.digest(), blobOf(l.Mount)); err != nil { // the service saves these paths
 		return src, err
 	}
 	src.File, src.Partial = s.deps.Blobs.SyncedPath(l.digest()), s.deps.Blobs.Partial(l.piecesKey())
-	src.Blob = s.deps.Blobs.SyncedPath(l.blob())
+	src.Blob = s.deps.Blobs.SyncedPath(blobOf(l.Mount))
 	if l.Whole {
-		indexed := l.blob()
+		indexed := blobOf(l.Mount)
 		if s.hasBlob(l.digest(), l.Size) {
 			indexed = l.digest()
 			s.deps.Blobs.CheckLater(indexed)
@@ -186,7 +134,7 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 // addUnpackErrors marks the fetches as unfinished whose layers the mount service fails to unpack. The caller holds mu.
 func (s *Starter) addUnpackErrors(all []Fetch) []Fetch {
 	for id, l := range s.layers {
-		if said := s.service.mounts[id]; said.State == Whole && said.Why != "" {
+		if said := s.service.mounts[id]; said.State == api.MountWhole && said.Why != "" {
 			if i := slices.IndexFunc(all, func(f Fetch) bool { return f.Manifest == l.Manifest }); i >= 0 {
 				all[i].Ended, all[i].Declined, all[i].Why = time.Time{}, false, said.Why
 			}
@@ -195,47 +143,23 @@ func (s *Starter) addUnpackErrors(all []Fetch) []Fetch {
 	return all
 }
 
-// MountsStatus lists the layers that are mounted from this node.
-type MountsStatus struct {
-	Service bool          `json:"service"` // the mount service is running
-	Layers  []MountStatus `json:"layers"`
-
-	Snapshotter bool         `json:"snapshotter,omitempty"` // the service serves containerd
-	Site        bool         `json:"site,omitempty"`        // images of other registries may start early
-	FalseClaims []FalseClaim `json:"false_claims,omitempty"`
-	// Held lists the unmounted layers whose tars stay on the disk until the containers that started early have ended.
-	Held []MountStatus `json:"held,omitempty"`
-}
-
-// MountStatus is the status of one layer that is mounted.
-type MountStatus struct {
-	Image  string `json:"image"` // the image that the layer was pulled with
-	Digest string `json:"digest"`
-	Size   int64  `json:"size"`          // size of the layer, in bytes
-	State  string `json:"state"`         // early (still downloading), whole (complete) or failed
-	Why    string `json:"why,omitempty"` // why mounting, reading or unpacking the layer failed
-
-	Containerd bool   `json:"containerd,omitempty"` // the layer is for containerd, not podman
-	Users      string `json:"users,omitempty"`      // the containers and images that used a failed layer
-}
-
 // Mounts returns the status of the layers mounted, sorted by image.
-func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
+func (s *Starter) Mounts(context.Context) (api.MountsStatus, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := MountsStatus{Service: s.service.isRunning(), Layers: []MountStatus{}, Site: s.cfg.Site}
+	all := api.MountsStatus{Service: s.service.isRunning(), Layers: []api.MountStatus{}, Site: s.cfg.Site}
 	all.Snapshotter, all.Held = all.Service && s.service.snapshotter, s.heldLayers()
 	for _, id := range slices.Sorted(maps.Keys(s.falseClaims)) {
 		all.FalseClaims = append(all.FalseClaims, s.falseClaims[id])
 	}
 	for id, l := range s.layers {
-		m, said := MountStatus{Image: l.Image, Digest: l.Digest, Size: l.Size, State: Early}, s.service.mounts[id]
+		m, said := api.MountStatus{Image: l.Image, Digest: l.Digest, Size: l.Size, State: api.MountEarly}, s.service.mounts[id]
 		m.Containerd, m.Users = l.Chain != "", strings.Join(s.service.users[id], ", ")
 		switch c := s.pending[l.digest()]; {
-		case l.Broken != "" || said.State == Failed:
-			m.State, m.Why = Failed, cmp.Or(l.Broken, said.Why)
-		case l.Whole && said.State != Early:
-			m.State, m.Why = Whole, said.Why
+		case l.Broken != "" || said.State == api.MountFailed:
+			m.State, m.Why = api.MountFailed, cmp.Or(l.Broken, said.Why)
+		case l.Whole && said.State != api.MountEarly:
+			m.State, m.Why = api.MountWhole, said.Why
 		case c != nil:
 			c.mu.Lock()
 			m.Why = c.lastError
@@ -243,7 +167,7 @@ func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
 		}
 		all.Layers = append(all.Layers, m)
 	}
-	slices.SortFunc(all.Layers, func(a, b MountStatus) int {
+	slices.SortFunc(all.Layers, func(a, b api.MountStatus) int {
 		return cmp.Or(cmp.Compare(a.Image, b.Image), cmp.Compare(a.Digest, b.Digest))
 	})
 	return all, nil

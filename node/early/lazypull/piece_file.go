@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -16,7 +17,7 @@ import (
 // partial file of a secret digest. Only an uncompressed layer of a release shares its file, with the swarm.
 
 // secretKey returns a digest for m's tar that no manifest can name.
-func (s *Starter) secretKey(m Mount) digest.Digest { return digest.FromString(s.secret + m.Digest) }
+func (s *Starter) secretKey(m api.Mount) digest.Digest { return digest.FromString(s.secret + m.Digest) }
 
 // choosePiecesFile sets where the pieces of the missing layer l will be.
 func (s *Starter) choosePiecesFile(l *layer) {
@@ -27,7 +28,7 @@ func (s *Starter) choosePiecesFile(l *layer) {
 
 // piecesKeyOf returns the digest whose partial file holds the pieces that containers have read of m. A layer that an
 // earlier release has mounted keeps its file, because the mount service has saved the path.
-func piecesKeyOf(m Mount, claim []byte, secretKey digest.Digest) digest.Digest {
+func piecesKeyOf(m api.Mount, claim []byte, secretKey digest.Digest) digest.Digest {
 	if secretKey != "" {
 		return secretKey
 	}
@@ -44,7 +45,7 @@ func (l *layer) piecesKey() digest.Digest        { return piecesKeyOf(l.Mount, l
 func (c *pendingLayer) piecesKey() digest.Digest { return piecesKeyOf(c.Mount, c.claim, c.secretKey) }
 
 // requiredBlobs returns the files for which l needs disk space.
-func (l *layer) requiredBlobs() []blobs.Want { return l.Mount.requiredBlobs(l.piecesKey()) }
+func (l *layer) requiredBlobs() []blobs.Want { return requiredBlobsOf(l.Mount, l.piecesKey()) }
 
 // reserve reserves the disk space for st's layers. Files of pieces have their own reservations, which end earlier.
 func (s *Starter) reserve(ctx context.Context, st *lazyFetch, layers []*layer) error {
@@ -91,7 +92,7 @@ func (s *Starter) removePieces(c *pendingLayer) {
 
 // hasNameableFile reports whether an earlier release has put l's pieces where another blob would be downloaded.
 func (l *layer) hasNameableFile() bool {
-	return l.isPending() && l.SecretKey == "" && l.piecesKey() != l.blob()
+	return l.isPending() && l.SecretKey == "" && l.piecesKey() != blobOf(l.Mount)
 }
 
 // lockNameableFiles makes the downloads of those blobs wait. It runs before any download.

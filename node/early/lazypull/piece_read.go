@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -27,7 +27,7 @@ const shortReadTimeout = 2 * time.Second
 
 // pendingLayer is a layer that containers read while it is fetched.
 type pendingLayer struct {
-	Mount            // how the layer was to be mounted when its download began
+	api.Mount        // how the layer was to be mounted when its download began
 	digest, manifest digest.Digest
 	infohash, image  string
 	info             digest.Digest // blob with the info dictionary
@@ -98,21 +98,15 @@ func (c *pendingLayer) isPiece(i int) bool {
 // pendingBlob returns the pending layer with blob d, or nil. The caller holds mu.
 func (s *Starter) pendingBlob(d digest.Digest) *pendingLayer {
 	for _, c := range s.pending {
-		if c.blob() == d {
+		if blobOf(c.Mount) == d {
 			return c
 		}
 	}
 	return nil
 }
 
-// PieceRequest names a piece that a container waits for.
-type PieceRequest struct {
-	Digest string `json:"digest"` // digest of the layer
-	Piece  int    `json:"piece"`
-}
-
 // ReadPiece downloads one piece of a mounted layer, and blocks until it is verified and written to the layer's file.
-func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
+func (s *Starter) ReadPiece(ctx context.Context, req api.PieceRequest) error {
 	d := digest.Digest(req.Digest)
 	s.mu.Lock()
 	c := s.pending[d]
@@ -121,7 +115,7 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 		return s.deps.Blobs.Sync(d) // moves the file to where the mount service looks
 	}
 	if c == nil || !c.isPiece(req.Piece) {
-		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)
+		return fmt.Errorf("%w: no mounted layer has this piece", api.ErrNotFound)
 	}
 	if !c.awaitsDownload.Load() {
 		defer s.deps.ReadPriority.BeginRead()()
@@ -130,7 +124,7 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	w := s.downloader.enqueueRead(c, req.Piece, ahead)
 	defer s.downloader.leave(w)
 	err := s.awaitPiece(ctx, w, timeout)
-	if errors.Is(err, errdefs.ErrTimeout) {
+	if errors.Is(err, api.ErrTimeout) {
 		s.failRead(c, timeout)
 	}
 	return err
@@ -175,17 +169,17 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.D
 			return nil
 		}
 		if s.isStored(w.layer) && errors.Is(s.verdictOn(w.layer), errVerdictDue) {
-			return errdefs.ErrDownloading // the mount service may have the piece in its own tar by now
+			return api.ErrDownloading // the mount service may have the piece in its own tar by now
 		}
 		if c := w.layer; c.claim != nil && min(time.Since(began), s.downloader.idleTime(c)) > min(timeout, holdersTimeout) {
 			if _, grown := s.downloaded(c); time.Since(grown) < s.cfg.Patience {
 				c.awaitsDownload.Store(true)
-				return errdefs.ErrDownloading
+				return api.ErrDownloading
 			}
 		}
 		stalled := time.Since(began) > timeout && s.downloader.idleTime(w.layer) > timeout
-		if stalled && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // a stored blob is still being unpacked
-			return fmt.Errorf("%w: nobody sends a piece of %s", errdefs.ErrTimeout, w.layer.image)
+		if stalled && !s.hasBlob(blobOf(w.layer.Mount), blobSizeOf(w.layer.Mount)) { // a stored blob is still being unpacked
+			return fmt.Errorf("%w: nobody sends a piece of %s", api.ErrTimeout, w.layer.image)
 		}
 	}
 }
@@ -206,7 +200,7 @@ func (s *Starter) refreshHolders(c *pendingLayer) {
 	s.spawn(func() {
 		var found []peer.ID
 		if c.claim == nil {
-			found, _ = s.findHolders(s.ctx, c.infohash, []digest.Digest{c.blob()}, 1)
+			found, _ = s.findHolders(s.ctx, c.infohash, []digest.Digest{blobOf(c.Mount)}, 1)
 		} else {
 			found = s.servingMembers(s.ctx, c)
 		}
@@ -265,12 +259,12 @@ func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	}
 	if c.secretKey == "" {
 		if err := s.deps.Upstream.BeforePieces(c.piecesKey(), c.claim == nil); err != nil {
-			return errdefs.SpaceError(err)
+			return api.SpaceError(err)
 		}
 	}
 	f, err := os.OpenFile(s.deps.Blobs.Partial(c.piecesKey()), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	off, _ := c.layout.Extent(piece)
 	_, err = f.WriteAt(b, off)
@@ -279,5 +273,5 @@ func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lastError, c.written[piece] = "", err == nil
-	return errdefs.SpaceError(errors.Join(err, f.Close()))
+	return api.SpaceError(errors.Join(err, f.Close()))
 }

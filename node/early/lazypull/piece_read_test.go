@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // docs/early.md, "When something fails": without holders, reads wait a minute and then fail. They work again when a
@@ -20,7 +20,7 @@ func TestReadDuringOutage(t *testing.T) {
 		want    error
 	}{
 		{"short outage", 55 * time.Second, false, nil},
-		{"long outage", 65 * time.Second, false, errdefs.ErrTimeout},
+		{"long outage", 65 * time.Second, false, api.ErrTimeout},
 		{"restart", time.Second, true, nil},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
@@ -56,7 +56,7 @@ func TestCorruptPiece(t *testing.T) {
 	}{
 		{"no holder", 0, nil},
 		{"first holder", 1, nil},
-		{"all holders", 2, errdefs.ErrTimeout},
+		{"all holders", 2, api.ErrTimeout},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			n := f.start().startEarly()
@@ -160,7 +160,7 @@ func TestPrefetch(t *testing.T) {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			first := f.start().startEarly()
 			advance(tt.after)
-			first.report(MountsReport{Read: []PieceRequest{{Digest: f.layer.diffID().String(), Piece: tt.piece}}})
+			first.report(api.MountsReport{Read: []api.PieceRequest{{Digest: f.layer.diffID().String(), Piece: tt.piece}}})
 			next := f.addNode().startEarly()
 			if got := [2]bool{next.hasPiece(0), next.hasPiece(1)}; got != tt.want {
 				t.Errorf("prefetched pieces = %v, want %v", got, tt.want)

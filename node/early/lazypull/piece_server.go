@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -167,7 +167,7 @@ func (ss *serverStream) mayServe(d digest.Digest) bool {
 func (ss *serverStream) open(d digest.Digest) (*os.File, error) {
 	s := ss.starter
 	f, err := ss.released.Open(s.ctx, access.As(access.Stranger), "", d)
-	if errdefs.IsNotFound(err) && s.cfg.Site {
+	if api.IsNotFound(err) && s.cfg.Site {
 		return s.deps.Site.OpenForMember(s.ctx, ss.to, d)
 	}
 	return f, err
@@ -181,12 +181,12 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 	case q.kind == opOrder && (s.isFetchingRelease(q.digest) || ss.mayServe(q.digest)):
 		return s.orderOf(q.digest)
 	case s.deps.Pause.Active():
-		return nil, errdefs.ErrPaused
+		return nil, api.ErrPaused
 	case !ss.mayServe(q.digest):
 		if isPiece {
 			return s.relayPiece(ss.to, q.digest, int(q.piece))
 		}
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	if isPiece {
 		return ss.piece(q)
@@ -209,7 +209,7 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 	case q.kind == opInfo:
 		return s.infoOf(q.digest, format)
 	}
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }
 
 // formatOf returns the format and size of a stored layer. Only members can make this node spend space on a zstd layer.
@@ -217,7 +217,7 @@ func (ss *serverStream) formatOf(d digest.Digest) (layerindex.Compression, int64
 	s := ss.starter
 	format, size, err := s.deps.Indexer.CompressionOf(d)
 	if format == layerindex.Zstd && (!s.cfg.Site || !s.deps.Site.MayServeMember(ss.to, d)) {
-		err = errdefs.ErrNotFound
+		err = api.ErrNotFound
 	}
 	return format, size, err
 }

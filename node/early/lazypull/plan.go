@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/identity"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/pull"
@@ -25,10 +26,10 @@ type mountPlan struct {
 	requestedAs     string // the name in the client's request
 	ref             string // the image's display name
 	manifest        digest.Digest
-	layers          []*layer     // base layer first
-	lease           *blobs.Lease // held while the layers are being mounted
-	request         ChainRequest // of the snapshotter; zero for podman
-	omitted         error        // why some layers are not mounted
+	layers          []*layer         // base layer first
+	lease           *blobs.Lease     // held while the layers are being mounted
+	request         api.ChainRequest // of the snapshotter; zero for podman
+	omitted         error            // why some layers are not mounted
 
 	isAttestation bool
 	architecture  string
@@ -87,7 +88,7 @@ func (s *Starter) planFor(ctx context.Context, who access.Requester, name string
 		} else {
 			l.Parent, l.OldPodman = parent, p.client == OldPodman
 		}
-		l.ID = l.IDFor(l.diffID)
+		l.ID = MountIDFor(l.Mount, l.diffID)
 		p.layers, parent = append(p.layers, &l), l.ID
 	}
 	return p, len(p.layers) > 0

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 )
 
@@ -30,7 +30,7 @@ func (ss *serverStream) points(q request, format layerindex.Compression) ([]byte
 			return response, nil
 		}
 	}
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }
 
 // recordStart notes that a peer starts the layer of q. It returns isCrowded if another has just done so, or else 0.
@@ -57,7 +57,7 @@ func (ss *serverStream) window(q request) ([]byte, error) {
 		return nil, err
 	}
 	if int64(q.piece) >= int64(len(l.points)) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	p := l.points[q.piece]
 	window, err := l.gzip.WindowAt(p)

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/release/documents"
@@ -150,8 +151,8 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan, layers []*layer) (_ [
 
 func (s *Starter) missingBytes(layers []*layer) (n int64) {
 	for _, l := range layers {
-		if !s.hasBlob(l.blob(), l.blobSize()) {
-			n += l.blobSize()
+		if !s.hasBlob(blobOf(l.Mount), blobSizeOf(l.Mount)) {
+			n += blobSizeOf(l.Mount)
 		}
 	}
 	return n
@@ -314,7 +315,7 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 			if !ok || state.Offered < l.Offered {
 				return false
 			}
-			if state.State == Failed {
+			if state.State == api.MountFailed {
 				failed = errors.New(state.Why)
 				break
 			}
@@ -332,7 +333,7 @@ func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) 
 	err := s.await(ctx, func() bool {
 		return !slices.ContainsFunc(p.layers[mounted:], func(l *layer) bool {
 			for _, known := range s.layers { // podman matches layers by ID, blob digest or tar digest
-				isFound := known.ID == l.ID || known.blob() == l.blob() || known.digest() == l.blob()
+				isFound := known.ID == l.ID || blobOf(known.Mount) == blobOf(l.Mount) || known.digest() == blobOf(l.Mount)
 				if isFound && known.Chain == "" && known.isPending() && !p.mayUse(known) {
 					other = known.Image
 					return true

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -20,17 +21,17 @@ func TestPrepare(t *testing.T) {
 		setup      func(*fixture)
 		state, why string
 	}{
-		{"named author", func(*fixture) {}, Early, ""},
-		{"trusted author", func(f *fixture) { f.aliases, f.trusted = nil, true }, Early, ""},
+		{"named author", func(*fixture) {}, api.MountEarly, ""},
+		{"trusted author", func(f *fixture) { f.aliases, f.trusted = nil, true }, api.MountEarly, ""},
 		{"stranger", func(f *fixture) { f.aliases = nil }, "", "its author is a stranger"},
 		{"one holder", func(f *fixture) { f.holders = 1 }, "", "1 of the 2 nodes"},
-		{"one holder suffices", func(f *fixture) { f.holders, f.cfg.Holders = 1, 1 }, Early, ""},
+		{"one holder suffices", func(f *fixture) { f.holders, f.cfg.Holders = 1, 1 }, api.MountEarly, ""},
 		{"rules need signatures", func(f *fixture) { f.needsOthers = true }, "", "signatures of others"},
 		{"no signed index", func(f *fixture) { f.unsigned = true }, "", "signed no index"},
 		{"small", func(f *fixture) { f.unsigned, f.size = true, 32<<20-1 }, "", "smaller than"},
 		{"unmountable layer", func(f *fixture) { f.layer.index = nil }, "", "lowest layer has no index"},
 		{"32 bits", func(f *fixture) { f.arch = "arm" }, "", "32-bit platform"},
-		{"64 bits", func(f *fixture) { f.arch = "arm64" }, Early, ""},
+		{"64 bits", func(f *fixture) { f.arch = "arm64" }, api.MountEarly, ""},
 		{"paused", func(f *fixture) { f.paused = true }, "", "paused"},
 		{"other registry", func(f *fixture) { f.thirdParty = true }, "", "published with dockchain"},
 	} {
@@ -61,9 +62,9 @@ func TestPrepareResources(t *testing.T) {
 		quota             int64
 		mountError, state string
 	}{
-		{"image fits", 3 * pieceSize, "", Early},
+		{"image fits", 3 * pieceSize, "", api.MountEarly},
 		{"only a piece fits", 2 * pieceSize, "", ""},
-		{"mount fails", 0, "no loop device", Failed},
+		{"mount fails", 0, "no loop device", api.MountFailed},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			f.mountError = tt.mountError
@@ -123,17 +124,17 @@ func TestReleasedLayer(t *testing.T) {
 		pulledAgain    bool
 		want           string
 	}{
-		{"in use", Early, false, Early},
-		{"removed", Released, false, ""},
-		{"pulled again before the report", Released, true, Early},
+		{"in use", api.MountEarly, false, api.MountEarly},
+		{"removed", api.MountReleased, false, ""},
+		{"pulled again before the report", api.MountReleased, true, api.MountEarly},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			n := f.start().startEarly()
-			m := n.report(MountsReport{}).Mounts[0]
+			m := n.report(api.MountsReport{}).Mounts[0]
 			if tt.pulledAgain {
 				n.startEarly()
 			}
-			n.report(MountsReport{Mounts: []MountState{{ID: m.ID, Offered: m.Offered, State: tt.reported}}})
+			n.report(api.MountsReport{Mounts: []api.MountState{{ID: m.ID, Offered: m.Offered, State: tt.reported}}})
 			n.restart()
 			if got := n.status().State; got != tt.want {
 				t.Errorf("state = %q, want %q", got, tt.want)

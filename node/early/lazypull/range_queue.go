@@ -130,7 +130,7 @@ func (d *downloader) runAround(w *wantedPiece) run {
 // endRun leaves the pieces that r has not brought to the peers.
 func (d *downloader) endRun(r run, err error) {
 	if err != nil && d.s.ctx.Err() == nil {
-		d.s.log.Debug("cannot read pieces from a layer's blob", "digest", r[0].layer.blob(), "err", err)
+		d.s.log.Debug("cannot read pieces from a layer's blob", "digest", blobOf(r[0].layer.Mount), "err", err)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

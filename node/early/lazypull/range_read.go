@@ -130,7 +130,7 @@ func (s *Starter) windowFromPieces(c *pendingLayer, p gzipat.Checkpoint) (window
 
 // openRange opens a range of c's blob, which the download then fetches first.
 func (s *Starter) openRange(ctx context.Context, c *pendingLayer, r blobfetch.Range) (io.ReadCloser, error) {
-	if f, err := s.deps.Blobs.Open(c.blob()); err == nil {
+	if f, err := s.deps.Blobs.Open(blobOf(c.Mount)); err == nil {
 		return struct {
 			io.Reader
 			io.Closer
@@ -144,11 +144,11 @@ func (s *Starter) openRange(ctx context.Context, c *pendingLayer, r blobfetch.Ra
 		want.Holders = append(want.Holders, string(holder))
 	}
 	who, _ := s.requesterOf(c)
-	return s.deps.Upstream.OpenMounted(ctx, who, c.repo, c.blob(), want)
+	return s.deps.Upstream.OpenMounted(ctx, who, c.repo, blobOf(c.Mount), want)
 }
 
 // isStored reports whether the download of c's blob has ended.
 func (s *Starter) isStored(c *pendingLayer) bool {
-	_, err := s.deps.Blobs.Stat(c.blob())
+	_, err := s.deps.Blobs.Stat(blobOf(c.Mount))
 	return err == nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/inflate/gzipat"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
@@ -51,7 +52,7 @@ func TestWayOfAPiece(t *testing.T) {
 			if sent := f.nodes[0].piecesSent.Load(); !n.hasPiece(0) || (sent > 0) != tt.fromHolder {
 				t.Errorf("the holder sent %d pieces; stored: %t", sent, n.hasPiece(0))
 			}
-			if _, err := n.starter.relayPiece("member", m.blob(), 0); (err == nil) != tt.fromHolder {
+			if _, err := n.starter.relayPiece("member", blobOf(m), 0); (err == nil) != tt.fromHolder {
 				t.Errorf("relaying: %v", err)
 			}
 		})
@@ -77,7 +78,7 @@ func TestCrowdRelaysItsFirstPieces(t *testing.T) {
 }
 
 func FuzzDecodePoints(f *testing.F) {
-	m := Mount{Packed: "gzip", PackedSize: 1 << 30, Size: 2 << 30}
+	m := api.Mount{Packed: "gzip", PackedSize: 1 << 30, Size: 2 << 30}
 	points := append([]byte{0}, gzipat.Map{Points: gzipat.Checkpoints{{}, {Out: 1 << 23, In: 1 << 22, Length: 1}}}.Encode()...)
 	f.Add(points)
 	f.Add(appendResponse(appendResponse(nil, points), []byte{0, 0, 0, 1, 'x'}))

@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // orderKey is the database key prefix of read orders. A read order is a list of pairs of varints: a read's position among
@@ -127,7 +128,7 @@ func (s *Starter) prefetch(ctx context.Context, layers []*pendingLayer) {
 }
 
 // recordReads adds pieces that containers read for the first time to the read orders. The caller holds mu.
-func (s *Starter) recordReads(all []PieceRequest) {
+func (s *Starter) recordReads(all []api.PieceRequest) {
 	for _, st := range s.active {
 		isStarting := s.deps.Clock.Now().Sub(st.snapshot().Started) < startupWindow
 		for _, r := range all {
@@ -156,7 +157,7 @@ func (s *Starter) saveOrders(layers ...*pendingLayer) {
 				err = errors.Join(err, tx.Delete(orderKey+others[rand.N(len(others))]))
 			}
 			if order != nil {
-				err = errors.Join(err, tx.Set(orderKey+c.blob().String(), order))
+				err = errors.Join(err, tx.Set(orderKey+blobOf(c.Mount).String(), order))
 			}
 		}
 		return err

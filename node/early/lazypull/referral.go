@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Nodes that start an image at the same time need the same pieces. A holder sends a piece to one of them, and refers
@@ -62,14 +62,14 @@ func (s *Starter) relayPiece(to peer.ID, layer digest.Digest, piece int) ([]byte
 	c := s.pendingBlob(layer)
 	s.mu.Unlock()
 	if c == nil || !c.isPiece(piece) || (c.claim != nil && (c.isResumed || !s.deps.Site.MayRelay(to, c.manifest, layer))) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)
 	defer cancel()
 	s.downloader.await(ctx, c, piece)
 	b, err := s.readPiece(c, piece)
 	if _, ok := c.fromBlob.Load(piece); ok && c.claim != nil { // MayRelay knows only on what terms members have sent pieces
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return b, err
 }

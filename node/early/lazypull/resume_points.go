@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/inflate/gzipat"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Inflating can resume at a point of a gzip layer only with its window, the 32 KiB of the tar before it. All windows
@@ -47,9 +47,9 @@ type resumePoints struct {
 }
 
 // decodePoints parses the response to opPoints for the layer m.
-func decodePoints(b []byte, m Mount) (_ *resumePoints, err error) {
+func decodePoints(b []byte, m api.Mount) (_ *resumePoints, err error) {
 	if len(b) == 0 || (m.Packed == "" && len(b) > 1) {
-		return nil, errdefs.ErrMalformed
+		return nil, api.ErrMalformed
 	}
 	r := &resumePoints{response: b, windows: map[int][]byte{}}
 	if m.Packed == "" {
@@ -123,7 +123,7 @@ func (s *Starter) loadPoints(c *pendingLayer) *resumePoints {
 }
 
 // readRecords reads up to the first damaged record.
-func readRecords(from io.Reader, m Mount) *resumePoints {
+func readRecords(from io.Reader, m api.Mount) *resumePoints {
 	records := &io.LimitedReader{R: bufio.NewReader(from), N: math.MaxInt64}
 	b, err := readResponse(records, maxPointsBytes)
 	if err != nil {

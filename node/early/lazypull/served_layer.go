@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/inflate/gzipat"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -45,7 +45,7 @@ func (ss *serverStream) piece(q request) ([]byte, error) {
 	length := metainfo.PieceLength(l.size)
 	off := int64(q.piece) * length
 	if off >= l.size {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	n := int(min(length, l.size-off))
 	ss.buffer = slices.Grow(ss.buffer[:0], n)[:n]

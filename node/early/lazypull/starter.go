@@ -11,6 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/documents"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -54,7 +55,7 @@ type Starter struct {
 	service mountService
 	pulls   []*recentPull // oldest first
 
-	falseClaims map[string]FalseClaim
+	falseClaims map[string]api.FalseClaim
 	leftovers   map[digest.Digest]leftover
 	nameable    map[digest.Digest]func() // see lockNameableFiles
 }
@@ -77,7 +78,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 		active:  map[digest.Digest]*lazyFetch{},
 
 		minMissing:  documents.MinIndexedSize,
-		falseClaims: map[string]FalseClaim{},
+		falseClaims: map[string]api.FalseClaim{},
 		leftovers:   map[digest.Digest]leftover{},
 		nameable:    map[digest.Digest]func(){},
 	}

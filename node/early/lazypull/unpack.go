@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -25,7 +25,7 @@ var errTarMismatch = fmt.Errorf("%w: it unpacks to other bytes", errMismatch)
 
 // unpack decompresses the layer of m into the blob store, unless the tar is already stored. It checks that the
 // layer's content matches m.Digest.
-func (s *Starter) unpack(ctx context.Context, m Mount) error {
+func (s *Starter) unpack(ctx context.Context, m api.Mount) error {
 	tar := digest.Digest(m.Digest)
 	unlock, err := s.prepareLocks.Lock(ctx, "tar "+m.Digest)
 	if err != nil {
@@ -36,9 +36,9 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		return unpackError(ctx, s.checkTar(ctx, m))
 	}
 	key := s.unpackKey(m)
-	release, err := s.deps.Blobs.ReserveCached(ctx, m.requiredBlobs(key)...)
+	release, err := s.deps.Blobs.ReserveCached(ctx, requiredBlobsOf(m, key)...)
 	if err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	defer release()
 	if err = s.inflate(ctx, m, key); err == nil {
@@ -50,7 +50,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 }
 
 // unpackKey returns the secret digest in whose partial file m is unpacked. It prefers the one with m's pieces.
-func (s *Starter) unpackKey(m Mount) digest.Digest {
+func (s *Starter) unpackKey(m api.Mount) digest.Digest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c := s.pending[digest.Digest(m.Digest)]; c != nil && c.secretKey != "" {
@@ -62,15 +62,15 @@ func (s *Starter) unpackKey(m Mount) digest.Digest {
 // unpackError wraps err in errTarMismatch, unless this node is at fault.
 func unpackError(ctx context.Context, err error) error {
 	_, isDisk := errors.AsType[*os.PathError](err)
-	isLocal := isDisk || ctx.Err() != nil || errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrNotFound)
+	isLocal := isDisk || ctx.Err() != nil || errors.Is(err, api.ErrDiskFull) || errors.Is(err, api.ErrNoBlob)
 	if err != nil && !isLocal {
 		return fmt.Errorf("%w: %w", errTarMismatch, err)
 	}
-	return errdefs.SpaceError(err)
+	return api.SpaceError(err)
 }
 
 // inflate decompresses m's blob into the partial file of key, which containers may be reading.
-func (s *Starter) inflate(ctx context.Context, m Mount, key digest.Digest) error {
+func (s *Starter) inflate(ctx context.Context, m api.Mount, key digest.Digest) error {
 	s.writeMu.Lock() // waits for saveRecord
 	out, err := os.OpenFile(s.deps.Blobs.Partial(key), os.O_WRONLY|os.O_CREATE, 0o600)
 	s.writeMu.Unlock()
@@ -82,8 +82,8 @@ func (s *Starter) inflate(ctx context.Context, m Mount, key digest.Digest) error
 }
 
 // copyTar decompresses m's blob to out, and checks the size.
-func (s *Starter) copyTar(ctx context.Context, out io.Writer, m Mount) error {
-	f, err := s.deps.Blobs.Open(m.blob())
+func (s *Starter) copyTar(ctx context.Context, out io.Writer, m api.Mount) error {
+	f, err := s.deps.Blobs.Open(blobOf(m))
 	if err != nil {
 		return err
 	}
@@ -110,9 +110,9 @@ func (s *Starter) copyTar(ctx context.Context, out io.Writer, m Mount) error {
 }
 
 // checkTar checks that m's blob unpacks to the tar that m describes. It needs no disk space.
-func (s *Starter) checkTar(ctx context.Context, m Mount) error {
+func (s *Starter) checkTar(ctx context.Context, m api.Mount) error {
 	tar := digest.Digest(m.Digest)
-	if t, ok := s.deps.Indexer.SavedTar(m.blob()); ok && t.Digest == tar && t.Size == m.Size {
+	if t, ok := s.deps.Indexer.SavedTar(blobOf(m)); ok && t.Digest == tar && t.Size == m.Size {
 		return nil
 	}
 	v := tar.Verifier()

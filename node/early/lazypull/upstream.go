@@ -76,7 +76,7 @@ func reasonFor(all []*candidate) error {
 	if len(all) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(all, func(a, b *candidate) int { return cmp.Compare(a.blobSize(), b.blobSize()) }).err
+	return slices.MaxFunc(all, func(a, b *candidate) int { return cmp.Compare(blobSizeOf(a.layer.Mount), blobSizeOf(b.layer.Mount)) }).err
 }
 
 func (s *Starter) findMembers(ctx context.Context, p *mountPlan, layers []*layer) []*candidate {
@@ -86,7 +86,7 @@ func (s *Starter) findMembers(ctx context.Context, p *mountPlan, layers []*layer
 		wg.Go(func() {
 			s.lookups <- struct{}{}
 			defer func() { <-s.lookups }()
-			members, err := s.deps.Upstream.MembersWith(ctx, p.who, p.name, l.blob())
+			members, err := s.deps.Upstream.MembersWith(ctx, p.who, p.name, blobOf(l.Mount))
 			all[i] = &candidate{layer: l, isAllowed: err == nil, err: cmp.Or(err, context.Cause(ctx), errNoMember)}
 			if err == nil {
 				all[i].holders = members[:min(len(members), maxHolders)]
@@ -108,7 +108,7 @@ func (s *Starter) collectClaims(ctx context.Context, all []*candidate) {
 	asked := map[peer.ID][]digest.Digest{}
 	for _, c := range all {
 		for _, member := range c.holders {
-			asked[member] = append(asked[member], c.blob())
+			asked[member] = append(asked[member], blobOf(c.layer.Mount))
 		}
 	}
 	answers := map[peer.ID]map[digest.Digest]memberAnswer{}
@@ -124,7 +124,7 @@ func (s *Starter) collectClaims(ctx context.Context, all []*candidate) {
 		members := c.holders
 		c.holders = nil
 		for _, member := range members {
-			a := answers[member][c.blob()]
+			a := answers[member][blobOf(c.layer.Mount)]
 			if c.err != nil {
 				c.err = s.tryClaim(c.layer, member, a)
 			}
@@ -170,11 +170,11 @@ func (s *Starter) askMember(ctx context.Context, member peer.ID, blobs []digest.
 // servingMembers returns members that serve the pieces of c.
 func (s *Starter) servingMembers(ctx context.Context, c *pendingLayer) []peer.ID {
 	who, _ := s.requesterOf(c)
-	members, _ := s.deps.Upstream.MembersWithMounted(ctx, who, c.repo, c.blob()) // reads retry
+	members, _ := s.deps.Upstream.MembersWithMounted(ctx, who, c.repo, blobOf(c.Mount)) // reads retry
 	return slices.DeleteFunc(members[:min(len(members), maxHolders)], func(member peer.ID) bool {
 		said := map[digest.Digest]memberAnswer{}
-		s.askMember(ctx, member, []digest.Digest{c.blob()}, said)
-		return said[c.blob()].err != nil
+		s.askMember(ctx, member, []digest.Digest{blobOf(c.Mount)}, said)
+		return said[blobOf(c.Mount)].err != nil
 	})
 }
 
@@ -212,22 +212,22 @@ func (s *Starter) fetchOrdinary(ctx context.Context, p *mountPlan, all []*candid
 	var above, gaps int64
 	for _, c := range slices.Backward(all) {
 		if c.err == nil {
-			above += c.blobSize()
+			above += blobSizeOf(c.layer.Mount)
 		}
 		if c.err == nil || !c.isAllowed {
 			continue
 		}
-		cached := s.cacheFirst(p, c.blob())
-		if above <= c.blobSize() || gaps+c.blobSize() > maxGapBytes {
+		cached := s.cacheFirst(p, blobOf(c.layer.Mount))
+		if above <= blobSizeOf(c.layer.Mount) || gaps+blobSizeOf(c.layer.Mount) > maxGapBytes {
 			continue
 		}
-		gaps += c.blobSize()
+		gaps += blobSizeOf(c.layer.Mount)
 		wg.Go(func() {
 			select {
 			case <-ctx.Done():
 			case err := <-cached:
 				if err == nil { // another client's download may have brought a copy that this one may not read
-					_, err = s.deps.Upstream.MembersWith(ctx, p.who, p.name, c.blob())
+					_, err = s.deps.Upstream.MembersWith(ctx, p.who, p.name, blobOf(c.layer.Mount))
 				}
 				if err == nil && s.tryDescribe(c.layer, func(l *layer) error { return s.describeLocal(ctx, l) }) == nil {
 					c.err = nil
@@ -266,11 +266,11 @@ func (s *Starter) cacheLayers(ctx context.Context, st *lazyFetch) error {
 
 // downloaded returns how much of c's gzip file has arrived, and when it last grew.
 func (s *Starter) downloaded(c *pendingLayer) (int64, time.Time) {
-	if size, err := s.deps.Blobs.Stat(c.blob()); err == nil {
+	if size, err := s.deps.Blobs.Stat(blobOf(c.Mount)); err == nil {
 		return size, time.Now()
 	}
-	if info, err := os.Stat(s.deps.Blobs.Partial(c.blob())); err == nil {
-		return blobfetch.Saved(s.deps.Blobs.Partial(c.blob()), c.blobSize()).Len(), info.ModTime()
+	if info, err := os.Stat(s.deps.Blobs.Partial(blobOf(c.Mount))); err == nil {
+		return blobfetch.Saved(s.deps.Blobs.Partial(blobOf(c.Mount)), blobSizeOf(c.Mount)).Len(), info.ModTime()
 	}
 	return 0, time.Time{}
 }

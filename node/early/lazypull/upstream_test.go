@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"github.com/opencontainers/image-spec/identity"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -35,7 +36,7 @@ func (n *testNode) pullEach(name string, layers ...testLayer) (got string) {
 	var diffIDs []digest.Digest
 	for _, l := range layers {
 		diffIDs = append(diffIDs, l.diffID())
-		if _, err := n.starter.MountChain(n.f.t.Context(), ChainRequest{Chain: identity.ChainID(diffIDs).String()}); err == nil {
+		if _, err := n.starter.MountChain(n.f.t.Context(), api.ChainRequest{Chain: identity.ChainID(diffIDs).String()}); err == nil {
 			got += "E"
 		} else {
 			got += "."
@@ -96,7 +97,7 @@ func TestImagesShareReadOrders(t *testing.T) {
 		first := f.start()
 		top := f.addLayer(1, f.nodes[0])
 		first.pullEach("r.example/one", f.layer)
-		first.report(MountsReport{Read: []PieceRequest{{Digest: f.layer.diffID().String(), Piece: 1}}})
+		first.report(api.MountsReport{Read: []api.PieceRequest{{Digest: f.layer.diffID().String(), Piece: 1}}})
 		first.finishFetch(nil)
 		advance(time.Second)
 		first.restart()
@@ -142,7 +143,7 @@ func TestReasonForFailedMount(t *testing.T) {
 			if got := n.starter.Fetches(); len(got) != 1 || !strings.Contains(got[0].Omitted, f.mountError) {
 				t.Errorf("%s: fetches = %+v", when, got)
 			}
-			n.report(MountsReport{Mounts: []MountState{{ID: m.ID, Offered: m.Offered, State: Released}}})
+			n.report(api.MountsReport{Mounts: []api.MountState{{ID: m.ID, Offered: m.Offered, State: api.MountReleased}}})
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -29,7 +30,7 @@ func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*lay
 		s.mu.Unlock()
 		switch {
 		case l.Whole:
-		case s.hasBlob(l.blob(), l.blobSize()):
+		case s.hasBlob(blobOf(l.Mount), blobSizeOf(l.Mount)):
 			packed += l.PackedSize
 		default:
 			missing = append(missing, l)
@@ -58,7 +59,7 @@ func (s *Starter) checkProven(ctx context.Context, p *mountPlan, layers []*layer
 	}
 	gate := s.deps.Gates.ReleaseGate(signed)
 	for _, l := range layers {
-		if l.Whole && !gate.Allows(ctx, p.who, "", l.blob()) && !gate.Allows(ctx, p.who, "", l.digest()) {
+		if l.Whole && !gate.Allows(ctx, p.who, "", blobOf(l.Mount)) && !gate.Allows(ctx, p.who, "", l.digest()) {
 			return errPieceMismatch
 		}
 	}
@@ -74,11 +75,11 @@ var (
 )
 
 // verifyStored is verifyLayer, but spares the node a tar if it has indexed the layer and the mount service makes its own.
-func (s *Starter) verifyStored(ctx context.Context, m Mount) error {
+func (s *Starter) verifyStored(ctx context.Context, m api.Mount) error {
 	s.mu.Lock()
 	serviceInflates := m.Chain != "" && m.Packed != "" && s.service.verdicts != nil
 	s.mu.Unlock()
-	t, isIndexed := s.deps.Indexer.SavedTar(m.blob())
+	t, isIndexed := s.deps.Indexer.SavedTar(blobOf(m))
 	if serviceInflates && isIndexed &&
 		t.Digest.String() == m.Digest && t.Size == m.Size && digest.FromBytes(t.Index).String() == m.Index {
 		return nil
@@ -87,7 +88,7 @@ func (s *Starter) verifyStored(ctx context.Context, m Mount) error {
 }
 
 // verifyLayer unpacks a local layer if necessary, and compares its tar with the signed index.
-func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {
+func (s *Starter) verifyLayer(ctx context.Context, m api.Mount) (err error) {
 	if m.Packed != "" {
 		err = s.unpack(ctx, m)
 	}
@@ -121,10 +122,10 @@ func (s *Starter) isPending(c *pendingLayer) bool {
 // finishIfComplete checks a fully downloaded layer against its signed index, and marks it complete or broken. It
 // reports whether it did either.
 func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
-	if _, err := s.deps.Blobs.Use(c.blob()); err != nil {
+	if _, err := s.deps.Blobs.Use(blobOf(c.Mount)); err != nil {
 		return false
 	}
-	err := s.deps.Blobs.Sync(c.blob(), c.digest) // moves the files to where the mount service looks
+	err := s.deps.Blobs.Sync(blobOf(c.Mount), c.digest) // moves the files to where the mount service looks
 	if err == nil {
 		err = s.verdictOn(c)
 	}
@@ -166,7 +167,7 @@ func (s *Starter) verdictOn(c *pendingLayer) error {
 	}
 	l := same[0]
 	switch why, ok := s.service.verdicts[l.ID]; {
-	case s.service.mounts[l.ID].State == Failed:
+	case s.service.mounts[l.ID].State == api.MountFailed:
 		return errNoVerdict
 	case !ok || s.service.mounts[l.ID].Offered != l.Offered:
 		return errVerdictDue

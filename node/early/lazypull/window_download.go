@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/inflate/gzipat"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -63,7 +63,7 @@ func (s *Starter) fetchAnchors(ctx context.Context, c *pendingLayer, step int) {
 				wait = time.Hour
 			}
 			pause, cancel := context.WithTimeout(ctx, wait)
-			_, done := s.deps.ReadPriority.Acquire(pause, c.blob(), func() {})
+			_, done := s.deps.ReadPriority.Acquire(pause, blobOf(c.Mount), func() {})
 			done()
 			cancel()
 		}
@@ -113,7 +113,7 @@ func (s *Starter) fetchWindowsFrom(ctx context.Context, holder peer.ID, c *pendi
 	defer stream.Close()
 	var requests []request
 	for _, point := range points {
-		requests = append(requests, request{opWindow, c.blob(), uint32(point)})
+		requests = append(requests, request{opWindow, blobOf(c.Mount), uint32(point)})
 	}
 	if err := stream.send(requests...); err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (s *Starter) fetchWindowsFrom(ctx context.Context, holder peer.ID, c *pendi
 			return nil, err
 		}
 		if p := c.points.Points[point]; len(b) != 8+p.Length || binary.BigEndian.Uint64(b) != uint64(p.Out) {
-			return nil, errdefs.ErrNotFound // this holder has chosen other points
+			return nil, api.ErrNotFound // this holder has chosen other points
 		}
 		windows = append(windows, b[8:])
 	}

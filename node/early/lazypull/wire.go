@@ -18,7 +18,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 )
 
@@ -146,7 +146,7 @@ func readResponse(r io.Reader, limit int) ([]byte, error) {
 	form, n := head[0], int64(binary.BigEndian.Uint32(head[1:]))
 	if form > formReferral || (form == formReferral && n > maxPeerID) || (form != formReferral && n > int64(limit)) ||
 		(form == formNone && n > 0) {
-		return nil, fmt.Errorf("%w: an answer of form %d with %d bytes", errdefs.ErrMalformed, form, n)
+		return nil, fmt.Errorf("%w: an answer of form %d with %d bytes", api.ErrMalformed, form, n)
 	}
 	if form == formNone {
 		return nil, errNotAvailable
@@ -158,17 +158,17 @@ func readResponse(r io.Reader, limit int) ([]byte, error) {
 	if form == formReferral {
 		to, err := peer.IDFromBytes(b)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 		return nil, referral{to}
 	}
 	var frame zstd.Header
 	if err := frame.Decode(b); err != nil || !frame.HasFCS || frame.FrameContentSize > uint64(limit) {
-		return nil, fmt.Errorf("%w: an answer does not unpack to at most %d bytes", errdefs.ErrMalformed, limit)
+		return nil, fmt.Errorf("%w: an answer does not unpack to at most %d bytes", api.ErrMalformed, limit)
 	}
 	b, err := decompressor().DecodeAll(b, make([]byte, 0, frame.FrameContentSize))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return b, nil
 }

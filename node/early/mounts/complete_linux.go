@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/lazypull"
 	"github.com/dockchains/dockchain/node/early/snapshotter"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 )
@@ -129,7 +130,7 @@ func completeLayer(t snapshotter.Tar) *layer {
 		Delivered:  true,
 		Unsynced:   !t.IsSynced,
 	}
-	l.ID = l.IDFor(t.DiffID)
+	l.ID = lazypull.MountIDFor(l.Mount, t.DiffID)
 	return l
 }
 

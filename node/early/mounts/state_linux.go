@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/lazypull"
 )
 
 // layer is the state of a layer that is mounted or about to be. Its exported fields are saved in state.json.
@@ -78,7 +79,7 @@ func (l *layer) isAttached() bool { return len(l.Namespaces) > 0 }
 // fields.
 func checkMount(m api.Mount) error {
 	d := digest.Digest(m.Digest)
-	if d.Validate() != nil || d.Algorithm() != digest.SHA256 || m.ID != m.IDFor(d) || (m.Chain != "" && m.Parent != "") ||
+	if d.Validate() != nil || d.Algorithm() != digest.SHA256 || m.ID != lazypull.MountIDFor(m, d) || (m.Chain != "" && m.Parent != "") ||
 		(m.Parent != "" && digest.SHA256.Validate(m.Parent) != nil) || m.Size <= 0 || (m.Packed != "" && digest.Digest(m.Packed).Validate() != nil) {
 		return fmt.Errorf("%.80q is not the ID of the layer %.80q", m.ID, m.Digest)
 	}

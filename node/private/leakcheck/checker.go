@@ -11,9 +11,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // Layers describes the stored layers of a network.
@@ -25,7 +25,7 @@ type Layers interface {
 }
 
 // An ImageWalker iterates over a set of images, calling a function for each.
-type ImageWalker func(context.Context, func(retention.ImageHere)) error
+type ImageWalker func(context.Context, func(api.ImageHere)) error
 
 // A Network is one of the node's networks.
 type Network struct {
@@ -53,7 +53,7 @@ type leak struct {
 	networks []string
 }
 
-// Check returns [errdefs.ErrFromPrivate] if the image has layers known only from other private networks. The error
+// Check returns [api.ErrFromPrivate] if the image has layers known only from other private networks. The error
 // names each one. allowed is a comma-separated list of the layer digests that may be published anyway.
 func (c Checker) Check(ctx context.Context, root digest.Digest, allowed string) error {
 	leaks, err := c.privateLayers(root)
@@ -115,7 +115,7 @@ func (c Checker) availableLayers(ctx context.Context, leaks []leak) (map[digest.
 	for _, n := range append(open, c.Target) {
 		// Manifests and configs only say where to look: they may list any digest.
 		listed := map[members.Layer]bool{}
-		err := n.EachImage(ctx, func(img retention.ImageHere) {
+		err := n.EachImage(ctx, func(img api.ImageHere) {
 			for _, l := range members.LayersOf(digest.Digest(img.Digest), n.Blobs.Path) {
 				if wanted[l.Digest] || wanted[l.DiffID] {
 					listed[l] = true

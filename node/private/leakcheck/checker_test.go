@@ -10,9 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // publicLayer is the only public layer, and its unpacked content.
@@ -62,7 +61,7 @@ func TestCheck(t *testing.T) {
 	}
 	putManifest(t, private, "new", "new")
 
-	refused := errdefs.ErrFromPrivate
+	refused := api.ErrFromPrivate
 	for _, tt := range []struct {
 		name, layer string
 		listed      string // the layer of another image, whose config gives it the same diff ID
@@ -82,8 +81,8 @@ func TestCheck(t *testing.T) {
 			t.Parallel()
 			c := Checker{Dir: dir, Target: Network{Blobs: openBlobs(t), Layers: tt.public}}
 			root := putManifest(t, c.Target.Blobs, tt.layer, tt.layer)
-			c.Target.EachImage = func(_ context.Context, f func(retention.ImageHere)) error {
-				f(retention.ImageHere{Magnet: "magnet:", Digest: putManifest(t, c.Target.Blobs, tt.listed, tt.layer).String()})
+			c.Target.EachImage = func(_ context.Context, f func(api.ImageHere)) error {
+				f(api.ImageHere{Magnet: "magnet:", Digest: putManifest(t, c.Target.Blobs, tt.listed, tt.layer).String()})
 				return nil
 			}
 			if err := c.Check(t.Context(), root, ""); !errors.Is(err, tt.want) {

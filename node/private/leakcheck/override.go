@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
 )
 
@@ -24,7 +24,7 @@ func withoutAllowed(leaks []leak, allowed string) ([]leak, error) {
 		}
 		if _, hex, _ := strings.Cut(name, ":"); len(hex) < minDigits || strings.Trim(hex, "0123456789abcdef") != "" {
 			return nil, fmt.Errorf("%w: %.200q: name each layer by its digest, or by at least %d digits of it",
-				errdefs.ErrBadRequest, allowed, minDigits)
+				api.ErrBadRequest, allowed, minDigits)
 		}
 		leaks = slices.DeleteFunc(leaks, func(l leak) bool { return hasPrefix(l.Layer, name) })
 	}

@@ -8,9 +8,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // maxImageNames limits how many private images an error message names for a layer that may not be published. A base
@@ -28,7 +27,7 @@ func (c Checker) refusal(ctx context.Context, leaks []leak) error {
 		layers = append(layers, fmt.Sprintf("layer %d, %s, is known here only from %s (%s)", l.number, l.Digest,
 			strings.Join(l.networks, " and "), describeImages(slices.Concat(images[l.Digest], images[l.DiffID]))))
 	}
-	return fmt.Errorf("%w: %s", errdefs.ErrFromPrivate, strings.Join(layers, "; "))
+	return fmt.Errorf("%w: %s", api.ErrFromPrivate, strings.Join(layers, "; "))
 }
 
 // privateImages maps the digests and diff IDs of layers to the images that have them in other private networks.
@@ -38,7 +37,7 @@ func (c Checker) privateImages(ctx context.Context) (map[digest.Digest][]string,
 		if !n.Private {
 			continue
 		}
-		add := func(img retention.ImageHere) {
+		add := func(img api.ImageHere) {
 			for _, l := range members.LayersOf(digest.Digest(img.Digest), n.Blobs.Path) {
 				for _, name := range append([]string{img.Ref}, img.Names...) {
 					images[l.Digest] = append(images[l.Digest], n.Name+"/"+name)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/author/signing"
 )
 
 // A world is a set of nodes that share their logs.
@@ -49,13 +49,13 @@ type testNode struct {
 func (n *testNode) MemberKeys() map[peer.ID]ed25519.PublicKey { return n.connected }
 
 func (n *testNode) AppendStatement(
-	_ context.Context, st ledger.Statement, _ signing.Way, exists func() (uint64, bool, error),
-) (signing.Appended, error) {
+	_ context.Context, st ledger.Statement, _ api.Way, exists func() (uint64, bool, error),
+) (api.Said, error) {
 	entry, existed, err := exists()
 	if err == nil && !existed {
 		entry, err = n.world.Append(n.me, st)
 	}
-	return signing.Appended{Entry: entry, Existed: existed}, err
+	return api.Said{Entry: entry, Existed: existed}, err
 }
 
 // join returns a node of the named author that holds the invitation i.
@@ -84,7 +84,7 @@ func (w *world) found() *testNode {
 }
 
 // invite returns the node of a new member.
-func (n *testNode) invite(req InviteRequest) *testNode {
+func (n *testNode) invite(req api.InviteRequest) *testNode {
 	w := n.world
 	invited, err := n.Invite(w.t.Context(), req)
 	w.check(err)
@@ -94,7 +94,7 @@ func (n *testNode) invite(req InviteRequest) *testNode {
 }
 
 func (n *testNode) remove(name string) error {
-	_, err := n.Remove(n.world.t.Context(), RemoveRequest{Name: name})
+	_, err := n.Remove(n.world.t.Context(), api.RemoveMemberRequest{Name: name})
 	return err
 }
 

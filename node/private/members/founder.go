@@ -5,50 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
-// InviteRequest asks to let somebody into a private network.
-type InviteRequest struct {
-	Name     string    `json:"name"`                // what all members call the newcomer
-	ReadOnly bool      `json:"read_only,omitempty"` // may download and seed, but not publish
-	Until    time.Time `json:"until,omitzero"`      // when the membership ends; default: never
-	// At are up to three addresses by which the newcomer finds the network, as multiaddrs.
-	// Default: this node's.
-	At []string `json:"at,omitempty"`
-	signing.Way
-}
-
-// Invited is the result of inviting someone to a private network.
-type Invited struct {
-	signing.Appended
-	Name string `json:"name"`
-	// Invitation is the one-line text that the new member needs to join. It is a secret, and the node does not store
-	// it.
-	Invitation string `json:"invitation"`
-	Addresses  int    `json:"addresses"` // number of addresses in the invitation
-	// NameKeptBy is set if the name stays with an author of an earlier invitation. It is that author's id.
-	NameKeptBy string `json:"name_kept_by,omitempty"`
-}
-
-// RemoveRequest asks to remove a member from a private network.
-type RemoveRequest struct {
-	Name string `json:"name"`
-	signing.Way
-}
-
-// NormalizeName returns the canonical form of a member or network name.
-func NormalizeName(name string) string { return strings.ToLower(typed.Word(name)) }
-
 func (s *Service) checkMayEdit() error {
 	if i := s.list.Invitation(); s.list.cfg.Me != i.Founder {
-		return fmt.Errorf("%w: the founder of %s is %s", errdefs.ErrNotFounder, i.Network, s.deps.NameOf(i.Founder))
+		return fmt.Errorf("%w: the founder of %s is %s", api.ErrNotFounder, i.Network, s.deps.NameOf(i.Founder))
 	}
 	return nil
 }
@@ -60,43 +26,43 @@ func (s *Service) EnsureFounder(ctx context.Context) error {
 		return nil
 	}
 	founder := ledger.Member{Name: i.Member, Key: i.publicKey()}
-	_, err := s.sign(ctx, founder, signing.Way{}, func() error { return nil })
+	_, err := s.sign(ctx, founder, api.Way{}, func() error { return nil })
 	return err
 }
 
 func (s *Service) sign(
-	ctx context.Context, who ledger.Member, way signing.Way, check func() error,
-) (signing.Appended, error) {
+	ctx context.Context, who ledger.Member, way api.Way, check func() error,
+) (api.Said, error) {
 	st, err := who.Attest(s.list.cfg.Me)
 	if err != nil {
-		return signing.Appended{}, signing.WrapBadEntry(err)
+		return api.Said{}, signing.WrapBadEntry(err)
 	}
 	return s.deps.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, check() })
 }
 
 // Invite generates a key for a new member, adds it to the network's member list, and returns the invitation that
 // contains it.
-func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error) {
+func (s *Service) Invite(ctx context.Context, req api.InviteRequest) (api.Invited, error) {
 	if err := s.checkMayEdit(); err != nil {
-		return Invited{}, err
+		return api.Invited{}, err
 	}
-	i, err := s.list.Invitation().withNewKey(NormalizeName(req.Name), req.Until)
+	i, err := s.list.Invitation().withNewKey(api.NormalizeNetworkName(req.Name), req.Until)
 	if err != nil {
-		return Invited{}, err
+		return api.Invited{}, err
 	}
 	if isExpired(i.Until, s.list.deps.SafeNow()) {
-		return Invited{}, fmt.Errorf("%w: the invitation would be expired already", errdefs.ErrBadRequest)
+		return api.Invited{}, fmt.Errorf("%w: the invitation would be expired already", api.ErrBadRequest)
 	}
 	if i.At, err = s.addressesFor(req.At); err != nil {
-		return Invited{}, err
+		return api.Invited{}, err
 	}
 	if err := s.EnsureFounder(ctx); err != nil {
-		return Invited{}, err
+		return api.Invited{}, err
 	}
 	invited := ledger.Member{Name: i.Member, Key: i.publicKey(), ReadOnly: req.ReadOnly, Until: i.Until}
 	listed := invited
 	if listed.Name, err = s.list.nameToList(invited); err != nil {
-		return Invited{}, err
+		return api.Invited{}, err
 	}
 	appended, err := s.sign(ctx, listed, req.Way, func() error {
 		name, err := s.list.nameToList(invited)
@@ -106,9 +72,9 @@ func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error
 		return err
 	})
 	if err != nil {
-		return Invited{}, err
+		return api.Invited{}, err
 	}
-	out := Invited{Appended: appended, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}
+	out := api.Invited{Said: appended, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}
 	switch snap := s.list.snapshot.Load(); {
 	case listed.Name != invited.Name:
 		out.NameKeptBy = string(snap.authors[i.Member])
@@ -124,11 +90,11 @@ func (s *Service) addressesFor(asked []string) ([]string, error) {
 		return own[:min(len(own), MaxAddresses)], nil
 	}
 	if len(asked) > MaxAddresses {
-		return nil, fmt.Errorf("%w: an invitation has at most %d addresses", errdefs.ErrBadRequest, MaxAddresses)
+		return nil, fmt.Errorf("%w: an invitation has at most %d addresses", api.ErrBadRequest, MaxAddresses)
 	}
 	for _, addr := range asked {
 		if peeraddr.Check(addr) != nil || strings.ContainsAny(addr, "&>|\\ \t\r\n") {
-			return nil, fmt.Errorf("%w: %q is not HOST:PORT or a multiaddr", errdefs.ErrBadRequest, addr)
+			return nil, fmt.Errorf("%w: %q is not HOST:PORT or a multiaddr", api.ErrBadRequest, addr)
 		}
 	}
 	return asked, nil
@@ -136,11 +102,11 @@ func (s *Service) addressesFor(asked []string) ([]string, error) {
 
 // Remove removes the named member from the network by revoking all of the member's keys. The member's log entries that
 // this node already has stay valid; later ones are rejected.
-func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended signing.Appended, err error) {
+func (s *Service) Remove(ctx context.Context, req api.RemoveMemberRequest) (appended api.Said, err error) {
 	if err := s.checkMayEdit(); err != nil {
 		return appended, err
 	}
-	name := NormalizeName(req.Name)
+	name := api.NormalizeNetworkName(req.Name)
 	all, err := s.removableKeys(name)
 	if err != nil {
 		return appended, err
@@ -169,9 +135,9 @@ func (s *Service) removableKeys(name string) ([]*member, error) {
 	all := slices.DeleteFunc(slices.Clone(snap.members), func(m *member) bool { return m.Name != name || m.Removed })
 	switch {
 	case len(all) == 0:
-		return nil, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, network, name)
+		return nil, fmt.Errorf("%w: %s has no member %s", api.ErrNoMember, network, name)
 	case snap.isFounder(all[0]):
-		return nil, fmt.Errorf("%w: %s founded %s and cannot be removed", errdefs.ErrBadRequest, name, network)
+		return nil, fmt.Errorf("%w: %s founded %s and cannot be removed", api.ErrBadRequest, name, network)
 	}
 	return all, nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestFounderReplacesMemberKey(t *testing.T) {
@@ -20,7 +20,7 @@ func TestFounderReplacesMemberKey(t *testing.T) {
 		old := alice.key()
 		_, err := alice.list.StageFounderKey()
 		w.check(err)
-		bob := alice.invite(InviteRequest{Name: "bob"})
+		bob := alice.invite(api.InviteRequest{Name: "bob"})
 		if !alice.key().Equal(old) {
 			t.Fatal("alice uses a key that is not listed")
 		}
@@ -48,7 +48,7 @@ func TestFounderReplacesMemberKey(t *testing.T) {
 		if got := bob.list.AuthorOf("alice"); got != alice.me.ID {
 			t.Errorf("the name alice means %q", got)
 		}
-		if err := alice.remove("alice"); !errors.Is(err, errdefs.ErrBadRequest) {
+		if err := alice.remove("alice"); !errors.Is(err, api.ErrBadRequest) {
 			t.Errorf("removing the founder: got %v, want ErrBadRequest", err)
 		}
 	})
@@ -109,7 +109,7 @@ func TestProofAcrossKeyChanges(t *testing.T) {
 func TestRevokedListAdmitsNoRemovedMember(t *testing.T) {
 	run(t, "revoked", func(t *testing.T, w *world) {
 		alice := w.found()
-		bob, eve := alice.invite(InviteRequest{Name: "bob"}), alice.invite(InviteRequest{Name: "eve"})
+		bob, eve := alice.invite(api.InviteRequest{Name: "bob"}), alice.invite(api.InviteRequest{Name: "eve"})
 		w.check(alice.remove("eve"))
 		_, err := w.Append(alice.me, &ledger.Revoke{Digest: ledger.MembersSubject})
 		w.check(err)

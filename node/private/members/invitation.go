@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
@@ -24,9 +24,6 @@ const (
 	Scheme = "dockchain:"
 	// MaxText is the maximum size of the text, such as a whole email, that Parse searches for an invitation.
 	MaxText = 64 << 10
-	// MaxName limits the length of a network's name. It leaves room in protocol names for the suffix that
-	// [Invitation.WireName] appends.
-	MaxName = 24
 	// MaxAddresses bounds the addresses in an invitation.
 	MaxAddresses = 3
 
@@ -58,7 +55,7 @@ func (i Invitation) Format(f fmt.State, _ rune) {
 // NewNetwork generates the secret of a new private network and returns the invitation for its founder, who is called
 // member. The caller must fill in the founder's author id.
 func NewNetwork(network, member string) (Invitation, error) {
-	if err := CheckName(network); err != nil {
+	if err := api.CheckNetworkName(network); err != nil {
 		return Invitation{}, err
 	}
 	i := Invitation{Network: network, secret: make([]byte, secretSize)}
@@ -71,26 +68,14 @@ func NewNetwork(network, member string) (Invitation, error) {
 func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, err error) {
 	if ledger.CheckMemberName(member) != nil {
 		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost",
-			errdefs.ErrBadRequest, ledger.MaxMemberName)
+			api.ErrBadRequest, ledger.MaxMemberName)
 	}
 	if member == i.Network {
-		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", errdefs.ErrBadRequest)
+		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", api.ErrBadRequest)
 	}
 	i.Member, i.Until, i.At = member, until.UTC().Truncate(time.Second), nil
 	_, i.key, err = ed25519.GenerateKey(nil)
 	return i, err
-}
-
-// CheckName returns an error if name is not a valid name for a private network.
-func CheckName(name string) error {
-	switch {
-	case name == "public" || name == "me" || name == "localhost":
-		return fmt.Errorf("%w: a private network cannot be called %s", errdefs.ErrBadRequest, name)
-	case len(name) > MaxName || ledger.CheckMemberName(name) != nil || ledger.CheckNetwork(name) != nil:
-		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot",
-			errdefs.ErrBadRequest, MaxName)
-	}
-	return nil
 }
 
 func (i Invitation) publicKey() ed25519.PublicKey { return ed25519.PublicKey(i.key[ed25519.SeedSize:]) }
@@ -150,7 +135,7 @@ var (
 	endRegexp   = lazyregexp.New(`&sum=[0-9a-f]{8}`)
 )
 
-func badInvitation(why string) error { return fmt.Errorf("%w: %s", errdefs.ErrBadInvitation, why) }
+func badInvitation(why string) error { return fmt.Errorf("%w: %s", api.ErrBadInvitation, why) }
 
 // Parse extracts an invitation from text, undoing the line wrapping and quoting of mail and chat programs. Errors
 // never quote the text, which holds secrets.
@@ -215,7 +200,7 @@ func parseLine(body string) (i Invitation, err error) {
 			break
 		}
 	}
-	if err != nil || CheckName(i.Network) != nil || ledger.CheckMemberName(i.Member) != nil || i.Founder == "" ||
+	if err != nil || api.CheckNetworkName(i.Network) != nil || ledger.CheckMemberName(i.Member) != nil || i.Founder == "" ||
 		len(i.secret) != secretSize || len(seed) != ed25519.SeedSize || len(i.At) > MaxAddresses {
 		return Invitation{}, badInvitation("this version of dockchain did not write it")
 	}
@@ -225,10 +210,10 @@ func parseLine(body string) (i Invitation, err error) {
 
 // InvitedTo describes the private network that the invitation in text is for. Only Network, Founder and Member are set,
 // and they are "" if text has no whole invitation.
-func InvitedTo(text string) Network {
+func InvitedTo(text string) api.Network {
 	i, err := Parse(text)
 	if err != nil {
-		return Network{}
+		return api.Network{}
 	}
-	return Network{Network: i.Network, Founder: string(i.Founder), Member: i.Member}
+	return api.Network{Network: i.Network, Founder: string(i.Founder), Member: i.Member}
 }

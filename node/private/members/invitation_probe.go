@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // probeTimeout is how long a test of an invitation waits for a node of the private network to respond.
@@ -30,7 +30,7 @@ func ProbeInvitation(
 	ctx context.Context, newHost NewProbeHost, i Invitation, more []string, now time.Time,
 ) (met bool, err error) {
 	if isExpired(i.Until, now) {
-		return false, fmt.Errorf("%w: %w", errdefs.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
+		return false, fmt.Errorf("%w: %w", api.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
 	}
 	at := slices.Concat(i.At, more)
 	if len(at) == 0 {
@@ -51,7 +51,7 @@ func ProbeInvitation(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.refusal != "" {
-		return true, errors.Join(fmt.Errorf("%w: %s", errdefs.ErrNotMember, t.refusal), err)
+		return true, errors.Join(fmt.Errorf("%w: %s", api.ErrNotMember, t.refusal), err)
 	}
 	return t.connected, err
 }

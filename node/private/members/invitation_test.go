@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func sample(t testing.TB) Invitation {
@@ -64,7 +64,7 @@ func TestDamagedInvitations(t *testing.T) {
 	for at := range len(line) {
 		other := string(rune('2' + (int(line[at])+1+r.IntN(3))%6))
 		for _, text := range []string{line[:at], line[:at] + line[at+1:], line[:at] + other + line[at+1:]} {
-			if _, err := Parse(text); text != line && (!errors.Is(err, errdefs.ErrBadInvitation) || strings.Contains(err.Error(), secret)) {
+			if _, err := Parse(text); text != line && (!errors.Is(err, api.ErrBadInvitation) || strings.Contains(err.Error(), secret)) {
 				t.Fatalf("damaged at %d: %v", at, err)
 			}
 		}

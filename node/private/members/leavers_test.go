@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -17,13 +17,13 @@ func TestThreatLeaversNameReused(t *testing.T) {
 	for _, name := range []string{"bob", strings.Repeat("b", 22) + "-" + strings.Repeat("o", 9)} {
 		run(t, name+" returns", func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: name})
+			bob := alice.invite(api.InviteRequest{Name: name})
 			w.check(bob.signMembership())
 			for _, step := range []string{"removed", "extended", "removed again"} {
 				if step != "extended" {
 					w.check(alice.remove(name))
 				}
-				back := alice.invite(InviteRequest{Name: name, Until: time.Now().Add(time.Hour)})
+				back := alice.invite(api.InviteRequest{Name: name, Until: time.Now().Add(time.Hour)})
 				other := w.join(strings.ReplaceAll(step, " ", "-"), back.list.Invitation())
 				for _, n := range []*testNode{other, back} {
 					w.check(n.signMembership())
@@ -44,22 +44,22 @@ func TestThreatLeaversNameReused(t *testing.T) {
 	}
 	run(t, "before the leaver's log arrives", func(t *testing.T, w *world) {
 		alice := w.found()
-		key := alice.invite(InviteRequest{Name: "bob"}).key()
+		key := alice.invite(api.InviteRequest{Name: "bob"}).key()
 		logs := map[ledger.AuthorID]uint64{w.Named("bob").ID: 9}
 		st, err := ledger.Member{Name: "bob", Key: key, Removed: true, Logs: logs}.Attest(alice.me.ID)
 		w.check(err)
 		_, err = w.Append(alice.me, st)
 		w.check(err)
-		w.check(w.join("other", alice.invite(InviteRequest{Name: "bob"}).list.Invitation()).signMembership())
+		w.check(w.join("other", alice.invite(api.InviteRequest{Name: "bob"}).list.Invitation()).signMembership())
 		if got := alice.list.AuthorOf("bob"); got != "" {
 			t.Errorf("bob means %s", w.NameOf(got))
 		}
 	})
 	run(t, "without releases", func(t *testing.T, w *world) {
 		alice := w.found()
-		alice.invite(InviteRequest{Name: "bob"})
+		alice.invite(api.InviteRequest{Name: "bob"})
 		w.check(alice.remove("bob"))
-		other := w.join("other", alice.invite(InviteRequest{Name: "bob"}).list.Invitation())
+		other := w.join("other", alice.invite(api.InviteRequest{Name: "bob"}).list.Invitation())
 		w.check(other.signMembership())
 		if got := alice.list.AuthorOf("bob"); got != other.me.ID {
 			t.Errorf("bob means %q, want the newcomer", got)
@@ -67,16 +67,16 @@ func TestThreatLeaversNameReused(t *testing.T) {
 	})
 	run(t, "extension on another machine", func(t *testing.T, w *world) {
 		alice := w.found()
-		bob := alice.invite(InviteRequest{Name: "bob", Until: time.Now().Add(time.Hour)})
+		bob := alice.invite(api.InviteRequest{Name: "bob", Until: time.Now().Add(time.Hour)})
 		w.check(bob.signMembership())
 		time.Sleep(2 * time.Hour)
-		laptop := w.join("laptop", alice.invite(InviteRequest{Name: "bob"}).list.Invitation())
+		laptop := w.join("laptop", alice.invite(api.InviteRequest{Name: "bob"}).list.Invitation())
 		w.check(laptop.signMembership())
 		if got := alice.list.AuthorOf("bob"); got != bob.me.ID {
 			t.Errorf("bob now means %s", w.NameOf(got))
 		}
 		suffixed := alice.list.Names()[laptop.me.ID]
-		if _, err := alice.Invite(t.Context(), InviteRequest{Name: suffixed}); !errors.Is(err, errdefs.ErrMemberExists) {
+		if _, err := alice.Invite(t.Context(), api.InviteRequest{Name: suffixed}); !errors.Is(err, api.ErrMemberExists) {
 			t.Errorf("inviting %s: got %v, want a refusal", suffixed, err)
 		}
 	})
@@ -116,9 +116,9 @@ func TestInvitedNames(t *testing.T) {
 	t.Parallel()
 	run(t, "omits removed and expired members", func(t *testing.T, w *world) {
 		alice := w.found()
-		alice.invite(InviteRequest{Name: "bob"})
-		alice.invite(InviteRequest{Name: "carol", Until: time.Now().Add(time.Minute)})
-		alice.invite(InviteRequest{Name: "ci"})
+		alice.invite(api.InviteRequest{Name: "bob"})
+		alice.invite(api.InviteRequest{Name: "carol", Until: time.Now().Add(time.Minute)})
+		alice.invite(api.InviteRequest{Name: "ci"})
 		w.check(alice.remove("bob"))
 		got, err := InvitedNames(w, w.Ledger, alice.me.ID, time.Now().Add(time.Hour))
 		if err != nil || !slices.Equal(got, []string{"ci"}) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
@@ -103,7 +103,7 @@ func TestLogAdmission(t *testing.T) {
 	unlisted.Founder = b.founder.ID
 	want := func(a *authortest.Author, leaves [][]byte, refusal string) {
 		t.Helper()
-		if err := b.CheckAppend(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, errdefs.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
+		if err := b.CheckAppend(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, api.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
 			t.Errorf("%v, want %q", err, refusal)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // maxOffered limits for how many partly downloaded logs the node caches the author's proof of belonging to the private
@@ -33,7 +33,7 @@ func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte)
 			why = listed.Name + " was removed from " + i.Network
 		}
 	}
-	return fmt.Errorf("%w: the log of %s is rejected: %s", errdefs.ErrNotMember, author, why)
+	return fmt.Errorf("%w: the log of %s is rejected: %s", api.ErrNotMember, author, why)
 }
 
 // recordOffered caches the member keys that author proves to hold in leaves, the encoded log entries that start at
@@ -75,10 +75,10 @@ func (l *List) Membership(ctx context.Context, host Host) (ledger.Statement, err
 	snap := l.snapshot.Load()
 	own := snap.member(i.publicKey())
 	if _, why := l.state(host); own == nil || isPermanent(why) {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotMember, why)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotMember, why)
 	}
 	if own.ReadOnly {
-		return nil, fmt.Errorf("%w: %s may only read in %s", errdefs.ErrReadOnlyMember, own.Name, i.Network)
+		return nil, fmt.Errorf("%w: %s may only read in %s", api.ErrReadOnlyMember, own.Name, i.Network)
 	}
 	if slices.Contains(snap.keysOf[me], keyID(i.publicKey())) {
 		return nil, nil

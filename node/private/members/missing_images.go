@@ -5,26 +5,20 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// MissingImage is a member's valid release that is not completely on this node.
-type MissingImage struct {
-	Ref    string `json:"ref"` // NAME/REPO:TAG, or NAME/REPO@DIGEST if the tag has moved on
-	Digest string `json:"digest"`
-	Size   int64  `json:"size"`
-}
 
 // MissingImages returns the named member's published images that this node lacks, each author's newest first. They may
 // be lost when the member is removed. It works only on the node of the network's founder.
-func (s *Service) MissingImages(ctx context.Context, name string) ([]MissingImage, error) {
+func (s *Service) MissingImages(ctx context.Context, name string) ([]api.MissingImage, error) {
 	if err := s.checkMayEdit(); err != nil {
 		return nil, err
 	}
-	keys, err := s.removableKeys(NormalizeName(name))
+	keys, err := s.removableKeys(api.NormalizeNetworkName(name))
 	if err != nil {
 		return nil, err
 	}
-	var missing []MissingImage
+	var missing []api.MissingImage
 	seen := map[string]bool{}
 	add := func(e *ledger.Entry) error {
 		r := e.Release
@@ -41,7 +35,7 @@ func (s *Service) MissingImages(ctx context.Context, name string) ([]MissingImag
 		}
 		if ref := s.deps.NameOf(e.Author) + "/" + r.Repo + version; !seen[ref] {
 			seen[ref] = true
-			missing = append(missing, MissingImage{Ref: ref, Digest: r.Image.Digest.String(), Size: r.Size})
+			missing = append(missing, api.MissingImage{Ref: ref, Digest: r.Image.Digest.String(), Size: r.Size})
 		}
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // keeperOf returns the author who holds a member name, and who keeps it if the same name is invited again. It returns
@@ -63,7 +63,7 @@ func (m *member) listedName() string {
 func (l *List) nameToList(invited ledger.Member) (string, error) {
 	snap, name := l.snapshot.Load(), invited.Name
 	if has := snap.current(name); has != nil && has.Until.IsZero() {
-		return "", fmt.Errorf("%w: %s is a member of %s already", errdefs.ErrMemberExists, name, l.Invitation().Network)
+		return "", fmt.Errorf("%w: %s is a member of %s already", api.ErrMemberExists, name, l.Invitation().Network)
 	}
 	if invited.ReadOnly || snap.keeperOf(name) != "" {
 		return name, nil
@@ -82,7 +82,7 @@ func (l *List) nameToList(invited ledger.Member) (string, error) {
 		return returningName(name, invited.Key), nil
 	}
 	return "", fmt.Errorf("%w: images were released as %s/REPO:TAG, and a new %[2]s would change what these names "+
-		"mean; invite another name, such as %[2]s2", errdefs.ErrMemberExists, name)
+		"mean; invite another name, such as %[2]s2", api.ErrMemberExists, name)
 }
 
 // mayHaveReleased reports whether author may have published an image. That is so if the author's log has a repository,

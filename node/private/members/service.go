@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -24,8 +24,8 @@ type Host interface {
 // A signer appends to this node's log. [signing.Signer] implements it.
 type signer interface {
 	AppendStatement(
-		ctx context.Context, st ledger.Statement, opts signing.Way, exists func() (uint64, bool, error),
-	) (signing.Appended, error)
+		ctx context.Context, st ledger.Statement, opts api.Way, exists func() (uint64, bool, error),
+	) (api.Said, error)
 }
 
 // ServiceDeps are the services that a [Service] uses.
@@ -52,9 +52,9 @@ func NewService(list *List, deps ServiceDeps) *Service {
 }
 
 // Network returns this node's status in the network.
-func (s *Service) Network() Network {
+func (s *Service) Network() api.Network {
 	i, snap := s.list.Invitation(), s.list.snapshot.Load()
-	n := Network{
+	n := api.Network{
 		Name:    s.list.cfg.LocalName,
 		Private: true,
 		Member:  i.Member,
@@ -76,13 +76,13 @@ func (s *Service) Network() Network {
 }
 
 // Members returns everyone who was ever invited, in the order of their invitations.
-func (s *Service) Members() []Member {
+func (s *Service) Members() []api.NetworkMember {
 	online := s.pollConnected()
 	snap, own := s.list.snapshot.Load(), s.list.Invitation().publicKey()
-	all := make([]Member, len(snap.members))
+	all := make([]api.NetworkMember, len(snap.members))
 	for i, m := range snap.members {
 		seen := s.list.seen.get(m.Key)
-		all[i] = Member{
+		all[i] = api.NetworkMember{
 			Name:    m.Name,
 			May:     snap.permissionOf(m),
 			State:   s.list.stateOf(m),

@@ -13,7 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
@@ -26,16 +26,16 @@ func TestOnlyFounderEdits(t *testing.T) {
 		invite, remove error
 	}{
 		{"new name", "alice", "carol", nil, nil},
-		{"existing name", "alice", "Bob", errdefs.ErrMemberExists, nil},
-		{"founder's name", "alice", "alice", errdefs.ErrMemberExists, errdefs.ErrBadRequest},
-		{"network's name", "alice", "acme", errdefs.ErrBadRequest, errdefs.ErrNoMember},
-		{"not the founder", "bob", "carol", errdefs.ErrNotFounder, errdefs.ErrNotFounder},
+		{"existing name", "alice", "Bob", api.ErrMemberExists, nil},
+		{"founder's name", "alice", "alice", api.ErrMemberExists, api.ErrBadRequest},
+		{"network's name", "alice", "acme", api.ErrBadRequest, api.ErrNoMember},
+		{"not the founder", "bob", "carol", api.ErrNotFounder, api.ErrNotFounder},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob"})
+			bob := alice.invite(api.InviteRequest{Name: "bob"})
 			n := map[string]*testNode{"alice": alice, "bob": bob}[tt.by]
-			if _, err := n.Invite(t.Context(), InviteRequest{Name: tt.member}); !errors.Is(err, tt.invite) {
+			if _, err := n.Invite(t.Context(), api.InviteRequest{Name: tt.member}); !errors.Is(err, tt.invite) {
 				t.Errorf("Invite: got %v, want %v", err, tt.invite)
 			}
 			if err := n.remove(tt.member); !errors.Is(err, tt.remove) {
@@ -62,10 +62,10 @@ func TestExpiry(t *testing.T) {
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob", Until: time.Now().Add(time.Hour)})
+			bob := alice.invite(api.InviteRequest{Name: "bob", Until: time.Now().Add(time.Hour)})
 			time.Sleep(tt.after)
 			if tt.renew {
-				w.check(bob.list.Renew(alice.invite(InviteRequest{Name: "bob"}).list.Invitation()))
+				w.check(bob.list.Renew(alice.invite(api.InviteRequest{Name: "bob"}).list.Invitation()))
 			}
 			if got := bob.Network().State; got != tt.state {
 				t.Errorf("state = %#v, want %#v", got, tt.state)
@@ -88,15 +88,15 @@ func TestWhoMayPublish(t *testing.T) {
 		want                         error
 	}{
 		{name: "member"},
-		{name: "read-only", readOnly: true, want: errdefs.ErrReadOnlyMember},
-		{name: "removed", removed: true, want: errdefs.ErrNotMember},
-		{name: "refused", refusal: "expired", want: errdefs.ErrNotMember},
+		{name: "read-only", readOnly: true, want: api.ErrReadOnlyMember},
+		{name: "removed", removed: true, want: api.ErrNotMember},
+		{name: "refused", refusal: "expired", want: api.ErrNotMember},
 		{name: "refused but connected", refusal: "expired", connected: true},
 		{name: "refused by an outdated list", refusal: errUnlisted.Error()},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob", ReadOnly: tt.readOnly})
+			bob := alice.invite(api.InviteRequest{Name: "bob", ReadOnly: tt.readOnly})
 			if tt.removed {
 				w.check(alice.remove("bob"))
 			}
@@ -125,11 +125,11 @@ func TestSubscribersSeeChanges(t *testing.T) {
 	}{
 		{"removal", func(n *testNode) error { return n.remove("bob") }, []bool{false}},
 		{"leaving", func(n *testNode) error { n.list.Leave(); return nil }, []bool{false}},
-		{"invitation", func(n *testNode) error { n.invite(InviteRequest{Name: "ci"}); return nil }, []bool{true}},
+		{"invitation", func(n *testNode) error { n.invite(api.InviteRequest{Name: "ci"}); return nil }, []bool{true}},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob"})
+			bob := alice.invite(api.InviteRequest{Name: "bob"})
 			var got []bool
 			alice.list.Subscribe(func() { got = append(got, alice.list.Admit(bob.key(), nil) == nil) })
 			w.check(tt.change(alice))
@@ -150,11 +150,11 @@ func TestRemovalKeepsKnownEntries(t *testing.T) {
 		want  error
 	}{
 		{"known entries", 0, nil},
-		{"one more", 1, errdefs.ErrNotMember},
+		{"one more", 1, api.ErrNotMember},
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob"})
+			bob := alice.invite(api.InviteRequest{Name: "bob"})
 			w.check(bob.signMembership())
 			w.check(alice.remove("bob"))
 			head, err := w.Ledger.Head(bob.me.ID)
@@ -180,7 +180,7 @@ func TestAuthorNames(t *testing.T) {
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob"})
+			bob := alice.invite(api.InviteRequest{Name: "bob"})
 			first, second := w.join(tt.first, bob.list.Invitation()), w.join(tt.second, bob.list.Invitation())
 			w.check(first.signMembership())
 			time.Sleep(time.Second)
@@ -211,9 +211,9 @@ func TestAuthorOfWaitsForLog(t *testing.T) {
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob"})
-			alice.invite(InviteRequest{Name: "carol"})
-			ci, start := alice.invite(InviteRequest{Name: "ci", ReadOnly: true}), time.Now()
+			bob := alice.invite(api.InviteRequest{Name: "bob"})
+			alice.invite(api.InviteRequest{Name: "carol"})
+			ci, start := alice.invite(api.InviteRequest{Name: "ci", ReadOnly: true}), time.Now()
 			signed := make(chan error, 1)
 			time.AfterFunc(time.Second, func() { signed <- bob.signMembership() })
 			if got := ci.list.AuthorOf(tt.member) == bob.me.ID; got != tt.found {
@@ -239,7 +239,7 @@ func TestPresence(t *testing.T) {
 	} {
 		run(t, tt.name, func(t *testing.T, w *world) {
 			alice := w.found()
-			bob := alice.invite(InviteRequest{Name: "bob"})
+			bob := alice.invite(api.InviteRequest{Name: "bob"})
 			w.check(alice.list.Admit(bob.key(), nil))
 			seen := time.Now()
 			alice.connected = map[peer.ID]ed25519.PublicKey{}

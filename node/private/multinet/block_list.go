@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // A BlockList keeps the user's blocklist identical in all networks. Each network stores its own copy of an entry, so
@@ -23,7 +23,7 @@ type BlockList struct {
 }
 
 // Blocks returns all blocklist entries, newest first. Entries made in another private network are named NETWORK/NAME.
-func (l BlockList) Blocks() (all []authorlog.Block) {
+func (l BlockList) Blocks() (all []api.Block) {
 	names := map[string]string{}
 	for _, n := range l.Networks {
 		if n.Err != nil || !n.Private {
@@ -46,10 +46,10 @@ func (l BlockList) Blocks() (all []authorlog.Block) {
 
 // Block adds req.Target to the blocklist of every network. If some networks fail, the error names those networks, and
 // the block stays in effect in the rest.
-func (l BlockList) Block(ctx context.Context, req retention.BlockRequest) (authorlog.Block, error) {
-	loc, err := Locate(ctx, l.Networks, LocateRequest{Target: req.Target, Default: l.Current.Name})
+func (l BlockList) Block(ctx context.Context, req api.BlockRequest) (api.Block, error) {
+	loc, err := Locate(ctx, l.Networks, api.LocateRequest{Target: req.Target, Default: l.Current.Name})
 	if err != nil {
-		return authorlog.Block{}, err
+		return api.Block{}, err
 	}
 	origin := l.Current
 	if i := slices.IndexFunc(l.Networks, func(n Network) bool { return n.Name == loc.Network }); i >= 0 {
@@ -70,9 +70,9 @@ func (l BlockList) Block(ctx context.Context, req retention.BlockRequest) (autho
 }
 
 // Unblock removes a target from the blocklists of all networks.
-func (l BlockList) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
+func (l BlockList) Unblock(ctx context.Context, target string) (api.Block, error) {
 	listed := l.Blocks()
-	if i := slices.IndexFunc(listed, func(b authorlog.Block) bool { return b.Name == target }); i >= 0 {
+	if i := slices.IndexFunc(listed, func(b api.Block) bool { return b.Name == target }); i >= 0 {
 		target = listed[i].ID
 	}
 	b, err := l.Current.Blocks.Unblock(ctx, target)

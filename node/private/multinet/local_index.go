@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/author/talk"
 	"github.com/dockchains/dockchain/node/image"
@@ -91,7 +91,7 @@ func (x LocalIndex) HasAuthor(ctx context.Context, id string) (bool, error) {
 
 // HasThread reports whether this network knows the discussion thread with the given ID.
 func (x LocalIndex) HasThread(ctx context.Context, id string) (bool, error) {
-	_, err := x.Talk.Threads(ctx, talk.Request{Thread: id})
+	_, err := x.Talk.Threads(ctx, api.TalkRequest{Thread: id})
 	return err == nil, ignoreUnknown(err)
 }
 
@@ -105,7 +105,7 @@ func (x LocalIndex) Unreleased(ctx context.Context, name string) (digest.Digest,
 // ignoreUnknown returns nil if err means that an image name is unknown or malformed, and err otherwise. Such errors
 // are left for the user's actual request to report, after its network has been chosen.
 func ignoreUnknown(err error) error {
-	if errdefs.IsNoRelease(err) {
+	if api.IsNoRelease(err) {
 		return nil
 	}
 	return err

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // fakeIndex gives the same answer for every id.
@@ -34,30 +34,30 @@ func TestLocate(t *testing.T) {
 		released = fakeIndex{image: Presence{Released: true}}
 		signed   = fakeIndex{image: Presence{Released: true, Signed: true}}
 		knows    = fakeIndex{hasID: true}
-		inAcme   = &Location{Network: "acme", Target: d}
+		inAcme   = &api.Location{Network: "acme", Target: d}
 	)
 	type in = [3]fakeIndex // public, acme, beta
-	type req = LocateRequest
+	type req = api.LocateRequest
 	for name, tt := range map[string]struct {
 		req  req
 		in   in
-		want *Location // nil: ambiguous
+		want *api.Location // nil: ambiguous
 	}{
-		"unknown":         {req{d, ToSign, ""}, in{}, &Location{Target: d}},
-		"private release": {req{d, ToSign, ""}, in{pushed, released}, inAcme},
-		"pushed to both":  {req{d, ToSign, ""}, in{pushed, pushed}, inAcme},
-		"pushed name":     {req{"me/app:1", ToSign, ""}, in{pushed, released}, inAcme},
-		"other name":      {req{"me/app:1", ToSign, ""}, in{released, released}, &Location{Target: "me/app:1"}},
-		"push not public": {req{d, ToSign, "acme"}, in{pushed}, &Location{Target: d}},
-		"public release":  {req{d, ToSign, "acme"}, in{released, pushed}, &Location{"public", d, nil}},
-		"tie":             {req{d, ToSign, "acme"}, in{released, released}, &Location{"acme", d, []string{"public"}}},
-		"two private":     {req{d, ToSign, ""}, in{pushed, released, released}, nil},
-		"read either":     {req{d, ToRead, ""}, in{{}, released, released}, &Location{"acme", d, []string{"beta"}}},
-		"revoke own":      {req{d, ToRevoke, ""}, in{released, signed}, inAcme},
-		"remove copy":     {req{d, ToRemove, ""}, in{released, pulled}, inAcme},
-		"author":          {req{author + "/a", ToSign, ""}, in{{}, knows}, &Location{"acme", author + "/a", nil}},
-		"lookalike":       {req{author, ToRead, ""}, in{knows, knows}, nil},
-		"thread":          {req{"k3f9q2", ToTalk, ""}, in{{}, knows}, &Location{"acme", "k3f9q2", nil}},
+		"unknown":         {req{d, api.ToSign, ""}, in{}, &api.Location{Target: d}},
+		"private release": {req{d, api.ToSign, ""}, in{pushed, released}, inAcme},
+		"pushed to both":  {req{d, api.ToSign, ""}, in{pushed, pushed}, inAcme},
+		"pushed name":     {req{"me/app:1", api.ToSign, ""}, in{pushed, released}, inAcme},
+		"other name":      {req{"me/app:1", api.ToSign, ""}, in{released, released}, &api.Location{Target: "me/app:1"}},
+		"push not public": {req{d, api.ToSign, "acme"}, in{pushed}, &api.Location{Target: d}},
+		"public release":  {req{d, api.ToSign, "acme"}, in{released, pushed}, &api.Location{"public", d, nil}},
+		"tie":             {req{d, api.ToSign, "acme"}, in{released, released}, &api.Location{"acme", d, []string{"public"}}},
+		"two private":     {req{d, api.ToSign, ""}, in{pushed, released, released}, nil},
+		"read either":     {req{d, api.ToRead, ""}, in{{}, released, released}, &api.Location{"acme", d, []string{"beta"}}},
+		"revoke own":      {req{d, api.ToRevoke, ""}, in{released, signed}, inAcme},
+		"remove copy":     {req{d, api.ToRemove, ""}, in{released, pulled}, inAcme},
+		"author":          {req{author + "/a", api.ToSign, ""}, in{{}, knows}, &api.Location{"acme", author + "/a", nil}},
+		"lookalike":       {req{author, api.ToRead, ""}, in{knows, knows}, nil},
+		"thread":          {req{"k3f9q2", api.ToTalk, ""}, in{{}, knows}, &api.Location{"acme", "k3f9q2", nil}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -67,7 +67,7 @@ func TestLocate(t *testing.T) {
 				{Name: "beta", Private: true, Index: tt.in[2]},
 			}, tt.req)
 			if tt.want == nil {
-				if !errors.Is(err, errdefs.ErrBadRequest) {
+				if !errors.Is(err, api.ErrBadRequest) {
 					t.Errorf("got %+v, %v; want a refusal", got, err)
 				}
 			} else if diff := cmp.Diff(*tt.want, got); diff != "" || err != nil {
@@ -82,7 +82,7 @@ func TestLocateWithBrokenNetwork(t *testing.T) {
 	t.Parallel()
 	for p, want := range map[Presence]error{{Stored: true}: io.EOF, {Released: true}: nil} {
 		networks := []Network{{Name: "public", Index: fakeIndex{image: p}}, {Name: "acme", Err: io.EOF}}
-		req := LocateRequest{Target: digest.FromString("app").String(), Purpose: ToSign}
+		req := api.LocateRequest{Target: digest.FromString("app").String(), Purpose: api.ToSign}
 		if _, err := Locate(t.Context(), networks, req); !errors.Is(err, want) {
 			t.Errorf("%+v: got %v, want %v", p, err, want)
 		}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // A Network is one of the peer-to-peer networks that a node has joined. In a []Network, the node's default network
@@ -41,8 +41,8 @@ type Presence struct {
 
 // A BlockStore holds the blocklist of one network. [retention.Collector] implements it.
 type BlockStore interface {
-	Block(context.Context, retention.BlockRequest) (authorlog.Block, error)
-	Unblock(ctx context.Context, target string) (authorlog.Block, error)
+	Block(context.Context, api.BlockRequest) (api.Block, error)
+	Unblock(ctx context.Context, target string) (api.Block, error)
 	BlockRecords() []authorlog.BlockRecord
 	AdoptBlock(context.Context, authorlog.BlockRecord) error
 }

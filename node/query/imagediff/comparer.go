@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -71,13 +71,13 @@ type openImage struct {
 // registry or Docker. It skips the trust policy, because users compare an image before they decide to sign it.
 // insecure allows plain HTTP and unverified TLS for registries.
 func (c *Comparer) open(
-	ctx context.Context, lease *blobs.Lease, target string, insecure bool, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, target string, insecure bool, report func(api.Progress),
 ) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
 	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net != nil && !insecure
 	switch {
 	case target == "":
-		return img, fmt.Errorf("%w: an image is missing", errdefs.ErrBadRequest)
+		return img, fmt.Errorf("%w: an image is missing", api.ErrBadRequest)
 	case isThirdParty && (inRegistry || (!trustpolicy.IsSource(target) && strings.Contains(name, "@"))):
 		return c.openUpstream(ctx, name)
 	case trustpolicy.IsSource(target):
@@ -86,12 +86,12 @@ func (c *Comparer) open(
 	c.deps.Syncer.RequireImage(ctx, target)
 	t, notReleased := c.deps.Catalog.MovedTarget(target)
 	if notReleased == nil {
-		if img, notReleased = c.openRelease(ctx, t); !errdefs.IsNoRelease(notReleased) || t.Magnet != nil {
+		if img, notReleased = c.openRelease(ctx, t); !api.IsNoRelease(notReleased) || t.Magnet != nil {
 			return img, notReleased
 		}
 	}
 	img, err = c.openImported(ctx, lease, target, insecure, report)
-	switch isAbsent := errdefs.IsNoRelease(err) || errors.Is(err, errdefs.ErrNoEngine); {
+	switch isAbsent := api.IsNoRelease(err) || errors.Is(err, api.ErrNoEngine); {
 	case isAbsent && isThirdParty:
 		return c.openUpstream(ctx, name)
 	case isAbsent && c.deps.Puller.IsThirdParty(name):
@@ -105,14 +105,14 @@ func (c *Comparer) open(
 // openSide opens target, one of the two images that req compares. If the image is in Docker and some of its platforms
 // are missing there, it opens only req.Platform.
 func (c *Comparer) openSide(
-	ctx context.Context, lease *blobs.Lease, target string, req DiffRequest, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, target string, req api.DiffRequest, report func(api.Progress),
 ) (openImage, error) {
 	img, err := c.open(ctx, lease, target, req.Insecure, report)
-	if !errors.Is(err, transport.ErrSomePlatforms) || req.Platform == "" {
+	if !errors.Is(err, api.ErrSomePlatforms) || req.Platform == "" {
 		return img, err
 	}
 	root, err := c.deps.Publisher.ImportPlatform(ctx, lease, target, req.Platform, report)
-	return openImage{root: root, open: c.openLocalBlob, source: target}, errdefs.SpaceError(err)
+	return openImage{root: root, open: c.openLocalBlob, source: target}, api.SpaceError(err)
 }
 
 func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
@@ -121,16 +121,16 @@ func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadClo
 }
 
 func (c *Comparer) openImported(
-	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(api.Progress),
 ) (openImage, error) {
 	root, err := c.deps.Publisher.Import(ctx, lease, source, insecure, report)
-	return openImage{root: root, open: c.openLocalBlob, source: source}, errdefs.SpaceError(err)
+	return openImage{root: root, open: c.openLocalBlob, source: source}, api.SpaceError(err)
 }
 
 func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return openImage{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return openImage{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	got, err := c.peek(ctx, name)
 	return openImage{root: got.Root, name: ref.Name(), open: func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
@@ -207,7 +207,7 @@ func (img openImage) readVerified(ctx context.Context, d image.Descriptor) ([]by
 	case len(b) > image.MaxManifest:
 		return nil, fmt.Errorf("%s: %w", d.Digest, image.ErrTooLarge)
 	case d.Digest.Algorithm().FromBytes(b) != d.Digest:
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrDamaged, d.Digest)
+		return nil, fmt.Errorf("%w: %s", api.ErrDamaged, d.Digest)
 	}
 	return b, nil
 }
@@ -221,12 +221,12 @@ func (img openImage) document(ctx context.Context, d image.Descriptor) (*image.D
 }
 
 // openTar returns the uncompressed tar stream of the layer d.
-func (img openImage) openTar(ctx context.Context, d image.Descriptor, report func(transfers.Progress)) (io.ReadCloser, error) {
+func (img openImage) openTar(ctx context.Context, d image.Descriptor, report func(api.Progress)) (io.ReadCloser, error) {
 	packed, err := img.open(ctx, d.Digest)
 	if err != nil {
 		return nil, err
 	}
-	plain, _, err := transport.Unpacked(&progressReader{packed, transfers.Progress{Step: "compare", Item: d.Digest.String(), Total: d.Size}, report})
+	plain, _, err := transport.Unpacked(&progressReader{packed, api.Progress{Step: "compare", Item: d.Digest.String(), Total: d.Size}, report})
 	if err != nil {
 		return nil, errors.Join(err, packed.Close())
 	}
@@ -242,8 +242,8 @@ func (u layerReader) Close() error { return u.close() }
 
 type progressReader struct {
 	io.Reader
-	transfers.Progress
-	report func(transfers.Progress)
+	api.Progress
+	report func(api.Progress)
 }
 
 func (c *progressReader) Read(b []byte) (int, error) {

@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -51,23 +51,16 @@ func (img openImage) manifest(ctx context.Context, d image.Descriptor) (m manife
 		return m, err
 	}
 	if m.Config == nil || slices.ContainsFunc(m.Layers, func(l image.Descriptor) bool { return !image.IsLayer(l.MediaType) }) {
-		return m, fmt.Errorf("%w: %s is an artifact or is encrypted, and has no files to compare", errdefs.ErrBadRequest, d.Digest)
+		return m, fmt.Errorf("%w: %s is an artifact or is encrypted, and has no files to compare", api.ErrBadRequest, d.Digest)
 	}
 	b, err := img.readVerified(ctx, *m.Config)
 	if err != nil {
 		return m, err
 	}
 	if err := json.Unmarshal(b, &m.config); err != nil {
-		return m, fmt.Errorf("%w: the config of %s: %w", errdefs.ErrBadRequest, d.Digest, err)
+		return m, fmt.Errorf("%w: the config of %s: %w", api.ErrBadRequest, d.Digest, err)
 	}
 	return m, nil
-}
-
-// Setting is a config value that differs between two images. Values are JSON, or "" if unset.
-type Setting struct {
-	Name string `json:"name"`
-	Was  string `json:"was"`
-	Is   string `json:"is"`
 }
 
 // defaultPath is the PATH that container engines use if the image sets none.
@@ -112,12 +105,12 @@ func (c config) metadata() map[string]any {
 	return all
 }
 
-func diffSettings(a, b map[string]any) (all []Setting) {
+func diffSettings(a, b map[string]any) (all []api.Setting) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if was, is := toJSON(a[name]), toJSON(b[name]); was != is {
-			all = append(all, Setting{name, was, is})
+			all = append(all, api.Setting{name, was, is})
 		}
 	}
 	return all

@@ -8,65 +8,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/fsdiff"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// Verdicts of a comparison, from most to least similar.
-const (
-	Same           = "same"
-	SameFiles      = "same files"
-	SameButForLogs = "same but for logs"
-	Different      = "different"
-)
-
 func worse(a, b string) string {
-	all := []string{Same, SameFiles, SameButForLogs, Different}
+	all := []string{api.Same, api.SameFiles, api.SameButForLogs, api.Different}
 	return all[max(0, slices.Index(all, a), slices.Index(all, b))]
 }
 
-// DiffRequest names two images: releases, names in other registries, or sources as in a PublishRequest.
-type DiffRequest struct {
-	From     string `json:"from"`
-	To       string `json:"to"`
-	Platform string `json:"platform,omitempty"` // the only platform to compare; "" means all that both images have
-	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
-	// Thorough verifies layers instead of trusting the diff IDs in the image configs to identify common base layers.
-	Thorough bool `json:"thorough,omitempty"`
-	Limit    int  `json:"limit,omitempty"` // maximum number of files listed for each differing platform; 0 means all
-}
-
-// Diff describes how the second of two images differs from the first.
-type Diff struct {
-	Answer    string         `json:"answer"` // overall result: same, same files, same but for logs, or different
-	From      string         `json:"from"`   // digest of the first image
-	To        string         `json:"to"`     // digest of the second image
-	Platforms []PlatformDiff `json:"platforms"`
-	OnlyFrom  []string       `json:"only_from,omitempty"` // platforms of the first image that were not compared
-	OnlyTo    []string       `json:"only_to,omitempty"`   // platforms of the second image that were not compared
-	// SameStored means that the second image, or one of its platforms, is just the first image under another name
-	// rather than a rebuild. Only a thorough comparison checks this.
-	SameStored bool `json:"same_stored,omitempty"`
-}
-
-// FileDiff is a file that differs.
-type FileDiff = fsdiff.Difference
-
-// PlatformDiff is the result of comparing one platform of two images.
-type PlatformDiff struct {
-	Platform     string     `json:"platform"`
-	Answer       string     `json:"answer"`
-	Compared     int        `json:"compared"`                // number of files and directories compared
-	UnreadLayers int        `json:"unread_layers,omitempty"` // common base layers that were skipped and not counted
-	Differing    int        `json:"differing"`               // number of files that differ
-	Files        []FileDiff `json:"files,omitempty"`         // the files that differ, with logs last
-	Starts       []Setting  `json:"starts,omitempty"`        // differences in runtime settings, such as Entrypoint
-	Remarks      []Setting  `json:"remarks,omitempty"`       // differences in labels, history and times, which do not affect the answer
-}
-
 // Diff compares two images.
-func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transfers.Progress)) (Diff, error) {
+func (c *Comparer) Diff(ctx context.Context, req api.DiffRequest, report func(api.Progress)) (api.Diff, error) {
 	report = transfers.Reporter(report)
 	lease := c.deps.Blobs.NewLease()
 	defer lease.Release()
@@ -82,10 +35,10 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 			chosen[i], err = filterPlatform(all[i], req.Platform)
 		}
 		if err != nil {
-			return Diff{}, fmt.Errorf("opening %.200s: %w", target, err)
+			return api.Diff{}, fmt.Errorf("opening %.200s: %w", target, err)
 		}
 	}
-	out := Diff{From: sides[0].root.Digest.String(), To: sides[1].root.Digest.String(), OnlyFrom: namesOf(all[0]), OnlyTo: namesOf(all[1])}
+	out := api.Diff{From: sides[0].root.Digest.String(), To: sides[1].root.Digest.String(), OnlyFrom: namesOf(all[0]), OnlyTo: namesOf(all[1])}
 	var skipped error
 	for _, a := range chosen[0] {
 		i := slices.IndexFunc(chosen[1], func(b platform) bool { return a.name == b.name || len(chosen[0])+len(chosen[1]) == 2 })
@@ -101,30 +54,30 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 			skipped = err // the result lists the platform as not compared
 			continue
 		}
-		if _, isKnown := errdefs.Lookup(err); errors.Is(err, fsdiff.ErrLayer) && !isKnown {
-			err = fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		if _, isKnown := api.Lookup(err); errors.Is(err, fsdiff.ErrLayer) && !isKnown {
+			err = fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		if err != nil {
-			return Diff{}, err
+			return api.Diff{}, err
 		}
 		out.Platforms, out.Answer = append(out.Platforms, p), worse(out.Answer, p.Answer)
 		out.OnlyFrom = slices.DeleteFunc(out.OnlyFrom, func(name string) bool { return name == a.name })
 		out.OnlyTo = slices.DeleteFunc(out.OnlyTo, func(name string) bool { return name == b.name })
 	}
 	if len(out.Platforms) == 0 && skipped != nil {
-		return Diff{}, skipped
+		return api.Diff{}, skipped
 	}
 	if len(out.Platforms) == 0 {
-		return Diff{}, fmt.Errorf("%w: the images have no platform in common: %s, and %s", errdefs.ErrNotFound,
+		return api.Diff{}, fmt.Errorf("%w: the images have no platform in common: %s, and %s", api.ErrNotFound,
 			strings.Join(out.OnlyFrom, ", "), strings.Join(out.OnlyTo, ", "))
 	}
 	return out, nil
 }
 
 func (c *Comparer) diffPlatform(
-	ctx context.Context, sides [2]openImage, pair [2]platform, req DiffRequest, report func(transfers.Progress),
-) (PlatformDiff, error) {
-	out := PlatformDiff{Platform: pair[0].name, Answer: Same}
+	ctx context.Context, sides [2]openImage, pair [2]platform, req api.DiffRequest, report func(api.Progress),
+) (api.PlatformDiff, error) {
+	out := api.PlatformDiff{Platform: pair[0].name, Answer: api.Same}
 	if pair[0].manifest.Digest == pair[1].manifest.Digest {
 		return out, nil
 	}
@@ -136,7 +89,7 @@ func (c *Comparer) diffPlatform(
 			return out, err
 		}
 		if configs[i] = m.config; len(m.config.RootFS.DiffIDs) != len(m.Layers) {
-			return out, fmt.Errorf("%w: %s has %d layers, but its config lists %d", errdefs.ErrBadRequest,
+			return out, fmt.Errorf("%w: %s has %d layers, but its config lists %d", api.ErrBadRequest,
 				pair[i].manifest.Digest, len(m.Layers), len(m.config.RootFS.DiffIDs))
 		}
 		for n, l := range m.Layers {
@@ -156,16 +109,16 @@ func (c *Comparer) diffPlatform(
 	}
 	out.Starts = diffSettings(configs[0].runtimeSettings(), configs[1].runtimeSettings())
 	out.Remarks = diffSettings(configs[0].metadata(), configs[1].metadata())
-	out.setFiles(r, req.Limit)
+	setFiles(&out, r, req.Limit)
 	return out, nil
 }
 
 // setFiles copies the file differences from r to p, and sets the verdict p.Answer. If that is Different and limit is
 // positive, it keeps at most limit files.
-func (p *PlatformDiff) setFiles(r fsdiff.Result, limit int) {
+func setFiles(p *api.PlatformDiff, r fsdiff.Result, limit int) {
 	p.Compared, p.UnreadLayers, p.Differing = r.Files, r.Unread, len(r.Differences)
-	var logs []FileDiff
-	p.Files = slices.DeleteFunc(r.Differences, func(d FileDiff) bool {
+	var logs []fsdiff.Difference
+	p.Files = slices.DeleteFunc(r.Differences, func(d fsdiff.Difference) bool {
 		if d.Log {
 			logs = append(logs, d)
 		}
@@ -173,13 +126,13 @@ func (p *PlatformDiff) setFiles(r fsdiff.Result, limit int) {
 	})
 	switch {
 	case len(p.Files)+len(p.Starts) > 0:
-		p.Answer = Different
+		p.Answer = api.Different
 	case len(logs) > 0:
-		p.Answer = SameButForLogs
+		p.Answer = api.SameButForLogs
 	default:
-		p.Answer = SameFiles
+		p.Answer = api.SameFiles
 	}
-	if p.Files = append(p.Files, logs...); limit > 0 && p.Answer == Different {
+	if p.Files = append(p.Files, logs...); limit > 0 && p.Answer == api.Different {
 		p.Files = p.Files[:min(limit, len(p.Files))]
 	}
 }

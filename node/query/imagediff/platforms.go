@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -29,7 +29,7 @@ func (img openImage) platforms(ctx context.Context) (all []platform, err error) 
 		d, name := next[0], ""
 		switch {
 		case n == maxManifests:
-			return nil, fmt.Errorf("%w: the image has more than %d manifests", errdefs.ErrBadRequest, maxManifests)
+			return nil, fmt.Errorf("%w: the image has more than %d manifests", api.ErrBadRequest, maxManifests)
 		case image.IsIndex(d.MediaType):
 			doc, err := img.document(ctx, d)
 			if err != nil {
@@ -61,7 +61,7 @@ func (img openImage) platforms(ctx context.Context) (all []platform, err error) 
 		})
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%w: it has no platform, so it is not a runnable image", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: it has no platform, so it is not a runnable image", api.ErrBadRequest)
 	}
 	return all, nil
 }
@@ -82,12 +82,12 @@ func filterPlatform(all []platform, chosen string) ([]platform, error) {
 	}
 	wanted, err := image.ParsePlatform(chosen)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	name := trimDefaultVariant(image.FormatPlatform(wanted))
 	some := slices.DeleteFunc(slices.Clone(all), func(p platform) bool { return !p.matches(name) && !strings.HasPrefix(p.name, name+"/") })
 	if len(some) == 0 {
-		return nil, fmt.Errorf("%w: it is not for %s, but for %s", errdefs.ErrNotFound, name, strings.Join(namesOf(all), ", "))
+		return nil, fmt.Errorf("%w: it is not for %s, but for %s", api.ErrNotFound, name, strings.Join(namesOf(all), ", "))
 	}
 	return some, nil
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
@@ -108,7 +108,7 @@ func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, use
 	if img.name == "" {
 		return newRecipe()
 	}
-	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
+	list, err := []image.Descriptor(nil), api.ErrNotFound
 	if useNetwork {
 		req := mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true}
 		var got mirror.ReferrersResult
@@ -193,7 +193,7 @@ func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 }
 
 // Describe fills in the source that the release s was built from, and the preceding release. It uses only local data.
-func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
+func (c *Comparer) Describe(ctx context.Context, s *api.Shown) {
 	t, err := c.deps.Catalog.MovedTarget(s.Ref)
 	if err != nil || s.Shared != nil {
 		return

@@ -13,41 +13,21 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// RebuildRequest asks for a script that rebuilds an image from source.
-type RebuildRequest struct {
-	Target   string `json:"target"`             // the image: a release, a name in another registry, or a source to publish
-	Platform string `json:"platform,omitempty"` // the platform to rebuild; "" means all, if the builder supports that
-	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
-	With     string `json:"with,omitempty"`     // the builder: docker (default), buildx or buildah
-	Source   string `json:"source,omitempty"`   // URL of a git repository; overrides the image's provenance
-	Revision string `json:"revision,omitempty"` // git commit; overrides the image's provenance
-}
-
-// Rebuild describes how to rebuild an image from source and compare the result with the original.
-type Rebuild struct {
-	Source   string `json:"source"`   // URL of a git repository
-	Revision string `json:"revision"` // the git commit, branch or tag to build
-	Says     string `json:"says"`     // where the source and revision were found
-	Script   string `json:"script"`   // POSIX shell script that rebuilds and compares the image
-	// Warnings names the parts of the build that the script cannot reproduce, one on each line.
-	Warnings string `json:"warnings,omitempty"`
-}
-
 // Rebuild generates a script that rebuilds an image from source. It does not run the script.
-func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(transfers.Progress)) (Rebuild, error) {
+func (c *Comparer) Rebuild(ctx context.Context, req api.RebuildRequest, report func(api.Progress)) (api.Rebuild, error) {
 	b := build{builder: cmp.Or(strings.ToLower(typed.Word(req.With)), "docker"), image: strings.TrimSpace(req.Target), insecure: req.Insecure}
 	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.builder) {
-		return Rebuild{}, fmt.Errorf("%w: the builder must be docker, buildx or buildah, not %.40q", errdefs.ErrBadRequest, req.With)
+		return api.Rebuild{}, fmt.Errorf("%w: the builder must be docker, buildx or buildah, not %.40q", api.ErrBadRequest, req.With)
 	}
 	lease := c.deps.Blobs.NewLease()
 	defer lease.Release()
 	img, err := c.open(ctx, lease, b.image, req.Insecure, transfers.Reporter(report))
 	if err != nil {
-		return Rebuild{}, err
+		return api.Rebuild{}, err
 	}
 	lease.AddImage(img.root.Digest)
 	all, err := img.platforms(ctx)
@@ -55,12 +35,12 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 		all, err = filterPlatform(all, req.Platform)
 	}
 	if err != nil {
-		return Rebuild{}, err
+		return api.Rebuild{}, err
 	}
 	p := defaultPlatform(all)
 	m, err := img.manifest(ctx, p.manifest)
 	if err != nil {
-		return Rebuild{}, err
+		return api.Rebuild{}, err
 	}
 	b.recipe = c.recipeOf(ctx, img, p, m, true)
 	b.addImageHints(m, len(all) == 1)
@@ -78,13 +58,13 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	}
 	switch {
 	case ctx.Err() != nil:
-		return Rebuild{}, context.Cause(ctx)
+		return api.Rebuild{}, context.Cause(ctx)
 	case b.url == "":
-		return Rebuild{}, fmt.Errorf("%w: no source is known from provenance in or beside the image, from logs, "+
+		return api.Rebuild{}, fmt.Errorf("%w: no source is known from provenance in or beside the image, from logs, "+
 			"or from labels; name it with --source URL --revision COMMIT",
-			errdefs.ErrNotFound)
+			api.ErrNotFound)
 	case b.revision == "":
-		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", errdefs.ErrNotFound, b.claimedBy, b.url)
+		return api.Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", api.ErrNotFound, b.claimedBy, b.url)
 	}
 	if b.platforms, b.defaultPlatform = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // the image names no platform
 		b.platforms = []string{hostPlatform}
@@ -95,9 +75,9 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	b.isDockerFormat, b.name = m.MediaType != ocispec.MediaTypeImageManifest, cmp.Or(img.name, b.image)
 	script, err := b.script()
 	if err != nil {
-		return Rebuild{}, fmt.Errorf("%w: by %s, %w", errdefs.ErrBadRequest, b.claimedBy, err)
+		return api.Rebuild{}, fmt.Errorf("%w: by %s, %w", api.ErrBadRequest, b.claimedBy, err)
 	}
-	return Rebuild{b.url, b.revision, b.claimedBy, script, strings.Join(b.warnings, "\n")}, nil
+	return api.Rebuild{b.url, b.revision, b.claimedBy, script, strings.Join(b.warnings, "\n")}, nil
 }
 
 // addImageHints adds build arguments and the base image that r lacks, from m's history and annotations. The annotated

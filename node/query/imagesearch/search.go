@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/remotesearch"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -60,7 +60,7 @@ type Deps struct {
 // These are the methods of package seed that this package uses.
 type (
 	imageRecords interface {
-		FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found)
+		FillLocalStatus(ih metainfo.Infohash, f *api.Found)
 	}
 	imageSeeder interface {
 		FindHolders(ctx context.Context, ih metainfo.Infohash)
@@ -79,21 +79,21 @@ type Service struct {
 func New(cfg Config, deps Deps) Service { return Service{cfg, deps} }
 
 // Search returns the results and the total of [Service.SearchPage].
-func (x Service) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
+func (x Service) Search(ctx context.Context, req api.SearchRequest) ([]api.Found, int, error) {
 	page, err := x.SearchPage(ctx, req)
 	return page.Results, page.Total, err
 }
 
 // SearchPage returns a page of matching images. It uses the network only if req.Remote or req.Site is set.
-func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (SearchPage, error) {
+func (x Service) SearchPage(ctx context.Context, req api.SearchRequest) (api.SearchPage, error) {
 	q, err := x.query(ctx, req)
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
 	var cached []cachedHit
 	if req.Cached {
 		if cached, err = x.searchCache(ctx, q, req.Site); err != nil {
-			return SearchPage{}, err
+			return api.SearchPage{}, err
 		}
 	}
 	if x.deps.Seeker != nil {
@@ -101,8 +101,8 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 	}
 	lag := x.deps.Catalog.Lag() // before the search, which may miss what is indexed meanwhile
 	state := x.remoteState(ctx, q, req.Query)
-	var page SearchPage
-	if req.Remote && state == RemoteAvailable {
+	var page api.SearchPage
+	if req.Remote && state == api.RemoteAvailable {
 		page, err = x.searchEverywhere(ctx, q, cached)
 	} else {
 		page, err = x.searchHere(ctx, q, cached)
@@ -110,11 +110,11 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 			err = x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author))
 		}
 		if state != "" {
-			page.Remote = &RemoteSearch{State: state}
+			page.Remote = &api.RemoteSearch{State: state}
 		}
 	}
 	if page.Remote != nil && q.Author == "" && !x.deps.Quotas.Partial() {
-		page.Remote = page.remoteForOversizedLogs()
+		page.Remote = remoteForOversizedLogs(page)
 	}
 	if lag.Total > 0 {
 		page.Indexing = &lag
@@ -123,17 +123,17 @@ func (x Service) SearchPage(ctx context.Context, req authorlog.SearchRequest) (S
 }
 
 // searchHere returns a page of the cached hits and those of the local index.
-func (x Service) searchHere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
+func (x Service) searchHere(ctx context.Context, q index.Query, cached []cachedHit) (api.SearchPage, error) {
 	if len(cached) > 0 || x.cfg.FullIndex {
 		local, err := x.searchLocal(ctx, q)
 		if err != nil {
-			return SearchPage{}, err
+			return api.SearchPage{}, err
 		}
 		return x.pageOf(ctx, q, cached, local)
 	}
 	hits, total, err := x.searchIndex(ctx, q)
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
 	return x.page(ctx, q, hits, total, nil)
 }
@@ -145,10 +145,10 @@ func upToPage(q index.Query) index.Query {
 }
 
 // query converts req to a query of the index.
-func (x Service) query(ctx context.Context, req authorlog.SearchRequest) (index.Query, error) {
+func (x Service) query(ctx context.Context, req api.SearchRequest) (index.Query, error) {
 	q, err := parseQuery(x.normalizeNames(req.Query))
 	if err != nil {
-		return q, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return q, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	q.Group, q.NamedAuthor = req.Group, x.namedAuthor(q.Text)
 	q.Line = (req.Group || req.Line) && q.Tag != "" && !slices.Contains(strings.Fields(req.Query), "tag:"+q.Tag)
@@ -177,7 +177,7 @@ func (x Service) query(ctx context.Context, req authorlog.SearchRequest) (index.
 func (x Service) searchIndex(ctx context.Context, q index.Query) ([]index.Hit, int, error) {
 	hits, total, err := x.deps.Index.Search(ctx, q)
 	if errors.Is(err, index.ErrBadQuery) {
-		err = fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		err = fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return hits, total, err
 }
@@ -185,15 +185,15 @@ func (x Service) searchIndex(ctx context.Context, q index.Query) ([]index.Hit, i
 // page converts hits to results. Hits that are not in remote come from the local index.
 func (x Service) page(
 	ctx context.Context, q index.Query, hits []index.Hit, total int, remote remoteResults,
-) (SearchPage, error) {
+) (api.SearchPage, error) {
 	shared, err := x.sharedAmong(ctx, hits)
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
-	page := SearchPage{Total: total, Results: make([]authorlog.Found, 0, len(hits))}
+	page := api.SearchPage{Total: total, Results: make([]api.Found, 0, len(hits))}
 	behind := map[ledger.AuthorID]string{}
 	for _, h := range hits {
-		var f authorlog.Found
+		var f api.Found
 		switch ref := h.Ref(); {
 		case remote[ref] != nil:
 			f, err = x.remoteResult(ctx, h, remote[ref])
@@ -211,7 +211,7 @@ func (x Service) page(
 			continue
 		}
 		if err != nil {
-			return SearchPage{}, err
+			return api.SearchPage{}, err
 		}
 		if f.Shared == nil || f.Shared.LooksLike == nil {
 			f.LooksLike = x.resembledName(h)
@@ -248,8 +248,8 @@ func parseQuery(text string) (index.Query, error) {
 }
 
 // releaseResult converts a search index record to a result, adding local aliases, trust and storage status.
-func (x Service) releaseResult(ctx context.Context, r index.Record) authorlog.Found {
-	f := authorlog.Found{
+func (x Service) releaseResult(ctx context.Context, r index.Record) api.Found {
+	f := api.Found{
 		Ref: x.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
 		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
 		Size: r.Size, Created: r.Created, Names: x.deps.Catalog.Claims().NamesOf(r.Author),

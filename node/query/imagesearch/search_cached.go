@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/versions"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/image"
@@ -176,15 +177,15 @@ func (x Service) namesPrivateImage(q index.Query) bool {
 // cached and shared under one name gets one result.
 func (x Service) mergedPage(
 	ctx context.Context, q index.Query, cached []cachedHit, hits []index.Hit, total int, remote remoteResults,
-) (SearchPage, error) {
+) (api.SearchPage, error) {
 	shared, err := x.sharedAndCached(ctx, cached, hits)
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
 	hits = slices.DeleteFunc(hits, func(h index.Hit) bool { return shared[h.Ref()] != nil })
 	page, err := x.page(ctx, q, window(hits, q.Offset-len(cached), q.Limit), total+len(cached)-len(shared), remote)
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
 	for i, h := range window(cached, q.Offset, q.Limit) {
 		f, _ := x.cachedResult(ctx, h)
@@ -224,9 +225,9 @@ func window[T any](all []T, offset, limit int) []T {
 	return all[clamp(offset):clamp(min(offset, len(all))+limit)]
 }
 
-func (x Service) cachedResult(ctx context.Context, h cachedHit) (authorlog.Found, listing.CachedContent) {
+func (x Service) cachedResult(ctx context.Context, h cachedHit) (api.Found, listing.CachedContent) {
 	cached, content := x.deps.Cache.Describe(h.CachedImage)
-	f := authorlog.Found{
+	f := api.Found{
 		Ref:       h.name,
 		Digest:    h.Root.Digest.String(),
 		SignedBy:  x.deps.Approver.SignedBy(ctx, h.name, h.Root.Digest),

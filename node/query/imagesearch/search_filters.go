@@ -7,18 +7,18 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // addLocalFilters adds the filters to q that depend on this node's state: trusted signers and locally stored images.
-func (x Service) addLocalFilters(ctx context.Context, q *index.Query, req authorlog.SearchRequest) (err error) {
+func (x Service) addLocalFilters(ctx context.Context, q *index.Query, req api.SearchRequest) (err error) {
 	switch req.Signer {
 	case "":
 	case authorlog.SignerTrusted:
 		q.Authors = x.deps.Approver.TrustedSigners()
 	default:
-		return fmt.Errorf("%w: signer must be %q, not %.100q", errdefs.ErrBadRequest, authorlog.SignerTrusted, req.Signer)
+		return fmt.Errorf("%w: signer must be %q, not %.100q", api.ErrBadRequest, authorlog.SignerTrusted, req.Signer)
 	}
 	if req.Local {
 		q.Among, err = x.localImages(ctx, q.Platform)

@@ -7,58 +7,24 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/remotesearch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
-// SearchPage is one page of search results.
-type SearchPage struct {
-	// Total is the number of matches on this node, plus the verified ones that index nodes sent.
-	Total   int               `json:"total"`
-	Results []authorlog.Found `json:"results"`
-	// Remote is set only if this node has left out logs that could match.
-	Remote *RemoteSearch `json:"remote,omitempty"`
-	// Indexing is set while this node's search index catches up with its logs. Results may be missing until then.
-	Indexing *authorlog.Lag `json:"indexing,omitempty"`
-}
-
 // remoteForOversizedLogs returns p.Remote for a node that lacks only parts of oversized logs. One busy author must not
 // make searches leave the machine unasked, or make all of them count as incomplete.
-func (p SearchPage) remoteForOversizedLogs() *RemoteSearch {
-	isInDoubt := slices.ContainsFunc(p.Results, func(f authorlog.Found) bool { return f.Behind != "" }) ||
+func remoteForOversizedLogs(p api.SearchPage) *api.RemoteSearch {
+	isInDoubt := slices.ContainsFunc(p.Results, func(f api.Found) bool { return f.Behind != "" }) ||
 		p.Total == 0 || (len(p.Results) > 0 && len(p.Results[0].Missing) > 0)
 	switch {
-	case p.Remote.State != RemoteAnswered && !isInDoubt:
+	case p.Remote.State != api.RemoteAnswered && !isInDoubt:
 		return nil
-	case p.Remote.State == RemoteAvailable:
-		return &RemoteSearch{State: RemoteOptional}
+	case p.Remote.State == api.RemoteAvailable:
+		return &api.RemoteSearch{State: api.RemoteOptional}
 	}
 	return p.Remote
 }
-
-// RemoteSearch says whether index nodes searched the logs that this node has left out.
-type RemoteSearch struct {
-	// State is "available" (repeat the search with remote=true), "optional" (the same, but only long logs are missing),
-	// "answered", "unanswered" (no index node answered in time), "off" (by the setting remote_search), "offline", or
-	// "withheld" (the query names an alias, a private cached image, or something in a private network). The results are
-	// incomplete unless it is "answered".
-	State    string   `json:"state"`
-	Asked    int      `json:"asked,omitempty"`    // number of index nodes that were sent the query
-	Answered []string `json:"answered,omitempty"` // peer ids of those that gave a valid answer in time
-	More     bool     `json:"more,omitempty"`     // one of them has more matches than it sent; narrow the search
-}
-
-// Values of RemoteSearch.State.
-const (
-	RemoteAvailable  = "available"
-	RemoteOptional   = "optional"
-	RemoteAnswered   = "answered"
-	RemoteUnanswered = "unanswered"
-	RemoteOff        = "off"
-	RemoteOffline    = "offline"
-	RemoteWithheld   = "withheld"
-)
 
 // remoteState returns whether index nodes can be asked for q, or "" if no log that was left out could match it. text is
 // the query as the user typed it.
@@ -67,13 +33,13 @@ func (x Service) remoteState(ctx context.Context, q index.Query, text string) st
 	case !x.lacksEntries(), q.Authors != nil, q.Among != nil, x.keepsLog(ledger.AuthorID(q.Author)):
 		return ""
 	case x.cfg.NoRemoteSearch:
-		return RemoteOff
+		return api.RemoteOff
 	case x.cfg.Offline:
-		return RemoteOffline
+		return api.RemoteOffline
 	case x.isConfidential(ctx, q, text):
-		return RemoteWithheld
+		return api.RemoteWithheld
 	}
-	return RemoteAvailable
+	return api.RemoteAvailable
 }
 
 // lacksEntries reports whether index nodes may know more than this node. An index node has its own excerpts.
@@ -109,22 +75,22 @@ func (x Service) isConfidential(ctx context.Context, q index.Query, text string)
 }
 
 // searchEverywhere returns a page of the local hits merged with those of index nodes.
-func (x Service) searchEverywhere(ctx context.Context, q index.Query, cached []cachedHit) (SearchPage, error) {
+func (x Service) searchEverywhere(ctx context.Context, q index.Query, cached []cachedHit) (api.SearchPage, error) {
 	local, err := x.searchLocal(ctx, q) // first, so that an invalid query is not sent
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
 	outcome := x.deps.Remote.Search(ctx, q)
 	local.proven = append(local.proven, outcome.Results...)
 	page, err := x.pageOf(ctx, q, cached, local)
-	page.Remote = &RemoteSearch{
-		State:    RemoteAnswered,
+	page.Remote = &api.RemoteSearch{
+		State:    api.RemoteAnswered,
 		Asked:    outcome.Asked,
 		Answered: peers.PeerStrings(outcome.Answered),
 		More:     outcome.More,
 	}
 	if len(outcome.Answered) == 0 {
-		page.Remote.State = RemoteUnanswered
+		page.Remote.State = api.RemoteUnanswered
 	}
 	return page, err
 }
@@ -147,7 +113,7 @@ func (x Service) searchLocal(ctx context.Context, q index.Query) (matches, error
 }
 
 // pageOf merges cached and m, and returns q's page of them.
-func (x Service) pageOf(ctx context.Context, q index.Query, cached []cachedHit, m matches) (SearchPage, error) {
+func (x Service) pageOf(ctx context.Context, q index.Query, cached []cachedHit, m matches) (api.SearchPage, error) {
 	if len(m.proven) == 0 {
 		return x.mergedPage(ctx, q, cached, m.hits, len(m.hits)+m.more, nil)
 	}
@@ -156,7 +122,7 @@ func (x Service) pageOf(ctx context.Context, q index.Query, cached []cachedHit, 
 		m.hits, err = remotesearch.Merge(ctx, x.deps.Index, q, m.hits, found)
 	}
 	if err != nil {
-		return SearchPage{}, err
+		return api.SearchPage{}, err
 	}
 	return x.mergedPage(ctx, q, cached, m.hits, len(m.hits)+m.more, remote)
 }
@@ -195,7 +161,7 @@ func (x Service) newHits(
 }
 
 // remoteResult converts a hit that index nodes sent to a search result. sent holds their proven entries.
-func (x Service) remoteResult(ctx context.Context, h index.Hit, sent []remotesearch.Result) (f authorlog.Found, _ error) {
+func (x Service) remoteResult(ctx context.Context, h index.Hit, sent []remotesearch.Result) (f api.Found, _ error) {
 	var entries []*ledger.Entry
 	var via []string
 	for _, r := range sent {

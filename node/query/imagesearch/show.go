@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -23,7 +23,7 @@ func (x Service) siblingTags(rec index.Record) ([]string, error) {
 		return nil, err
 	}
 	tags, err := x.deps.Catalog.Tags(t, "", maxShown)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return nil, nil
 	}
 	return tags, err
@@ -31,23 +31,23 @@ func (x Service) siblingTags(rec index.Record) ([]string, error) {
 
 // Show returns the details of the image that text names, from the local catalog. The image is an author's release, or
 // a shared or cached image of another registry.
-func (x Service) Show(ctx context.Context, text string) (authorlog.Shown, error) {
+func (x Service) Show(ctx context.Context, text string) (api.Shown, error) {
 	rec, moved, err := x.Release(ctx, text)
-	if errdefs.IsNoRelease(err) {
+	if api.IsNoRelease(err) {
 		return x.showUnreleased(ctx, text, err)
 	}
 	if err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	if err := x.deps.Catalog.Descriptions.Describe(&rec); err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	x.deps.Seeder.FindHolders(ctx, ih)
-	s := authorlog.Shown{
+	s := api.Shown{
 		Found:     x.releaseResult(ctx, rec),
 		MediaType: rec.MediaType,
 		Entry:     rec.Index,
@@ -57,21 +57,21 @@ func (x Service) Show(ctx context.Context, text string) (authorlog.Shown, error)
 	}
 	head, err := x.deps.Ledger.Head(rec.Author)
 	if err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	s.LogSize, s.Behind = head.Size, x.deps.Catalog.Behind(rec.Author)
 	s.LooksLike = x.looksLike(ctx, rec)
 	if s.Tags, err = x.siblingTags(rec); err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	if err := x.askNetwork(ctx, &s, rec, ih); err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	if s.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(rec.Author, rec.Index); err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	if s.Readme, err = x.deps.Documents.ReadmeRef(rec); err != nil {
-		return authorlog.Shown{}, err
+		return api.Shown{}, err
 	}
 	if hold, ok := x.deps.Inventory.Get(ih); ok {
 		for _, b := range hold.SignedMap().Blobs {
@@ -83,7 +83,7 @@ func (x Service) Show(ctx context.Context, text string) (authorlog.Shown, error)
 
 // Release resolves an image name or magnet link to a release in the local ledger. It also returns the repository
 // transfers that it followed.
-func (x Service) Release(ctx context.Context, text string) (rec index.Record, moved []authorlog.Move, err error) {
+func (x Service) Release(ctx context.Context, text string) (rec index.Record, moved []api.Move, err error) {
 	x.deps.Syncer.RequireImage(ctx, text)
 	t, err := x.deps.Catalog.MovedTarget(text)
 	if err != nil {
@@ -104,8 +104,8 @@ func (x Service) Release(ctx context.Context, text string) (rec index.Record, mo
 }
 
 // sharedResult converts a shared upstream image to a search result, adding trust and local storage status.
-func (x Service) sharedResult(ctx context.Context, name string, k *authorlog.KnownImage) authorlog.Found {
-	f := authorlog.Found{
+func (x Service) sharedResult(ctx context.Context, name string, k *authorlog.KnownImage) api.Found {
+	f := api.Found{
 		Ref:         name,
 		Title:       k.Title,
 		Description: k.Description,
@@ -124,7 +124,7 @@ func (x Service) sharedResult(ctx context.Context, name string, k *authorlog.Kno
 }
 
 // showShared returns the details of a shared upstream image.
-func (x Service) showShared(ctx context.Context, name string, k *authorlog.KnownImage) (s authorlog.Shown, err error) {
+func (x Service) showShared(ctx context.Context, name string, k *authorlog.KnownImage) (s api.Shown, err error) {
 	s.Found = x.sharedResult(ctx, name, k)
 	if len(k.Said) == 0 {
 		return s, nil
@@ -160,7 +160,7 @@ func (x Service) standingOf(r index.Record) *runs.Standing {
 }
 
 // askNetwork adds to s what others say about image ih, and whether a holder answers.
-func (x Service) askNetwork(ctx context.Context, s *authorlog.Shown, r index.Record, ih metainfo.Infohash) error {
+func (x Service) askNetwork(ctx context.Context, s *api.Shown, r index.Record, ih metainfo.Infohash) error {
 	var probe sync.WaitGroup
 	if r.Revoked == "" { // nobody serves a revoked image
 		probe.Go(func() { x.deps.Fetcher.ProbeHolders(ctx, ih, r.Digest) })
@@ -172,7 +172,7 @@ func (x Service) askNetwork(ctx context.Context, s *authorlog.Shown, r index.Rec
 }
 
 // showReputation adds the opinions of image ih to s, and the reliability scores of the image and of its author.
-func (x Service) showReputation(ctx context.Context, s *authorlog.Shown, r index.Record, ih metainfo.Infohash) error {
+func (x Service) showReputation(ctx context.Context, s *api.Shown, r index.Record, ih metainfo.Infohash) error {
 	complete, err := x.deps.Rater.AwaitOpinions(ctx, ih)
 	if err != nil {
 		return err

@@ -8,8 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -27,12 +26,12 @@ type cachedMatch struct {
 }
 
 // showUnreleased describes a shared or cached image. noRelease says why text names no release.
-func (x Service) showUnreleased(ctx context.Context, text string, noRelease error) (authorlog.Shown, error) {
+func (x Service) showUnreleased(ctx context.Context, text string, noRelease error) (api.Shown, error) {
 	m, notCached := x.findCached(ctx, text, true, noRelease)
 	name, k, notShared := x.deps.Catalog.Shares.Lookup(ctx, x.deps.Approver.People(), text)
 	switch {
 	case notShared != nil && notCached != nil:
-		return authorlog.Shown{}, notCached
+		return api.Shown{}, notCached
 	case notShared != nil:
 		return x.showCached(ctx, m)
 	}
@@ -51,9 +50,9 @@ func (x Service) showUnreleased(ctx context.Context, text string, noRelease erro
 	return s, err
 }
 
-func (x Service) showCached(ctx context.Context, m cachedMatch) (s authorlog.Shown, err error) {
+func (x Service) showCached(ctx context.Context, m cachedMatch) (s api.Shown, err error) {
 	f, content := x.cachedResult(ctx, m.cachedHit)
-	s = authorlog.Shown{Found: f, MediaType: m.Root.MediaType, Blobs: content.Blobs}
+	s = api.Shown{Found: f, MediaType: m.Root.MediaType, Blobs: content.Blobs}
 	s.Tags = window(m.repositoryTags, 0, maxShown)
 	// Only stored opinions count, because a request to peers would reveal the image.
 	rec := index.Record{Digest: m.Root.Digest, Repo: m.Repository}
@@ -65,7 +64,7 @@ func (x Service) showCached(ctx context.Context, m cachedMatch) (s authorlog.Sho
 	return s, x.addCachedDetails(ctx, s.Cached, m)
 }
 
-func (x Service) addCachedDetails(ctx context.Context, c *authorlog.Cached, m cachedMatch) error {
+func (x Service) addCachedDetails(ctx context.Context, c *api.Cached, m cachedMatch) error {
 	details, err := x.detailsOf(ctx, m.ID())
 	if err != nil {
 		return err
@@ -97,11 +96,11 @@ func (x Service) findCached(ctx context.Context, text string, site bool, noRelea
 	if len(found) == 0 {
 		if tags := window(tagsOf(all, want.repo), 0, maxSuggestedTags); len(tags) > 0 {
 			return m, fmt.Errorf("%w: %s %w. Cached tags: %s",
-				errdefs.ErrNotFound, want, errdefs.ErrNotCached, strings.Join(tags, ", "))
+				api.ErrNotFound, want, api.ErrNotCached, strings.Join(tags, ", "))
 		}
-		if errors.Is(noRelease, errdefs.ErrOtherRegistry) {
+		if errors.Is(noRelease, api.ErrOtherRegistry) {
 			return m, fmt.Errorf("%w: %s belongs to another registry, and %w",
-				errdefs.ErrNotFound, want, errdefs.ErrNotCached)
+				api.ErrNotFound, want, api.ErrNotCached)
 		}
 		return m, noRelease
 	}
@@ -109,7 +108,7 @@ func (x Service) findCached(ctx context.Context, text string, site bool, noRelea
 	differs := func(other listing.CachedImage) bool { return other.Root.Digest != img.Root.Digest }
 	if _, isFull := image.MeantDigest(want.digest); want.digest != "" && !isFull && slices.ContainsFunc(found, differs) {
 		return m, fmt.Errorf("%w: several images have digests that begin with %s; add more digits",
-			errdefs.ErrBadRequest, want.digest)
+			api.ErrBadRequest, want.digest)
 	}
 	m = cachedMatch{cachedHit{CachedImage: img, name: img.Ref()}, want.digest != "", tagsOf(all, img.Repository)}
 	if !m.byDigest {
@@ -175,9 +174,9 @@ func tagsOf(all []listing.CachedImage, repository string) (tags []string) {
 }
 
 // Contents describes the layers and configuration of a released, shared or cached image.
-func (x Service) Contents(ctx context.Context, req fetch.ContentsRequest) (fetch.Contents, error) {
+func (x Service) Contents(ctx context.Context, req api.ContentsRequest) (api.Contents, error) {
 	out, err := x.deps.Contents.Read(ctx, req)
-	if !errdefs.IsNoRelease(err) {
+	if !api.IsNoRelease(err) {
 		return out, err
 	}
 	m, err := x.findCached(ctx, req.Target, false, err)
@@ -189,7 +188,7 @@ func (x Service) Contents(ctx context.Context, req fetch.ContentsRequest) (fetch
 		req.Platform = content.Pulled[0]
 	}
 	isHere := func(l image.Descriptor) bool {
-		return slices.Contains(content.Blobs, authorlog.ShownBlob{Digest: l.Digest.String(), Size: l.Size, Local: true})
+		return slices.Contains(content.Blobs, api.ShownBlob{Digest: l.Digest.String(), Size: l.Size, Local: true})
 	}
 	get, manifest := x.deps.Cache.Documents(m.CachedImage), m.Root
 	if image.IsIndex(m.Root.MediaType) {

@@ -9,42 +9,25 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// ForecastRequest selects the images of a [Forecast].
-type ForecastRequest struct {
-	Images   []string `json:"images,omitempty"`   // 500 at most; default: those that the site used in the last week
-	Platform string   `json:"platform,omitempty"` // that Images must have; default: this node's
-}
-
-// Forecast says which images all members could pull while their registries are down.
-type Forecast struct {
-	Safe       []string      `json:"safe"`
-	AtRisk     []ImageAtRisk `json:"at_risk"`
-	Missed     int           `json:"missed"`                // members that did not answer, or are too old
-	MoreImages bool          `json:"more_images,omitempty"` // there were too many, so only the newest were checked
-	// SkipMetadata names the images that would not fail, but lack other platforms' manifests or configs. ctr reads
-	// those, except in `ctr images pull --skip-metadata`.
-	SkipMetadata []string `json:"skip_metadata,omitempty"`
-}
-
 // Forecast returns the forecast for this node and its site.
-func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, error) {
+func (r *Reader) Forecast(ctx context.Context, req api.ForecastRequest) (api.Forecast, error) {
 	platform, err := image.ParsePlatform(cmp.Or(req.Platform, ownPlatform))
 	if err != nil {
-		return Forecast{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return api.Forecast{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
-	if len(req.Images) > listing.MaxHolderQuery {
-		return Forecast{}, fmt.Errorf("%w: more than %d images", errdefs.ErrBadRequest, listing.MaxHolderQuery)
+	if len(req.Images) > api.MaxHolderQuery {
+		return api.Forecast{}, fmt.Errorf("%w: more than %d images", api.ErrBadRequest, api.MaxHolderQuery)
 	}
 	sum, _, err := r.summarize(ctx, r.deps.Site.HasSecret())
 	if err != nil {
-		return Forecast{}, err
+		return api.Forecast{}, err
 	}
 	if len(req.Images) == 0 {
 		return r.forecast(ctx, sum.used)
@@ -53,7 +36,7 @@ func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 	for _, text := range req.Images {
 		name, ok := r.namer().canonical(text)
 		if !ok {
-			return Forecast{}, fmt.Errorf("%w: %.200q names no registry and no known author", errdefs.ErrBadRequest, text)
+			return api.Forecast{}, fmt.Errorf("%w: %.200q names no registry and no known author", api.ErrBadRequest, text)
 		}
 		u := usedImage{Name: name}
 		if i := slices.IndexFunc(sum.used, func(u usedImage) bool { return u.Name == name }); i >= 0 {
@@ -68,11 +51,11 @@ func (r *Reader) Forecast(ctx context.Context, req ForecastRequest) (Forecast, e
 	return r.forecast(ctx, named)
 }
 
-func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, error) {
-	f := Forecast{Safe: []string{}, AtRisk: []ImageAtRisk{}, MoreImages: len(used) > listing.MaxHolderQuery}
+func (r *Reader) forecast(ctx context.Context, used []usedImage) (api.Forecast, error) {
+	f := api.Forecast{Safe: []string{}, AtRisk: []api.ImageAtRisk{}, MoreImages: len(used) > api.MaxHolderQuery}
 	var local, shared []usedImage
 	isLocal := r.localNames(ctx)
-	for _, u := range firstN(used, listing.MaxHolderQuery) {
+	for _, u := range firstN(used, api.MaxHolderQuery) {
 		if isLocal(u) {
 			local = append(local, u)
 		} else {
@@ -80,12 +63,12 @@ func (r *Reader) forecast(ctx context.Context, used []usedImage) (Forecast, erro
 		}
 	}
 	err := errors.Join(r.judgeAll(ctx, &f, shared, r.deps.Site.HasSecret()), r.judgeAll(ctx, &f, local, false))
-	slices.SortStableFunc(f.AtRisk, func(a, b ImageAtRisk) int { return cmp.Compare(a.rank(), b.rank()) })
+	slices.SortStableFunc(f.AtRisk, func(a, b api.ImageAtRisk) int { return cmp.Compare(rankOf(a), rankOf(b)) })
 	return f, err
 }
 
 // judgeAll adds the used names to f. Other members count only if withSite is set.
-func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, withSite bool) error {
+func (r *Reader) judgeAll(ctx context.Context, f *api.Forecast, used []usedImage, withSite bool) error {
 	if len(used) == 0 {
 		return nil
 	}
@@ -115,7 +98,7 @@ func (r *Reader) judgeAll(ctx context.Context, f *Forecast, used []usedImage, wi
 	}
 	f.Missed = max(f.Missed, missed)
 	for i, u := range used {
-		held := slices.DeleteFunc(holders.Of[i], func(h listing.Holder) bool { return !withSite && !h.Self })
+		held := slices.DeleteFunc(holders.Of[i], func(h api.CacheHolder) bool { return !withSite && !h.Self })
 		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
 		img := e.judge()
 		if u.id().Repository == "" && r.deps.IsRevoked(ctx, u.Name) {

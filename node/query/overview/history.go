@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -53,7 +53,7 @@ func historyOf(peer string, r report) (h history) {
 			h.Uses = append(h.Uses, pastUse{past, memberKey(peer), platform})
 		}
 	}
-	for hours, periods := range map[int][]PeriodBytes{1: r.Hours, 24: r.Days} {
+	for hours, periods := range map[int][]api.PeriodBytes{1: r.Hours, 24: r.Days} {
 		for _, p := range periods {
 			if bytes := [3]int64{p.FromDisk, p.FromPeers, p.FromUpstream}; bytes != [3]int64{} {
 				h.Totals = append(h.Totals, pastTotal{memberKey(peer), p.Start.Unix(), hours, bytes})
@@ -108,7 +108,7 @@ func decodeHistory(b []byte) (h history, err error) {
 	}
 	if json.Unmarshal(b, &h) != nil || !checkAll(h.Uses, maxUsed, checkUse) ||
 		!checkAll(h.Removed, maxRemoved, checkRemoval) || !checkAll(h.Totals, maxTotals, checkTotal) {
-		return history{}, fmt.Errorf("%w: invalid history of a site", errdefs.ErrMalformed)
+		return history{}, fmt.Errorf("%w: invalid history of a site", api.ErrMalformed)
 	}
 	return h, nil
 }
@@ -127,9 +127,9 @@ func (s *summary) addAbsent(h history, present map[string]bool) {
 		if t.Hours == 1 {
 			periods = s.hours
 		}
-		i := slices.IndexFunc(periods, func(p PeriodBytes) bool { return p.Start.Unix() == t.Start })
+		i := slices.IndexFunc(periods, func(p api.PeriodBytes) bool { return p.Start.Unix() == t.Start })
 		if i >= 0 && !present[t.Member] {
-			addPeriods(periods[i:], []PeriodBytes{{FromDisk: t.Bytes[0], FromPeers: t.Bytes[1], FromUpstream: t.Bytes[2]}})
+			addPeriods(periods[i:], []api.PeriodBytes{{FromDisk: t.Bytes[0], FromPeers: t.Bytes[1], FromUpstream: t.Bytes[2]}})
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -79,10 +80,10 @@ func (n imageNamer) canonical(name string) (_ string, ok bool) {
 }
 
 // countPulls counts the clients' successful pulls since the given time, by name.
-func (n imageNamer) countPulls(pulls []transfers.PullRecord, since time.Time) map[string]int64 {
+func (n imageNamer) countPulls(pulls []api.PullRecord, since time.Time) map[string]int64 {
 	asPulled, counts := map[string]int64{}, map[string]int64{}
 	for _, p := range pulls {
-		if p.Digest != "" && p.State == transfers.PullDone && p.Client != transfers.SelfClient && !p.Started.Before(since) {
+		if p.Digest != "" && p.State == api.PullDone && p.Client != transfers.SelfClient && !p.Started.Before(since) {
 			asPulled[p.Name]++
 		}
 	}
@@ -94,12 +95,12 @@ func (n imageNamer) countPulls(pulls []transfers.PullRecord, since time.Time) ma
 	return counts
 }
 
-func mostPulled(counts map[string]int64, limit int) []PullCount {
-	all := []PullCount{}
+func mostPulled(counts map[string]int64, limit int) []api.PullCount {
+	all := []api.PullCount{}
 	for name, n := range counts {
-		all = append(all, PullCount{name, n})
+		all = append(all, api.PullCount{name, n})
 	}
-	slices.SortFunc(all, func(a, b PullCount) int {
+	slices.SortFunc(all, func(a, b api.PullCount) int {
 		return cmp.Or(cmp.Compare(b.Pulls, a.Pulls), cmp.Compare(a.Name, b.Name))
 	})
 	return firstN(all, limit)
@@ -181,7 +182,7 @@ func union(a, b []string) []string {
 }
 
 // scarcestPlatform returns the needed or held platform with the fewest holders, or "" for this node's, and their names.
-func scarcestPlatform(holders []listing.Holder, needed []string) (platform string, names []string) {
+func scarcestPlatform(holders []api.CacheHolder, needed []string) (platform string, names []string) {
 	byPlatform := map[string][]string{}
 	for _, p := range needed {
 		byPlatform[p] = []string{}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -68,9 +69,9 @@ func TestUsedImages(t *testing.T) {
 
 func TestImagesAtRisk(t *testing.T) {
 	t.Parallel()
-	type holders = []listing.Holder
-	has := func(name string, platforms ...string) listing.Holder {
-		return listing.Holder{Name: name, Platforms: platforms}
+	type holders = []api.CacheHolder
+	has := func(name string, platforms ...string) api.CacheHolder {
+		return api.CacheHolder{Name: name, Platforms: platforms}
 	}
 	const rare = "plan9/386"
 	for name, c := range map[string]struct {
@@ -99,11 +100,11 @@ func TestImagesAtRisk(t *testing.T) {
 
 func TestCountPulls(t *testing.T) {
 	t.Parallel()
-	done := transfers.PullRecord{Name: postgres, Digest: one.String(), State: transfers.PullDone, Started: now}
+	done := api.PullRecord{Name: postgres, Digest: one.String(), State: api.PullDone, Started: now}
 	short, failed, old, own := done, done, done, done
-	short.Name, failed.State = "docker.io/postgres:17", transfers.PullFailed
+	short.Name, failed.State = "docker.io/postgres:17", api.PullFailed
 	old.Started, own.Client = earlier, transfers.SelfClient
-	got := namer.countPulls([]transfers.PullRecord{done, short, failed, old, own}, now)
+	got := namer.countPulls([]api.PullRecord{done, short, failed, old, own}, now)
 	if diff := cmp.Diff(map[string]int64{postgres: 2}, got); diff != "" {
 		t.Error(diff)
 	}
@@ -117,7 +118,7 @@ func TestEvictedPlatformIsAtRisk(t *testing.T) {
 	sum.add("a", report{Platform: ownPlatform, nameLists: nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: now}}}})
 	sum.add("c", report{Platform: rare, nameLists: nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: earlier}}}})
 	own := []string{ownPlatform}
-	of := [][]listing.Holder{{{Name: "a", Platforms: own}, {Name: "b", Platforms: own}}}
+	of := [][]api.CacheHolder{{{Name: "a", Platforms: own}, {Name: "b", Platforms: own}}}
 	for builtFor, want := range map[string]string{rare: rare + "[]", "plan9/arm": ""} {
 		holders, got := listing.Holders{Of: of, Offered: map[int][]string{0: {ownPlatform, builtFor}}}, ""
 		for _, img := range imagesAtRisk(sum.used, holders, true) {
@@ -138,7 +139,7 @@ func TestPlatformOf(t *testing.T) {
 }
 
 // imagesAtRisk judges images that no member has an objection to.
-func imagesAtRisk(used []usedImage, holders listing.Holders, hasSite bool) (all []ImageAtRisk) {
+func imagesAtRisk(used []usedImage, holders listing.Holders, hasSite bool) (all []api.ImageAtRisk) {
 	for i, u := range used {
 		if img := (evidence{u, holders.Of[i], holders.Offered[i], nil, hasSite}).judge(); img.Reason != "" {
 			all = append(all, img)
@@ -167,7 +168,7 @@ func TestObstacles(t *testing.T) {
 		"no signatures":        {[]outlook{public, public, unsigned}, "the cached signatures"},
 		"another's signatures": {[]outlook{public, public, unsigned, {HasRule: true}}, ""},
 	} {
-		holders := []listing.Holder{{Name: "a", Platforms: whole}, {Name: "b", Platforms: whole}}
+		holders := []api.CacheHolder{{Name: "a", Platforms: whole}, {Name: "b", Platforms: whole}}
 		got := evidence{usedImage{Name: postgres, Digest: one}, holders, nil, c.outlooks, true}.judge()
 		if !strings.HasPrefix(got.Reason, c.want) || (got.Fix == "") != (c.want == "") {
 			t.Errorf("%s: %+v", name, got)

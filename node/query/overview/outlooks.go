@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -46,7 +46,7 @@ type (
 		Serves  bool `json:"serves,omitempty"`
 		Private bool `json:"private,omitempty"`
 
-		member site.Member // without a Peer for this node
+		member api.SiteMember // without a Peer for this node
 	}
 )
 
@@ -55,8 +55,8 @@ const maxOutlookRequest = 30 << 10
 
 func decodeOutlookRequest(b []byte) (q outlookRequest, err error) {
 	isValid := func(q *question) bool { return isOptionalDigest(q.Digest) }
-	if json.Unmarshal(b, &q) != nil || !checkAll(q.Images, listing.MaxHolderQuery, isValid) {
-		return outlookRequest{}, fmt.Errorf("%w: invalid request for outlooks", errdefs.ErrMalformed)
+	if json.Unmarshal(b, &q) != nil || !checkAll(q.Images, api.MaxHolderQuery, isValid) {
+		return outlookRequest{}, fmt.Errorf("%w: invalid request for outlooks", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -69,7 +69,7 @@ func decodeOutlookResponse(b []byte, n int) (a outlookResponse, err error) {
 		return hasValidOffers && isObstacle(o.Obstacle) && len(o.Lacks) <= listing.MaxLacking
 	}
 	if json.Unmarshal(b, &a) != nil || len(a.Images) != n || !checkAll(a.Images, n, isValid) {
-		return outlookResponse{}, fmt.Errorf("%w: a member sent invalid outlooks", errdefs.ErrMalformed)
+		return outlookResponse{}, fmt.Errorf("%w: a member sent invalid outlooks", api.ErrMalformed)
 	}
 	return a, nil
 }
@@ -124,7 +124,7 @@ func (r *Reader) askOutlooks(
 	for next := 0; next < len(questions); {
 		first, batch := next, firstBatch(questions[next:])
 		next += len(batch)
-		accept := func(from site.Member, b []byte) error {
+		accept := func(from api.SiteMember, b []byte) error {
 			a, err := decodeOutlookResponse(b, len(batch))
 			for i, o := range a.Images {
 				o.member = from
@@ -134,7 +134,7 @@ func (r *Reader) askOutlooks(
 		}
 		g.Go(func() error {
 			silent, err := r.deps.Site.AskMembers(ctx, peers.OpOutlook, peers.Encode(outlookRequest{batch}), accept)
-			hasLeft := func(m site.Member) bool { return m.Reason == site.ReasonLeft }
+			hasLeft := func(m api.SiteMember) bool { return m.Reason == site.ReasonLeft }
 			missedFrom[first] = len(slices.DeleteFunc(silent, hasLeft))
 			return err
 		})

@@ -10,18 +10,17 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
-// Values of views.CacheProblem.State.
+// Values of health.CacheProblem.State.
 const stateFail, stateWarn = health.Fail, health.Warn
 
-type problemList []views.CacheProblem
+type problemList []health.CacheProblem
 
 // add adds those of found that are not nil.
 func (l *problemList) add(check string, found ...*health.Problem) {
@@ -30,7 +29,7 @@ func (l *problemList) add(check string, found ...*health.Problem) {
 
 // nodeState is what a node knows about its own health.
 type nodeState struct {
-	status       views.Status
+	status       api.Status
 	disk         *filesys.Space // nil if it is unknown
 	isFull       bool
 	certificates map[string]*x509.Certificate
@@ -94,8 +93,8 @@ func (n nodeState) diskProblem() *health.Problem {
 	}
 }
 
-func pinProblem(pins []retention.Pin) *health.Problem {
-	if !slices.ContainsFunc(pins, func(p retention.Pin) bool { return !p.Whole }) {
+func pinProblem(pins []api.Pin) *health.Problem {
+	if !slices.ContainsFunc(pins, func(p api.Pin) bool { return !p.Whole }) {
 		return nil
 	}
 	return &health.Problem{
@@ -111,13 +110,13 @@ var sharedChecks = []string{
 	"trust", "unchecked", "upstream",
 }
 
-func sharedProblems(all []views.CacheProblem) []views.CacheProblem {
-	isPrivate := func(p views.CacheProblem) bool { return !slices.Contains(sharedChecks, p.Check) }
+func sharedProblems(all []health.CacheProblem) []health.CacheProblem {
+	isPrivate := func(p health.CacheProblem) bool { return !slices.Contains(sharedChecks, p.Check) }
 	return firstN(slices.DeleteFunc(slices.Clone(all), isPrivate), maxProblems)
 }
 
 // memberProblem describes a member that sent no report. One that announced its shutdown is no problem.
-func memberProblem(m site.Member) *health.Problem {
+func memberProblem(m api.SiteMember) *health.Problem {
 	switch m.Reason {
 	case site.ReasonLeft:
 		return nil

@@ -14,7 +14,7 @@ const minFailedPulls = 3
 
 const networkFix = "check the registry's status page, and the machine's network and proxy; dockchain pulls has the error"
 
-// faults describes the kinds of transfers.PullCause that need attention. HOST stands for the server that failed.
+// faults describes the kinds of api.PullCause that need attention. HOST stands for the server that failed.
 var faults = map[string]struct{ cause, fix string }{
 	transfers.CauseBlocked: {"HOST is blocked",
 		"allow HOST in the proxy or firewall; dockchain pulls has the error"},

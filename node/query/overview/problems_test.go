@@ -8,18 +8,17 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/filesys"
-	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/cache/tags"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 func healthyNode() nodeState {
 	return nodeState{
-		status: views.Status{
-			Storage:    &retention.StorageStatus{Used: 1e9, Quota: 1e9, Free: 1e11, Pins: []retention.Pin{{Whole: true}}},
-			RateLimits: []site.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 90}},
+		status: api.Status{
+			Storage:    &api.StorageStatus{Used: 1e9, Quota: 1e9, Free: 1e11, Pins: []api.Pin{{Whole: true}}},
+			RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 90}},
 		},
 		disk:         &filesys.Space{Free: 1e11, Files: 1e6},
 		certificates: map[string]*x509.Certificate{"api_cert": {NotAfter: now.AddDate(1, 0, 0)}},
@@ -76,9 +75,9 @@ func TestFullCacheIsNoProblem(t *testing.T) {
 
 func TestMembersGetOnlyTheCachesProblems(t *testing.T) {
 	t.Parallel()
-	var all []views.CacheProblem
+	var all []health.CacheProblem
 	for _, check := range []string{"images", "author", "releases", "own keeper", "members", "networks", "new", "disk"} {
-		all = append(all, views.CacheProblem{Check: check})
+		all = append(all, health.CacheProblem{Check: check})
 	}
 	if got := sharedProblems(all); len(got) != 1 || got[0].Check != "disk" || all[0].Check != "images" {
 		t.Errorf("got %+v of %+v", got, all)

@@ -15,7 +15,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -36,7 +37,7 @@ type Deps struct {
 	Forecaster *tags.Forecaster
 	Net        peers.Network
 	Records    kv.Bucket // store.Upstream
-	Status     func(context.Context) (views.Status, error)
+	Status     func(context.Context) (api.Status, error)
 	// Certificates returns those that the node's listeners serve, by the name of their setting.
 	Certificates   func() map[string]*x509.Certificate
 	PolicyError    func() error                           // why trust.toml cannot be loaded
@@ -74,10 +75,10 @@ func NewReader(deps Deps) *Reader { return &Reader{deps: deps, started: make(cha
 func (r *Reader) Start() { close(r.started) }
 
 // Overview returns the overview of this node, or of its whole site. Both count the holders of images in the site.
-func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error) {
+func (r *Reader) Overview(ctx context.Context, wholeSite bool) (api.Overview, error) {
 	sum, members, err := r.summarize(ctx, wholeSite)
 	if err != nil {
-		return Overview{}, err
+		return api.Overview{}, err
 	}
 	o := sum.overview()
 	if o.Members = members; r.deps.Site.HasSecret() {
@@ -85,10 +86,10 @@ func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error)
 	}
 	if !wholeSite {
 		if o.Publishing, err = r.deps.Roles.Publishing(ctx); err != nil {
-			return Overview{}, err
+			return api.Overview{}, err
 		}
 		if o.Keeping, err = r.deps.Roles.Keeping(ctx); err != nil {
-			return Overview{}, err
+			return api.Overview{}, err
 		}
 	}
 	f, err := r.forecast(ctx, sum.used)
@@ -98,7 +99,7 @@ func (r *Reader) Overview(ctx context.Context, wholeSite bool) (Overview, error)
 }
 
 // summarize merges the reports of this node or of its whole site, and returns the status of those members.
-func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []site.MemberStatus, error) {
+func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []api.MemberStatus, error) {
 	now := r.deps.Now()
 	status, err := r.deps.Status(ctx)
 	if err != nil {
@@ -113,19 +114,19 @@ func (r *Reader) summarize(ctx context.Context, wholeSite bool) (*summary, []sit
 	sum := newSummary(now)
 	if !wholeSite {
 		sum.add("", own)
-		return sum, []site.MemberStatus{r.deps.Site.LocalStatus(ctx)}, nil
+		return sum, []api.MemberStatus{r.deps.Site.LocalStatus(ctx)}, nil
 	}
 	members, err := r.askMembers(ctx, now, sum)
 	if err != nil {
 		return nil, nil, err
 	}
-	sum.add(nameOf(members[0].Member), own)
+	sum.add(nameOf(members[0].SiteMember), own)
 	return sum, members, nil
 }
 
 // askMembers adds the reports of the other members to sum, and returns the status of all members.
-func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([]site.MemberStatus, error) {
-	var members []site.MemberStatus
+func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([]api.MemberStatus, error) {
+	var members []api.MemberStatus
 	var g errgroup.Group
 	g.Go(func() (err error) {
 		members, err = r.deps.Site.SiteMembers(ctx)
@@ -133,7 +134,7 @@ func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([
 	})
 	var news history
 	present := map[string]bool{memberKey(r.deps.Net.ID().String()): true}
-	accept := func(from site.Member, b []byte) error {
+	accept := func(from api.SiteMember, b []byte) error {
 		got, err := decodeReport(b)
 		if err == nil {
 			sum.add(cmp.Or(got.Name, nameOf(from)), got)
@@ -148,7 +149,7 @@ func (r *Reader) askMembers(ctx context.Context, now time.Time, sum *summary) ([
 	return members, err
 }
 
-func nameOf(m site.Member) string { return cmp.Or(m.Name, m.Peer) }
+func nameOf(m api.SiteMember) string { return cmp.Or(m.Name, m.Peer) }
 
 // Operations returns the requests that a Reader answers, to members only.
 func (r *Reader) Operations() []peers.Operation {
@@ -160,7 +161,7 @@ func (r *Reader) Operations() []peers.Operation {
 	for i, op := range all {
 		all[i].Answer = func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 			if !r.deps.Site.HasSecret() || !r.deps.Site.IsMember(from) {
-				return nil, errdefs.ErrNotFound
+				return nil, api.ErrNotFound
 			}
 			select {
 			case <-r.started:
@@ -191,7 +192,7 @@ func (r *Reader) handleReport(ctx context.Context, _ peer.ID, req []byte) ([]byt
 }
 
 // Problems returns the problems of the cache that only a running node can find. Package diagnosis adds the others.
-func (r *Reader) Problems(status views.Status) []views.CacheProblem {
+func (r *Reader) Problems(status api.Status) []health.CacheProblem {
 	s := nodeState{
 		status:       status,
 		certificates: r.deps.Certificates(),
@@ -213,12 +214,12 @@ func (r *Reader) registries() []tags.RegistryContact {
 }
 
 // report returns this node's report for the hours and days up to end.
-func (r *Reader) report(ctx context.Context, status views.Status, end time.Time) (report, error) {
+func (r *Reader) report(ctx context.Context, status api.Status, end time.Time) (report, error) {
 	own, rows, err := r.usage(ctx, end)
 	if err != nil {
 		return report{}, err
 	}
-	pulls, err := r.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
+	pulls, err := r.deps.Transfers.Pulls(ctx, api.PullsRequest{Limit: transfers.MaxPulls})
 	if err != nil {
 		return report{}, err
 	}
@@ -231,14 +232,14 @@ func (r *Reader) report(ctx context.Context, status views.Status, end time.Time)
 func (r *Reader) namer() imageNamer { return imageNamer{r.deps.GlobalName, r.deps.Tags.Cached} }
 
 // usage returns the part of a report that goes into the history, and the daily statistics behind it.
-func (r *Reader) usage(ctx context.Context, end time.Time) (report, []transfers.RegistryFigures, error) {
+func (r *Reader) usage(ctx context.Context, end time.Time) (report, []api.RegistryFigures, error) {
 	t := r.deps.Transfers
 	hours, days := emptyPeriods(end)
 	hourly, err := t.Savings.Hours(days[0].Start, int(end.Sub(days[0].Start)/time.Hour)+1)
 	if err != nil {
 		return report{}, nil, fmt.Errorf("reading the hourly statistics: %w", err)
 	}
-	month := transfers.FiguresRequest{From: dayOf(days[0].Start), To: dayOf(end), Daily: true}
+	month := api.FiguresRequest{From: dayOf(days[0].Start), To: dayOf(end), Daily: true}
 	rows, err := t.Savings.Savings(ctx, month)
 	if err != nil {
 		return report{}, nil, fmt.Errorf("reading the daily statistics: %w", err)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
-	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -26,9 +26,9 @@ func rank(state string) int {
 }
 
 // registryTable merges what is known about registries, by host.
-type registryTable map[string]RegistryState
+type registryTable map[string]api.RegistryState
 
-func (t registryTable) add(r RegistryState) {
+func (t registryTable) add(r api.RegistryState) {
 	sum := t[r.Host]
 	if rank(r.State) > rank(sum.State) {
 		sum.Host, sum.State = r.Host, r.State
@@ -49,12 +49,12 @@ func (t registryTable) add(r RegistryState) {
 }
 
 // sorted returns at most maxRegistries rows: the worst state first, then the most pulls.
-func (t registryTable) sorted() []RegistryState {
-	all := slices.AppendSeq([]RegistryState{}, maps.Values(t))
+func (t registryTable) sorted() []api.RegistryState {
+	all := slices.AppendSeq([]api.RegistryState{}, maps.Values(t))
 	for _, r := range all {
 		slices.Sort(r.Members)
 	}
-	slices.SortFunc(all, func(a, b RegistryState) int {
+	slices.SortFunc(all, func(a, b api.RegistryState) int {
 		return cmp.Or(cmp.Compare(rank(b.State), rank(a.State)), cmp.Compare(b.Pulls, a.Pulls), cmp.Compare(a.Host, b.Host))
 	})
 	return firstN(all, maxRegistries)
@@ -62,16 +62,16 @@ func (t registryTable) sorted() []RegistryState {
 
 // registryStates returns the registries that one node has asked, or that its clients have pulled from.
 func registryStates(
-	contacts []tags.RegistryContact, limits []site.RateLimit, rows []transfers.RegistryFigures,
-) []RegistryState {
+	contacts []tags.RegistryContact, limits []api.RateLimit, rows []api.RegistryFigures,
+) []api.RegistryState {
 	t := registryTable{}
 	for _, row := range rows {
 		if row.Registry != transfers.ReleasedLabel && row.Registry != transfers.OthersLabel {
-			t.add(RegistryState{Host: row.Registry, State: registryIdle, Pulls: row.Pulls})
+			t.add(api.RegistryState{Host: row.Registry, State: registryIdle, Pulls: row.Pulls})
 		}
 	}
 	for _, c := range contacts {
-		t.add(RegistryState{
+		t.add(api.RegistryState{
 			Host:       c.Host,
 			State:      stateOf(c),
 			Since:      c.FailingSince,
@@ -80,7 +80,7 @@ func registryStates(
 		})
 	}
 	for _, l := range limits {
-		r := RegistryState{Host: l.Registry, State: registryIdle, RateLimit: &l}
+		r := api.RegistryState{Host: l.Registry, State: registryIdle, RateLimit: &l}
 		if rateLimitProblem(l) != nil {
 			r.State = registryLimited
 		}
@@ -101,6 +101,6 @@ func stateOf(c tags.RegistryContact) string {
 	return registryIdle
 }
 
-func rateLimitProblem(l site.RateLimit) *health.Problem {
+func rateLimitProblem(l api.RateLimit) *health.Problem {
 	return health.RateLimit(l.Registry, int64(l.Remaining), int64(l.Limit), time.Duration(l.Window)*time.Second)
 }

@@ -7,7 +7,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/cache/listing"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -24,17 +24,17 @@ var obstacles = []tags.Obstacle{
 // evidence is what the members have said about one image.
 type evidence struct {
 	image    usedImage
-	holders  []listing.Holder
+	holders  []api.CacheHolder
 	offered  []string  // see listing.Holders
 	outlooks []outlook // this node's first
 	hasSite  bool
 }
 
 // judge returns the image with the reason why it is at risk, which is "" if it is safe.
-func (e evidence) judge() ImageAtRisk {
+func (e evidence) judge() api.ImageAtRisk {
 	u := e.image
 	needed := slices.DeleteFunc(slices.Clone(e.offered), func(p string) bool { return !slices.Contains(u.PulledOn, p) })
-	img := ImageAtRisk{Name: u.Name, Digest: u.Digest, LastUsed: u.At, Fails: true}
+	img := api.ImageAtRisk{Name: u.Name, Digest: u.Digest, LastUsed: u.At, Fails: true}
 	img.Platform, img.Holders = scarcestPlatform(e.holders, needed)
 	if u.Bypass == transfers.CauseCertificate || (u.Bypass != "" && len(img.Holders) == 0) {
 		if img.Reason, img.Fix = explainBypass(u); u.BypassOn != "" {
@@ -110,7 +110,7 @@ func explainBypass(u usedImage) (reason, fix string) {
 	const bypassed = "it bypassed the node"
 	orRemove := "; if you do not need it, dockchain rm " + u.Name
 	switch u.Bypass {
-	case transfers.CauseDenied, transfers.CauseHelper:
+	case api.CauseDenied, transfers.CauseHelper:
 		host, _, _ := strings.Cut(u.Name, "/")
 		return bypassed + ": it is private or misspelt",
 			"run docker login " + host + " as the node's user, and pull it again" + orRemove
@@ -207,8 +207,8 @@ func explain(o tags.Obstacle, name, repository string) (reason, fix string) {
 		"add " + repository + " to open_in_outage (chart: openInOutage) on all members, and check logins_for"
 }
 
-// rank orders images without a holder before others that fail, and those before the rest.
-func (i ImageAtRisk) rank() int {
+// rankOf orders images without a holder before others that fail, and those before the rest.
+func rankOf(i api.ImageAtRisk) int {
 	if i.Fails {
 		return min(len(i.Holders), 1)
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/node/cache/site"
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // maxSiteProblems limits the distinct problems in an overview.
@@ -14,9 +14,9 @@ const maxSiteProblems = 100
 
 // A summary merges reports as they arrive.
 type summary struct {
-	problems    map[problemKey]views.CacheProblem
+	problems    map[problemKey]health.CacheProblem
 	registries  registryTable
-	hours, days []PeriodBytes
+	hours, days []api.PeriodBytes
 	pulls       map[string]int64
 	used        []usedImage
 	missed      int
@@ -26,7 +26,7 @@ type summary struct {
 type problemKey struct{ state, text, cause, fix string }
 
 func newSummary(now time.Time) *summary {
-	s := &summary{problems: map[problemKey]views.CacheProblem{}, registries: registryTable{}, pulls: map[string]int64{}}
+	s := &summary{problems: map[problemKey]health.CacheProblem{}, registries: registryTable{}, pulls: map[string]int64{}}
 	s.hours, s.days = emptyPeriods(now)
 	return s
 }
@@ -57,7 +57,7 @@ func (s *summary) add(member string, r report) {
 	s.used = newestUses(append(s.used, r.Pinned...)) // a pin may be for any platform
 }
 
-func (s *summary) addProblems(member string, all []views.CacheProblem) {
+func (s *summary) addProblems(member string, all []health.CacheProblem) {
 	for _, p := range all {
 		key := problemKey{p.State, p.Text, p.Cause, p.Fix}
 		if member != "" {
@@ -68,7 +68,7 @@ func (s *summary) addProblems(member string, all []views.CacheProblem) {
 }
 
 // addMissed adds the members that sent no report.
-func (s *summary) addMissed(members []site.Member) {
+func (s *summary) addMissed(members []api.SiteMember) {
 	s.missed += len(members)
 	for _, m := range members {
 		var found problemList
@@ -78,19 +78,19 @@ func (s *summary) addMissed(members []site.Member) {
 }
 
 // overview returns the parts of an Overview that come from reports alone.
-func (s *summary) overview() Overview {
-	problems := []views.CacheProblem{}
+func (s *summary) overview() api.Overview {
+	problems := []health.CacheProblem{}
 	for _, p := range s.problems {
 		slices.Sort(p.Members)
 		problems = append(problems, p)
 	}
-	slices.SortFunc(problems, func(a, b views.CacheProblem) int {
+	slices.SortFunc(problems, func(a, b health.CacheProblem) int {
 		return cmp.Or(
 			cmp.Compare(a.State, b.State), // stateFail sorts first
 			cmp.Compare(len(b.Members), len(a.Members)),
 			cmp.Compare(a.Text, b.Text), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Fix, b.Fix))
 	})
-	return Overview{
+	return api.Overview{
 		Problems:   firstN(problems, maxSiteProblems),
 		Registries: s.registries.sorted(),
 		Missed:     s.missed,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -20,8 +21,8 @@ func TestRegistryStates(t *testing.T) {
 		{Host: "429", Symptom: "errors", IsRateLimited: true},
 		{Host: "quiet", LastAnswer: earlier},
 	}
-	limits := []site.RateLimit{{Registry: "low", Limit: 100}, {Registry: "up", Limit: 100, Remaining: 99}}
-	rows := []transfers.RegistryFigures{{Registry: "unasked"}, {Registry: transfers.ReleasedLabel}}
+	limits := []api.RateLimit{{Registry: "low", Limit: 100}, {Registry: "up", Limit: 100, Remaining: 99}}
+	rows := []api.RegistryFigures{{Registry: "unasked"}, {Registry: transfers.ReleasedLabel}}
 	var got []string
 	for _, r := range registryStates(contacts, limits, rows) {
 		got = append(got, r.Host+" "+r.State)
@@ -39,7 +40,7 @@ func TestSummaryMergesMembers(t *testing.T) {
 	s := newSummary(now)
 	s.add("b", b)
 	s.add("a", a)
-	s.addMissed([]site.Member{
+	s.addMissed([]api.SiteMember{
 		{Name: "dead", Reason: site.ReasonSilent},
 		{Name: "off", Reason: site.ReasonLeft},
 		{Peer: "old", Reason: site.ReasonUnsupported},
@@ -51,8 +52,8 @@ func TestSummaryMergesMembers(t *testing.T) {
 	}
 	want := []any{
 		[]string{"disk[a b]", "members[dead]", "members[old]"},
-		[]RegistryState{{Host: "docker.io", State: registryFailing, Since: earlier, Members: []string{"b"}, Pulls: 6}},
-		[]PullCount{{postgres, 6}}, a.Used, int64(10), 3,
+		[]api.RegistryState{{Host: "docker.io", State: registryFailing, Since: earlier, Members: []string{"b"}, Pulls: 6}},
+		[]api.PullCount{{postgres, 6}}, a.Used, int64(10), 3,
 	}
 	got := []any{problems, o.Registries, o.MostPulled, s.used, o.Hours[0].FromDisk, o.Missed}
 	if diff := cmp.Diff(want, got); diff != "" {

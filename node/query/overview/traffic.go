@@ -3,15 +3,16 @@ package overview
 import (
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 const numHours, numDays = 24, 30
 
 // emptyPeriods returns the hours and days up to and including those of end.
-func emptyPeriods(end time.Time) (hours, days []PeriodBytes) {
-	periods := func(n int, length time.Duration) []PeriodBytes {
-		all := make([]PeriodBytes, n)
+func emptyPeriods(end time.Time) (hours, days []api.PeriodBytes) {
+	periods := func(n int, length time.Duration) []api.PeriodBytes {
+		all := make([]api.PeriodBytes, n)
 		for i := range all {
 			all[i].Start = end.UTC().Truncate(length).Add(time.Duration(i+1-n) * length)
 		}
@@ -25,7 +26,7 @@ func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 // sumByDay returns the sum of the rows for each of days. hourly begins with the first day, and adds only the
 // prefetched bytes, because earlier releases kept no hours.
 func sumByDay(
-	days []PeriodBytes, rows []transfers.RegistryFigures, hourly []transfers.HourFigures,
+	days []api.PeriodBytes, rows []api.RegistryFigures, hourly []transfers.HourFigures,
 ) []transfers.HourFigures {
 	sums := make([]transfers.HourFigures, len(days))
 	for i := range days {
@@ -47,7 +48,7 @@ func sumByDay(
 // The disk gets the saved bytes that no peer sent. PullFigures.FromDisk would not add up: it includes layers that a
 // peer sent before the client asked, and leaves out clients that join a download. Bytes that were prefetched from
 // peers count only when a client gets them, from the disk.
-func fillPeriods(periods []PeriodBytes, figures []transfers.HourFigures) {
+func fillPeriods(periods []api.PeriodBytes, figures []transfers.HourFigures) {
 	var unserved int64 // received from peers, and not yet sent to a client
 	for i, f := range figures {
 		f.FromPeers = max(f.FromPeers-f.Prefetched, 0)
@@ -58,7 +59,7 @@ func fillPeriods(periods []PeriodBytes, figures []transfers.HourFigures) {
 	}
 }
 
-func addPeriods(sums, more []PeriodBytes) {
+func addPeriods(sums, more []api.PeriodBytes) {
 	for i, p := range more {
 		sums[i].FromDisk += p.FromDisk
 		sums[i].FromPeers += p.FromPeers

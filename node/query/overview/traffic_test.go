@@ -4,13 +4,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 func TestEachByteCountsOnce(t *testing.T) {
 	t.Parallel()
-	type figures = []transfers.PullFigures
-	type periods = []PeriodBytes
+	type figures = []api.PullFigures
+	type periods = []api.PeriodBytes
 	for name, c := range map[string]struct {
 		figures figures
 		want    periods

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/cache/listing"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/cache/site"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -21,7 +20,7 @@ const (
 	maxProblems   = 32
 	maxRegistries = 64
 	maxCounts     = 100
-	maxUsed       = listing.MaxHolderQuery + 1 // the last one shows that there are more
+	maxUsed       = api.MaxHolderQuery + 1 // the last one shows that there are more
 	maxRemoved    = 100
 	maxLabel      = 64
 	maxText       = 1000
@@ -35,19 +34,19 @@ type reportRequest struct {
 
 // report is the response of peers.OpReport. Unknown fields are ignored, for compatibility between versions.
 type report struct {
-	Name       string               `json:"name,omitempty"`     // the machine's name
-	Platform   string               `json:"platform,omitempty"` // that of the machine
-	Problems   []views.CacheProblem `json:"problems,omitempty"`
-	Registries []RegistryState      `json:"registries,omitempty"`
-	Hours      []PeriodBytes        `json:"hours"`
-	Days       []PeriodBytes        `json:"days"`
-	MostPulled []PullCount          `json:"most_pulled,omitempty"`
+	Name       string                `json:"name,omitempty"`     // the machine's name
+	Platform   string                `json:"platform,omitempty"` // that of the machine
+	Problems   []health.CacheProblem `json:"problems,omitempty"`
+	Registries []api.RegistryState   `json:"registries,omitempty"`
+	Hours      []api.PeriodBytes     `json:"hours"`
+	Days       []api.PeriodBytes     `json:"days"`
+	MostPulled []api.PullCount       `json:"most_pulled,omitempty"`
 	nameLists
 }
 
 func decodeReportRequest(b []byte) (q reportRequest, err error) {
 	if json.Unmarshal(b, &q) != nil || q.Now.IsZero() || !validTimes(q.Now) {
-		return q, fmt.Errorf("%w: invalid request for a report", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid request for a report", api.ErrMalformed)
 	}
 	return q, nil
 }
@@ -55,7 +54,7 @@ func decodeReportRequest(b []byte) (q reportRequest, err error) {
 // decodeReport decodes and validates a member's report, and cleans its texts.
 func decodeReport(b []byte) (r report, err error) {
 	if len(b) > MaxReport || json.Unmarshal(b, &r) != nil || !r.check() {
-		return report{}, fmt.Errorf("%w: a member sent an invalid report", errdefs.ErrMalformed)
+		return report{}, fmt.Errorf("%w: a member sent an invalid report", api.ErrMalformed)
 	}
 	return r, nil
 }
@@ -63,10 +62,10 @@ func decodeReport(b []byte) (r report, err error) {
 func (r *report) check() bool {
 	r.Name, r.Platform = peers.CleanText(r.Name, maxLabel), peers.CleanText(r.Platform, maxLabel)
 	return checkAll(r.Problems, maxProblems, checkProblem) &&
-		checkAll(r.Registries, maxRegistries, (*RegistryState).check) &&
-		checkAll(r.Hours, numHours, (*PeriodBytes).check) &&
-		checkAll(r.Days, numDays, (*PeriodBytes).check) &&
-		checkAll(r.MostPulled, maxCounts, (*PullCount).check) &&
+		checkAll(r.Registries, maxRegistries, checkRegistryState) &&
+		checkAll(r.Hours, numHours, checkPeriodBytes) &&
+		checkAll(r.Days, numDays, checkPeriodBytes) &&
+		checkAll(r.MostPulled, maxCounts, checkPullCount) &&
 		checkAll(r.Used, maxUsed, (*usedImage).check) &&
 		checkAll(r.Pinned, maxUsed, (*usedImage).check) &&
 		checkAll(r.Unserved, maxUsed, (*usedImage).checkName) &&
@@ -82,14 +81,14 @@ func checkAll[T any](all []T, limit int, check func(*T) bool) bool {
 	return true
 }
 
-func checkProblem(p *views.CacheProblem) bool {
+func checkProblem(p *health.CacheProblem) bool {
 	p.Check, p.Members = peers.CleanText(p.Check, maxLabel), nil
 	p.Text, p.Cause = peers.CleanText(p.Text, maxText), peers.CleanText(p.Cause, maxText)
 	p.Fix = peers.CleanText(p.Fix, maxFix)
 	return p.State == stateFail || p.State == stateWarn
 }
 
-func (r *RegistryState) check() bool {
+func checkRegistryState(r *api.RegistryState) bool {
 	r.Host, r.Members = peers.CleanText(r.Host, maxText), nil
 	if l := r.RateLimit; l != nil {
 		if l.Registry = r.Host; min(l.Limit, l.Remaining, l.Window) < 0 || !validTimes(l.Checked) {
@@ -99,11 +98,11 @@ func (r *RegistryState) check() bool {
 	return rank(r.State) >= 0 && peers.ValidAmounts(r.Pulls, r.OldAnswers) && validTimes(r.Since, r.LastAnswer)
 }
 
-func (p *PeriodBytes) check() bool {
+func checkPeriodBytes(p *api.PeriodBytes) bool {
 	return peers.ValidAmounts(p.FromDisk, p.FromPeers, p.FromUpstream)
 }
 
-func (c *PullCount) check() bool { return isImageName(c.Name) && peers.ValidAmounts(c.Pulls) }
+func checkPullCount(c *api.PullCount) bool { return isImageName(c.Name) && peers.ValidAmounts(c.Pulls) }
 
 func (u *usedImage) check() bool { return u.Digest != "" && u.checkName() }
 

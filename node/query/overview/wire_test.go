@@ -6,16 +6,17 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
 func sampleReport() report {
 	return report{
-		Problems:   []views.CacheProblem{{Check: "disk", State: stateFail, Text: "the disk is full"}},
-		Registries: []RegistryState{{Host: "docker.io", State: registryOK, Pulls: 3}},
-		Hours:      []PeriodBytes{{FromDisk: 5}},
-		MostPulled: []PullCount{{postgres, 3}},
+		Problems:   []health.CacheProblem{{Check: "disk", State: stateFail, Text: "the disk is full"}},
+		Registries: []api.RegistryState{{Host: "docker.io", State: registryOK, Pulls: 3}},
+		Hours:      []api.PeriodBytes{{FromDisk: 5}},
+		MostPulled: []api.PullCount{{postgres, 3}},
 		nameLists:  nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: now}}},
 	}
 }
@@ -30,7 +31,7 @@ func TestDecodeReport(t *testing.T) {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	for name, spoil := range map[string]func(*report){
-		"too many hours":   func(r *report) { r.Hours = make([]PeriodBytes, numHours+1) },
+		"too many hours":   func(r *report) { r.Hours = make([]api.PeriodBytes, numHours+1) },
 		"negative bytes":   func(r *report) { r.Hours[0].FromPeers = -1 },
 		"a huge count":     func(r *report) { r.MostPulled[0].Pulls = 1 << 62 },
 		"an unknown state": func(r *report) { r.Registries[0].State = "great" },

@@ -8,15 +8,9 @@ import (
 	"sync"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
-
-// MissingReleases describes your own releases that are not on this disk, as after restoring a backup without images.
-type MissingReleases struct {
-	Count    int      `json:"count"`
-	Refs     []string `json:"refs"`                // their names, newest first, 100 at most
-	AtKeeper bool     `json:"at_keeper,omitempty"` // your keeper had them all when it was last asked
-}
 
 const maxMissingRefs = 100
 
@@ -33,7 +27,7 @@ type ownReleases struct {
 type ownRelease struct{ ref, repo, tag, infohash string }
 
 // missing returns the releases for which isMissing is true, or nil if there are none.
-func (o *ownReleases) missing(ctx context.Context, isMissing func(ownRelease) bool) (*MissingReleases, error) {
+func (o *ownReleases) missing(ctx context.Context, isMissing func(ownRelease) bool) (*api.MissingReleases, error) {
 	all, err := o.list(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing your releases: %w", err)
@@ -47,7 +41,7 @@ func (o *ownReleases) missing(ctx context.Context, isMissing func(ownRelease) bo
 	if len(refs) == 0 {
 		return nil, nil
 	}
-	return &MissingReleases{Count: len(refs), Refs: refs[:min(len(refs), maxMissingRefs)]}, nil
+	return &api.MissingReleases{Count: len(refs), Refs: refs[:min(len(refs), maxMissingRefs)]}, nil
 }
 
 func (o *ownReleases) list(ctx context.Context) ([]ownRelease, error) {

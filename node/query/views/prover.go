@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/store"
@@ -34,7 +34,7 @@ func NewProver(deps ProverDeps) *Prover { return &Prover{deps} }
 
 // ProveSignatures returns a proof of all known signatures of the image that text names, and of its release if it has
 // one. An image of another registry must be named by digest, or by a tag that was pulled through this node.
-func (p *Prover) ProveSignatures(ctx context.Context, text string) (authorlog.LedgerProof, error) {
+func (p *Prover) ProveSignatures(ctx context.Context, text string) (api.LedgerProof, error) {
 	if p.deps.Puller.IsThirdParty(text) {
 		return p.proveThirdParty(ctx, text)
 	}
@@ -53,13 +53,13 @@ func (p *Prover) ProveSignatures(ctx context.Context, text string) (authorlog.Le
 	}
 	proof, err = p.addSignatures(ctx, proof, signs.Repository, signs.Digest, &at)
 	if err == nil && revoked != "" && showsAsValid(proof, at) { // the author's state does not have every revocation
-		return authorlog.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, revoked)
+		return api.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, revoked)
 	}
 	return proof, err
 }
 
 // showsAsValid reports whether a reader of proof would take the entry at for unrevoked.
-func showsAsValid(proof authorlog.LedgerProof, at store.EntryAt) bool {
+func showsAsValid(proof api.LedgerProof, at store.EntryAt) bool {
 	signed, err := ledger.DecodeSigned([]byte(proof.Proof))
 	if err != nil {
 		return false
@@ -70,27 +70,27 @@ func showsAsValid(proof authorlog.LedgerProof, at store.EntryAt) bool {
 	})
 }
 
-func (p *Prover) proveThirdParty(ctx context.Context, text string) (authorlog.LedgerProof, error) {
+func (p *Prover) proveThirdParty(ctx context.Context, text string) (api.LedgerProof, error) {
 	ref, err := upstream.ParseRef(text)
 	if err != nil {
-		return authorlog.LedgerProof{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return api.LedgerProof{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	d := ref.Digest
 	if d == "" {
 		last, ok := p.deps.Puller.CachedTag(ref)
 		if !ok {
-			return authorlog.LedgerProof{}, fmt.Errorf("%w: this node does not know yet which image %s is: "+
-				"pull it through this node, or name its digest: %s@sha256:…", errdefs.ErrNotFound, ref, ref.Repository())
+			return api.LedgerProof{}, fmt.Errorf("%w: this node does not know yet which image %s is: "+
+				"pull it through this node, or name its digest: %s@sha256:…", api.ErrNotFound, ref, ref.Repository())
 		}
 		d = last.Root.Digest
 	}
-	proof := authorlog.LedgerProof{Ref: ref.Repository() + "@" + d.String()}
+	proof := api.LedgerProof{Ref: ref.Repository() + "@" + d.String()}
 	return p.addSignatures(ctx, proof, ref.Repository(), d, nil)
 }
 
 func (p *Prover) addSignatures(
-	ctx context.Context, proof authorlog.LedgerProof, repository string, d digest.Digest, release *store.EntryAt,
-) (authorlog.LedgerProof, error) {
+	ctx context.Context, proof api.LedgerProof, repository string, d digest.Digest, release *store.EntryAt,
+) (api.LedgerProof, error) {
 	signed, err := p.deps.Approver.ProveSigned(ctx, repository, d, release)
 	if err != nil {
 		return proof, err
@@ -98,6 +98,6 @@ func (p *Prover) addSignatures(
 	if _, err := signed.Verify(); err != nil {
 		return proof, err
 	}
-	proof.Kind, proof.Proof = authorlog.ProofSignatures, string(signed.Encode())
+	proof.Kind, proof.Proof = api.ProofSignatures, string(signed.Encode())
 	return proof, nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
-// Limits of the lists in [Publishing] and [Keeping]. Their totals count everything.
+// Limits of the lists in [api.Publishing] and [api.Keeping]. Their totals count everything.
 const (
 	maxRows  = 50 // repositories or authors
 	maxNames = 5  // tags in one row

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -16,7 +17,7 @@ func TestPublishingIsBounded(t *testing.T) {
 		tags = append(tags, retention.TagCopies{Repo: strconv.Itoa(i % 60), Tag: strconv.Itoa(i), IsHere: i > 0, IsOnlyHere: i > 0})
 	}
 	p := publishingOf(tags)
-	if p.ReleaseCounts != (ReleaseCounts{Releases: 600, OnlyHere: 599, Unlocated: 1}) ||
+	if p.ReleaseCounts != (api.ReleaseCounts{Releases: 600, OnlyHere: 599, Unlocated: 1}) ||
 		p.RepositoriesTotal != 60 || len(p.Repositories) != maxRows {
 		t.Errorf("got %+v in %d of %d", p.ReleaseCounts, len(p.Repositories), p.RepositoriesTotal)
 	}
@@ -45,7 +46,7 @@ func TestKeeperProblem(t *testing.T) {
 		"it has answered since":    {has, lacks, early, false, false},
 	} {
 		k := ownKeeperOf([]retention.TagCopies{c.newest, c.older}, signing.KeeperContact{Failed: c.failed}, c.isConnected)
-		if got := KeeperProblem(&Publishing{Keeper: k}); (got != nil) != c.want || !k.Checked.Equal(early) {
+		if got := KeeperProblem(&api.Publishing{Keeper: k}); (got != nil) != c.want || !k.Checked.Equal(early) {
 			t.Errorf("%s: got %+v for %+v", name, got, k)
 		}
 	}

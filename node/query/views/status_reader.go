@@ -6,6 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journalcopies"
 	"github.com/dockchains/dockchain/node/audit/replicas"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -60,7 +61,7 @@ func NewStatusReader(deps StatusReaderDeps) *StatusReader {
 }
 
 // Status returns the state of the stores, logs and peers. The caller adds version, home and addresses.
-func (r *StatusReader) Status(ctx context.Context) (Status, error) {
+func (r *StatusReader) Status(ctx context.Context) (api.Status, error) {
 	s, err := r.Brief()
 	if err != nil {
 		return s, err
@@ -96,7 +97,7 @@ func (r *StatusReader) Status(ctx context.Context) (Status, error) {
 }
 
 // Brief returns the part of the status that does not depend on the stored images.
-func (r *StatusReader) Brief() (s Status, err error) {
+func (r *StatusReader) Brief() (s api.Status, err error) {
 	s.Author, s.Started = string(r.deps.Me.ID), r.deps.Peers.Started
 	if r.deps.Net != nil {
 		s.Peer, s.Peers = r.deps.Net.ID().String(), len(r.deps.Net.Connected())
@@ -112,7 +113,7 @@ func (r *StatusReader) Brief() (s Status, err error) {
 // It leaves out those that the user revoked or removed, and those that the node is not expected to store.
 func (r *StatusReader) MissingReleases(
 	ctx context.Context, isExpected func(repo, tag string) bool,
-) (*MissingReleases, error) {
+) (*api.MissingReleases, error) {
 	return r.own.missing(ctx, func(own ownRelease) bool {
 		return isExpected(own.repo, own.tag) &&
 			!r.deps.Inventory.HasComplete(own.infohash) && !r.deps.LocalImages.IsRemoved(own.infohash)
@@ -146,7 +147,7 @@ func (r *StatusReader) countLogs() (logs int, entries uint64, _ error) {
 }
 
 // today returns today's pull statistics, or nil if nothing was pulled.
-func (r *StatusReader) today() (*transfers.PullFigures, error) {
+func (r *StatusReader) today() (*api.PullFigures, error) {
 	f, err := r.deps.Transfers.Savings.Today()
 	if err != nil || f.Pulls == 0 {
 		return nil, err
@@ -155,15 +156,15 @@ func (r *StatusReader) today() (*transfers.PullFigures, error) {
 }
 
 // JournalCopies returns the nodes that copy this node's journal, which has size entries, and the copies kept here.
-func (r *StatusReader) JournalCopies(size uint64) (to []JournalCopiedTo, here []JournalCopy) {
+func (r *StatusReader) JournalCopies(size uint64) (to []api.JournalCopiedTo, here []api.JournalCopy) {
 	for _, t := range r.deps.Copier.Targets(size) {
-		to = append(to, JournalCopiedTo(t))
+		to = append(to, api.JournalCopiedTo(t))
 	}
 	if r.deps.Keeper == nil {
 		return to, nil
 	}
 	for _, s := range r.deps.Keeper.List() {
-		c := JournalCopy{
+		c := api.JournalCopy{
 			Author:  string(s.Author),
 			Name:    r.deps.Catalog.NameOf(s.Author),
 			Entries: s.Entries,

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -31,15 +31,15 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if !u.isServed(ctx, q.Digest) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	l, err := u.ChunkList(ctx, q.Digest)
 	if err != nil {
 		u.log.Debug("cannot serve the chunk list of a layer", "digest", q.Digest, "err", err)
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return l.Encode(), nil
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/chunks"
 	"github.com/dockchains/dockchain/node/image/gzipchunks"
@@ -52,7 +52,7 @@ const (
 // HandleGzip answers [GzipOp].
 func (u *Updater) HandleGzip(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	if !u.listsGzip(ctx, digest.Digest(req)) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return nil, nil
 }
@@ -144,7 +144,7 @@ func (u *Updater) sendRanges(w io.Writer, d digest.Digest, request io.Reader) er
 	packed, readErr := io.ReadAll(io.LimitReader(request, maxRanges*binary.MaxVarintLen64))
 	runs, err := gzipchunks.UnpackRuns(packed, math.MaxInt64) // a read past the end fails
 	if readErr != nil || err != nil || len(runs) == 0 || len(runs) > maxRanges || slices.ContainsFunc(runs, isLong) {
-		return errdefs.ErrMalformed
+		return api.ErrMalformed
 	}
 	out, buffer := bufio.NewWriterSize(w, maxShortRange), make([]byte, maxShortRange)
 	_ = binary.Write(out, binary.BigEndian, uint32(lengthOf(runs))) // the next write fails too

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/docfetch"
@@ -21,32 +21,21 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Readme is the README of an image, signed by its author.
-type Readme struct {
-	Digest string `json:"digest"` // digest of the text
-	Author string `json:"author"`
-	Entry  uint64 `json:"entry"` // entry of the author's log that signs the digest
-	Size   int64  `json:"size"`  // length of the text, in bytes
-	Text   string `json:"text"`  // the README's content, in Markdown
-	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
-	Behind string `json:"behind,omitempty"`
-}
-
 // Readme returns the README of a release, from disk or from peers.
-func (r *Service) Readme(ctx context.Context, rec index.Record) (Readme, error) {
+func (r *Service) Readme(ctx context.Context, rec index.Record) (api.Readme, error) {
 	s, err := r.readmeOf(rec)
 	if err != nil {
-		return Readme{}, fmt.Errorf("looking up the README: %w", err)
+		return api.Readme{}, fmt.Errorf("looking up the README: %w", err)
 	}
 	name := r.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
 	if s == nil {
-		return Readme{}, fmt.Errorf("%w: %s has no README", errdefs.ErrNotFound, name)
+		return api.Readme{}, fmt.Errorf("%w: %s has no README", api.ErrNotFound, name)
 	}
 	b, err := r.Get(ctx, *s, rec.Infohash)
 	if err != nil {
-		return Readme{}, fmt.Errorf("getting the README of %s: %w", name, err)
+		return api.Readme{}, fmt.Errorf("getting the README of %s: %w", name, err)
 	}
-	return Readme{
+	return api.Readme{
 		Behind: r.deps.Catalog.Behind(rec.Author),
 		Digest: s.Document.Digest.String(),
 		Author: string(s.Author),
@@ -67,12 +56,12 @@ func (r *Service) LocalReadme(rec index.Record) (string, error) {
 }
 
 // ReadmeRef returns the descriptor of a release's README, or nil if it has none.
-func (r *Service) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, error) {
+func (r *Service) ReadmeRef(rec index.Record) (*api.AttestedContent, error) {
 	s, err := r.readmeOf(rec)
 	if s == nil || err != nil {
 		return nil, err
 	}
-	return &authorlog.AttestedContent{
+	return &api.AttestedContent{
 		MediaType: s.Document.MediaType,
 		Digest:    s.Document.Digest.String(),
 		Size:      s.Document.Size,
@@ -109,10 +98,10 @@ type documentTask = transfers.Task[*documentResult]
 // given infohash, or joins a running download of s. The caller must call leave when it stops waiting for t.
 func (r *Service) startFetch(s Signed, infohash string) (t *documentTask, leave func(), err error) {
 	if r.deps.Net == nil {
-		return nil, nil, errdefs.ErrOffline
+		return nil, nil, api.ErrOffline
 	}
 	if r.deps.Pause.Active() {
-		return nil, nil, errdefs.ErrPaused
+		return nil, nil, api.ErrPaused
 	}
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
@@ -167,21 +156,21 @@ func (r *Service) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]by
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err = errors.Join(err, image.CheckDigest(q.Image), image.CheckDigest(q.Digest)); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if r.deps.Validator.IsFrozen(author) || r.deps.Validator.IsReleaseBlocked(author, q.Image) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	for _, kind := range kinds {
 		b, err := r.load(kind, author, q.Image, q.Digest)
 		if err != nil {
-			return nil, errors.Join(errdefs.ErrNotFound, err)
+			return nil, errors.Join(api.ErrNotFound, err)
 		}
 		if b != nil && !r.hasEnded(kind, author, q.Image) {
 			return b, nil
 		}
 	}
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }
 
 // hasEnded reports whether a revocation has ended author's document for image. A README belongs to the repository, and

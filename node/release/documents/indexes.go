@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -49,7 +49,7 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 		}
 	}
 	if err != nil {
-		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", errdefs.ErrMalformed, err)
+		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", api.ErrMalformed, err)
 	}
 	return all, nil
 }

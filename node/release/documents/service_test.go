@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -148,7 +148,7 @@ func FuzzAnswer(f *testing.F) {
 		if asked := string(req) == string(peers.Encode(good)); asked != (err == nil) || asked && string(b) != "text" {
 			t.Errorf("%q is answered with %q (%v)", req, b, err)
 		}
-		if err != nil && !errdefs.IsNotFound(err) && !strings.Contains(err.Error(), errdefs.ErrMalformed.Error()) {
+		if err != nil && !api.IsNotFound(err) && !strings.Contains(err.Error(), api.ErrMalformed.Error()) {
 			t.Errorf("%q: %v", req, err)
 		}
 	})

@@ -9,8 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -74,11 +73,11 @@ func (r *Service) latest(
 func ValidateReadme(text string) error {
 	switch {
 	case len(text) > ledger.MaxReadme:
-		return fmt.Errorf("%w: the README has %d bytes, the limit is %d", errdefs.ErrBadRequest, len(text), ledger.MaxReadme)
+		return fmt.Errorf("%w: the README has %d bytes, the limit is %d", api.ErrBadRequest, len(text), ledger.MaxReadme)
 	case !utf8.ValidString(text) || strings.Contains(text, "\x00"):
-		return fmt.Errorf("%w: the README is not text in UTF-8", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: the README is not text in UTF-8", api.ErrBadRequest)
 	case strings.TrimSpace(text) == "":
-		return fmt.Errorf("%w: the README is empty", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: the README is empty", api.ErrBadRequest)
 	}
 	return nil
 }
@@ -102,11 +101,11 @@ func (r *Service) Plan(
 }
 
 // DescribeReadme returns the media type, digest and size of a README, or nil if text is empty.
-func DescribeReadme(text string) *authorlog.AttestedContent {
+func DescribeReadme(text string) *api.AttestedContent {
 	if text == "" {
 		return nil
 	}
-	return &authorlog.AttestedContent{
+	return &api.AttestedContent{
 		MediaType: ReadmeKind.mediaType,
 		Digest:    digest.FromString(text).String(),
 		Size:      int64(len(text)),

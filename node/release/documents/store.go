@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
@@ -46,7 +46,7 @@ func (r *Service) save(ctx context.Context, s Signed, document []byte) error {
 		return err
 	}
 	key := s.Kind.recordKey(s.Author, s.Image)
-	return errdefs.SpaceError(r.deps.Store.Storage().Update(func(tx kv.Txn) error {
+	return api.SpaceError(r.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		displaced, _ := tx.Get(key) // there may be none
 		for repo, d := range others {
 			if string(d) != string(displaced) {
@@ -196,7 +196,7 @@ func (r *Service) readmeAuthors() (map[ledger.AuthorID]bool, error) {
 }
 
 func ignoreMissing(err error) error {
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return nil
 	}
 	return err
@@ -238,7 +238,7 @@ func (r *Service) addReferenced(
 				for _, image := range kept {
 					needs[image] = append(needs[image], d)
 				}
-			} else if _, err := r.deps.Blobs.Stat(d); errdefs.IsNotFound(err) {
+			} else if _, err := r.deps.Blobs.Stat(d); api.IsNotFound(err) {
 				collected[digest.Digest(image)] = append(collected[digest.Digest(image)], kind.name+"/"+key)
 			}
 		}

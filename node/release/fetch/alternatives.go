@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -35,14 +35,14 @@ var errContentUnavailable = errors.New("no node has the content of this release"
 // releases if the content is unavailable or wrong. stall is the fetch's idle timer, which progress resets.
 func (f *Fetcher) findAndObtain(
 	ctx context.Context, t authorlog.Target, req approvalRequest, lease *blobs.Lease, stall *transfers.Stall,
-	report func(transfers.Progress),
+	report func(api.Progress),
 ) (*Candidate, *fetchResult, error) {
 	defer f.deps.Syncer.OnLogProgress(t, stall.Progressed)()
-	var refused *errdefs.RejectedError // the latest rejection of a release
+	var refused *api.RejectedError // the latest rejection of a release
 	var rejectedAuthors, unavailableAuthors []ledger.AuthorID
 	superseded := 0
 	for first := true; ; first = false {
-		report(transfers.Progress{Step: "find", Item: t.Text})
+		report(api.Progress{Step: "find", Item: t.Text})
 		t.SkipAuthors = slices.Concat(rejectedAuthors, unavailableAuthors)
 		c, err := f.findAlternative(ctx, t)
 		if next, moved := f.followNewMoves(ctx, t, err); moved {
@@ -54,7 +54,7 @@ func (f *Fetcher) findAndObtain(
 		case unavailableAuthors != nil && ctx.Err() == nil:
 			unavailableAuthors = nil // retry these authors: their content may be available now
 			continue
-		case refused == nil && errors.Is(err, errdefs.ErrTimeout) && req.Timeout > defaultTimeout && ctx.Err() == nil:
+		case refused == nil && errors.Is(err, api.ErrTimeout) && req.Timeout > defaultTimeout && ctx.Err() == nil:
 			continue // with a long timeout, keep waiting for the author's log
 		case refused != nil:
 			return nil, nil, refused
@@ -68,7 +68,7 @@ func (f *Fetcher) findAndObtain(
 		c.addTo(lease)
 		got, err := f.tryCandidate(ctx, t, c, req, stall, report)
 		switch {
-		case errdefs.IsSuperseded(err) && superseded < errdefs.MaxSupersededRetries:
+		case api.IsSuperseded(err) && superseded < api.MaxSupersededRetries:
 			superseded++
 		case !t.IsAnyAuthor() || c.refused:
 			return c, got, err
@@ -103,7 +103,7 @@ func (f *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
 // outside t.SkipAuthors has another release of t. overall is the idle timer of the whole fetch, which progress resets.
 func (f *Fetcher) tryCandidate(
 	ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, overall *transfers.Stall,
-	report func(transfers.Progress),
+	report func(api.Progress),
 ) (*fetchResult, error) {
 	done := f.deps.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()
@@ -124,7 +124,7 @@ func (f *Fetcher) tryCandidate(
 		overall.Progressed()
 		own.Progressed()
 	})
-	onProgress := func(p transfers.Progress) {
+	onProgress := func(p api.Progress) {
 		grown(p)
 		done.Update(p)
 		report(p)
@@ -145,10 +145,10 @@ func (f *Fetcher) tryCandidate(
 	if err != nil {
 		return nil, orUnavailable(err)
 	}
-	report(transfers.Progress{
+	report(api.Progress{
 		Step:  "find",
 		Item:  t.Text,
-		Found: &transfers.Found{Ref: c.Ref(f.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size},
+		Found: &api.FoundImage{Ref: c.Ref(f.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size},
 	})
 	pick, err := seed.PickPlatform(req.Platform)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -36,7 +36,7 @@ func (f *Fetcher) FindParent(ctx context.Context, t authorlog.Target, cause erro
 		return t, cause
 	}
 	in, c, err := f.releaseWithBlob(ctx, t, cause)
-	if errors.Is(err, errdefs.ErrRejected) {
+	if errors.Is(err, api.ErrRejected) {
 		return in, nil
 	}
 	if err != nil {
@@ -86,7 +86,7 @@ func (f *Fetcher) platformOf(
 // released index.
 func mayBeChildManifest(t authorlog.Target, cause error) bool {
 	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" &&
-		(errdefs.IsNotFound(cause) || errors.Is(cause, errdefs.ErrTimeout))
+		(api.IsNotFound(cause) || errors.Is(cause, api.ErrTimeout))
 }
 
 // pullChildManifest pulls a platform manifest by digest, through the released index that contains it. If there is no
@@ -133,7 +133,7 @@ func (f *Fetcher) releaseWithBlob(
 	if err == nil {
 		c, err = f.Find(ctx, in)
 	}
-	if err != nil && !errors.Is(err, errdefs.ErrRejected) && !errors.Is(err, errdefs.ErrNoHolderAnswers) {
+	if err != nil && !errors.Is(err, api.ErrRejected) && !errors.Is(err, api.ErrNoHolderAnswers) {
 		return t, nil, cause
 	}
 	return in, c, err
@@ -145,7 +145,7 @@ func (f *Fetcher) indexWithBlob(ctx context.Context, t authorlog.Target) (author
 	if err != nil {
 		return t, err
 	}
-	notFound := errdefs.ErrNotFound
+	notFound := api.ErrNotFound
 	for _, author := range slices.Compact([]ledger.AuthorID{moved.Author, t.Author}) {
 		all, err := f.indexReleases(ctx, author, t.Ref.Repo)
 		if err != nil {

@@ -5,29 +5,16 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Run holds the runtime settings and labels from an image's config.
-type Run struct {
-	User       string            `json:"user,omitempty"` // the user that the container runs as; empty means root
-	Ports      []string          `json:"ports,omitempty"`
-	Volumes    []string          `json:"volumes,omitempty"`
-	Entrypoint []string          `json:"entrypoint,omitempty"`
-	Command    []string          `json:"command,omitempty"` // arguments to the entrypoint
-	Directory  string            `json:"directory,omitempty"`
-	Env        []string          `json:"env,omitempty"`
-	Labels     map[string]string `json:"labels,omitempty"`
-	Created    *time.Time        `json:"created,omitempty"`
-}
-
 // configSummary holds the fields of an image config that are shown to users.
 type configSummary struct {
-	Run
+	api.ContentsRun
 	platform string
 	steps    []string // the build steps that created layers
 }
@@ -41,7 +28,7 @@ func readConfig(b []byte) (d configSummary) {
 	if c.OS != "" {
 		d.platform = image.FormatPlatform(c.Platform)
 	}
-	d.Run = Run{
+	d.ContentsRun = api.ContentsRun{
 		User: c.Config.User, Entrypoint: c.Config.Entrypoint, Command: c.Config.Cmd, Directory: c.Config.WorkingDir,
 		Env: c.Config.Env, Labels: c.Config.Labels, Created: c.Created,
 		Ports: slices.Sorted(maps.Keys(c.Config.ExposedPorts)), Volumes: slices.Sorted(maps.Keys(c.Config.Volumes)),

@@ -7,7 +7,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/docfetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -67,7 +67,7 @@ func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]
 	}
 	transfer := time.Duration(want.Size) * time.Second / minDocumentRate
 	ctx, cancel := context.WithTimeoutCause(ctx, documentTimeout+transfer,
-		fmt.Errorf("%w: nobody sent the description of the image", errdefs.ErrTimeout))
+		fmt.Errorf("%w: nobody sent the description of the image", api.ErrTimeout))
 	defer cancel()
 	fetcher := docfetch.New(d.net, d.peers)
 	req := docfetch.Request{
@@ -92,7 +92,7 @@ func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]
 }
 
 // listedPlatforms returns the platforms that the index root lists.
-func listedPlatforms(ctx context.Context, root image.Descriptor, get image.Getter) (all []Platform, err error) {
+func listedPlatforms(ctx context.Context, root image.Descriptor, get image.Getter) (all []api.ContentsPlatform, err error) {
 	b, err := get(ctx, root)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func listedPlatforms(ctx context.Context, root image.Descriptor, get image.Gette
 	}
 	for _, m := range doc.Manifests {
 		if m.Platform != nil && m.Platform.OS != "" && m.Platform.OS != "unknown" {
-			all = append(all, Platform{image.FormatPlatform(*m.Platform), m.Digest.String()})
+			all = append(all, api.ContentsPlatform{image.FormatPlatform(*m.Platform), m.Digest.String()})
 		}
 	}
 	return all, nil

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -56,53 +56,22 @@ func NewContentsReader(deps ContentsReaderDeps, log *slog.Logger) *ContentsReade
 	return &ContentsReader{deps, log}
 }
 
-// ContentsRequest selects the image and platform to describe. An empty Platform means this machine's platform, or the
-// image's first platform if it lacks this machine's.
-type ContentsRequest struct {
-	Target   string
-	Platform string
-}
-
-// Contents describes the layers and runtime settings of one platform of an image.
-type Contents struct {
-	Digest    string     `json:"digest"`              // digest of the manifest
-	Platform  string     `json:"platform,omitempty"`  // the platform described here
-	Platforms []Platform `json:"platforms,omitempty"` // all platforms of the image, if there are several
-	Size      int64      `json:"size"`                // total size of the layers, in bytes
-	Layers    []Layer    `json:"layers"`
-	Run
-}
-
-// Platform names one platform of a multi-platform image, and the digest of its manifest.
-type Platform struct {
-	Platform string `json:"platform"`
-	Digest   string `json:"digest"`
-}
-
-// Layer describes an image layer, with the build step that created it if the image's history has one.
-type Layer struct {
-	Digest string `json:"digest"`
-	Size   int64  `json:"size"`
-	Step   string `json:"step,omitempty"`
-	Local  bool   `json:"local"`
-}
-
 // Read describes the contents of an image. It fetches the missing log, manifests and configs from peers.
-func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
+func (r *ContentsReader) Read(ctx context.Context, req api.ContentsRequest) (api.Contents, error) {
 	r.deps.Syncer.RequireImage(ctx, req.Target)
 	release, err := r.find(ctx, req.Target)
 	if err != nil {
-		return Contents{}, err
+		return api.Contents{}, err
 	}
 	ih, err := infohashOf(release)
 	if err != nil {
-		return Contents{}, err
+		return api.Contents{}, err
 	}
 	root := image.Descriptor{MediaType: release.Image.MediaType, Digest: release.Image.Digest, Size: release.Image.Size}
 	docs := r.documentsOf(release, ih)
 	m, err := ChoosePlatform(ctx, root, req.Platform, docs.get)
 	if err != nil {
-		return Contents{}, err
+		return api.Contents{}, err
 	}
 	return ContentsOf(ctx, root, m, docs.get, func(l image.Descriptor) bool {
 		_, err := r.deps.Blobs.Stat(l.Digest)
@@ -124,7 +93,7 @@ func ChoosePlatform(
 	if platform = typed.Word(platform); platform != "" {
 		p, err := image.ParsePlatform(platform)
 		if err != nil {
-			return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return root, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		return image.Select(ctx, root, p, get)
 	}
@@ -138,7 +107,7 @@ func ChoosePlatform(
 // ContentsOf describes m, a manifest of the image root. isHere reports whether a layer is on this node.
 func ContentsOf(
 	ctx context.Context, root, m image.Descriptor, get image.Getter, isHere func(image.Descriptor) bool,
-) (out Contents, err error) {
+) (out api.Contents, err error) {
 	if image.IsIndex(root.MediaType) {
 		if out.Platforms, err = listedPlatforms(ctx, root, get); err != nil {
 			return out, err
@@ -152,9 +121,9 @@ func ContentsOf(
 	if err != nil {
 		return out, err
 	}
-	out.Digest, out.Layers = m.Digest.String(), make([]Layer, len(doc.Layers))
+	out.Digest, out.Layers = m.Digest.String(), make([]api.ContentsLayer, len(doc.Layers))
 	for i, l := range doc.Layers {
-		out.Layers[i] = Layer{Digest: l.Digest.String(), Size: l.Size, Local: isHere(l)}
+		out.Layers[i] = api.ContentsLayer{Digest: l.Digest.String(), Size: l.Size, Local: isHere(l)}
 		out.Size += l.Size
 	}
 	config, err := get(ctx, *doc.Config)
@@ -162,7 +131,7 @@ func ContentsOf(
 		return out, err
 	}
 	c := readConfig(config)
-	out.Run, out.Platform = c.Run, c.platform
+	out.ContentsRun, out.Platform = c.ContentsRun, c.platform
 	if len(c.steps) == len(out.Layers) {
 		for i, s := range c.steps {
 			out.Layers[i].Step = s
@@ -216,20 +185,20 @@ func (r *ContentsReader) releaseOf(ctx context.Context, rec index.Record) (*ledg
 // image to the local catalog.
 func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 	if r.deps.Net == nil {
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	}
 	t, err := r.deps.Catalog.MovedTarget(target)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := r.deps.Syncer.WithIdleTimeout(ctx, t, discoverTimeout, errdefs.ErrTimeout)
+	ctx, cancel := r.deps.Syncer.WithIdleTimeout(ctx, t, discoverTimeout, api.ErrTimeout)
 	defer cancel()
 	c, err := r.deps.Fetcher.Find(ctx, t)
 	if err != nil {
 		return t.WrapNotFound(err)
 	}
 	for ctx.Err() == nil {
-		if _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
+		if _, err := r.find(ctx, target); !api.IsNotFound(err) {
 			return err
 		}
 		hedge := peers.Hedge{Candidates: slices.Values(r.deps.Net.Connected()), Delay: peers.HedgeDelay}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -143,7 +143,7 @@ func (d *delivery) finishPulls(err error) {
 			if i == 0 {
 				o.FromDisk += fromDisk
 			}
-			if errdefs.IsFull(err) { // clients still get the layers
+			if api.IsFull(err) { // clients still get the layers
 				o.AddReason("not kept: " + err.Error())
 			} else if err != nil {
 				o.Failed = true
@@ -161,7 +161,7 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	stall, ctx := transfers.NewStall(ctx, d.fetcher.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, d.fetcher.deps.Transfers.PullConfig.Patience, api.ErrTimeout)
 	defer stall.Cancel(nil)
 	t, c := d.preview.release()
 	done := d.fetcher.deps.Transfers.Fetches.Begin(t.Text, d.size)
@@ -173,7 +173,7 @@ func (d *delivery) run(ctx context.Context) (err error) {
 		pick = seed.PickManifest(d.manifest)
 	}
 	const onlyCached = true
-	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), onlyCached, func(p transfers.Progress) {
+	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), onlyCached, func(p api.Progress) {
 		grown(p)
 		done.Update(p)
 		if p.Warning != "" {
@@ -181,12 +181,12 @@ func (d *delivery) run(ctx context.Context) (err error) {
 		}
 	})
 	if err != nil {
-		return transfers.StallError(ctx, errdefs.SpaceError(err))
+		return transfers.StallError(ctx, api.SpaceError(err))
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
 	if v := d.fetcher.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {
-		return &errdefs.RejectedError{Ref: t.Text, Verdict: v}
+		return &api.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	d.fetcher.deps.Quotas.Touch(c.Author, true)
 	return nil
@@ -275,7 +275,7 @@ func (d *download) fetchDocument(ctx context.Context, b image.TorrentBlob) (err 
 	if err == nil {
 		err = d.fetchBlob(ctx, b)
 	}
-	if d.mayOverflow && errdefs.IsFull(err) && b.Size <= peers.MaxDirectBlob {
+	if d.mayOverflow && api.IsFull(err) && b.Size <= peers.MaxDirectBlob {
 		err = d.fetchDirect(ctx, b.Digest, b.Size)
 	}
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/delta"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -45,7 +45,7 @@ type download struct {
 	ih       metainfo.Infohash
 	repo     seed.Repo // the image's repository; set before fetchBlobs
 	tag      string    // its tag; likewise
-	report   func(transfers.Progress)
+	report   func(api.Progress)
 	holders  *peers.Sources
 	lease    *blobs.Lease // released by close
 	external externalSource
@@ -63,7 +63,7 @@ type download struct {
 	mayOverflow bool // documents that do not fit may stay in memory
 }
 
-func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(transfers.Progress)) *download {
+func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(api.Progress)) *download {
 	ctx, stop := context.WithCancel(ctx)
 	d := &download{
 		fetcher:       f,
@@ -199,7 +199,7 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		return nil
 	}
 	if err := d.fetcher.deps.Transfers.ClaimForRelease(b.Digest); err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	switch {
 	case b.Size == 0:
@@ -227,7 +227,7 @@ func (d *download) countLocal(b image.TorrentBlob) {
 		d.fromDisk += b.Size
 	}
 	d.mu.Unlock()
-	d.report(transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: b.Size, Total: b.Size})
+	d.report(api.Progress{Step: "fetch", Item: b.Digest.String(), Done: b.Size, Total: b.Size})
 }
 
 func (d *download) hasBlob(want digest.Digest, size int64) bool {
@@ -268,7 +268,7 @@ func (d *download) fetchTorrent(
 		Near:       partial.ReadOffset,
 		PeerFailed: d.holders.Failures.Record,
 		Progress: func(p swarmdefs.Progress) {
-			now := transfers.Progress{
+			now := api.Progress{
 				Step:    "fetch",
 				Item:    b.Digest.String(),
 				Done:    p.Done,
@@ -295,14 +295,14 @@ func (d *download) fetchTorrent(
 		partial.Restart()
 	}
 	if err != nil {
-		return errors.Join(context.Cause(ctx), errdefs.SpaceError(err))
+		return errors.Join(context.Cause(ctx), api.SpaceError(err))
 	}
 	d.fetcher.deps.Updater.RecordRate(res.FromPeers, time.Since(began))
 	d.fetcher.deps.Updater.ReusedBytes.Add(min(filled.Reused, res.Resumed))
 	passing.Keep()
 	if err := d.fetcher.deps.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
 		partial.Restart()
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	d.mu.Lock()
 	d.fromDisk += max(0, res.Resumed-filled.Written)

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -27,7 +27,7 @@ type arbiter struct {
 	doneAtStart  int64
 }
 
-func (a *arbiter) recordBlob(p transfers.Progress) {
+func (a *arbiter) recordBlob(p api.Progress) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.blobs == nil {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -30,7 +30,7 @@ func TestArbiter(t *testing.T) {
 			}
 			now := time.Now()
 			a.startTrial(now)
-			a.recordBlob(transfers.Progress{Item: "layer", Done: tt.fromNodes})
+			a.recordBlob(api.Progress{Item: "layer", Done: tt.fromNodes})
 			if got := a.judgeTrial(now.Add(minNodeTrial)); got != tt.resumes {
 				t.Errorf("judgeTrial = %t", got)
 			}

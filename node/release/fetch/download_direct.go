@@ -8,10 +8,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/docfetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -39,10 +38,10 @@ func (d *download) fetchDirectUnless(ctx context.Context, want digest.Digest, si
 		if err == nil {
 			err = d.storeBlob(ctx, want, doc)
 		}
-		if err == nil || errdefs.IsFull(err) {
+		if err == nil || api.IsFull(err) {
 			return err
 		}
-		if ctx.Err() == nil && !errors.Is(err, errdefs.ErrPaused) && !errors.Is(err, peers.ErrNoCandidates) {
+		if ctx.Err() == nil && !errors.Is(err, api.ErrPaused) && !errors.Is(err, peers.ErrNoCandidates) {
 			last = err
 		}
 		select {
@@ -62,7 +61,7 @@ func (d *download) requestBlob(
 	ctx context.Context, p peer.ID, want digest.Digest, size int64,
 ) (docfetch.Document, error) {
 	if d.fetcher.deps.Pause.Active() {
-		return docfetch.Document{}, errdefs.ErrPaused
+		return docfetch.Document{}, api.ErrPaused
 	}
 	return docfetch.New(d.fetcher.deps.Net, d.fetcher.deps.Peers).From(ctx, p, docfetch.Request{
 		Op:      peers.OpBlob,
@@ -80,12 +79,12 @@ func (d *download) storeBlob(ctx context.Context, want digest.Digest, doc docfet
 	size := int64(len(doc.Data))
 	d.countPeerBytes(doc.Peer, size)
 	d.holders.Prefer(doc.Peer)
-	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
+	d.report(api.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
 	err := d.fetcher.deps.Content.PutDocument(ctx, want, doc.Data)
-	if errdefs.IsFull(err) && !d.onlyCached {
+	if api.IsFull(err) && !d.onlyCached {
 		err = d.fetcher.deps.Content.FlushDocument(ctx, want)
 	}
-	if !d.mayOverflow || !errdefs.IsFull(err) {
+	if !d.mayOverflow || !api.IsFull(err) {
 		return err
 	}
 	return nil

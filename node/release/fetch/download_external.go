@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -51,10 +51,10 @@ type externalSource struct {
 }
 
 // trackProgress wraps report so that progress from dockchain nodes resets the idle timer.
-func (o *externalSource) trackProgress(report func(transfers.Progress)) func(transfers.Progress) {
+func (o *externalSource) trackProgress(report func(api.Progress)) func(api.Progress) {
 	o.idle.Reset()
 	grown := transfers.OnAdvance(o.idle.Reset)
-	return func(p transfers.Progress) {
+	return func(p api.Progress) {
 		grown(p)
 		o.arbiter.recordBlob(p)
 		report(p)
@@ -88,7 +88,7 @@ func (d *download) partialPath() string { return d.fetcher.deps.Blobs.Partial(d.
 // and web seeds. It calls refuse with the error if the content does not match the release or storage is full, and
 // retries after other errors.
 func (d *download) fetchExternal(
-	ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error),
+	ctx context.Context, c *Candidate, report func(api.Progress), refuse func(error),
 ) {
 	if d.fetcher.deps.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
 		return
@@ -112,7 +112,7 @@ func (d *download) fetchExternal(
 		if err == nil {
 			err = d.unpack(ctx, c, res, report)
 		}
-		var rejected *errdefs.RejectedError
+		var rejected *api.RejectedError
 		switch {
 		case err == nil:
 			close(d.external.done)
@@ -128,9 +128,9 @@ func (d *download) fetchExternal(
 			err = d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not an image: %w", err))
 			refuse(err)
 			return
-		case errors.As(err, &rejected), errors.Is(errdefs.SpaceError(err), errdefs.ErrNoSpace),
-			errors.Is(err, errdefs.ErrStorageQuota):
-			refuse(errdefs.SpaceError(err))
+		case errors.As(err, &rejected), errors.Is(api.SpaceError(err), api.ErrNoSpace),
+			errors.Is(err, api.ErrStorageQuota):
+			refuse(api.SpaceError(err))
 			return
 		}
 		d.fetcher.log.Debug("cannot download from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
@@ -189,7 +189,7 @@ func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 }
 
 func (d *download) fetchImageTorrent(
-	ctx context.Context, c *Candidate, report func(transfers.Progress),
+	ctx context.Context, c *Candidate, report func(api.Progress),
 ) (swarmdefs.Result, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var meeting sync.WaitGroup
@@ -214,7 +214,7 @@ func (d *download) fetchImageTorrent(
 			if nodesAreSending && d.external.arbiter.shouldSuspend(len(link.WebSeeds) > 0) {
 				cancel(errNodesAreBack)
 			}
-			report(transfers.Progress{
+			report(api.Progress{
 				Step:  "fetch",
 				Item:  root.String(),
 				Done:  p.Done,
@@ -302,7 +302,7 @@ func layoutFiles(info []byte) ([]layoutFile, error) {
 
 // unpack copies the blobs of the downloaded image torrent res into the store, and computes the list of those blobs and
 // their torrents. It fails if the content does not match release c.
-func (d *download) unpack(ctx context.Context, c *Candidate, res swarmdefs.Result, report func(transfers.Progress)) error {
+func (d *download) unpack(ctx context.Context, c *Candidate, res swarmdefs.Result, report func(api.Progress)) error {
 	files, err := layoutFiles(res.Info)
 	if err != nil {
 		return err
@@ -321,7 +321,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarmdefs.Resul
 		if err != nil {
 			return err
 		}
-		report(transfers.Progress{Step: "verify", Item: file.digest.String(), Done: file.Size, Total: file.Size})
+		report(api.Progress{Step: "verify", Item: file.digest.String(), Done: file.Size, Total: file.Size})
 	}
 	if err := d.deriveMap(ctx, c, res.Info, store.Document); err != nil {
 		return err

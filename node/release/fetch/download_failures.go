@@ -8,7 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -25,7 +25,7 @@ func (d *download) relayWarning() string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if time.Now().After(d.warningExpiry) {
-		d.warning, d.warningExpiry = errdefs.WithRelayAdvice(budget).Error(), budget.Until
+		d.warning, d.warningExpiry = api.WithRelayAdvice(budget).Error(), budget.Until
 		d.fetcher.log.Warn("a download waits for a relay budget", "infohash", d.ih, "err", d.warning)
 	}
 	return d.warning
@@ -39,17 +39,17 @@ func (d *download) explainTimeout(ctx context.Context, err error) error {
 	if d.lacksHolders() {
 		d.fetcher.log.Debug("no holder answers", "infohash", d.ih, "err", err)
 		d.fetcher.deps.LocalImages.RecordAvailability(d.ih, false)
-		err = errdefs.ErrNoHolderAnswers
+		err = api.ErrNoHolderAnswers
 	}
 	return d.holders.Failures.Explain(err)
 }
 
 func (d *download) hasTimedOut(ctx context.Context, err error) bool {
-	if !errors.Is(context.Cause(ctx), errdefs.ErrTimeout) || d.fetcher.deps.Pause.Active() {
+	if !errors.Is(context.Cause(ctx), api.ErrTimeout) || d.fetcher.deps.Pause.Active() {
 		return false
 	}
-	p, isKnown := errdefs.Lookup(err)
-	return !isKnown || p.Err == errdefs.ErrTimeout
+	p, isKnown := api.Lookup(err)
+	return !isKnown || p.Err == api.ErrTimeout
 }
 
 // lacksHolders reports whether no peer has sent anything, or all holders have left.

@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -75,10 +75,10 @@ func TestFetchInfo(t *testing.T) {
 		blamed  bool
 	}{
 		"the last one has it": {ih, map[peer.ID]func(context.Context) ([]byte, error){
-			liar: answer(other, nil), absent: answer(nil, errdefs.ErrNotFound), good: answer(info, nil),
+			liar: answer(other, nil), absent: answer(nil, api.ErrNotFound), good: answer(info, nil),
 		}, true, true},
 		"garbage":          {ih, map[peer.ID]func(context.Context) ([]byte, error){liar: answer([]byte("x"), nil)}, false, true},
-		"nobody has it":    {ih, map[peer.ID]func(context.Context) ([]byte, error){absent: answer(nil, errdefs.ErrNotFound)}, false, false},
+		"nobody has it":    {ih, map[peer.ID]func(context.Context) ([]byte, error){absent: answer(nil, api.ErrNotFound)}, false, false},
 		"of another image": {otherIH, map[peer.ID]func(context.Context) ([]byte, error){good: answer(other, nil)}, false, false},
 		"hangs until the end": {ih, map[peer.ID]func(context.Context) ([]byte, error){absent: func(ctx context.Context) ([]byte, error) {
 			<-ctx.Done()

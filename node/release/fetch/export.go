@@ -9,19 +9,18 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // CheckDestination returns an error if req asks to load the image and the Docker Engine is unreachable.
-func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error {
+func (f *Fetcher) CheckDestination(ctx context.Context, req api.FetchRequest) error {
 	if !req.Load {
 		return nil
 	}
 	if f.deps.Engine == nil {
-		return fmt.Errorf("nothing was fetched: %w", errdefs.ErrNoEngine)
+		return fmt.Errorf("nothing was fetched: %w", api.ErrNoEngine)
 	}
 	if err := f.deps.Engine.Ping(ctx); err != nil {
 		return fmt.Errorf("nothing was fetched: %w", err)
@@ -32,7 +31,7 @@ func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error 
 // newStreamingExport prepares to load or export c while it is downloading. It returns nil unless the destination is
 // the Docker Engine or a tar archive.
 func (f *Fetcher) newStreamingExport(
-	ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress),
+	ctx context.Context, req api.FetchRequest, c *Candidate, report func(api.Progress),
 ) *streamingExport {
 	if !req.Load && !strings.HasPrefix(req.Export, "docker-archive:") && !strings.HasPrefix(req.Export, "oci-archive:") {
 		return nil
@@ -62,13 +61,13 @@ func exportHooks(h *streamingExport) *downloadHooks {
 
 // deliver loads a fetched image into the Docker Engine and exports it to a file, as far as req asks for these.
 func (f *Fetcher) deliver(
-	ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source,
-	report func(transfers.Progress),
+	ctx context.Context, req api.FetchRequest, c *Candidate, root image.Descriptor, src Source,
+	report func(api.Progress),
 ) (out ExportResult, err error) {
 	ref := c.Ref(f.deps.Catalog)
 	if req.Load {
 		if f.deps.Engine == nil {
-			return out, fmt.Errorf("loading %s: %w", ref, errdefs.ErrNoEngine)
+			return out, fmt.Errorf("loading %s: %w", ref, api.ErrNoEngine)
 		}
 		if out.Loaded, err = f.load(ctx, req, c, root, src, report); err != nil {
 			return out, fmt.Errorf("loading %s: %w", ref, err)
@@ -79,7 +78,7 @@ func (f *Fetcher) deliver(
 			root.Annotations = map[string]string{image.AnnotationRelease: "1"}
 		}
 		if err := f.export(ctx, root, src, req, c.name, report); err != nil {
-			return out, fmt.Errorf("exporting %s: %w", ref, errdefs.SpaceError(err))
+			return out, fmt.Errorf("exporting %s: %w", ref, api.SpaceError(err))
 		}
 		out.Exported = req.Export
 	}
@@ -89,8 +88,8 @@ func (f *Fetcher) deliver(
 // ExportLocal loads a stored image that has no signed release into Docker, or exports it to a file, as req specifies.
 // The caller has downloaded its blobs. Foreign layers are never downloaded, so private ones are left out.
 func ExportLocal(
-	ctx context.Context, x *Fetcher, req FetchRequest, c seed.NamedImage, root image.Descriptor,
-	report func(transfers.Progress),
+	ctx context.Context, x *Fetcher, req api.FetchRequest, c seed.NamedImage, root image.Descriptor,
+	report func(api.Progress),
 ) (ExportResult, error) {
 	img, err := image.Walk(ctx, root, x.deps.Content.ReadDocument)
 	if err != nil {
@@ -112,8 +111,8 @@ func hasParentIndex(c seed.NamedImage, d digest.Digest) bool {
 }
 
 func (f *Fetcher) load(
-	ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source,
-	report func(transfers.Progress),
+	ctx context.Context, req api.FetchRequest, c *Candidate, root image.Descriptor, src Source,
+	report func(api.Progress),
 ) (string, error) {
 	index, err := trustedParentIndex(c.NamedImage, f.deps.Catalog.Shares)
 	if err != nil {
@@ -121,7 +120,7 @@ func (f *Fetcher) load(
 	}
 	l := Loading{Name: cmp.Or(req.LoadAs, c.name), Platform: req.Platform, Index: index}
 	l.Progress = func(done, total int64) {
-		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
+		report(api.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
 	}
 	into := loader{log: f.log, deps: loaderDeps{
 		Store:     f.deps.Store,
@@ -135,7 +134,7 @@ func (f *Fetcher) load(
 	if l.Name != "" && !c.isPinned && f.hasMovedOn(ctx, c.NamedImage) {
 		l.Yields = func([]digest.Digest) bool { return false }
 		name, err := into.Load(ctx, c.Repo(), root, src, l)
-		if !errors.Is(err, errdefs.ErrNameTaken) || l.Name == f.nameWithAuthor(c.NamedImage) {
+		if !errors.Is(err, api.ErrNameTaken) || l.Name == f.nameWithAuthor(c.NamedImage) {
 			return name, err
 		}
 		l.Name = f.nameWithAuthor(c.NamedImage)
@@ -145,16 +144,16 @@ func (f *Fetcher) load(
 }
 
 func (f *Fetcher) export(
-	ctx context.Context, root image.Descriptor, src Source, req FetchRequest, name string,
-	report func(transfers.Progress),
+	ctx context.Context, root image.Descriptor, src Source, req api.FetchRequest, name string,
+	report func(api.Progress),
 ) error {
 	transport, path, _ := strings.Cut(req.Export, ":")
 	exp, ok := f.deps.Exporters[transport]
 	if !ok || path == "" {
 		return fmt.Errorf("%w: export to %q: use oci:DIR, docker-archive:FILE or oci-archive:FILE",
-			errdefs.ErrBadRequest, req.Export)
+			api.ErrBadRequest, req.Export)
 	}
 	return exp(ctx, root, src, path, name, req.Platform, func(item string, done, total int64) {
-		report(transfers.Progress{Step: "export", Item: item, Done: done, Total: total})
+		report(api.Progress{Step: "export", Item: item, Done: done, Total: total})
 	})
 }

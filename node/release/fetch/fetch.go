@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -30,14 +30,14 @@ const defaultTimeout = time.Minute
 // validates the release against that content, and seeds and announces the image. An export starts during the download,
 // but an image that fails either validation is never kept, loaded or exported.
 func (f *Fetcher) FetchReleased(
-	ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress),
-) (Fetched, error) {
+	ctx context.Context, req api.FetchRequest, approve Approve, report func(api.Progress),
+) (api.Fetched, error) {
 	t, err := f.deps.Catalog.ParseTarget(req.Target)
 	if err == nil {
 		t, err = f.followRemoteMoves(ctx, t)
 	}
 	if err != nil {
-		return Fetched{}, err
+		return api.Fetched{}, err
 	}
 	got, err := f.FetchTarget(ctx, t, req, approve, report)
 	if !mayBeChildManifest(t, err) || req.Platform != "" {
@@ -53,8 +53,8 @@ func (f *Fetcher) FetchReleased(
 // FetchTarget downloads, verifies and seeds a released image, like [Fetcher.FetchReleased], but takes a reference that
 // the caller has already resolved.
 func (f *Fetcher) FetchTarget(
-	ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress),
-) (Fetched, error) {
+	ctx context.Context, t authorlog.Target, req api.FetchRequest, approve Approve, report func(api.Progress),
+) (api.Fetched, error) {
 	start := time.Now()
 	report = transfers.Reporter(report)
 	timeout := req.Timeout
@@ -66,17 +66,17 @@ func (f *Fetcher) FetchTarget(
 	if !req.Behind {
 		defer f.deps.Transfers.Priority.Foreground()()
 	}
-	stall, ctx := transfers.NewStall(ctx, timeout, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, timeout, api.ErrTimeout)
 	defer stall.Cancel(nil)
 	c, got, err := f.findAndObtain(ctx, t, approvalRequest{req, approve}, lease, stall, report)
 	if err != nil {
-		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, errdefs.SpaceError(err)))
+		return api.Fetched{}, t.WrapNotFound(transfers.StallError(ctx, api.SpaceError(err)))
 	}
 	defer got.export.Abort(errExportAborted)
 	if t, err = f.deps.Catalog.FollowMoves(t); err != nil {
-		return Fetched{}, err
+		return api.Fetched{}, err
 	}
-	res := Fetched{
+	res := api.Fetched{
 		Ref:            c.Ref(f.deps.Catalog),
 		Digest:         c.Release.Image.Digest.String(),
 		Author:         string(c.Publisher()),
@@ -96,7 +96,7 @@ func (f *Fetcher) FetchTarget(
 	res.Verdict = f.deps.Witnesses.Verdict(ctx, &claim)
 	res.Verdict.Reasons = append(res.Verdict.Reasons, c.trusted...)
 	if !res.Verdict.Accepted {
-		return res, &errdefs.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
+		return res, &api.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
 	stall.Stop() // the remaining steps need no network
 	f.deps.LocalImages.AddParentIndex(got.infohash, c.Share)
@@ -114,7 +114,7 @@ func (f *Fetcher) FetchTarget(
 	if !begun {
 		handed, err = f.deliver(ctx, req, c, seed.RootOf(got.local.Map), f.exportSource(ctx, c, got.local.Map), report)
 	}
-	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
+	if err = api.DamageError(err); errors.Is(err, api.ErrDamaged) {
 		f.deps.LocalImages.MarkSuspect(got.local.Map.Blobs...)
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
@@ -137,7 +137,7 @@ type fetchResult struct {
 // records the image as stored. The hooks s, which may be nil, let callers read the image during the download.
 func (f *Fetcher) ensureContent(
 	ctx context.Context, t authorlog.Target, c *Candidate, pick seed.Picker, s *downloadHooks, onlyCached bool,
-	report func(transfers.Progress),
+	report func(api.Progress),
 ) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
@@ -169,13 +169,13 @@ func (f *Fetcher) ensureContent(
 // runs out.
 func (f *Fetcher) download(
 	ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, onlyCached bool,
-	report func(transfers.Progress), run func(context.Context, *download) error,
+	report func(api.Progress), run func(context.Context, *download) error,
 ) error {
 	if f.deps.Net == nil {
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	}
 	if f.deps.Pause.Active() {
-		return errdefs.ErrPaused
+		return api.ErrPaused
 	}
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
@@ -199,10 +199,10 @@ func (f *Fetcher) download(
 	})
 	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
 	err := run(ctx, dl)
-	var rejected *errdefs.RejectedError
+	var rejected *api.RejectedError
 	if cause := context.Cause(ctx); err != nil &&
-		(errors.As(cause, &rejected) || errors.Is(cause, errdefs.ErrNoSpace) ||
-			errors.Is(cause, errdefs.ErrStorageQuota)) {
+		(errors.As(cause, &rejected) || errors.Is(cause, api.ErrNoSpace) ||
+			errors.Is(cause, api.ErrStorageQuota)) {
 		return cause
 	}
 	if err != nil {
@@ -218,7 +218,7 @@ func (f *Fetcher) download(
 
 // downloadContent uses dl to download the selected platforms of c, then verifies, registers and announces the image.
 func (f *Fetcher) downloadContent(
-	ctx context.Context, dl *download, c *Candidate, pick seed.Picker, s *downloadHooks, report func(transfers.Progress),
+	ctx context.Context, dl *download, c *Candidate, pick seed.Picker, s *downloadHooks, report func(api.Progress),
 ) (*fetchResult, error) {
 	m, mapDigest, err := dl.fetchMetadata(ctx, c)
 	if err != nil {
@@ -297,7 +297,7 @@ func (f *Fetcher) downloadContent(
 // hashes in hashed, which were computed during the download or taken from the torrent's info dictionary.
 func (f *Fetcher) verifyContent(
 	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *seed.ImageHashing, mapDigest digest.Digest,
-	report func(transfers.Progress),
+	report func(api.Progress),
 ) (*seed.LocalImage, error) {
 	img, err := image.Walk(ctx, c.root(), f.deps.Content.DocumentsBehind(f.deps.Gates.ReleaseGate(m.Blobs)))
 	if err != nil {
@@ -307,14 +307,14 @@ func (f *Fetcher) verifyContent(
 		return nil, f.rejectContent(ctx, c, "", seed.ErrMapMismatch)
 	}
 	d, err := f.deps.Content.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
-		report(transfers.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
+		report(api.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("verifying the content: %w", err)
 	}
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
 		if f.deps.Content.CheckLocal(ctx, m.Blobs, report) {
-			return nil, errdefs.ErrDamaged // this disk is at fault, not the author
+			return nil, api.ErrDamaged // this disk is at fault, not the author
 		}
 		return nil, f.rejectContent(ctx, c, d.Infohash.String(), seed.ErrTorrentMismatch)
 	}
@@ -333,7 +333,7 @@ func (f *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash stri
 		Content: &ledger.Content{Digest: c.Release.Image.Digest, Infohash: infohash, Err: cause},
 	})
 	v.Accepted = false
-	return &errdefs.RejectedError{Ref: c.Ref(f.deps.Catalog), Verdict: v}
+	return &api.RejectedError{Ref: c.Ref(f.deps.Catalog), Verdict: v}
 }
 
 // addTo adds the image and the documents of release c to lease, and returns lease.

@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -124,11 +124,11 @@ func (f *Fetcher) findInNewerLog(ctx context.Context, t authorlog.Target) (*Cand
 	case whole:
 		return nil, f.deps.Catalog.NotFoundError(t)
 	}
-	lookup, cancel := f.deps.Syncer.WithIdleTimeout(ctx, t, lookupTimeout, errdefs.ErrTimeout)
+	lookup, cancel := f.deps.Syncer.WithIdleTimeout(ctx, t, lookupTimeout, api.ErrTimeout)
 	defer cancel()
 	logArrived := func() bool { return f.logSize(t.Author) > before }
 	c, err = f.findAmongPeers(lookup, t, refused, logArrived)
-	if errors.Is(err, errdefs.ErrTimeout) && ctx.Err() == nil && logArrived() {
+	if errors.Is(err, api.ErrTimeout) && ctx.Err() == nil && logArrived() {
 		return f.Find(ctx, t) // the log shows whether t exists
 	}
 	return c, err
@@ -146,7 +146,7 @@ func (f *Fetcher) logSize(author ledger.AuthorID) uint64 {
 // there are none, all results are nil.
 func (f *Fetcher) findLocal(
 	ctx context.Context, t authorlog.Target,
-) (c *Candidate, refused *errdefs.RejectedError, err error) {
+) (c *Candidate, refused *api.RejectedError, err error) {
 	for again := true; again; {
 		here, err := f.localReleases(ctx, t)
 		if err != nil {
@@ -158,7 +158,7 @@ func (f *Fetcher) findLocal(
 			if err == nil {
 				return c, nil, nil
 			}
-			r, isRejected := errors.AsType[*errdefs.RejectedError](err)
+			r, isRejected := errors.AsType[*api.RejectedError](err)
 			if isRejected && (refused == nil || (f.isFinal(t, refused) && !f.isFinal(t, r))) {
 				refused = r
 			}
@@ -212,14 +212,14 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 		return nil, context.Cause(ctx) // the check was interrupted, so v is not a real rejection
 	}
 	if !v.Accepted {
-		return nil, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
+		return nil, &api.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	entry, checkpoint, err := p.Verify()
 	if err != nil {
 		return nil, err
 	}
 	if slices.Contains(t.SkipAuthors, entry.Author) {
-		return nil, fmt.Errorf("%w: ignoring what %s released under this link", errdefs.ErrMalformed, entry.Author)
+		return nil, fmt.Errorf("%w: ignoring what %s released under this link", api.ErrMalformed, entry.Author)
 	}
 	c := &Candidate{
 		NamedImage: seed.NamedImage{Author: entry.Author, Release: entry.Release},
@@ -235,10 +235,10 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 	}
 	r := entry.Release
 	if r == nil || !t.AcceptsAuthor(entry.Author) || t.Shared.Host != "" {
-		return nil, fmt.Errorf("%w: the entry is not a release of %s", errdefs.ErrMalformed, t.Text)
+		return nil, fmt.Errorf("%w: the entry is not a release of %s", api.ErrMalformed, t.Text)
 	}
 	if t.Magnet == nil && (r.Repo != t.Ref.Repo || !f.matchesTag(ctx, t, entry)) {
-		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", errdefs.ErrMalformed, r.Repo, r.Tag, t.Text)
+		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", api.ErrMalformed, r.Repo, r.Tag, t.Text)
 	}
 	return c, nil
 }
@@ -258,7 +258,7 @@ func (f *Fetcher) matchesTag(ctx context.Context, t authorlog.Target, e *ledger.
 // was rejected, or nil. If only invalid releases turn up, the latest rejection is returned as the error.
 // giveUp can end a search that has found nothing, after each round.
 func (f *Fetcher) findAmongPeers(
-	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError, giveUp func() bool,
+	ctx context.Context, t authorlog.Target, refused *api.RejectedError, giveUp func() bool,
 ) (*Candidate, error) {
 	whole := ctx
 	ctx, cancel := context.WithCancel(ctx)
@@ -274,7 +274,7 @@ func (f *Fetcher) findAmongPeers(
 			found = c
 			cancel()
 		}
-		var r *errdefs.RejectedError
+		var r *api.RejectedError
 		if errors.As(err, &r) {
 			refused = r
 			if !t.IsAnyAuthor() && f.isFinal(t, r) {
@@ -338,9 +338,9 @@ func (f *Fetcher) findAmongPeers(
 	case errors.Is(context.Cause(whole), context.Canceled):
 		return nil, context.Canceled
 	case t.Magnet != nil:
-		return nil, failures.Explain(errdefs.ErrNoHolderAnswers)
+		return nil, failures.Explain(api.ErrNoHolderAnswers)
 	default:
-		return nil, failures.Explain(errdefs.ErrTimeout)
+		return nil, failures.Explain(api.ErrTimeout)
 	}
 }
 
@@ -359,7 +359,7 @@ func (f *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate,
 	}
 	c, err := f.evaluate(ctx, t, p)
 	if err != nil && !t.ShowsNameOf(p) { // the DHT has one release of an image, and another may be valid
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return c, err
 }

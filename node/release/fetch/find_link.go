@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -28,7 +28,7 @@ const linkFallbackDelay = time.Second
 // findLink asks peers for the release that the magnet link t means. A peer can prove that the image has a name, but
 // not that it lacks the link's. So any other answer only leads to the author's log, which then decides.
 func (f *Fetcher) findLink(
-	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
+	ctx context.Context, t authorlog.Target, refused *api.RejectedError,
 ) (*Candidate, error) {
 	offered, err := f.findAmongPeers(ctx, t, refused, func() bool { return false })
 	if err != nil || offered.Share != nil || t.ShowsName(offered.Name()) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
@@ -125,7 +125,7 @@ func (f *Fetcher) FindStored(ctx context.Context, t authorlog.Target) (*Candidat
 	case c == nil && refused != nil:
 		return nil, refused
 	case c == nil:
-		return nil, fmt.Errorf("%w: its author's log has no such release", errdefs.ErrNotFound)
+		return nil, fmt.Errorf("%w: its author's log has no such release", api.ErrNotFound)
 	}
 	c.name, err = f.localName(ctx, t, c.NamedImage)
 	return c, err

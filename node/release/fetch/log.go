@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -31,7 +31,7 @@ func (f *Fetcher) ensureLog(ctx context.Context, c *Candidate, from *peers.Sourc
 		}
 		_, err := peers.First(ctx, hedge, func(ctx context.Context, p peer.ID) (struct{}, error) {
 			err := f.deps.Syncer.CatchUpIfAlive(ctx, c.Author, p)
-			if errors.Is(err, errdefs.ErrOverQuota) || errdefs.IsFull(err) {
+			if errors.Is(err, api.ErrOverQuota) || api.IsFull(err) {
 				giveUp(err) // other peers would not help
 			} else if ok, _ := f.hasLog(c); ok {
 				err = nil
@@ -53,7 +53,7 @@ func (f *Fetcher) ensureLog(ctx context.Context, c *Candidate, from *peers.Sourc
 // hasLog reports whether enough of the author's log is stored to accept c.
 func (f *Fetcher) hasLog(c *Candidate) (bool, error) {
 	head, err := f.deps.Ledger.Head(c.Author)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return false, nil
 	}
 	return head.Size >= c.size, err

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -125,7 +125,7 @@ func (c existenceCheck) run(ctx context.Context) (bool, error) {
 	}
 	wg.Wait()
 	if !exists.Load() && hasHolder.Load() && !hasAnswer.Load() {
-		return false, errdefs.ErrNoHolderAnswers
+		return false, api.ErrNoHolderAnswers
 	}
 	return exists.Load(), nil
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestParentSearch(t *testing.T) {
@@ -73,8 +73,8 @@ func TestExistenceCheckWaitsOnlyForHolders(t *testing.T) {
 		"a far holder has it":       {[]peer.ID{"has", "lacks"}, true, nil, far},
 		"the holders lack it":       {[]peer.ID{"lacks"}, false, nil, far},
 		"one holder has left":       {[]peer.ID{"gone", "lacks"}, false, nil, far},
-		"all holders have left":     {[]peer.ID{"gone"}, false, errdefs.ErrNoHolderAnswers, bystanderWait},
-		"the holder does not reply": {[]peer.ID{"silent"}, false, errdefs.ErrNoHolderAnswers, holderWait},
+		"all holders have left":     {[]peer.ID{"gone"}, false, api.ErrNoHolderAnswers, bystanderWait},
+		"the holder does not reply": {[]peer.ID{"silent"}, false, api.ErrNoHolderAnswers, holderWait},
 		"there is no holder":        {nil, false, nil, bystanderWait},
 	} {
 		t.Run(name, func(t *testing.T) {

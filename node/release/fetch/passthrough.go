@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -60,7 +60,7 @@ func (f *Fetcher) StreamLayer(ctx context.Context, layer image.TorrentBlob, offs
 
 func (f *Fetcher) openLayer(ctx context.Context, p peer.ID, layer image.TorrentBlob) (LayerStream, error) {
 	if f.deps.LayerOpener == nil {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	ih, err := metainfo.ParseInfohash(layer.Infohash)
 	if err != nil {
@@ -97,7 +97,7 @@ func (r *holderReader) Read(b []byte) (int, error) {
 			r.stream, err = r.open(r.from)
 			r.failures.Record(r.from.String(), err)
 		case time.Since(began) >= r.patience:
-			return 0, r.failures.Explain(fmt.Errorf("%w: no holder sends the layer", errdefs.ErrTimeout))
+			return 0, r.failures.Explain(fmt.Errorf("%w: no holder sends the layer", api.ErrTimeout))
 		case retry.Sleep(r.ctx, peers.LookupInterval):
 			tried = nil
 		}
@@ -136,7 +136,7 @@ type deliveredLayer struct {
 
 func (l *deliveredLayer) Read(b []byte) (n int, err error) {
 	if l.own == nil {
-		if n, err = l.arrivingLayer.Read(b); !errdefs.IsFull(err) {
+		if n, err = l.arrivingLayer.Read(b); !api.IsFull(err) {
 			return n, err
 		}
 		if err := l.passOn(err); err != nil {
@@ -147,7 +147,7 @@ func (l *deliveredLayer) Read(b []byte) (n int, err error) {
 	n, err = l.own.Read(b)
 	_, _ = l.Seek(int64(n), io.SeekCurrent)
 	l.fetcher.deps.Transfers.PullList.AddBytes(l.pull, transfers.Sources{Peers: int64(n)})
-	if errors.Is(err, errdefs.ErrTimeout) {
+	if errors.Is(err, api.ErrTimeout) {
 		err = fmt.Errorf("%w; passing it on: %v", l.noSpace, err)
 	}
 	return n, err
@@ -162,7 +162,7 @@ func (l *deliveredLayer) passOn(noSpace error) error {
 		return err
 	}
 	if !f.mayServe(l.ctx, c.Author, ih) {
-		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, l.layer.Digest)
+		return fmt.Errorf("%w: %s", api.ErrNotFound, l.layer.Digest)
 	}
 	f.log.Warn("passing on a blob without saving it", "digest", l.layer.Digest, "err", noSpace)
 	ctx, refuse := context.WithCancelCause(l.ctx)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
@@ -38,9 +38,9 @@ func TestHolderReader(t *testing.T) {
 	}{
 		{[]peer.ID{"gone", "liar", "good"}, nil},
 		{[]peer.ID{"flaky"}, nil},
-		{[]peer.ID{"liar", "gone"}, errdefs.ErrTimeout},
+		{[]peer.ID{"liar", "gone"}, api.ErrTimeout},
 		{[]peer.ID{"forged", "good"}, swarmdefs.ErrWrongContent},
-		{nil, errdefs.ErrTimeout},
+		{nil, api.ErrTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			open := func(p peer.ID) (LayerStream, error) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -235,7 +235,7 @@ func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate)
 // of them.
 func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
 	defer c.addTo(f.deps.Blobs.NewLease()).Release()
-	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, api.ErrTimeout)
 	defer stall.Cancel(nil)
 	defer f.deps.Syncer.OnLogProgress(t, stall.Progressed)()
 	stall.PauseWhile(f.deps.Pause.Active)
@@ -263,7 +263,7 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 		return err
 	})
 	if err != nil {
-		return nil, transfers.StallError(ctx, errdefs.SpaceError(err))
+		return nil, transfers.StallError(ctx, api.SpaceError(err))
 	}
 	return s, nil
 }
@@ -272,7 +272,7 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 // if the author's log is not synced up to the release.
 func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if head, err := f.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
-		return nil, errors.Join(err, errdefs.ErrNotFound)
+		return nil, errors.Join(err, api.ErrNotFound)
 	}
 	m, err := f.deps.Content.ReadMap(c.Release.Torrents.Digest)
 	if err != nil {
@@ -296,7 +296,7 @@ func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candid
 			continue
 		}
 		if !f.deps.Content.HasDocument(b.Descriptor) {
-			return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, b.Digest)
+			return nil, fmt.Errorf("%w: %s", api.ErrNotFound, b.Digest)
 		}
 		s.documents[b.Digest] = b.Size
 	}

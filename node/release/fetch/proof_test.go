@@ -14,7 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
@@ -135,7 +135,7 @@ func TestListedBlobNeedsProof(t *testing.T) {
 			return ok
 		},
 		"exported layer": func(n *listingNode, c *Candidate, d *seed.DerivedTorrents) bool {
-			export := n.newStreamingExport(ctx, FetchRequest{Load: true}, c, nil)
+			export := n.newStreamingExport(ctx, api.FetchRequest{Load: true}, c, nil)
 			export.Start(d.Map)
 			defer export.Abort(errExportAborted)
 			return n.readOnArrival(func() (io.ReadCloser, error) { return export.Arrive(n.Layer.Digest) })
@@ -177,7 +177,7 @@ func TestExportOmitsUnlistedBlob(t *testing.T) {
 	t.Parallel()
 	n := newListingNode(t, seedtest.OpenLogs(t))
 	c, d := n.release("")
-	if _, err := n.exportSource(t.Context(), c, d.Map).Stat(n.Put("", []byte("foreign")).Digest); !errdefs.IsNotFound(err) {
+	if _, err := n.exportSource(t.Context(), c, d.Map).Stat(n.Put("", []byte("foreign")).Digest); !api.IsNotFound(err) {
 		t.Errorf("got %v, want not found", err)
 	}
 }
@@ -205,7 +205,7 @@ func TestPrivateParentIndexMustBeDownloaded(t *testing.T) {
 	c, _ := n.release("")
 	index := n.Put("", image.IndexJSON(n.Manifest, nil))
 	c.Author, c.Share = "another", &ledger.Share{Index: &ledger.Descriptor{Digest: index.Digest, Size: index.Size}}
-	if err := n.fetchParentIndex(t.Context(), c, nil); !errors.Is(err, errdefs.ErrOffline) {
+	if err := n.fetchParentIndex(t.Context(), c, nil); !errors.Is(err, api.ErrOffline) {
 		t.Errorf("got %v, want a download", err)
 	}
 	seedtest.AddOrigin(t, n.Logs, index.Digest, access.Public)
@@ -242,6 +242,6 @@ func TestLocalExportOmitsForeignLayer(t *testing.T) {
 	}
 	c, _ := n.release("")
 	c.Share = &ledger.Share{Registry: "registry.example", Release: *c.Release}
-	_, err := ExportLocal(t.Context(), n.Fetcher, FetchRequest{Export: "oci:dir"}, c.NamedImage, root, nil)
+	_, err := ExportLocal(t.Context(), n.Fetcher, api.FetchRequest{Export: "oci:dir"}, c.NamedImage, root, nil)
 	must(t, err)
 }

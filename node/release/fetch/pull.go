@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -67,7 +67,7 @@ func (f *Fetcher) pullLatest(
 ) (image.Descriptor, error) {
 	for superseded := 0; ; superseded++ {
 		root, err := f.pullCurrent(ctx, req, t, o)
-		if superseded == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
+		if superseded == api.MaxSupersededRetries || !api.IsSuperseded(err) {
 			return root, err
 		}
 	}
@@ -122,7 +122,7 @@ func (f *Fetcher) pullCurrent(
 // findToPull returns a valid release of t. It also returns t, updated if its repository was transferred to another
 // author.
 func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
-	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, api.ErrTimeout)
 	defer stall.Cancel(nil)
 	defer f.deps.Syncer.OnLogProgress(t, stall.Progressed)()
 	defer f.deps.Transfers.Priority.Foreground()()
@@ -158,7 +158,7 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: held.Map.Image.Digest, Infohash: ih.String()}
 	if v := f.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {
-		return image.Descriptor{}, false, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
+		return image.Descriptor{}, false, &api.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	f.deps.Quotas.Touch(c.Author, true)
 	return seed.RootOf(held.Map), true, nil
@@ -244,12 +244,12 @@ func (f *Fetcher) OpenReleased(
 	if !peek {
 		pull = f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if c, err := f.deps.Gates.OpenServed(ctx, who, d); !errors.Is(err, errdefs.ErrNotFound) {
+	if c, err := f.deps.Gates.OpenServed(ctx, who, d); !errors.Is(err, api.ErrNotFound) {
 		f.deps.Transfers.Reads.Record(d)
 		return c, err
 	}
 	if !seen || access.Decide(who, "", f.deps.Transfers.Origins.Release()) != access.Allow {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, d)
 	}
 	t, release := s.release()
 	// The image may have been blocked since the preview.
@@ -260,13 +260,13 @@ func (f *Fetcher) OpenReleased(
 		return f.openDocument(ctx, who, s, d)
 	}
 	if f.deps.Gates.IsWithheld(ctx, s.gate, who, d) {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, d)
 	}
 	e, leave, err := f.joinDelivery(s, d)
 	if err != nil {
 		return nil, err
 	}
-	if e.IsDone() && e.Err != nil && !errdefs.IsFull(e.Err) {
+	if e.IsDone() && e.Err != nil && !api.IsFull(e.Err) {
 		leave()
 		return nil, e.Err
 	}
@@ -295,7 +295,7 @@ func (f *Fetcher) openDocument(
 		return nil, err
 	}
 	if !f.mayServe(ctx, c.Author, ih) {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, d)
 	}
 	if !f.deps.Content.HasDocument(image.Descriptor{Digest: d, Size: s.documents[d]}) {
 		if _, err := f.preview(ctx, t, c); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -35,7 +36,7 @@ func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
 		return f.deps.Seeder.Seed(ctx, hold)
 	}
 	// The image is only stored and seeded as before, so the user's rules do not apply.
-	req := FetchRequest{Target: metainfo.Magnet{Infohash: ih}.String(), Behind: true}
+	req := api.FetchRequest{Target: metainfo.Magnet{Infohash: ih}.String(), Behind: true}
 	_, err := f.FetchReleased(ctx, req, ApproveAll, nil)
 	return err
 }

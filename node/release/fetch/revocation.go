@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
@@ -17,7 +17,7 @@ import (
 const authorCheckTimeout = 250 * time.Millisecond
 
 // isFinal reports whether the rejection is definitive, so that searching for other releases of t is pointless.
-func (f *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bool {
+func (f *Fetcher) isFinal(t authorlog.Target, refused *api.RejectedError) bool {
 	return refused != nil && f.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
@@ -41,7 +41,7 @@ func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 // findRenewed looks for a newer release of t that replaces a revoked one. If there is none, it returns refused, the
 // error with which the revoked release was rejected.
 func (f *Fetcher) findRenewed(
-	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
+	ctx context.Context, t authorlog.Target, refused *api.RejectedError,
 ) (*Candidate, error) {
 	if t.IsByTag() { // only a tag can point to new content
 		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
@@ -78,7 +78,7 @@ func (d *download) watchRevocation(ctx context.Context, t authorlog.Target, c *C
 	claim.Tagged = false // the final check detects a newer release of the tag
 	d.fetcher.deps.Syncer.Watch(ctx, c.Author, func() {
 		if v := d.fetcher.deps.Validator.Verdict(ctx, claim); ctx.Err() == nil && d.fetcher.deps.Validator.IsFinal(c.Author, v) {
-			refuse(&errdefs.RejectedError{Ref: t.Text, Verdict: v})
+			refuse(&api.RejectedError{Ref: t.Text, Verdict: v})
 		}
 	})
 }
@@ -91,7 +91,7 @@ func (f *Fetcher) startNoticeCheck(t authorlog.Target, c *Candidate) (check func
 	return func(ctx context.Context) error {
 		wait(ctx)
 		if v := f.deps.Validator.Verdict(ctx, claim); ctx.Err() == nil && f.deps.Validator.IsFinal(c.Author, v) {
-			return &errdefs.RejectedError{Ref: t.Text, Verdict: v}
+			return &api.RejectedError{Ref: t.Text, Verdict: v}
 		}
 		return context.Cause(ctx)
 	}

@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -36,7 +35,7 @@ func (f *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err e
 
 // fetchParentIndex verifies a log entry that shares one platform of a multi-platform upstream image. It downloads the
 // image's index and checks that it lists the shared manifest, because the entry's author could be lying.
-func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
+func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(api.Progress)) error {
 	if c.Share == nil || c.Share.Index == nil {
 		return nil
 	}
@@ -54,7 +53,7 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 	}
 	if !isHere() {
 		if f.deps.Net == nil {
-			return errdefs.ErrOffline
+			return api.ErrOffline
 		}
 		ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 		if err != nil {

@@ -7,14 +7,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 func TestStallEndsWithoutProgress(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, ctx := transfers.NewStall(t.Context(), time.Minute, errdefs.ErrTimeout)
+		s, ctx := transfers.NewStall(t.Context(), time.Minute, api.ErrTimeout)
 		defer s.Cancel(nil)
 		for range 5 {
 			time.Sleep(50 * time.Second)
@@ -26,10 +26,10 @@ func TestStallEndsWithoutProgress(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if !errors.Is(context.Cause(ctx), errdefs.ErrTimeout) {
+		if !errors.Is(context.Cause(ctx), api.ErrTimeout) {
 			t.Errorf("cause %v, want ErrTimeout", context.Cause(ctx))
 		}
-		if err := transfers.StallError(ctx, errors.New("cut")); !errors.Is(err, errdefs.ErrTimeout) {
+		if err := transfers.StallError(ctx, errors.New("cut")); !errors.Is(err, api.ErrTimeout) {
 			t.Errorf("stall not named: %v", err)
 		}
 	})

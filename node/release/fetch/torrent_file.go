@@ -3,7 +3,7 @@ package fetch
 import (
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -11,7 +11,7 @@ import (
 func MagnetOf(torrent []byte) (string, error) {
 	m, err := metainfo.MagnetOf(torrent)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return m.String(), nil
 }

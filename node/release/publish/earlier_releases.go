@@ -11,15 +11,13 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -30,7 +28,7 @@ func rootOf(r *ledger.Release) image.Descriptor {
 	return image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size}
 }
 
-var errRevoked = fmt.Errorf("%w: a revoked release cannot be a source", errdefs.ErrBadRequest)
+var errRevoked = fmt.Errorf("%w: a revoked release cannot be a source", api.ErrBadRequest)
 
 // validEntry returns the entry at index of this author's log, or errRevoked if that entry is revoked.
 func (p *Publisher) validEntry(index uint64) (*ledger.Entry, error) {
@@ -122,11 +120,11 @@ func (pub *publication) fetchImage(ctx context.Context, r *ledger.Release) error
 		return nil
 	}
 	return pub.download(ctx, r, func(ctx context.Context, link string) error {
-		req := fetch.FetchRequest{Target: link}
+		req := api.FetchRequest{Target: link}
 		if pub.keeper == nil {
 			req.Timeout = peerTimeout
 		}
-		_, err := pub.publisher.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, func(p transfers.Progress) {
+		_, err := pub.publisher.deps.Fetcher.FetchReleased(ctx, req, fetch.ApproveAll, func(p api.Progress) {
 			// Leave out the step "find". It has the magnet link of r, which scripts would mistake for that of the new
 			// release.
 			if p.Step != "find" {
@@ -168,7 +166,7 @@ func (pub *publication) fetchReleasedParts(ctx context.Context, img *image.Image
 		}
 		e, err := pub.publisher.releaseWith(ctx, "", b.Digest)
 		if err != nil || e == nil {
-			return cmp.Or(err, fmt.Errorf("%w: the layers of %s; push them again", errdefs.ErrNotFound, b.Digest))
+			return cmp.Or(err, fmt.Errorf("%w: the layers of %s; push them again", api.ErrNotFound, b.Digest))
 		}
 		if err := pub.fetchImage(ctx, e.Release); err != nil {
 			return err
@@ -201,7 +199,7 @@ func (pub *publication) promote(ctx context.Context, img *image.Image) (*seed.De
 		return nil, err
 	}
 	pub.addContent(img)
-	if err := pub.upload(ctx); errors.Is(err, blobs.ErrNotFound) { // the keeper lacks a layer too
+	if err := pub.upload(ctx); errors.Is(err, api.ErrNoBlob) { // the keeper lacks a layer too
 		return nil, nil
 	} else if err != nil {
 		return nil, err

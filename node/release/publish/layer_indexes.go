@@ -9,11 +9,11 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/release/documents"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -21,7 +21,7 @@ import (
 // they are downloaded. The returned function waits for the encoded document, which is nil if the image gets none.
 func (p *Publisher) startIndexing(
 	ctx context.Context, img *image.Image,
-) (document func(report func(transfers.Progress)) []byte) {
+) (document func(report func(api.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
 		defer close(ready)
@@ -56,12 +56,12 @@ func (p *Publisher) startIndexing(
 			ready <- b
 		}
 	}()
-	return func(report func(transfers.Progress)) []byte {
+	return func(report func(api.Progress)) []byte {
 		select {
 		case b := <-ready:
 			return b
 		case <-time.After(time.Second):
-			report(transfers.Progress{Step: "index", Item: "the files of its layers"})
+			report(api.Progress{Step: "index", Item: "the files of its layers"})
 			return <-ready
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/bykind"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -52,7 +52,7 @@ func (p *Publisher) extend(ctx context.Context, pub *publication, ref image.Ref,
 }
 
 func explainLost(err error, ref image.Ref) error {
-	if errors.Is(err, errdefs.ErrKeeperRefused) || errors.Is(err, errdefs.ErrKeeperAbsent) {
+	if errors.Is(err, api.ErrKeeperRefused) || errors.Is(err, api.ErrKeeperAbsent) {
 		return err
 	}
 	return fmt.Errorf("%w; if those earlier referrers are lost for good, run dockchain revoke %s", err, ref)

@@ -9,10 +9,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/keeper"
-	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -22,9 +21,9 @@ const maxNames = 32
 
 // ownRefs parses the names in req.As and req.AlsoAs, and returns them in order, without duplicates. All must belong to
 // this node's author.
-func (p *Publisher) ownRefs(req PublishRequest) (refs []image.Ref, _ error) {
+func (p *Publisher) ownRefs(req api.PublishRequest) (refs []image.Ref, _ error) {
 	if len(req.AlsoAs) >= maxNames {
-		return nil, fmt.Errorf("%w: %d names, the limit is %d", errdefs.ErrBadRequest, len(req.AlsoAs)+1, maxNames)
+		return nil, fmt.Errorf("%w: %d names, the limit is %d", api.ErrBadRequest, len(req.AlsoAs)+1, maxNames)
 	}
 	for _, name := range append([]string{req.As}, req.AlsoAs...) {
 		ref, err := p.ownRef(name)
@@ -36,7 +35,7 @@ func (p *Publisher) ownRefs(req PublishRequest) (refs []image.Ref, _ error) {
 		}
 	}
 	if len(refs) > 1 && req.Propose {
-		return nil, fmt.Errorf("%w: a proposal has one name; propose the names in turn", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: a proposal has one name; propose the names in turn", api.ErrBadRequest)
 	}
 	return refs, nil
 }
@@ -49,30 +48,30 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
-		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return ref, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	// Refuse upper-case letters instead of converting them, because a signed name cannot be changed later.
 	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) {
 		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s",
-			errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
+			api.ErrBadRequest, image.ErrBadReference, s, ref)
 	}
 	if ref.Digest != "" {
-		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
+		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", api.ErrBadRequest, s)
 	}
 	isOwn := ref.Author == authorlog.SelfAuthor || ref.Author == string(p.deps.Me.ID)
 	// Read X/me/NAME as a name in an unknown network X, even if X is also the alias of an author.
 	if !isOwn && strings.HasPrefix(ref.Repo, authorlog.SelfAuthor+"/") {
-		return ref, fmt.Errorf("%w: %.64q, so nothing was published", errdefs.ErrNoNetwork, ref.Author)
+		return ref, fmt.Errorf("%w: %.64q, so nothing was published", api.ErrNoNetwork, ref.Author)
 	}
 	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
-	if errors.Is(err, errdefs.ErrNoAlias) {
-		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
+	if errors.Is(err, api.ErrNoAlias) {
+		return ref, fmt.Errorf("%w: %w", err, api.ErrOwnName)
 	}
 	if err != nil {
 		return ref, err
 	}
 	if author != p.deps.Me.ID {
-		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
+		return ref, fmt.Errorf("%w: %s", api.ErrNotYours, s)
 	}
 	ref.Author = authorlog.SelfAuthor
 	return ref, nil
@@ -91,7 +90,7 @@ func (p *Publisher) HasReleased(ctx context.Context, name, address string) (repo
 	if err != nil || len(tags) > 0 || address == keeper.NoKeeper {
 		return repo, len(tags) > 0, err
 	}
-	pub, err := p.begin(ctx, []image.Ref{ref}, signing.Way{Keeper: address}, nil)
+	pub, err := p.begin(ctx, []image.Ref{ref}, api.Way{Keeper: address}, nil)
 	if err != nil {
 		return repo, false, err
 	}

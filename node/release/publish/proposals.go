@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -15,11 +15,11 @@ import (
 // AppendProposal adds this node's signature to a proposed entry that enough other key holders have signed, and appends
 // the entry to the author's log.
 func (p *Publisher) AppendProposal(
-	ctx context.Context, proposal string, opts signing.Way,
-) (signing.Appended, error) {
+	ctx context.Context, proposal string, opts api.Way,
+) (api.Said, error) {
 	prop, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
-		return signing.Appended{}, signing.WrapBadEntry(err)
+		return api.Said{}, signing.WrapBadEntry(err)
 	}
 	pub := &publication{publisher: p, lease: p.deps.Blobs.NewLease(), report: transfers.Reporter(nil)}
 	defer pub.close()
@@ -58,7 +58,7 @@ func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved
 	hold, ok := p.deps.Inventory.Complete(ih)
 	if !ok {
 		p.deps.Signer.Gossip(ctx, proved)
-		return fmt.Errorf("%w: the content of %s:%s; publish it again", errdefs.ErrNotFound, e.Release.Repo, e.Release.Tag)
+		return fmt.Errorf("%w: the content of %s:%s; publish it again", api.ErrNotFound, e.Release.Repo, e.Release.Tag)
 	}
 	p.deps.Seeder.Announce(ctx, ih, hold.Map, proved)
 	return nil

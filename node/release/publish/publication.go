@@ -10,14 +10,13 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/documents"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -30,7 +29,7 @@ type publication struct {
 	refs   []image.Ref
 	lease  *blobs.Lease
 	keeper *keeper.Session // nil without a keeper
-	report func(transfers.Progress)
+	report func(api.Progress)
 
 	entries  []*signing.Pending
 	releases []plannedRelease
@@ -51,7 +50,7 @@ func (r plannedRelease) isStored() bool { return r.torrents.Info != nil }
 
 // begin starts a publication. The caller must close it.
 func (p *Publisher) begin(
-	ctx context.Context, refs []image.Ref, opts signing.Way, report func(transfers.Progress),
+	ctx context.Context, refs []image.Ref, opts api.Way, report func(api.Progress),
 ) (*publication, error) {
 	s, err := p.deps.Signer.OpenKeeperToPublish(ctx, opts)
 	if err != nil {
@@ -169,7 +168,7 @@ func (pub *publication) upload(ctx context.Context) error {
 		Chunks: deps.Updater.ChunkList,
 		Gzip:   deps.Updater,
 		Report: func(done, total int64) {
-			pub.report(transfers.Progress{Step: "upload", Item: item, Done: done, Total: total})
+			pub.report(api.Progress{Step: "upload", Item: item, Done: done, Total: total})
 		},
 	})
 }
@@ -193,7 +192,7 @@ func (pub *publication) commit(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("signing the release: %w", api.SpaceError(err))
 	}
 	for _, record := range pub.onCommit {
 		if err := record(); err != nil {
@@ -232,12 +231,12 @@ func (pub *publication) logSize() (size quota.Room) {
 
 // result returns what a successful publish reports: the image's digest, and the magnet link and log entry of each name.
 // named holds the signed releases, in the order of pub.refs.
-func (pub *publication) result(named []plannedRelease) Published {
-	names := make([]PublishedName, len(named))
+func (pub *publication) result(named []plannedRelease) api.Published {
+	names := make([]api.PublishedName, len(named))
 	for i, r := range named {
-		names[i] = PublishedName{pub.refs[i].String(), pub.link(r).String(), r.Proved.Index, r.Existed}
+		names[i] = api.PublishedName{pub.refs[i].String(), pub.link(r).String(), r.Proved.Index, r.Existed}
 	}
-	out := Published{
+	out := api.Published{
 		Ref:     names[0].Ref,
 		Digest:  named[0].release.Image.Digest.String(),
 		Author:  string(pub.publisher.deps.Me.ID),

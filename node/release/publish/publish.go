@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/documents"
@@ -26,34 +26,34 @@ const EngineTransport = "docker-daemon"
 // Publish imports an image, derives its torrents, releases it in this node's log
 // and announces it. When it returns without error the release is durable, also at the keeper if there is one.
 func (p *Publisher) Publish(
-	ctx context.Context, req PublishRequest, report func(transfers.Progress),
-) (Published, error) {
+	ctx context.Context, req api.PublishRequest, report func(api.Progress),
+) (api.Published, error) {
 	report = transfers.Reporter(report)
 	refs, err := p.ownRefs(req)
 	if err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	if err := checkReadme(req); err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	pub, err := p.begin(ctx, refs, req.Way, report)
 	if err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	defer pub.close()                                     // once the image is registered
 	if pub.keeper == nil && p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
 		if err := p.deps.Signer.EnsureReady(ctx); err != nil {
-			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
+			return api.Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
 	toImport := ImportRequest{PublishRequest: req}
 	others := referrerSources{pushed: req.Pushed, imported: newImportedReferrers(&toImport, pub.lease)}
 	src, err := p.readSource(ctx, pub, toImport)
 	if err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	if err := pub.prefetchProofs(ctx, src.Image); err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	if req = src.inherit(req); src.entry != nil {
 		others.released = src.entry.Release.Repo
@@ -64,18 +64,18 @@ func (p *Publisher) Publish(
 	defer stop()
 	d, err := p.prepare(ctx, pub, img, req.Propose)
 	if err != nil {
-		return Published{}, explainNotKept(err, ref)
+		return api.Published{}, explainNotKept(err, ref)
 	}
 	release := releaseOf(req, ref, img, d, digest.FromBytes(d.MapBytes), p.deps.Clock.Now())
 	if req.Propose {
 		if err := p.RetainProposed(root.Digest, release.Torrents.Digest); err != nil {
-			return Published{}, errdefs.SpaceError(err)
+			return api.Published{}, api.SpaceError(err)
 		}
 		return p.proposeRelease(ctx, ref, release)
 	}
 	hasEarlier, err := pub.hasRepository(ctx, ref.Repo)
 	if err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	revoked := p.revokedWarning(ctx, root.Digest)
 	var named []plannedRelease
@@ -84,15 +84,15 @@ func (p *Publisher) Publish(
 		return err
 	})
 	if err != nil {
-		return Published{}, err
+		return api.Published{}, err
 	}
 	for _, r := range named {
 		p.deps.LocalImages.RecordName(seed.NamedImage{Author: p.deps.Me.ID, Release: &r.release})
 	}
-	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
+	report(api.Progress{Step: "announce", Item: d.Infohash.String()})
 	pub.announce(ctx)
 	out := pub.result(named)
-	out.Beside, out.Update = Beside{Foreign: len(img.Foreign), Referrers: referrers}, toUpdate()
+	out.PublishedBeside, out.PublishedUpdate = api.PublishedBeside{Foreign: len(img.Foreign), Referrers: referrers}, toUpdate()
 	out.Readme = documents.DescribeReadme(req.Readme)
 	out.QuotaWarning = p.deps.Signer.QuotaWarningAt(ctx, pub.logSize())
 	out.Layers, out.RevokedWarning, out.FromRelease = img.Layers(), revoked, src.entry != nil
@@ -110,7 +110,7 @@ func (p *Publisher) Publish(
 // addNames adds a release of src to pub under each of the publication's names, and returns those releases. Before them,
 // it adds the README of req once for each repository.
 func (p *Publisher) addNames(
-	ctx context.Context, pub *publication, req PublishRequest, src source, d *seed.DerivedTorrents,
+	ctx context.Context, pub *publication, req api.PublishRequest, src source, d *seed.DerivedTorrents,
 ) (named []plannedRelease, err error) {
 	// Each repository gets the README, because its later releases inherit it.
 	for _, ref := range pub.repositories() {
@@ -174,10 +174,10 @@ func (p *Publisher) prepare(
 // if that is longer. stop cancels the estimate.
 func (p *Publisher) startCostEstimate(
 	ctx context.Context, ref image.Ref, img *image.Image,
-) (wait func() Update, stop func()) {
+) (wait func() api.PublishedUpdate, stop func()) {
 	began, before := time.Now(), p.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
-	n, done := Update{}, make(chan struct{})
+	n, done := api.PublishedUpdate{}, make(chan struct{})
 	go func() {
 		defer close(done)
 		n.CompressedToUpdate = p.deps.Updater.CompressedCost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
@@ -187,7 +187,7 @@ func (p *Publisher) startCostEstimate(
 		cancel()
 		<-done
 	}
-	return func() Update {
+	return func() api.PublishedUpdate {
 		enough := time.AfterFunc(max(time.Second, time.Since(began)/4), cancel)
 		defer enough.Stop()
 		<-done
@@ -198,7 +198,7 @@ func (p *Publisher) startCostEstimate(
 // releaseOf returns the log statement that releases img under ref, with its torrents d. The title, description and
 // labels of req take precedence over the image's own.
 func releaseOf(
-	req PublishRequest, ref image.Ref, img *image.Image, d *seed.DerivedTorrents, mapDigest digest.Digest, now time.Time,
+	req api.PublishRequest, ref image.Ref, img *image.Image, d *seed.DerivedTorrents, mapDigest digest.Digest, now time.Time,
 ) ledger.Release {
 	r := ledger.Release{
 		Repo: ref.Repo,
@@ -236,13 +236,13 @@ func labelOf(img *image.Image, key string) string {
 
 // proposeRelease handles an author whose log entries need several keys' signatures. It returns r as a proposal for the
 // holders of the other keys to sign. The image is not seeded or announced until they have.
-func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
+func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (api.Published, error) {
 	said, err := p.deps.Signer.ProposeRelease(ctx, r)
 	if err != nil {
-		return Published{}, fmt.Errorf("proposing the release: %w", err)
+		return api.Published{}, fmt.Errorf("proposing the release: %w", err)
 	}
 	ih, err := metainfo.ParseInfohash(r.Infohash)
-	return Published{
+	return api.Published{
 		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size,
 		Layers: r.Layers,
 		Magnet: p.deps.Seeder.LinkTo(ih, p.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
@@ -259,12 +259,12 @@ func (p *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
 }
 
 // checkReadme validates the README of req, if it has one.
-func checkReadme(req PublishRequest) error {
+func checkReadme(req api.PublishRequest) error {
 	if req.Readme == "" {
 		return nil
 	}
 	if req.Propose {
-		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", api.ErrBadRequest)
 	}
 	return documents.ValidateReadme(req.Readme)
 }

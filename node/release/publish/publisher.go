@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/signing"
@@ -21,7 +22,6 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -75,15 +75,15 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 // Import copies an image into the blob store. source has the syntax of PublishRequest.Source. insecure allows plain
 // HTTP and unverified TLS for a registry source. It adds the image to lease.
 func (p *Publisher) Import(
-	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, source string, insecure bool, report func(api.Progress),
 ) (image.Descriptor, error) {
-	return p.importImage(ctx, lease, ImportRequest{PublishRequest: PublishRequest{Source: source, Insecure: insecure}}, report)
+	return p.importImage(ctx, lease, ImportRequest{PublishRequest: api.PublishRequest{Source: source, Insecure: insecure}}, report)
 }
 
 // ImportPlatform copies the image source into the blob store, adds it to lease, and returns the manifest of one
 // platform. source has the syntax of PublishRequest.Source.
 func (p *Publisher) ImportPlatform(
-	ctx context.Context, lease *blobs.Lease, source, platform string, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, source, platform string, report func(api.Progress),
 ) (image.Descriptor, error) {
-	return p.importImage(ctx, lease, ImportRequest{PublishRequest: PublishRequest{Source: source, Platform: platform}}, report)
+	return p.importImage(ctx, lease, ImportRequest{PublishRequest: api.PublishRequest{Source: source, Platform: platform}}, report)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/image"
@@ -61,7 +61,7 @@ func (r *Receiver) Chunks(ctx context.Context, d digest.Digest) (chunks.List, er
 // and adds them to u. It implements [keeper.Images].
 func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, root image.Descriptor) error {
 	if cmp.Or(r.deps.Blocks.Of(root.Digest.String()), r.deps.Blocks.OfRepository(u.Author, repo)) != nil {
-		return fmt.Errorf("%w: its operator has blocked this image", errdefs.ErrKeeperRefused)
+		return fmt.Errorf("%w: its operator has blocked this image", api.ErrKeeperRefused)
 	}
 	uploaded := r.deps.Gates.GateTo(func(_ context.Context, d digest.Digest) bool { return u.Blobs[d] })
 	img, err := image.Walk(ctx, root, r.deps.Content.DocumentsBehind(uploaded))
@@ -70,7 +70,7 @@ func (r *Receiver) Verify(ctx context.Context, u *keeper.Uploads, repo string, r
 	}
 	for _, b := range img.Blobs {
 		if !u.Blobs[b.Digest] {
-			return fmt.Errorf("%w: %s was not uploaded", errdefs.ErrKeeperRefused, b.Digest)
+			return fmt.Errorf("%w: %s was not uploaded", api.ErrKeeperRefused, b.Digest)
 		}
 	}
 	u.Lease.AddImage(root.Digest)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -93,7 +93,7 @@ type attachment struct {
 // such referrers at once, and the keeper decides whether it takes them without their image. Without a keeper, it
 // releases them at once, unless the image was pushed to this repository too.
 func (p *Publisher) PublishReferrers(
-	ctx context.Context, name string, subject digest.Digest, opts signing.Way,
+	ctx context.Context, name string, subject digest.Digest, opts api.Way,
 ) error {
 	ref, err := p.ownRef(name + ":" + image.ReferrersTag(subject))
 	if err != nil || p.deps.Pushed == nil {
@@ -131,16 +131,16 @@ var ErrSubjectNotKept = errors.New("no follow rule keeps the signed image")
 // explainNotKept adds ErrSubjectNotKept to err if ref is a tag for referrers, and the keeper has refused it because no
 // follow rule covers it. Other errors are returned unchanged.
 func explainNotKept(err error, ref image.Ref) error {
-	if image.IsBesideTag(ref.Tag) && errors.Is(err, errdefs.ErrNotFollowed) {
+	if image.IsBesideTag(ref.Tag) && errors.Is(err, api.ErrNotFollowed) {
 		return fmt.Errorf("%w: %w", err, ErrSubjectNotKept)
 	}
 	return err
 }
 
 func (p *Publisher) releaseReferrers(
-	ctx context.Context, ref image.Ref, subject digest.Digest, opts signing.Way,
+	ctx context.Context, ref image.Ref, subject digest.Digest, opts api.Way,
 ) error {
-	pub, err := p.begin(ctx, []image.Ref{ref}, signing.Way{Keeper: opts.Keeper}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, []image.Ref{ref}, api.Way{Keeper: opts.Keeper}, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
@@ -278,7 +278,7 @@ func (p *Publisher) addAttachment(
 		return plannedRelease{}, fmt.Errorf("publishing %s: %w", ref, err)
 	}
 	pub.addContent(a.img)
-	r := pub.addRelease(ctx, releaseOf(PublishRequest{}, ref, a.img, d, mapDigest, p.deps.Clock.Now()), d)
+	r := pub.addRelease(ctx, releaseOf(api.PublishRequest{}, ref, a.img, d, mapDigest, p.deps.Clock.Now()), d)
 	r.require(func() error { return pub.checkBase(ctx, ref, a.base) })
 	return r, nil
 }

@@ -6,13 +6,13 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -26,7 +26,7 @@ type (
 		ReadDocument(ctx context.Context, d image.Descriptor) ([]byte, error)
 		ReadMap(d digest.Digest) (image.TorrentMap, error)
 		StoreTorrents(
-			ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
+			ctx context.Context, lease *blobs.Lease, img *image.Image, report func(api.Progress),
 		) (*seed.DerivedTorrents, digest.Digest, error)
 	}
 	publisherGates interface {
@@ -56,7 +56,7 @@ type (
 	receiverContent interface {
 		DocumentsBehind(gate *access.Gate) image.Getter
 		StoreTorrents(
-			ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
+			ctx context.Context, lease *blobs.Lease, img *image.Image, report func(api.Progress),
 		) (*seed.DerivedTorrents, digest.Digest, error)
 	}
 	receiverGates interface {

@@ -12,17 +12,16 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // ErrEngineDown marks the error of an importer whose Docker Engine may exist, but cannot be asked for its images.
-var ErrEngineDown = fmt.Errorf("%w: it does not answer", errdefs.ErrNoEngine)
+var ErrEngineDown = fmt.Errorf("%w: it does not answer", api.ErrNoEngine)
 
 // A source is an image to publish. If the user has named one of the author's earlier releases as the source, entry is
 // that release, and isByTag says whether it was named by its tag rather than its digest.
@@ -38,7 +37,7 @@ type source struct {
 func (p *Publisher) readSource(ctx context.Context, pub *publication, req ImportRequest) (src source, _ error) {
 	root, entry, err := p.findSource(ctx, pub, req)
 	if err != nil {
-		return src, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
+		return src, fmt.Errorf("importing %s: %w", req.Source, api.SpaceError(err))
 	}
 	pub.lease.AddImage(root.Digest) // with the documents that are attached to it
 	img, err := image.Walk(ctx, root, p.deps.Content.ReadDocument)
@@ -96,15 +95,15 @@ func (p *Publisher) findSource(
 // does not answer or denies access. Docker may then have a newer build under the name, so an earlier release must not
 // be published in its place.
 func isAbsent(err error) bool {
-	if errors.Is(err, ErrEngineDown) || errors.Is(err, errdefs.ErrEngineDenied) {
+	if errors.Is(err, ErrEngineDown) || errors.Is(err, api.ErrEngineDenied) {
 		return false
 	}
-	return errdefs.IsNotFound(err) || errors.Is(err, errdefs.ErrNoEngine)
+	return api.IsNotFound(err) || errors.Is(err, api.ErrNoEngine)
 }
 
 // inherit returns req with the title, description and labels of the source's release filled in, where req sets none. If
 // the source is not a release, it returns req unchanged.
-func (src source) inherit(req PublishRequest) PublishRequest {
+func (src source) inherit(req api.PublishRequest) api.PublishRequest {
 	if src.entry == nil {
 		return req
 	}
@@ -132,19 +131,19 @@ func (p *Publisher) guardSource(r plannedRelease, src source) {
 // importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
 // set.
 func (p *Publisher) importImage(
-	ctx context.Context, lease *blobs.Lease, req ImportRequest, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, req ImportRequest, report func(api.Progress),
 ) (image.Descriptor, error) {
 	transport, name := splitSource(req.Source, p.deps.Importers)
 	imp, ok := p.deps.Importers[transport]
 	if !ok {
-		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
+		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", api.ErrBadRequest, transport)
 	}
 	req.Platform = typed.Word(req.Platform)
 	req.ResolveTag = func(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 		return p.digestToSign(ctx, ref, req.Insecure)
 	}
 	root, err := imp(ctx, lease, name, req, func(item string, done, total int64) {
-		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
+		report(api.Progress{Step: "import", Item: item, Done: done, Total: total})
 	})
 	named := root.Digest
 	if err == nil && req.Platform != "" {
@@ -161,7 +160,7 @@ func (p *Publisher) selectPlatform(
 ) (image.Descriptor, error) {
 	parsed, err := image.ParsePlatform(platform)
 	if err != nil {
-		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return root, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return image.Select(ctx, root, parsed, p.deps.Content.ReadDocument)
 }

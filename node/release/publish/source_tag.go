@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -31,7 +31,7 @@ func (p *Publisher) digestToSign(ctx context.Context, source upstream.Ref, insec
 	d, err := p.deps.Registries().DigestToSign(ctx, ref)
 	_, isPlainHTTP := errors.AsType[tls.RecordHeaderError](err)
 	switch {
-	case errors.Is(err, errdefs.ErrNotFound):
+	case errors.Is(err, api.ErrNotFound):
 		return "", nil // a pin has kept a tag that its registry has deleted
 	case err != nil && (insecure || isPlainHTTP):
 		return "", nil // only the importer can reach this registry

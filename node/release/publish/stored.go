@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
 )
@@ -39,7 +39,7 @@ func (p *Publisher) checkStored(ctx context.Context, named digest.Digest, root i
 	}
 	for _, b := range img.Blobs {
 		if !gate.Allows(ctx, access.As(access.Local), "", b.Digest) {
-			return fmt.Errorf("%w: %s was not downloaded with this image; fetch the image first", errdefs.ErrNotFound, b.Digest)
+			return fmt.Errorf("%w: %s was not downloaded with this image; fetch the image first", api.ErrNotFound, b.Digest)
 		}
 	}
 	return nil
@@ -54,7 +54,7 @@ func (p *Publisher) checkImported(d digest.Digest) error {
 	unclaimed, err := p.deps.Unclaimed()
 	if unclaimed[d] {
 		return fmt.Errorf("%w: the record of where %s came from was lost, and it may list private layers; push or fetch it again",
-			errdefs.ErrNotFound, d)
+			api.ErrNotFound, d)
 	}
 	return err
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -26,55 +26,37 @@ const (
 	maxSpreadPeers            = 16
 )
 
-// SyncRequest asks whether another node has what you signed. A keeper first gets what it lacks.
-type SyncRequest struct {
-	Keeper string `json:"keeper,omitempty"` // as in a request that signs
-	// From is the first entry whose image the keeper must get too; 0 for none.
-	From uint64 `json:"from,omitempty"`
-	// Image is the digest of an image. Without a keeper, peers are asked for it instead of the log.
-	Image string `json:"image,omitempty"`
-	// NobodyElse tells a restored or repaired keeper that no other node has newer entries of your log.
-	NobodyElse bool `json:"nobody_else,omitempty"`
-}
-
-// Synced says who has your log.
-type Synced struct {
-	Keeper string `json:"keeper,omitempty"` // its address, with its peer id
-	Size   uint64 `json:"size"`             // number of entries in the log
-	Copied bool   `json:"copied"`           // the keeper or a connected peer has all of it
-}
-
 // Sync makes the keeper's copy of this author's log equal to the local one. Without a keeper, it only asks peers.
-func (p *Publisher) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
+func (p *Publisher) Sync(ctx context.Context, req api.SyncRequest) (api.Synced, error) {
 	if req.NobodyElse {
 		if err := p.deps.Signer.ConfirmKeeper(ctx, req.Keeper); err != nil {
-			return Synced{}, err
+			return api.Synced{}, err
 		}
 	}
 	before, err := p.deps.Ledger.Head(p.deps.Me.ID)
 	if err != nil {
-		return Synced{}, err
+		return api.Synced{}, err
 	}
-	pub, err := p.begin(ctx, nil, signing.Way{Keeper: req.Keeper}, transfers.Reporter(nil))
+	pub, err := p.begin(ctx, nil, api.Way{Keeper: req.Keeper}, transfers.Reporter(nil))
 	if err != nil {
-		return Synced{}, err
+		return api.Synced{}, err
 	}
 	defer pub.close()
 	if pub.keeper == nil {
-		return Synced{Size: before.Size, Copied: p.isCopied(ctx, before, digest.Digest(req.Image))}, nil
+		return api.Synced{Size: before.Size, Copied: p.isCopied(ctx, before, digest.Digest(req.Image))}, nil
 	}
 	s := pub.keeper
 	if signing.UsesProofs(s) { // this node has no entries to hand over
-		return Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, nil
+		return api.Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, nil
 	}
 	if root, err := p.deps.Ledger.RootAt(p.deps.Me.ID, s.Head.Size); err != nil || root != s.Head.Root || s.Head.Size < before.Size {
-		return Synced{}, cmp.Or(p.deps.Signer.CheckSingleKey(false),
-			fmt.Errorf("%w: it has not stored your newest entries", errdefs.ErrKeeperRefused))
+		return api.Synced{}, cmp.Or(p.deps.Signer.CheckSingleKey(false),
+			fmt.Errorf("%w: it has not stored your newest entries", api.ErrKeeperRefused))
 	}
 	if req.From > 0 {
 		err = pub.handOver(ctx, req.From)
 	}
-	return Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, err
+	return api.Synced{Keeper: s.Address, Size: s.Head.Size, Copied: true}, err
 }
 
 // handOver uploads images to the keeper whose releases were signed without it. It covers the releases from the log

@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -24,5 +24,5 @@ func PutCached(ctx context.Context, store *blobs.Store, d digest.Digest, size in
 // CacheBytes is [Content.PutBytes] for such a blob.
 func (c *Content) CacheBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
-	return d, errdefs.SpaceError(PutCached(ctx, c.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
+	return d, api.SpaceError(PutCached(ctx, c.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
 }

@@ -14,12 +14,11 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -146,7 +145,7 @@ func (c *Content) CheckIndexContains(index, d digest.Digest) error {
 
 // CheckLocal verifies the digests of the stored blobs in all, and quarantines damaged ones. It reports whether any was
 // damaged.
-func (c *Content) CheckLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
+func (c *Content) CheckLocal(ctx context.Context, all []image.TorrentBlob, report func(api.Progress)) bool {
 	var damaged atomic.Bool
 	var g errgroup.Group
 	g.SetLimit(runtime.GOMAXPROCS(0))
@@ -155,7 +154,7 @@ func (c *Content) CheckLocal(ctx context.Context, all []image.TorrentBlob, repor
 			switch err := c.deps.Blobs.CheckCached(ctx, b.Digest, checkProgress(b, report)); {
 			case errors.Is(err, blobs.ErrDigestMismatch):
 				damaged.Store(true)
-			case !errors.Is(err, blobs.ErrNotFound):
+			case !errors.Is(err, api.ErrNoBlob):
 				return err
 			}
 			return nil
@@ -180,7 +179,7 @@ func (c *Content) LayoutSources(img *image.Image) []metainfo.Source {
 // PutBytes stores a small document and returns its digest.
 func (c *Content) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
-	return d, errdefs.SpaceError(c.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+	return d, api.SpaceError(c.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
 // SyncBlobs makes an image's blobs durable. Some of them may be stored only because a pull has just cached them.
@@ -189,5 +188,5 @@ func (c *Content) SyncBlobs(m image.TorrentMap) error {
 	for i, b := range m.Blobs {
 		all[i] = b.Digest
 	}
-	return errdefs.SpaceError(c.deps.Blobs.Sync(all...))
+	return api.SpaceError(c.deps.Blobs.Sync(all...))
 }

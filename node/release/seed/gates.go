@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
@@ -78,7 +78,7 @@ func (g *Gates) isReusable(ctx context.Context, d digest.Digest) bool {
 // OpenBlob opens a blob for serving. It returns ErrNotFound unless the blob belongs to a valid release.
 func (g *Gates) OpenBlob(d digest.Digest) (*os.File, error) {
 	if err := d.Validate(); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	f, err := openFor(context.Background(), g.released, stranger)(d)
 	if err != nil {
@@ -103,8 +103,8 @@ func (g *Gates) OpenReusable(ctx context.Context, d digest.Digest) (*os.File, er
 
 // AsNotFound returns the same ErrNotFound for a missing blob and a withheld one. It leaves other errors unchanged.
 func AsNotFound(d digest.Digest, err error) error {
-	if errdefs.IsNotFound(err) {
-		return fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+	if api.IsNotFound(err) {
+		return fmt.Errorf("%w: %s", api.ErrNotFound, d)
 	}
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -19,11 +19,11 @@ func (s *Seeder) HandleBlob(ctx context.Context, from peer.ID, req []byte) ([]by
 		return nil, err
 	}
 	if err := q.Digest.Validate(); err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	b, err := s.deps.Content.ReadBehind(ctx, s.deps.Gates.ServedGate(), stranger, q.Digest, peers.MaxDirectBlob)
-	if errdefs.IsNotFound(err) {
-		return nil, errdefs.ErrNotFound
+	if api.IsNotFound(err) {
+		return nil, api.ErrNotFound
 	}
 	if err == nil {
 		s.RecordUpload(from, q.Digest)
@@ -39,10 +39,10 @@ func (s *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte,
 	}
 	ih, err := metainfo.ParseInfohash(q.Infohash)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if _, held := s.deps.Inventory.Complete(ih); !held || !s.deps.Validator.MayServe(ctx, ih) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	t, err := s.deps.Store.Torrent(ih.String())
 	if err != nil {

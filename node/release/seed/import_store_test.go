@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
@@ -27,8 +27,8 @@ func TestImportMustSupplyPrivateBlob(t *testing.T) {
 		store := seed.NewImportStore(n.Logs.Blobs, n.Seeder.Gates, n.Seeder.Tars, n.Logs.Blobs.NewLease())
 		return store.Put(t.Context(), n.Layer.Digest, n.Layer.Size, r)
 	}
-	missing := iotest.ErrReader(errdefs.ErrNotFound)
-	if err := put(missing); !errors.Is(err, errdefs.ErrNotFound) {
+	missing := iotest.ErrReader(api.ErrNotFound)
+	if err := put(missing); !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("a source without the blob: %v", err)
 	}
 	if err := put(bytes.NewReader(make([]byte, n.Layer.Size))); !errors.Is(err, blobs.ErrDigestMismatch) {

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -70,7 +70,7 @@ func (o *overflow) remove(d digest.Digest) {
 	o.blobs.Remove(d)
 }
 
-// PutDocument caches b as the small blob d. If the error satisfies [errdefs.IsFull], b is in the overflow instead.
+// PutDocument caches b as the small blob d. If the error satisfies [api.IsFull], b is in the overflow instead.
 func (c *Content) PutDocument(ctx context.Context, d digest.Digest, b []byte) error {
 	return c.afterPut(d, b, PutCached(ctx, c.deps.Blobs, d, int64(len(b)), bytes.NewReader(b)))
 }
@@ -85,19 +85,19 @@ func (c *Content) afterPut(d digest.Digest, b []byte, err error) error {
 	switch {
 	case err == nil:
 		c.overflow.remove(d)
-	case errdefs.IsFull(err) && d.Algorithm().FromBytes(b) != d:
+	case api.IsFull(err) && d.Algorithm().FromBytes(b) != d:
 		return blobs.ErrDigestMismatch
-	case errdefs.IsFull(err):
+	case api.IsFull(err):
 		c.overflow.add(d, b)
 	}
-	return errdefs.SpaceError(err)
+	return api.SpaceError(err)
 }
 
 // FlushDocument moves d into the store, if it is in the overflow.
 func (c *Content) FlushDocument(ctx context.Context, d digest.Digest) error {
 	if b, ok := c.overflow.get(d); ok {
 		if err := c.deps.Blobs.Sync(); err != nil { // its origin first
-			return errdefs.SpaceError(err)
+			return api.SpaceError(err)
 		}
 		return c.afterPut(d, b, c.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 	}
@@ -130,7 +130,7 @@ func (o *overflow) open(stored opener, d digest.Digest) (transfers.Content, erro
 	switch {
 	case err == nil:
 		return contentOf(f)
-	case ok && errors.Is(err, blobs.ErrNotFound) && !errors.Is(err, access.ErrWithheld):
+	case ok && errors.Is(err, api.ErrNoBlob) && !errors.Is(err, access.ErrWithheld):
 		return memoryContent{bytes.NewReader(b)}, nil
 	}
 	return nil, err

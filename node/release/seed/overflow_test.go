@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -34,7 +34,7 @@ func TestDocumentWithoutSpace(t *testing.T) {
 	if err := s.PutDocument(ctx, d, []byte("[]")); !errors.Is(err, blobs.ErrDigestMismatch) {
 		t.Errorf("wrong bytes: %v", err)
 	}
-	if err := s.PutDocument(ctx, d, []byte("{}")); !errdefs.IsFull(err) {
+	if err := s.PutDocument(ctx, d, []byte("{}")); !api.IsFull(err) {
 		t.Errorf("right bytes: %v", err)
 	}
 	for allows, want := range map[bool]error{true: nil, false: access.ErrWithheld} {

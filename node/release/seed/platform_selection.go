@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -27,7 +27,7 @@ func PickPlatform(platform string) (Picker, error) {
 	}
 	p, err := image.ParsePlatform(platform)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return func(ctx context.Context, root image.Descriptor, get image.Getter) (digest.Digest, error) {
 		d, err := image.Select(ctx, root, p, get)

@@ -8,8 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -41,7 +40,7 @@ func decodeSubset(b []byte) (rec subsetRecord, err error) {
 		return rec, err
 	}
 	if len(rec.Manifests) == 0 || len(rec.Manifests) > image.MaxBlobs {
-		return rec, fmt.Errorf("%w: %d manifests", errdefs.ErrMalformed, len(rec.Manifests))
+		return rec, fmt.Errorf("%w: %d manifests", api.ErrMalformed, len(rec.Manifests))
 	}
 	for _, d := range append([]digest.Digest{rec.Held.Map, rec.Held.Root.Digest}, rec.Manifests...) {
 		if err := image.CheckDigest(d); err != nil {
@@ -89,7 +88,7 @@ func (li *LocalImage) HasManifest(manifest digest.Digest) bool {
 
 // FillLocalStatus sets f.Local if image ih is complete, or f.LocalPlatforms if it is partially stored. Otherwise it
 // sets f.NoHolder from what the node remembers. It sends no request.
-func (li *LocalImages) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
+func (li *LocalImages) FillLocalStatus(ih metainfo.Infohash, f *api.Found) {
 	hold, ok := li.deps.Inventory.Get(ih)
 	f.NoHolder = !ok && li.availability.isUnanswered(ih)
 	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
@@ -149,7 +148,7 @@ func (li *LocalImages) registerPlatform(
 	hold := subsetOf(rec, m, all, manifests)
 	b := peers.Encode(subsetRecord{Held: rec, Manifests: manifests})
 	if err := li.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
-		return nil, fmt.Errorf("recording a part of the image: %w", errdefs.SpaceError(err))
+		return nil, fmt.Errorf("recording a part of the image: %w", api.SpaceError(err))
 	}
 	li.deps.Inventory.Add(ih, hold)
 	li.UseLocal(ih)

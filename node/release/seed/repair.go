@@ -3,8 +3,8 @@ package seed
 import (
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -12,13 +12,13 @@ import (
 // a fetch from timing out.
 const checkProgressStep = 64 << 20
 
-func checkProgress(b image.TorrentBlob, report func(transfers.Progress)) func(n int) {
+func checkProgress(b image.TorrentBlob, report func(api.Progress)) func(n int) {
 	var done, reported int64
 	return func(n int) {
 		done += int64(n)
 		if done-reported >= checkProgressStep || (reported > 0 && done == b.Size) {
 			reported = done
-			report(transfers.Progress{Step: "verify", Item: b.Digest.String(), Done: done, Total: b.Size})
+			report(api.Progress{Step: "verify", Item: b.Digest.String(), Done: done, Total: b.Size})
 		}
 	}
 }

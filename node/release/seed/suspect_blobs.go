@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -56,7 +57,7 @@ func (s *suspectBlobs) remove(d digest.Digest) {
 func (li *LocalImages) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
 	for _, d := range li.suspects.among(all) {
 		switch err := li.deps.Blobs.Check(ctx, d); {
-		case err == nil, errors.Is(err, blobs.ErrNotFound), errors.Is(err, blobs.ErrDigestMismatch):
+		case err == nil, errors.Is(err, api.ErrNoBlob), errors.Is(err, blobs.ErrDigestMismatch):
 			li.suspects.remove(d)
 		default:
 			li.log.Warn("cannot check a blob", "digest", d, "err", err)

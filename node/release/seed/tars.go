@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/inflate/gzipat"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image/layerindex"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/store/contentstore"
@@ -183,7 +183,7 @@ func (x *Tars) saveTar(
 		_, err = file.Write(binary.BigEndian.AppendUint64(sum.Sum(nil), uint64(windowBytes)))
 		return err
 	})
-	return t, errdefs.SpaceError(err)
+	return t, api.SpaceError(err)
 }
 
 // SavedTar returns the cached [Tar] of a layer, unless its seekable copy has been evicted.
@@ -258,7 +258,7 @@ func (x *Tars) PruneTars() {
 
 func (x *Tars) isGone(layer digest.Digest) bool {
 	_, _, err := x.CompressionOf(layer)
-	return errors.Is(err, blobs.ErrNotFound)
+	return errors.Is(err, api.ErrNoBlob)
 }
 
 // IndexOf builds the file index of a local, uncompressed layer.

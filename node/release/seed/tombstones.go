@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // removedKey is the key prefix, in store.Storage, of tombstones that map an infohash to the time when the user removed
@@ -36,7 +36,7 @@ func (li *LocalImages) MarkRemoved(infohash string) error {
 		return tx.Set(removedKey+infohash, li.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
 	})
 	if err != nil {
-		return fmt.Errorf("recording that an image is removed: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("recording that an image is removed: %w", api.SpaceError(err))
 	}
 	return nil
 }

@@ -9,11 +9,10 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -167,10 +166,10 @@ func WantsOf(m image.TorrentMap) []blobs.Want {
 // StoreTorrents computes and stores the torrents of an image. It also returns the digest of the document that lists
 // the image's blobs and their torrents.
 func (c *Content) StoreTorrents(
-	ctx context.Context, lease *blobs.Lease, img *image.Image, report func(transfers.Progress),
+	ctx context.Context, lease *blobs.Lease, img *image.Image, report func(api.Progress),
 ) (*DerivedTorrents, digest.Digest, error) {
 	d, err := c.DeriveTorrents(ctx, img, nil, func(done, total int64) {
-		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
+		report(api.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
@@ -183,5 +182,5 @@ func (c *Content) StoreTorrents(
 	if err != nil {
 		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
 	}
-	return d, mapDigest, errdefs.SpaceError(c.RecordTorrent(d))
+	return d, mapDigest, api.SpaceError(c.RecordTorrent(d))
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -25,7 +25,7 @@ func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, e
 	alg, hex, ok := strings.Cut(name, "-")
 	root := digest.Digest(alg + ":" + hex)
 	if !ok || image.CheckDigest(root) != nil {
-		return nil, fmt.Errorf("%w: no image is called %.140q", errdefs.ErrNotFound, name)
+		return nil, fmt.Errorf("%w: no image is called %.140q", api.ErrNotFound, name)
 	}
 	for _, ih := range s.deps.Inventory.WithBlob(root) {
 		hold, held := s.deps.Inventory.Complete(ih)
@@ -36,10 +36,10 @@ func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, e
 			return hold, nil
 		}
 		if err := s.deps.Validator.Rejection(ctx, ih); err != nil {
-			return nil, fmt.Errorf("%w: this node does not serve the image %s: %v", errdefs.ErrNotFound, root, err)
+			return nil, fmt.Errorf("%w: this node does not serve the image %s: %v", api.ErrNotFound, root, err)
 		}
 	}
-	return nil, fmt.Errorf("%w: this node does not serve the image %s", errdefs.ErrNotFound, root)
+	return nil, fmt.Errorf("%w: this node does not serve the image %s", api.ErrNotFound, root)
 }
 
 // OpenLayout opens a file in the OCI layout of a seeded image. name is the torrent's name, and path is the file's path
@@ -58,13 +58,13 @@ func (s *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile,
 		}
 		blob, err := s.deps.Gates.ServedGate().Open(ctx, stranger, "", f.Digest)
 		if err != nil {
-			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+			return LayoutFile{}, fmt.Errorf("%w: %w", api.ErrNotFound, err)
 		}
 		s.deps.Blobs.CheckLater(f.Digest)
 		s.RecordUpload("", f.Digest)
 		return LayoutFile{blob, f.Digest}, nil
 	}
-	return LayoutFile{}, fmt.Errorf("%w: the image has no file %.200q", errdefs.ErrNotFound, path)
+	return LayoutFile{}, fmt.Errorf("%w: the image has no file %.200q", api.ErrNotFound, path)
 }
 
 type memoryFile struct{ *bytes.Reader }

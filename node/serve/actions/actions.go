@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/query/views"
 )
@@ -16,13 +17,13 @@ type Node interface {
 	// Undelete clears the registry's deletion markers for the author's image name (repository:tag) and its digest.
 	Undelete(name string, d digest.Digest) error
 	// CheckAlias returns an error if the alias would hide a network, a registry or pushed images.
-	CheckAlias(ctx context.Context, a authorlog.Alias) error
+	CheckAlias(ctx context.Context, a api.Alias) error
 	// SharesPeerID reports whether another running node has this node's peer ID.
 	SharesPeerID() bool
 	// ResetPeerID gives the node a new peer ID at its next start.
 	ResetPeerID() error
 	// ExportLog writes an author's log to the caller's directory dir.
-	ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (authorlog.ExportedLog, error)
+	ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (api.ExportedLog, error)
 	// Status returns the status from r, together with that of the node's other parts.
-	Status(ctx context.Context, r *views.StatusReader) (views.Status, error)
+	Status(ctx context.Context, r *views.StatusReader) (api.Status, error)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/remotesearch"
 	"github.com/dockchains/dockchain/node/author/talk"
@@ -14,7 +15,6 @@ import (
 	"github.com/dockchains/dockchain/node/query/imagesearch"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/serve/guests"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/trust/claims"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -44,7 +44,7 @@ type Images struct {
 func NewImages(deps ImagesDeps, log *slog.Logger) *Images { return &Images{deps, log} }
 
 // SearchPage returns the images that match req, each with its number of discussion threads.
-func (x *Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (imagesearch.SearchPage, error) {
+func (x *Images) SearchPage(ctx context.Context, req api.SearchRequest) (api.SearchPage, error) {
 	page, err := x.deps.Images.SearchPage(ctx, req)
 	for i, f := range page.Results {
 		if len(f.Via) == 0 {
@@ -55,7 +55,7 @@ func (x *Images) SearchPage(ctx context.Context, req authorlog.SearchRequest) (i
 }
 
 // Show describes an image, including the source that it was built from and its number of discussion threads.
-func (x *Images) Show(ctx context.Context, target string) (authorlog.Shown, error) {
+func (x *Images) Show(ctx context.Context, target string) (api.Shown, error) {
 	x.deps.RecentResults.FetchLogs(ctx, target)
 	s, err := x.deps.Images.Show(ctx, target)
 	if err != nil {
@@ -66,7 +66,7 @@ func (x *Images) Show(ctx context.Context, target string) (authorlog.Shown, erro
 	return s, nil
 }
 
-func (x *Images) countTalk(f *authorlog.Found) {
+func (x *Images) countTalk(f *api.Found) {
 	if f.Shared == nil && f.Cached == nil {
 		f.Talk = x.deps.Talk.Count(f.Ref)
 	}
@@ -74,8 +74,8 @@ func (x *Images) countTalk(f *authorlog.Found) {
 
 // Publish publishes an image. If its name had been deleted in the local registry, the name becomes visible again.
 func (x *Images) Publish(
-	ctx context.Context, req publish.PublishRequest, report func(transfers.Progress),
-) (publish.Published, error) {
+	ctx context.Context, req api.PublishRequest, report func(api.Progress),
+) (api.Published, error) {
 	got, err := x.deps.Publisher.Publish(ctx, req, report)
 	if err != nil {
 		return got, err
@@ -102,8 +102,8 @@ func (x *Images) undelete(ref, image string) {
 // Pin protects an image from garbage collection. If the image's name starts with a domain that hosts no registry, Pin
 // first looks up the author who claims that domain.
 func (x *Images) Pin(
-	ctx context.Context, req retention.PinRequest, report func(transfers.Progress),
-) (got retention.Pin, err error) {
+	ctx context.Context, req api.PinRequest, report func(api.Progress),
+) (got api.Pin, err error) {
 	err = x.deps.Names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = x.deps.Pinner.Pin(ctx, req, report)
 		return err

@@ -3,6 +3,7 @@ package actions
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
@@ -25,39 +26,39 @@ type Logs struct{ deps LogsDeps }
 func NewLogs(deps LogsDeps) *Logs { return &Logs{deps} }
 
 // Log lists log entries. It first fetches the requested author's log if the node has left it out.
-func (l *Logs) Log(ctx context.Context, req authorlog.LogRequest) (authorlog.Log, error) {
+func (l *Logs) Log(ctx context.Context, req api.LogRequest) (api.Log, error) {
 	l.deps.Syncer.RequireAuthor(ctx, req.Author)
 	return l.deps.Reader.Log(ctx, req)
 }
 
 // LogEntry returns one log entry. It first fetches the log if the node has left it out.
-func (l *Logs) LogEntry(ctx context.Context, name string, index uint64) (authorlog.LogEntry, error) {
+func (l *Logs) LogEntry(ctx context.Context, name string, index uint64) (api.LogEntry, error) {
 	l.deps.Syncer.RequireAuthor(ctx, name)
 	return l.deps.Reader.LogEntry(ctx, name, index)
 }
 
 // ExportLog writes an author's log to dir. If the client passes file descriptors, dir is opened by the client.
-func (l *Logs) ExportLog(ctx context.Context, name, dir string) (authorlog.ExportedLog, error) {
+func (l *Logs) ExportLog(ctx context.Context, name, dir string) (api.ExportedLog, error) {
 	l.deps.Syncer.RequireAuthor(ctx, name)
 	return l.deps.Node.ExportLog(ctx, l.deps.Reader, name, dir)
 }
 
 // ProveRelease returns a proof that the release named by target is in its author's log, with its timestamps.
-func (l *Logs) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
+func (l *Logs) ProveRelease(ctx context.Context, target string) (api.LedgerProof, error) {
 	l.deps.Syncer.RequireImage(ctx, target)
 	return l.withDatesAndManifests(ctx, target, l.deps.Reader.ProveRelease)
 }
 
 // ProveSignatures returns a proof that the signatures of the image target are in their signers' logs, with the
 // timestamps of all signers.
-func (l *Logs) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
+func (l *Logs) ProveSignatures(ctx context.Context, target string) (api.LedgerProof, error) {
 	l.deps.Syncer.RequireImage(ctx, target)
 	return l.withDatesAndManifests(ctx, target, l.deps.Prover.ProveSignatures)
 }
 
 func (l *Logs) withDatesAndManifests(
-	ctx context.Context, target string, prove func(context.Context, string) (authorlog.LedgerProof, error),
-) (authorlog.LedgerProof, error) {
+	ctx context.Context, target string, prove func(context.Context, string) (api.LedgerProof, error),
+) (api.LedgerProof, error) {
 	p, err := prove(ctx, target)
 	if err == nil {
 		l.deps.Dates.AddTo(ctx, &p)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/store"
@@ -37,7 +37,7 @@ func NewPeople(deps PeopleDeps, log *slog.Logger) *People { return &People{deps,
 
 // SetAlias gives an author a local name, which must not be in use in the registry. a.Author may be a name that the
 // author claims, such as a domain. It may be empty if the alias itself is the claimed name.
-func (p *People) SetAlias(ctx context.Context, a authorlog.Alias) error {
+func (p *People) SetAlias(ctx context.Context, a api.Alias) error {
 	claimed := a.Name
 	if a.Author == "" && strings.Contains(a.Name, ".") {
 		a.Author = a.Name
@@ -47,7 +47,7 @@ func (p *People) SetAlias(ctx context.Context, a authorlog.Alias) error {
 	}
 	if strings.Contains(a.Author, ".") {
 		author, err := p.deps.Names.Lookup(ctx, a.Author)
-		if err != nil && !errors.Is(err, errdefs.ErrChangedHands) { // setting the alias accepts the new owner
+		if err != nil && !errors.Is(err, api.ErrChangedHands) { // setting the alias accepts the new owner
 			return err
 		}
 		claimed, a.Author = a.Author, string(author)
@@ -62,7 +62,7 @@ func (p *People) SetAlias(ctx context.Context, a authorlog.Alias) error {
 }
 
 // setAlias stores an alias, unless it conflicts with the node's other names or with the trust policy.
-func (p *People) setAlias(ctx context.Context, a authorlog.Alias) error {
+func (p *People) setAlias(ctx context.Context, a api.Alias) error {
 	if err := p.deps.Node.CheckAlias(ctx, a); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (p *People) setAlias(ctx context.Context, a authorlog.Alias) error {
 // has begun to run a registry, the node also forgets which author it meant.
 func (p *People) RemoveAlias(ctx context.Context, name string) error {
 	err := p.deps.Syncer.RemoveAlias(ctx, name)
-	if err != nil && !errors.Is(err, errdefs.ErrNoAlias) {
+	if err != nil && !errors.Is(err, api.ErrNoAlias) {
 		return err
 	}
 	if forgot := p.deps.Names.Forget(ctx, name); forgot {
@@ -88,18 +88,18 @@ func (p *People) RemoveAlias(ctx context.Context, name string) error {
 
 // Trust adds a person's keys to the trust policy, and makes the person's name an alias of their author ID. If req has
 // no keys and names a domain that is not an alias, Trust looks up the domain's author.
-func (p *People) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trustpolicy.TrustStatus, error) {
+func (p *People) Trust(ctx context.Context, req api.TrustRequest) (api.TrustStatus, error) {
 	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 {
 		if nameproof.KindOf(domain) != nameproof.Domain {
-			return trustpolicy.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; "+
-				"give one with dockchain alias add NAME %s, and trust NAME", errdefs.ErrBadRequest, domain)
+			return api.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; "+
+				"give one with dockchain alias add NAME %s, and trust NAME", api.ErrBadRequest, domain)
 		}
 		if _, err := p.deps.Store.Alias(domain); err != nil {
 			author, err := p.deps.Names.Lookup(ctx, domain)
 			if err != nil {
-				return trustpolicy.TrustStatus{}, err
+				return api.TrustStatus{}, err
 			}
-			req = trustpolicy.TrustRequest{Name: domain, Keys: []string{string(author)}}
+			req = api.TrustRequest{Name: domain, Keys: []string{string(author)}}
 		}
 	}
 	s, err := p.deps.Approver.Trust(ctx, req)
@@ -112,7 +112,7 @@ func (p *People) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trust
 }
 
 // Trusted returns the trust policy. It also creates aliases for people who were added to trust.toml by hand.
-func (p *People) Trusted(ctx context.Context) (trustpolicy.TrustStatus, error) {
+func (p *People) Trusted(ctx context.Context) (api.TrustStatus, error) {
 	s, err := p.deps.Approver.Trusted(ctx)
 	if err == nil {
 		s.Notes = p.aliasTrusted(ctx)
@@ -134,7 +134,7 @@ func (p *People) aliasTrusted(ctx context.Context) (notes []string) {
 	for _, a := range p.deps.Approver.Unnamed() {
 		p.deps.Names.CheckSoon(ledger.AuthorID(a.Author))
 		switch err := p.setAlias(ctx, a); {
-		case errors.Is(err, errdefs.ErrAliasTaken):
+		case errors.Is(err, api.ErrAliasTaken):
 			notes = append(notes, fmt.Sprintf("the images of %s are called %s/… here: %v", a.Name, a.Author, err))
 		case err != nil:
 			p.log.Warn("cannot give a trusted person a name", "name", a.Name, "err", err)

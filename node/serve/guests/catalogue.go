@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -53,7 +53,7 @@ type release struct {
 // catalogueOf returns the index of author's releases by repository, updated with any new log entries.
 func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
 	head, err := s.deps.Ledger.Head(author)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return &catalogue{}, nil
 	} else if err != nil {
 		return nil, err

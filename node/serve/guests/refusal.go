@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/statusline"
 )
 
@@ -69,7 +69,7 @@ func (d *Server) writeError(q *request, err error) {
 		r = &httpError{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
 	case isRevoked(err):
 		r = &httpError{status: http.StatusForbidden, code: "DENIED", text: "the release " + oneLine(err.Error(), statusline.MaxReason)}
-	case errors.Is(err, errHidden), errdefs.IsNotFound(err):
+	case errors.Is(err, errHidden), api.IsNotFound(err):
 		r = &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "this node has no such image; see the list at " + d.url("")}
 	default:
 		r = &httpError{status: http.StatusInternalServerError, code: "UNKNOWN", text: "internal error; the node's log has the details"}

@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -45,7 +45,7 @@ func (d *Server) find(q *request) (img Image, file digest.Digest, err error) {
 // missingBlobError turns a not-found error for a visible image's blob into a 404 with an explanation. It returns other
 // errors unchanged.
 func missingBlobError(q *request, img Image, err error) error {
-	if !errdefs.IsNotFound(err) {
+	if !api.IsNotFound(err) {
 		return err
 	}
 	text := "this part of the image is not on this node: it has only other platforms, or a file was removed. Its owner can fetch the image again"

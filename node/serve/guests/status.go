@@ -4,17 +4,16 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/query/views"
-	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Status returns the server's address, today's usage and any problem. It returns nil for a nil Server.
-func (d *Server) Status() *views.Guests {
+func (d *Server) Status() *api.GuestsStatus {
 	if d == nil {
 		return nil
 	}
 	today, _ := d.traffic.counts()
-	s := &views.Guests{Name: d.Name, Pulls: today.Pulls, Bytes: today.Bytes, Limit: max(d.Traffic, 0), BehindProxy: d.plainHTTP}
+	s := &api.GuestsStatus{Name: d.Name, Pulls: today.Pulls, Bytes: today.Bytes, Limit: max(d.Traffic, 0), BehindProxy: d.plainHTTP}
 	d.mu.Lock()
 	err := d.listenErr
 	if d.listener != nil {
@@ -46,11 +45,11 @@ func (d *Server) checkCertificate() (until time.Time, err error) {
 
 // Links returns the pull reference and page URL under which guests find a release of this node's author. It returns
 // nil for a nil Server.
-func (d *Server) Links(repo, tag string) *publish.ForGuests {
+func (d *Server) Links(repo, tag string) *api.ForGuests {
 	if d == nil {
 		return nil
 	}
-	return &publish.ForGuests{Image: d.Name + "/" + repo + ":" + tag, Page: d.url(repo), Password: d.IsUser != nil}
+	return &api.ForGuests{Image: d.Name + "/" + repo + ":" + tag, Page: d.url(repo), Password: d.IsUser != nil}
 }
 
 func (d *Server) url(path string) string { return "https://" + d.Name + "/" + path }

@@ -6,13 +6,12 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
-	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // guardAudience returns an error if the images of offer, which r asks for, must not go to the network. It puts a
 // warning into the header of the response.
 func (s *server) guardAudience(w http.ResponseWriter, r *http.Request, offer audiencerule.Offer) error {
-	named := members.NormalizeName(r.Header.Get(api.NetworkHeader))
+	named := api.NormalizeNetworkName(r.Header.Get(api.NetworkHeader))
 	if s.PublishRefusal != nil {
 		if err := s.PublishRefusal(named != ""); err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -189,8 +190,8 @@ func TestRoundTrip(t *testing.T) {
 func TestErrorsCrossTheWire(t *testing.T) {
 	t.Parallel()
 	sentinels := []error{api.ErrNotFound, api.ErrTimeout, api.ErrNotYours, api.ErrBadRequest, api.ErrNoAlias, api.ErrNoEngine, api.ErrOffline,
-		api.ErrDamaged, api.ErrNoSpace, fs.ErrPermission, fs.ErrNotExist, api.ErrRevoked, api.ErrRetired, api.ErrCopied, api.ErrReplaced, api.ErrRestored, api.ErrOwnFrozen, api.ErrFrozen, api.ErrTransferred, api.ErrWrongState, api.ErrBehind, api.ErrDiverged, api.ErrUnwitnessed, api.ErrNoPolicy, api.ErrBadPolicy,
-		api.ErrBadSignature}
+		api.ErrDamaged, api.ErrNoSpace, fs.ErrPermission, fs.ErrNotExist, ledger.ErrRevoked, ledger.ErrRetired, api.ErrCopied, api.ErrReplaced, api.ErrRestored, api.ErrOwnFrozen, ledger.ErrFrozen, ledger.ErrTransferred, ledger.ErrWrongState, api.ErrBehind, api.ErrDiverged, api.ErrUnwitnessed, api.ErrNoPolicy, policy.ErrMalformed,
+		ledger.ErrBadSignature}
 	var give error
 	b := &fake{
 		show: func(context.Context, string) (api.Shown, error) { return api.Shown{}, give },

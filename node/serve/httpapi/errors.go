@@ -7,16 +7,15 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 )
 
 // wireError maps an error to its code and HTTP status.
 func wireError(err error) (*api.Error, int) {
 	e := &api.Error{Code: api.CodeInternal, Message: err.Error()}
 	status := http.StatusInternalServerError
-	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {
+	if p, ok := api.Lookup(err); ok && p.Code != "" {
 		e.Code, status = p.Code, p.Status
-		if general, _ := errdefs.Lookup(p.Err); p.Hint != general.Hint {
+		if general, _ := api.Lookup(p.Err); p.Hint != general.Hint {
 			e.Hint = p.Hint
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
-	"github.com/dockchains/dockchain/node/api/errdefs"
 	"github.com/dockchains/dockchain/node/api/revision"
 )
 
@@ -195,7 +194,7 @@ func (s *server) show(w http.ResponseWriter, r *http.Request) {
 		if !errors.Is(err, api.ErrNotFound) || s.Looker == nil || r.URL.Query().Get("look") != "true" {
 			return shown, err
 		}
-		if errors.Is(err, errdefs.ErrNotCached) { // peers are not asked about other registries
+		if errors.Is(err, api.ErrNotCached) { // peers are not asked about other registries
 			return shown, err
 		}
 		if err := s.Looker.Look(ctx, ref); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // Path prefixes of the routes that need no token.
@@ -117,7 +118,7 @@ func (s *server) prove(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return p, err
 		}
-		return p.In(q.Get("format"))
+		return authorlog.ProofIn(p, q.Get("format"))
 	})
 }
 

@@ -24,7 +24,7 @@ func (f *fakeLimits) LimitsStatus(context.Context) (api.LimitsStatus, error) {
 }
 
 func (f *fakeLimits) SetLimits(ctx context.Context, r api.LimitsRequest) (api.LimitsStatus, error) {
-	if err := r.Validate(); err != nil {
+	if err := bandwidth.ValidateRequest(r); err != nil {
 		return api.LimitsStatus{}, err
 	}
 	f.asked = r
@@ -47,8 +47,8 @@ func TestLimits(t *testing.T) {
 	}
 	rate, lan := int64(1<<20), false
 	req := api.LimitsRequest{
-		Change: api.LimitsChange{Upload: &rate, LimitLAN: &lan, Classes: map[string]swarmdefs.Rates{"client": {Upload: 1 << 20}}},
-		Pause:  true, For: time.Hour, Reset: true,
+		LimitsChange: api.LimitsChange{Upload: &rate, LimitLAN: &lan, Classes: map[string]swarmdefs.Rates{"client": {Upload: 1 << 20}}},
+		Pause:        true, For: time.Hour, Reset: true,
 	}
 	if got, err = c.SetLimits(t.Context(), req); err != nil || !cmp.Equal(got, want) {
 		t.Errorf("%+v, %v", got, err)

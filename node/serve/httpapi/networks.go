@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/private/members"
 )
 
 // routeToNetwork returns a handler that dispatches each request to the network named in its NetworkHeader. Requests
@@ -15,7 +14,7 @@ func (s *server) routeToNetwork(first http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")
 		route, _, _ = strings.Cut(route, "/")
-		name := members.NormalizeName(r.Header.Get(api.NetworkHeader))
+		name := api.NormalizeNetworkName(r.Header.Get(api.NetworkHeader))
 		if name == "" || s.Further == nil || !isAPI || route == "networks" || route == "page" || route == "stop" {
 			first.ServeHTTP(w, r)
 			return

@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // Options of a handler.
@@ -83,7 +84,7 @@ type Options struct {
 	Stop       func()       // starts the node's shutdown without waiting; nil: /api/v1/stop is not found
 	Events     http.Handler // receives registry notifications and limits their size; nil: /events is not found
 
-	LostBlobs func(context.Context) (api.LostBlobs, error) // serves /api/v1/lost-blobs; if nil, that route returns 404
+	LostBlobs func(context.Context) (health.LostBlobs, error) // serves /api/v1/lost-blobs; if nil, that route returns 404
 
 	// OpenPushListener answers the method of [Client] with that name. If it is nil, the route is not found.
 	OpenPushListener func() ([]byte, error)

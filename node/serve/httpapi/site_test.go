@@ -26,7 +26,7 @@ func (office) SiteFigures(_ context.Context, r api.FiguresRequest) ([]api.Regist
 }
 
 func (office) SiteMembers(context.Context) ([]api.MemberStatus, error) {
-	return []api.MemberStatus{{Images: 3}, {Member: silentOne[0], Silent: true}}, nil
+	return []api.MemberStatus{{Images: 3}, {SiteMember: silentOne[0], Silent: true}}, nil
 }
 
 func TestSiteRoutes(t *testing.T) {

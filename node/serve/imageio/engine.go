@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/publish"
@@ -49,8 +49,8 @@ func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src fetch.Sourc
 		Progress: func(_ string, done, total int64) { l.Progress(done, total) },
 	})
 	for ours, as := range map[error]error{
-		engine.ErrNameTaken: errdefs.ErrNameTaken, engine.ErrRefused: errdefs.ErrNotLoaded,
-		transport.ErrElsewhere: errdefs.ErrElsewhere, image.ErrBadReference: errdefs.ErrBadRequest,
+		engine.ErrNameTaken: api.ErrNameTaken, engine.ErrRefused: api.ErrNotLoaded,
+		transport.ErrElsewhere: api.ErrElsewhere, image.ErrBadReference: api.ErrBadRequest,
 	} {
 		if errors.Is(err, ours) {
 			return "", classifiedError{err, as}
@@ -82,10 +82,10 @@ func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
 		}
 	}
 	if errors.Is(err, engine.ErrNotAllowed) {
-		err = classifiedError{err, errdefs.ErrEngineDenied}
+		err = classifiedError{err, api.ErrEngineDenied}
 	}
 	if errors.Is(err, engine.ErrNoEngine) {
-		err = classifiedError{err, errdefs.ErrNoEngine}
+		err = classifiedError{err, api.ErrNoEngine}
 	}
 	return e, err
 }

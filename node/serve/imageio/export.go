@@ -7,7 +7,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/transport"
@@ -34,7 +34,7 @@ func toLayout(
 		return transport.SaveLayout(ctx, dir, root, refName, src, report)
 	}
 	if err := transport.CheckRefName(chosen); err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return transport.WriteLayout(ctx, dir, root, chosen, src, report)
 }
@@ -50,7 +50,7 @@ func toOCIArchive(
 	write := transport.WriteArchive
 	if chosen != "" && !transport.IsTagOf(refName, chosen) {
 		if err := transport.CheckRefName(chosen); err != nil {
-			return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		refName, write = chosen, transport.WriteNamedArchive
 	}
@@ -69,7 +69,7 @@ func toDockerArchive(
 	ctx, file, chosen := resolvePath(ctx, path)
 	if chosen != "" && !transport.IsTagOf(refName, chosen) {
 		if refName, err = transport.DockerName(chosen); err != nil {
-			return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 	}
 	return writeArchive(ctx, file, func(w io.Writer) error {
@@ -81,7 +81,7 @@ func toDockerArchive(
 func writeArchive(ctx context.Context, file string, write func(io.Writer) error) error {
 	write, err := transport.CompressFor(file, write)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return transport.DiskOf(ctx).Write(ctx, file, write)
 }
@@ -105,7 +105,7 @@ func parsePlatform(s string) (*ocispec.Platform, error) {
 	}
 	p, err := image.ParsePlatform(s)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return &p, nil
 }

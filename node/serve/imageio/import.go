@@ -10,13 +10,12 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/transport"
-	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
@@ -112,8 +111,8 @@ func (im importer) fromEngine(
 	if err == nil {
 		err = dst.CheckBorrowed(ctx, root)
 	}
-	if errors.Is(err, engine.ErrNoSuchImage) {
-		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+	if errors.Is(err, api.ErrNoSuchImage) {
+		err = fmt.Errorf("%w: %w", api.ErrNotFound, err)
 	}
 	return root, err
 }
@@ -155,11 +154,11 @@ func attachLayout(
 func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
 	d := digest.Digest(ref)
 	if err := image.CheckDigest(d); err != nil {
-		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return image.Descriptor{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	f, err := b.Open(d)
-	if errors.Is(err, blobs.ErrNotFound) {
-		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+	if errors.Is(err, api.ErrNoBlob) {
+		return image.Descriptor{}, fmt.Errorf("%w: %w", api.ErrNotFound, err)
 	}
 	if err != nil {
 		return image.Descriptor{}, err
@@ -171,7 +170,7 @@ func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
 	}
 	parsed, err := image.Parse("", doc)
 	if err != nil {
-		return image.Descriptor{}, fmt.Errorf("%w: %s: %w", errdefs.ErrBadRequest, d, err)
+		return image.Descriptor{}, fmt.Errorf("%w: %s: %w", api.ErrBadRequest, d, err)
 	}
 	return image.Descriptor{MediaType: parsed.MediaType, Digest: d, Size: int64(len(doc))}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/transport"
@@ -18,7 +19,7 @@ const checkpointFile = "checkpoint"
 
 // ExportLog writes the named log to dir, through the API client if it provides file access. Files of an earlier export
 // are not written again.
-func ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (res authorlog.ExportedLog, err error) {
+func ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (res api.ExportedLog, err error) {
 	if _, ok := httpapi.LentFiles(ctx); !ok {
 		return logs.ExportLog(ctx, name, dir)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/transport"
@@ -87,8 +87,8 @@ func (r Reader) fromEngine(ctx context.Context, ref string, report progressFunc)
 	}
 	defer e.Close()
 	img, err := e.Image(ctx, ref)
-	if errors.Is(err, engine.ErrNoSuchImage) {
-		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
+	if errors.Is(err, api.ErrNoSuchImage) {
+		err = fmt.Errorf("%w: %w", api.ErrNotFound, err)
 	}
 	if err != nil {
 		return trustpolicy.Image{}, err
@@ -138,7 +138,7 @@ func (r Reader) ReadEngine(ctx context.Context, report func(done, total int64), 
 		report(min(done, total), total)
 	}, func(img engine.Image, p transport.Passed, err error) {
 		known[img.ID] = true
-		if !errors.Is(err, engine.ErrNoSuchImage) {
+		if !errors.Is(err, api.ErrNoSuchImage) {
 			found(engineResult(img, p, err))
 		}
 	})

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -27,10 +27,10 @@ func (c RemoteClients) AdmitGuest(ctx context.Context, name, _ string) (context.
 	host, _, _ := strings.Cut(name, "/")
 	ref, err := upstream.ParseRef(name + ":latest") // any tag will do: only the registry matters
 	if err != nil {
-		return ctx, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return ctx, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if !c.Upstream.IsFor(ctx, ref, c.Ranges.isSite) {
-		return ctx, fmt.Errorf("%w: %s is in a network that this node does not serve", errdefs.ErrUpstreamDenied, host)
+		return ctx, fmt.Errorf("%w: %s is in a network that this node does not serve", api.ErrUpstreamDenied, host)
 	}
 	return ctx, nil
 }

@@ -20,18 +20,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
-	"github.com/dockchains/dockchain/node/audit/news"
 	"github.com/dockchains/dockchain/node/audit/timestamps"
 	"github.com/dockchains/dockchain/node/audit/watch"
-	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/mirror"
-	"github.com/dockchains/dockchain/node/cache/site"
-	"github.com/dockchains/dockchain/node/cache/tags"
-	"github.com/dockchains/dockchain/node/early/lazypull"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/serve/notify"
-	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -45,20 +39,20 @@ type Sources struct {
 	Now func() time.Time
 
 	// Every node has these sources. They must not be nil.
-	Status        func(context.Context) (views.Status, error)
-	News          func(context.Context) (*news.Counts, error)
-	Mounts        func(context.Context) (lazypull.MountsStatus, error)
+	Status        func(context.Context) (api.Status, error)
+	News          func(context.Context) (*api.NewsCounts, error)
+	Mounts        func(context.Context) (api.MountsStatus, error)
 	Storage       func() retention.StorageFigures
 	StorageFull   func() bool
-	Limits        func() authorlog.LimitStatus
+	Limits        func() api.LimitStatus
 	Quota         func() quota.Stats
 	NameChecks    func() map[string]uint64 // counts checks of who owns a claimed name, by result
 	Timestamps    func() map[timestamps.Result]int64
 	Pulls         func() transfers.PullOutcomes
-	Savings       func() map[string]transfers.PullFigures // returns the pull statistics for each registry
+	Savings       func() map[string]api.PullFigures // returns the pull statistics for each registry
 	Mirror        func() mirror.UpstreamStats
-	RateLimits    func() []site.RateLimit
-	Unreachable   func() []tags.UnreachableRegistry
+	RateLimits    func() []api.RateLimit
+	Unreachable   func() []api.UnreachableRegistry
 	Notifications func() notify.Stats
 	Journal       func() JournalStats
 
@@ -71,7 +65,7 @@ type Sources struct {
 	// These are nil if the node is offline, which omits their metrics.
 	Host          func() p2p.Stats
 	Swarm         func() swarmdefs.Stats
-	Bandwidth     func() bandwidth.Status
+	Bandwidth     func() api.LimitsStatus
 	JournalCopies func() JournalCopies
 	RefusedConns  func() uint64 // connections that private networks refused
 	RegistrySaved func() int64  // bytes saved by compressing blobs for clients

@@ -17,9 +17,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
 	"github.com/dockchains/dockchain/node/audit/news"
-	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
@@ -74,11 +74,11 @@ func fakeSources() Sources {
 	}
 	src.Swarm = returning(stats)
 	src.Journal = returning(JournalStats{Size: 9, Cosigned: 7, Gaps: 1})
-	src.Savings = returning(map[string]transfers.PullFigures{
+	src.Savings = returning(map[string]api.PullFigures{
 		"quay.io": {Pulls: 2, Asked: 1, Saved: 90, FromUpstream: 10, FromPeers: 50, FromNeighbours: 20, FromDisk: 40},
 	})
 	src.Pulls = returning(transfers.PullOutcomes{
-		ByState: map[string]uint64{transfers.PullDone: 3, transfers.PullFailed: 4},
+		ByState: map[string]uint64{api.PullDone: 3, api.PullFailed: 4},
 		Seconds: 20.5,
 		Buckets: map[float64]uint64{1: 1, 10: 2},
 	})
@@ -141,9 +141,9 @@ func TestNilSourceIsOmitted(t *testing.T) {
 func TestFailingStatusIsReadOnceAndOmitted(t *testing.T) {
 	t.Parallel()
 	src, reads := fakeSources(), 0
-	src.Status = func(context.Context) (views.Status, error) {
+	src.Status = func(context.Context) (api.Status, error) {
 		reads++
-		return views.Status{Images: 5}, errors.New("disk failed")
+		return api.Status{Images: 5}, errors.New("disk failed")
 	}
 	if status, body := scrape(src); status != http.StatusOK || strings.Contains(body, "dockchain_images ") {
 		t.Errorf("got status %d, want 200 and no count of images:\n%s", status, body)
@@ -156,12 +156,14 @@ func TestFailingStatusIsReadOnceAndOmitted(t *testing.T) {
 func TestNews(t *testing.T) {
 	t.Parallel()
 	src, kind := fakeSources(), news.Kinds()[0]
-	src.News = func(context.Context) (*news.Counts, error) { return &news.Counts{Kinds: map[string]int{kind: 3}}, nil }
+	src.News = func(context.Context) (*api.NewsCounts, error) {
+		return &api.NewsCounts{Kinds: map[string]int{kind: 3}}, nil
+	}
 	checkScrape(t, src, http.StatusOK, `dockchain_news_open{kind="`+kind+"\"} 3\n")
-	muted := &news.Counts{RevokedRunning: make([]news.Item, 2)}
-	src.News = func(context.Context) (*news.Counts, error) { return muted, nil }
+	muted := &api.NewsCounts{RevokedRunning: make([]api.NewsItem, 2)}
+	src.News = func(context.Context) (*api.NewsCounts, error) { return muted, nil }
 	checkScrape(t, src, http.StatusOK, `dockchain_news_open{kind="revoked"} 2`, "dockchain_revoked_running 2")
-	src.News = func(context.Context) (*news.Counts, error) { return nil, errors.New("disk failed") }
+	src.News = func(context.Context) (*api.NewsCounts, error) { return nil, errors.New("disk failed") }
 	checkScrape(t, src, http.StatusInternalServerError, "disk failed")
 }
 

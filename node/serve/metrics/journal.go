@@ -5,9 +5,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
 	"github.com/dockchains/dockchain/node/audit/watch"
-	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // JournalStats describes this machine's journal, its audit log of container and image events.
@@ -30,8 +30,8 @@ func journalTable(read func() JournalStats) prometheus.Collector {
 
 // JournalCopies describes the replication of journals between nodes.
 type JournalCopies struct {
-	Targets []views.JournalCopiedTo // nodes that copy this machine's journal
-	Held    []views.JournalCopy     // this node's copies of other journals
+	Targets []api.JournalCopiedTo // nodes that copy this machine's journal
+	Held    []api.JournalCopy     // this node's copies of other journals
 }
 
 func journalCopiesTable(read func() JournalCopies) prometheus.Collector {

@@ -4,28 +4,28 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/timestamps"
-	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
-func limitsTable(read func() authorlog.LimitStatus) prometheus.Collector {
+func limitsTable(read func() api.LimitStatus) prometheus.Collector {
 	return newTable(read,
 		gaugeVec("quota_limit", "Limits of this node; rate limits as tokens per second and burst size.",
-			labels{"limit"}, func(s authorlog.LimitStatus, emit emitFunc) {
+			labels{"limit"}, func(s api.LimitStatus, emit emitFunc) {
 				emitMap(emit, s.Limits)
 			}),
 		counterVec("quota_refused_total", "Refusals, by limit.",
-			labels{"limit"}, func(s authorlog.LimitStatus, emit emitFunc) {
+			labels{"limit"}, func(s api.LimitStatus, emit emitFunc) {
 				emitMap(emit, s.Refused)
 			}),
 		gauge("ledger_others", "Authors whose logs are kept, without this node's own.",
-			func(s authorlog.LimitStatus) float64 { return float64(s.Authors) }),
+			func(s api.LimitStatus) float64 { return float64(s.Authors) }),
 		gauge("ledger_bytes", "Total size of other authors' logs.",
-			func(s authorlog.LimitStatus) float64 { return float64(s.Bytes) }),
+			func(s api.LimitStatus) float64 { return float64(s.Bytes) }),
 		gauge("ledger_largest_bytes", "Size of the largest log of another author.",
-			func(s authorlog.LimitStatus) float64 { return float64(s.Largest) }),
+			func(s api.LimitStatus) float64 { return float64(s.Largest) }),
 		counter("ledger_given_up_total", "Logs that were removed to make room for others.",
-			func(s authorlog.LimitStatus) float64 { return float64(s.GivenUp) }),
+			func(s api.LimitStatus) float64 { return float64(s.GivenUp) }),
 	)
 }
 

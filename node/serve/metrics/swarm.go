@@ -3,7 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dockchains/dockchain/node/traffic/bandwidth"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -48,10 +48,10 @@ func swarmTable(read func() swarmdefs.Stats) prometheus.Collector {
 	)
 }
 
-func bandwidthTable(read func() bandwidth.Status) prometheus.Collector {
+func bandwidthTable(read func() api.LimitsStatus) prometheus.Collector {
 	return newTable(read,
 		gaugeVec("traffic_limit_bytes", "Current limits, in bytes per second; 0: no limit.",
-			labels{"direction", "class"}, func(s bandwidth.Status, emit emitFunc) {
+			labels{"direction", "class"}, func(s api.LimitsStatus, emit emitFunc) {
 				emit(float64(s.Rates.Upload), "up", "all")
 				emit(float64(s.Rates.Download), "down", "all")
 				for _, c := range s.Classes {
@@ -60,13 +60,13 @@ func bandwidthTable(read func() bandwidth.Status) prometheus.Collector {
 				}
 			}),
 		gaugeVec("swarm_budget", "Limits on connections, peers and request memory.",
-			labels{"of"}, func(s bandwidth.Status, emit emitFunc) {
+			labels{"of"}, func(s api.LimitsStatus, emit emitFunc) {
 				emit(float64(s.Budget.Connections), "connections")
 				emit(float64(s.Budget.ConnectionsPerTorrent), "connections_per_torrent")
 				emit(float64(s.Budget.Peers), "peers")
 				emit(float64(s.Budget.RequestMemory), "request_memory_bytes")
 			}),
 		gauge("swarm_paused", "1 while traffic with peers is paused.",
-			func(s bandwidth.Status) float64 { return oneIf(s.Paused) }),
+			func(s api.LimitsStatus) float64 { return oneIf(s.Paused) }),
 	)
 }

@@ -3,9 +3,8 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/mirror"
-	"github.com/dockchains/dockchain/node/cache/site"
-	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -29,16 +28,16 @@ func upstreamTable(read func() upstream.Stats) prometheus.Collector {
 	)
 }
 
-func rateLimitsTable(read func() []site.RateLimit) prometheus.Collector {
+func rateLimitsTable(read func() []api.RateLimit) prometheus.Collector {
 	return newTable(read,
 		gaugeVec("rate_limit", "Pulls that a registry allows in its time window.",
-			labels{"registry"}, func(limits []site.RateLimit, emit emitFunc) {
+			labels{"registry"}, func(limits []api.RateLimit, emit emitFunc) {
 				for _, l := range limits {
 					emit(float64(l.Limit), l.Registry)
 				}
 			}),
 		gaugeVec("rate_limit_remaining", "Pulls that a registry still allowed when it was last asked.",
-			labels{"registry"}, func(limits []site.RateLimit, emit emitFunc) {
+			labels{"registry"}, func(limits []api.RateLimit, emit emitFunc) {
 				for _, l := range limits {
 					emit(float64(l.Remaining), l.Registry)
 				}
@@ -46,9 +45,9 @@ func rateLimitsTable(read func() []site.RateLimit) prometheus.Collector {
 	)
 }
 
-func unreachableTable(read func() []tags.UnreachableRegistry) prometheus.Collector {
+func unreachableTable(read func() []api.UnreachableRegistry) prometheus.Collector {
 	return newTable(read,
 		gauge("registries_away", "Unreachable registries that clients pull from.",
-			func(registries []tags.UnreachableRegistry) float64 { return float64(len(registries)) }),
+			func(registries []api.UnreachableRegistry) float64 { return float64(len(registries)) }),
 	)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -219,16 +219,16 @@ func TestSortingAndPages(t *testing.T) {
 		receive(t, s, ev(views.ActionPull, manifestType, name, "1", "m", float64(100-i)))
 	}
 	for _, tt := range []struct {
-		req  views.StatsRequest
+		req  api.StatsRequest
 		want []string
 	}{
-		{views.StatsRequest{Sort: "pushes"}, []string{"e", "c/x", "d", "a", "b"}},
-		{views.StatsRequest{Sort: "pushes", Order: "asc"}, []string{"b", "a", "d", "c/x", "e"}},
-		{views.StatsRequest{}, []string{"a", "b", "c/x", "d", "e"}}, // all have one pull
-		{views.StatsRequest{Sort: "name", Order: "desc"}, []string{"e", "d", "c/x", "b", "a"}},
-		{views.StatsRequest{Sort: "last_pull"}, []string{"b", "a", "d", "c/x", "e"}},
-		{views.StatsRequest{Sort: "last_push"}, []string{"e", "c/x", "d", "a", "b"}},
-		{views.StatsRequest{Query: "C/"}, []string{"c/x"}},
+		{api.StatsRequest{Sort: "pushes"}, []string{"e", "c/x", "d", "a", "b"}},
+		{api.StatsRequest{Sort: "pushes", Order: "asc"}, []string{"b", "a", "d", "c/x", "e"}},
+		{api.StatsRequest{}, []string{"a", "b", "c/x", "d", "e"}}, // all have one pull
+		{api.StatsRequest{Sort: "name", Order: "desc"}, []string{"e", "d", "c/x", "b", "a"}},
+		{api.StatsRequest{Sort: "last_pull"}, []string{"b", "a", "d", "c/x", "e"}},
+		{api.StatsRequest{Sort: "last_push"}, []string{"e", "c/x", "d", "a", "b"}},
+		{api.StatsRequest{Query: "C/"}, []string{"c/x"}},
 	} {
 		for _, limit := range []int{1, 2, 5, 1000} {
 			var got []string
@@ -253,12 +253,12 @@ func TestSortingAndPages(t *testing.T) {
 			}
 		}
 	}
-	for _, req := range []views.StatsRequest{{Sort: "x"}, {Order: "x"}, {Last: "A B"}} {
-		if _, err := s.Repositories(t.Context(), req); !errors.Is(err, errdefs.ErrBadRequest) {
+	for _, req := range []api.StatsRequest{{Sort: "x"}, {Order: "x"}, {Last: "A B"}} {
+		if _, err := s.Repositories(t.Context(), req); !errors.Is(err, api.ErrBadRequest) {
 			t.Errorf("%+v: %v", req, err)
 		}
 	}
-	if _, err := s.Repository(t.Context(), "nothing"); !errors.Is(err, errdefs.ErrNotFound) {
+	if _, err := s.Repository(t.Context(), "nothing"); !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("of what is not there: %v", err)
 	}
 }
@@ -274,7 +274,7 @@ func TestStars(t *testing.T) {
 			t.Errorf("%d stars after %v", d.Stars, on)
 		}
 	}
-	if err := s.Star(t.Context(), "A b", true); !errors.Is(err, errdefs.ErrBadRequest) {
+	if err := s.Star(t.Context(), "A b", true); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("a star for no name: %v", err)
 	}
 }

@@ -37,12 +37,12 @@
 //	meta                   global counters
 //	id/HASH                N of a seen event; HASH covers its ID, or the whole event if it has none
 //	idq/N                  eviction queue of IDs: Unix seconds, a space, and HASH
-//	repo/REPO              views.RepositoryStats
+//	repo/REPO              api.RepositoryStats
 //	owner/REPO             the registry and repository that REPO counts (rows.go)
 //	registries             the host names and processes of registries (registries.go)
-//	day/REPO 2026-11-20    views.StatsDay
-//	tag/REPO TAG           views.StatsTag
-//	actor/REPO NAME        views.StatsActor
+//	day/REPO 2026-11-20    api.StatsDay
+//	tag/REPO TAG           api.StatsTag
+//	actor/REPO NAME        api.StatsActor
 //	star/REPO USER         empty; the user starred the repository
 //	win/REPO CLIENT        a client's recent requests (pull_window.go)
 //	winq/TIME REPO CLIENT  empty; eviction queue of windows, accurate to an hour

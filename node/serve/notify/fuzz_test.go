@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Any posted body yields events that round-trip or is quarantined, and never breaks counting.
@@ -87,12 +87,12 @@ func FuzzKept(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, record []byte) {
-		for _, e := range []views.KeptEvent{readOdd("k", record), readDead("https://example.test/ 1", record)} {
+		for _, e := range []api.KeptEvent{readOdd("k", record), readDead("https://example.test/ 1", record)} {
 			b, err := json.Marshal(e)
 			if err != nil {
 				t.Fatalf("%q: %v", record, err)
 			}
-			var again views.KeptEvent
+			var again api.KeptEvent
 			if err := json.Unmarshal(b, &again); err != nil {
 				t.Errorf("%q is listed as %s: %v", record, b, err)
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -89,10 +89,10 @@ func receive(t testing.TB, s *Service, events ...Event) {
 	}
 }
 
-func detail(t testing.TB, s *Service, name string) views.RepositoryDetail {
+func detail(t testing.TB, s *Service, name string) api.RepositoryDetail {
 	t.Helper()
 	d, err := s.Repository(t.Context(), name)
-	if err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+	if err != nil && !errors.Is(err, api.ErrNotFound) {
 		t.Fatal(err)
 	}
 	return d

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -98,7 +99,7 @@ func TestBufferedPullsAreVisible(t *testing.T) {
 		}
 		pullOf(s, 1, time.Now())
 		time.Sleep(flushDelay + time.Second)
-		if page, err := s.Repositories(t.Context(), views.StatsRequest{}); err != nil || b.transactions != before+2 || page.Repositories[0].Pulls != 2 {
+		if page, err := s.Repositories(t.Context(), api.StatsRequest{}); err != nil || b.transactions != before+2 || page.Repositories[0].Pulls != 2 {
 			t.Errorf("after a minute: %d transactions, %+v, %v", b.transactions-before, page, err)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -77,7 +78,7 @@ func TestHandlerStatusCodes(t *testing.T) {
 	if kept != 4 {
 		t.Errorf("%d odd events are kept, want 4", kept)
 	}
-	listed := keptEvents(t, s, views.OddEvents)
+	listed := keptEvents(t, s, api.OddEvents)
 	if len(listed) != 4 {
 		t.Errorf("%d odd events are listed, want 4", len(listed))
 	}
@@ -113,7 +114,7 @@ func TestConcurrentEvents(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	page, err := s.Repositories(t.Context(), views.StatsRequest{})
+	page, err := s.Repositories(t.Context(), api.StatsRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}

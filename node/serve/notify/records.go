@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Database keys and key prefixes. The package comment describes their values.
@@ -133,10 +133,10 @@ func (s *changedRecords[T]) flush(tx kv.Txn) error {
 
 // Stored statistics of a repository and of its days, tags and users. The database key holds the repository's name.
 type (
-	repoRecord  = views.RepositoryStats
-	dayRecord   = views.StatsDay
-	tagRecord   = views.StatsTag
-	actorRecord = views.StatsActor
+	repoRecord  = api.RepositoryStats
+	dayRecord   = api.StatsDay
+	tagRecord   = api.StatsTag
+	actorRecord = api.StatsActor
 )
 
 func setIfEarlier(t *time.Time, other time.Time) {

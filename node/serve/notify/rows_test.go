@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -46,7 +47,7 @@ func TestRowsByRegistry(t *testing.T) {
 			s := open(t, bucket, Config{})
 			s.Observe(t.Context(), pushOf("1"))
 			c.want["this-node/me/app"] = 1
-			page, err := s.Repositories(t.Context(), views.StatsRequest{})
+			page, err := s.Repositories(t.Context(), api.StatsRequest{})
 			if err != nil {
 				t.Fatal(err)
 			}

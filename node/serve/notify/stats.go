@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -22,17 +22,17 @@ const (
 )
 
 // Repositories returns one page of repository statistics, filtered and sorted as req specifies.
-func (s *Service) Repositories(_ context.Context, req views.StatsRequest) (views.StatsPage, error) {
+func (s *Service) Repositories(_ context.Context, req api.StatsRequest) (api.StatsPage, error) {
 	less, err := order(req)
 	if err != nil {
-		return views.StatsPage{}, err
+		return api.StatsPage{}, err
 	}
 	if req.Limit <= 0 {
 		req.Limit = defaultLimit
 	}
 	req.Limit = min(req.Limit, maxLimit)
 	s.flushForRead()
-	page := views.StatsPage{Repositories: []views.RepositoryStats{}}
+	page := api.StatsPage{Repositories: []api.RepositoryStats{}}
 	err = s.bucket.View(func(tx kv.Txn) error {
 		list, err := repositoriesIn(tx, strings.ToLower(req.Query))
 		if err != nil {
@@ -86,11 +86,11 @@ func repositoriesIn(tx kv.Txn, query string) ([]repoRecord, error) {
 func repositoryIn(tx kv.Txn, name string) (repoRecord, error) {
 	var r repoRecord
 	if err := checkRepository(name); err != nil {
-		return r, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return r, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	found, err := load(tx, repoPrefix+name, &r)
 	if err == nil && !found {
-		err = fmt.Errorf("%w: there are no statistics for %s", errdefs.ErrNotFound, name)
+		err = fmt.Errorf("%w: there are no statistics for %s", api.ErrNotFound, name)
 	}
 	return publicStats(r), err
 }
@@ -104,7 +104,7 @@ func publicStats(r repoRecord) repoRecord {
 }
 
 // order returns the comparison function for req's sort order. Ties are broken by name.
-func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
+func order(req api.StatsRequest) (func(x, y repoRecord) int, error) {
 	by := map[string]func(x, y repoRecord) int{
 		views.SortPulls:    func(x, y repoRecord) int { return cmp.Compare(x.Pulls, y.Pulls) },
 		views.SortPushes:   func(x, y repoRecord) int { return cmp.Compare(x.Pushes, y.Pushes) },
@@ -116,7 +116,7 @@ func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
 	sort := cmp.Or(req.Sort, views.SortPulls)
 	compare, ok := by[sort]
 	if !ok {
-		return nil, fmt.Errorf("%w: sort: %q is not one of pulls, pushes, stars, name, last_pull, last_push", errdefs.ErrBadRequest, sanitizeLine(sort, 64))
+		return nil, fmt.Errorf("%w: sort: %q is not one of pulls, pushes, stars, name, last_pull, last_push", api.ErrBadRequest, sanitizeLine(sort, 64))
 	}
 	sign := -1
 	switch req.Order {
@@ -128,7 +128,7 @@ func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
 			sign = 1
 		}
 	default:
-		return nil, fmt.Errorf("%w: order must be asc or desc", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: order must be asc or desc", api.ErrBadRequest)
 	}
 	return func(x, y repoRecord) int {
 		return cmp.Or(sign*compare(x, y), cmp.Compare(x.Name, y.Name))
@@ -136,9 +136,9 @@ func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
 }
 
 // Repository returns the named repository's statistics, with breakdowns by day, tag and user.
-func (s *Service) Repository(_ context.Context, name string) (views.RepositoryDetail, error) {
+func (s *Service) Repository(_ context.Context, name string) (api.RepositoryDetail, error) {
 	s.flushForRead()
-	d := views.RepositoryDetail{History: []views.StatsDay{}, ByTag: []views.StatsTag{}, ByActor: []views.StatsActor{}}
+	d := api.RepositoryDetail{History: []api.StatsDay{}, ByTag: []api.StatsTag{}, ByActor: []api.StatsActor{}}
 	err := s.bucket.View(func(tx kv.Txn) (err error) {
 		if name, err = resolveRow(tx, name); err != nil {
 			return err
@@ -146,21 +146,21 @@ func (s *Service) Repository(_ context.Context, name string) (views.RepositoryDe
 		if d.RepositoryStats, err = repositoryIn(tx, name); err != nil {
 			return err
 		}
-		d.History = loadPrefix[views.StatsDay](tx, dayPrefix+repoSubkey(name, ""), d.History)
-		d.ByTag = loadPrefix[views.StatsTag](tx, tagPrefix+repoSubkey(name, ""), d.ByTag)
-		d.ByActor = loadPrefix[views.StatsActor](tx, actorPrefix+repoSubkey(name, ""), d.ByActor)
+		d.History = loadPrefix[api.StatsDay](tx, dayPrefix+repoSubkey(name, ""), d.History)
+		d.ByTag = loadPrefix[api.StatsTag](tx, tagPrefix+repoSubkey(name, ""), d.ByTag)
+		d.ByActor = loadPrefix[api.StatsActor](tx, actorPrefix+repoSubkey(name, ""), d.ByActor)
 		return tx.Err()
 	})
-	slices.SortFunc(d.History, func(x, y views.StatsDay) int { return cmp.Compare(y.Day, x.Day) })
+	slices.SortFunc(d.History, func(x, y api.StatsDay) int { return cmp.Compare(y.Day, x.Day) })
 	for i := range d.ByTag {
 		if t := &d.ByTag[i]; t.LastPush.After(t.Deleted) {
 			t.Deleted = time.Time{}
 		}
 	}
-	slices.SortFunc(d.ByTag, func(x, y views.StatsTag) int {
+	slices.SortFunc(d.ByTag, func(x, y api.StatsTag) int {
 		return cmp.Or(y.LastPush.Compare(x.LastPush), y.LastPull.Compare(x.LastPull), cmp.Compare(x.Tag, y.Tag))
 	})
-	slices.SortFunc(d.ByActor, func(x, y views.StatsActor) int {
+	slices.SortFunc(d.ByActor, func(x, y api.StatsActor) int {
 		return cmp.Or(y.Last.Compare(x.Last), cmp.Compare(x.Name, y.Name))
 	})
 	for _, a := range d.ByActor {
@@ -187,7 +187,7 @@ const localUser = "me"
 // Star adds or removes the local user's star on a repository.
 func (s *Service) Star(_ context.Context, name string, on bool) error {
 	if err := checkRepository(name); err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return s.bucket.Update(func(tx kv.Txn) error {
 		name, err := resolveRow(tx, name)
@@ -209,7 +209,7 @@ func (s *Service) Star(_ context.Context, name string, on bool) error {
 		}
 		r, err := b.repository(name)
 		if errors.Is(err, errFull) {
-			return fmt.Errorf("%w: %w", errdefs.ErrOverQuota, err)
+			return fmt.Errorf("%w: %w", api.ErrOverQuota, err)
 		}
 		if err != nil {
 			return err

@@ -7,23 +7,22 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // maxEventsPage is the maximum number of events per page. Each can have up to 32 KiB.
 const maxEventsPage = 100
 
 // KeptEvents returns a page of quarantined events or dead letters, oldest first. Dead letters are grouped by endpoint.
-func (s *Service) KeptEvents(_ context.Context, req views.KeptEventsRequest) (views.KeptEventsPage, error) {
-	page := views.KeptEventsPage{Events: []views.KeptEvent{}}
+func (s *Service) KeptEvents(_ context.Context, req api.KeptEventsRequest) (api.KeptEventsPage, error) {
+	page := api.KeptEventsPage{Events: []api.KeptEvent{}}
 	prefix, read := quarantinePrefix, readOdd
 	switch req.Kind {
-	case views.OddEvents:
-	case views.DeadEvents:
+	case api.OddEvents:
+	case api.DeadEvents:
 		prefix, read = deadPrefix, readDead
 	default:
-		return page, fmt.Errorf("%w: events are %s or %s, not %q", errdefs.ErrBadRequest, views.OddEvents, views.DeadEvents, sanitizeLine(req.Kind, 64))
+		return page, fmt.Errorf("%w: events are %s or %s, not %q", api.ErrBadRequest, api.OddEvents, api.DeadEvents, sanitizeLine(req.Kind, 64))
 	}
 	limit := req.Limit
 	if limit <= 0 || limit > maxEventsPage {
@@ -52,7 +51,7 @@ func (s *Service) KeptEvents(_ context.Context, req views.KeptEventsRequest) (vi
 
 // readOdd decodes a quarantine record. It returns a placeholder for a corrupt one.
 
-func readOdd(_ string, value []byte) views.KeptEvent {
+func readOdd(_ string, value []byte) api.KeptEvent {
 	var r oddRecord
 	if err := json.Unmarshal(value, &r); err != nil {
 		return damagedEvent
@@ -61,16 +60,16 @@ func readOdd(_ string, value []byte) views.KeptEvent {
 	if !json.Valid(raw) { // malformed or truncated, so show it as a string
 		raw, _ = json.Marshal(string(r.Raw))
 	}
-	return views.KeptEvent{At: r.Received, Reason: r.Reason, Event: raw}
+	return api.KeptEvent{At: r.Received, Reason: r.Reason, Event: raw}
 }
 
-func readDead(key string, value []byte) views.KeptEvent {
+func readDead(key string, value []byte) api.KeptEvent {
 	var l deadLetter
 	if err := json.Unmarshal(value, &l); err != nil {
 		return damagedEvent
 	}
 	endpoint, _, _ := strings.Cut(key, " ")
-	return views.KeptEvent{At: l.Given, Endpoint: endpoint, Reason: l.Reason, Event: l.Event}
+	return api.KeptEvent{At: l.Given, Endpoint: endpoint, Reason: l.Reason, Event: l.Event}
 }
 
-var damagedEvent = views.KeptEvent{Reason: "its record is damaged", Event: json.RawMessage("null")}
+var damagedEvent = api.KeptEvent{Reason: "its record is damaged", Event: json.RawMessage("null")}

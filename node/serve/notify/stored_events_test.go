@@ -5,14 +5,13 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // keptEvents lists all of a kind, page by page of two.
-func keptEvents(t *testing.T, s *Service, kind string) (list []views.KeptEvent) {
+func keptEvents(t *testing.T, s *Service, kind string) (list []api.KeptEvent) {
 	t.Helper()
-	req := views.KeptEventsRequest{Kind: kind, Limit: 2}
+	req := api.KeptEventsRequest{Kind: kind, Limit: 2}
 	for {
 		page, err := s.KeptEvents(t.Context(), req)
 		if err != nil {
@@ -43,19 +42,19 @@ func TestKeptEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead := keptEvents(t, s, views.DeadEvents)
+	dead := keptEvents(t, s, api.DeadEvents)
 	if len(dead) != 3 || dead[0].Endpoint != "a" || string(dead[0].Event) != `{"id":"1"}` || dead[0].ID != repoSubkey("a", seqKey(9)) ||
 		dead[1].Reason != "too old" || dead[2].Reason != "its record is damaged" || string(dead[2].Event) != "null" {
 		t.Errorf("dead letters: %+v", dead)
 	}
-	odd := keptEvents(t, s, views.OddEvents)
+	odd := keptEvents(t, s, api.OddEvents)
 	if len(odd) != 1 || string(odd[0].Event) != `"\u003cxml\u003e"` || !odd[0].At.Equal(noon) {
 		t.Errorf("odd events: %+v", odd)
 	}
-	if _, err := s.KeptEvents(t.Context(), views.KeptEventsRequest{Kind: "loud"}); !errors.Is(err, errdefs.ErrBadRequest) {
+	if _, err := s.KeptEvents(t.Context(), api.KeptEventsRequest{Kind: "loud"}); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("of another kind: %v", err)
 	}
-	page, err := s.KeptEvents(t.Context(), views.KeptEventsRequest{Kind: views.DeadEvents, After: dead[2].ID})
+	page, err := s.KeptEvents(t.Context(), api.KeptEventsRequest{Kind: api.DeadEvents, After: dead[2].ID})
 	if err != nil || len(page.Events) != 0 || page.Next != "" {
 		t.Errorf("after the last: %+v, %v", page, err)
 	}

@@ -6,16 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // MayName checks whether an alias may be assigned to an author. It returns ErrAliasTaken if the alias would shadow
 // pushed repositories or an upstream registry. A name that already refers to an author is allowed, because it shadows
 // nothing new.
-func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
+func (r *Registry) MayName(_ context.Context, a api.Alias) error {
 	if slices.Contains(r.Gateway.Roots(), a.Name) { // even by force, because the node would not start again
-		return fmt.Errorf("%w: the setting publish_pushes uses %s/…", errdefs.ErrAliasTaken, a.Name)
+		return fmt.Errorf("%w: the setting publish_pushes uses %s/…", api.ErrAliasTaken, a.Name)
 	}
 	if a.Force || !authorRegexp().MatchString(a.Name) {
 		return nil
@@ -24,7 +24,7 @@ func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
 		return err
 	}
 	if isHost(a.Name) {
-		return fmt.Errorf("%w: %s/… are images of the registry %s", errdefs.ErrAliasTaken, a.Name, a.Name)
+		return fmt.Errorf("%w: %s/… are images of the registry %s", api.ErrAliasTaken, a.Name, a.Name)
 	}
 	pushed, err := r.repositories.listAfter(repoKey(a.Name+"/"))("", maxNamesShown+1)
 	if err != nil || len(pushed) == 0 {
@@ -37,7 +37,7 @@ func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
 	if len(pushed) > maxNamesShown {
 		pushed, more = pushed[:maxNamesShown], " and others"
 	}
-	return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", errdefs.ErrAliasTaken, strings.Join(pushed, ", "), more)
+	return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", api.ErrAliasTaken, strings.Join(pushed, ", "), more)
 }
 
 // maxNamesShown is the maximum number of repositories listed in the error about an alias that would shadow them.

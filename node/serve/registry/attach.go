@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -25,7 +25,7 @@ func (r *Registry) StoreAttachment(
 ) (digest.Digest, error) {
 	repo, err := r.parseRepository(name)
 	if err != nil || repo.owner != ownMine {
-		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", errdefs.ErrNotYours, name)
+		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", api.ErrNotYours, name)
 	}
 	lease := r.Blobs.NewLease()
 	defer lease.Release() // protects the blobs until the repository references them

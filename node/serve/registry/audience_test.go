@@ -3,7 +3,7 @@ package registry
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestPublishedPushNamesAudience(t *testing.T) {
@@ -14,7 +14,7 @@ func TestPublishedPushNamesAudience(t *testing.T) {
 	} {
 		f := newFixture(t)
 		f.restart(func(c *Config) { c.Prefix = prefix })
-		settings := views.RepositorySettings{PublishOnPush: new(true)}
+		settings := api.RepositorySettings{PublishOnPush: new(true)}
 		if _, err := f.registry.SetRepo(t.Context(), "me/app", settings); err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -181,7 +181,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 	}
 	c, err := r.openPulled(x, d)
 	switch {
-	case errors.Is(err, errdefs.ErrNotFound), errors.Is(err, blobs.ErrNotFound):
+	case errors.Is(err, api.ErrNotFound), errors.Is(err, api.ErrNoBlob):
 		return nil, nil, noBlob(d.String())
 	case err != nil:
 		return nil, nil, err

@@ -6,7 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -14,9 +14,9 @@ import (
 // other images are already checked when they are pulled.
 type blockChecker interface {
 	// BlockOf returns the blocklist entry that covers the named repository of an author or the image d, or nil.
-	BlockOf(name string, d digest.Digest) *authorlog.Block
+	BlockOf(name string, d digest.Digest) *api.Block
 	// BlockOfPart returns the blocklist entry of an image that contains blob d, or nil.
-	BlockOfPart(d digest.Digest) *authorlog.Block
+	BlockOfPart(d digest.Digest) *api.Block
 }
 
 // refuseBlocked returns an error if the pushed manifest or blob d belongs to an image on the user's blocklist. A blob

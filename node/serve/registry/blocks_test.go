@@ -5,15 +5,15 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // allPartsBlocked reports every blob as a part of a blocked image.
 type allPartsBlocked struct{}
 
-func (allPartsBlocked) BlockOf(string, digest.Digest) *authorlog.Block { return nil }
-func (allPartsBlocked) BlockOfPart(digest.Digest) *authorlog.Block     { return &authorlog.Block{} }
+func (allPartsBlocked) BlockOf(string, digest.Digest) *api.Block { return nil }
+func (allPartsBlocked) BlockOfPart(digest.Digest) *api.Block     { return &api.Block{} }
 
 // Every index lists all those below it, so the number of paths doubles with each.
 func TestBlockedImageWithManyPaths(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/query/views"
 )
 
 const cacheConfig = "application/vnd.buildkit.cacheconfig.v0"
@@ -38,7 +38,7 @@ func TestBuildCacheIsNotPublished(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	on := true
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	f.push("me/app", "moved", makeImage(t, "layer"))

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 )
 
@@ -20,7 +20,7 @@ func (r *Registry) deleteManifest(x *requestState) error {
 		return err
 	}
 	_, _, err = r.findManifest(x, ref)
-	isOwnRevoked := x.repo.owner == ownMine && errors.Is(err, errdefs.ErrRejected) // it may still take space
+	isOwnRevoked := x.repo.owner == ownMine && errors.Is(err, api.ErrRejected) // it may still take space
 	if err != nil && !isOwnRevoked {
 		return err
 	}

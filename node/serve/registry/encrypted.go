@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -23,5 +23,5 @@ func refuseEncrypted(x *requestState, mediaType string, manifest []byte) error {
 	}
 	return fmt.Errorf("%w: this image is encrypted, and Docker cannot decrypt it. With its private key, run: "+
 		"skopeo copy --decryption-key KEY docker://%s/%s:TAG docker-daemon:NAME:TAG",
-		errdefs.ErrSealed, x.req.Host, x.repo.requested)
+		api.ErrSealed, x.req.Host, x.repo.requested)
 }

@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/serve/statusline"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -55,38 +55,38 @@ var errorMappings = []struct {
 	status int
 	code   string
 }{
-	{errdefs.ErrSealed, http.StatusForbidden, "DENIED"},
-	{errdefs.ErrRejected, http.StatusForbidden, "DENIED"},
-	{errdefs.ErrChangedHands, http.StatusForbidden, "DENIED"},
-	{errdefs.ErrUnproven, http.StatusForbidden, "DENIED"},
-	{errdefs.ErrNotMember, http.StatusForbidden, "DENIED"},
+	{api.ErrSealed, http.StatusForbidden, "DENIED"},
+	{api.ErrRejected, http.StatusForbidden, "DENIED"},
+	{api.ErrChangedHands, http.StatusForbidden, "DENIED"},
+	{api.ErrUnproven, http.StatusForbidden, "DENIED"},
+	{api.ErrNotMember, http.StatusForbidden, "DENIED"},
 	{blobs.ErrNoUpload, http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN"},
 	{blobs.ErrUploadBusy, http.StatusConflict, "BLOB_UPLOAD_INVALID"},
 	{blobs.ErrTooManyUploads, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
 	{blobs.ErrDigestMismatch, http.StatusBadRequest, "DIGEST_INVALID"},
 	{blobs.ErrBadDigest, http.StatusBadRequest, "DIGEST_INVALID"},
 	{blobs.ErrSizeMismatch, http.StatusBadRequest, "SIZE_INVALID"},
-	{blobs.ErrNotFound, http.StatusNotFound, "BLOB_UNKNOWN"},
+	{api.ErrNoBlob, http.StatusNotFound, "BLOB_UNKNOWN"},
 	// With a 4xx status, clients show the message instead of retrying.
-	{blobs.ErrQuota, http.StatusForbidden, "DENIED"},
-	{errdefs.ErrStorageQuota, http.StatusForbidden, "DENIED"},
-	{blobs.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
-	{errdefs.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
+	{api.ErrStorageQuota, http.StatusForbidden, "DENIED"},
+	{api.ErrStorageQuota, http.StatusForbidden, "DENIED"},
+	{api.ErrDiskFull, http.StatusInsufficientStorage, "UNKNOWN"},
+	{api.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
 	{syscall.ENOSPC, http.StatusInsufficientStorage, "UNKNOWN"},
 	{image.ErrTooLarge, http.StatusRequestEntityTooLarge, "SIZE_INVALID"},
 	{image.ErrBadManifest, http.StatusBadRequest, "MANIFEST_INVALID"},
 	{transfers.ErrBusy, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
-	{errdefs.ErrOverQuota, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
-	{errdefs.ErrPaused, http.StatusServiceUnavailable, "UNAVAILABLE"},
-	{errdefs.ErrOffline, http.StatusServiceUnavailable, "UNAVAILABLE"},
-	{errdefs.ErrNotFound, http.StatusNotFound, "MANIFEST_UNKNOWN"},
-	{errdefs.ErrUpstreamDenied, http.StatusForbidden, "DENIED"},
-	{errdefs.ErrUpstreamLimited, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
-	{errdefs.ErrUpstream, http.StatusBadGateway, "UNKNOWN"},
-	{errdefs.ErrTimeout, http.StatusNotFound, "MANIFEST_UNKNOWN"},
-	{errdefs.ErrNoAlias, http.StatusNotFound, "NAME_UNKNOWN"},
-	{errdefs.ErrNoNetwork, http.StatusNotFound, "NAME_UNKNOWN"},
-	{errdefs.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
+	{api.ErrOverQuota, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
+	{api.ErrPaused, http.StatusServiceUnavailable, "UNAVAILABLE"},
+	{api.ErrOffline, http.StatusServiceUnavailable, "UNAVAILABLE"},
+	{api.ErrNotFound, http.StatusNotFound, "MANIFEST_UNKNOWN"},
+	{api.ErrUpstreamDenied, http.StatusForbidden, "DENIED"},
+	{api.ErrUpstreamLimited, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
+	{api.ErrUpstream, http.StatusBadGateway, "UNKNOWN"},
+	{api.ErrTimeout, http.StatusNotFound, "MANIFEST_UNKNOWN"},
+	{api.ErrNoAlias, http.StatusNotFound, "NAME_UNKNOWN"},
+	{api.ErrNoNetwork, http.StatusNotFound, "NAME_UNKNOWN"},
+	{api.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
 }
 
 // toRegistryError converts err to an OCI error. It returns nil for unexpected errors, which are internal faults.
@@ -106,14 +106,14 @@ func toRegistryError(err error) *Error {
 // isVerdict reports whether sentinel means that an image failed verification or the user's trust rules. A client that
 // uses the node as a mirror must be shown such an error, instead of a 404 that sends it to the upstream registry.
 func isVerdict(sentinel error) bool {
-	return sentinel == errdefs.ErrRejected || sentinel == errdefs.ErrChangedHands || sentinel == errdefs.ErrUnproven
+	return sentinel == api.ErrRejected || sentinel == api.ErrChangedHands || sentinel == api.ErrUnproven
 }
 
 // spaceAdvice returns what to do about err, a lack of space. The node collects its garbage by itself when space is
 // short, so dockchain gc would free nothing.
 func spaceAdvice(err error, isGateway bool) string {
 	enlarge := "free space on the node's disk"
-	if errors.Is(err, blobs.ErrQuota) {
+	if errors.Is(err, api.ErrStorageQuota) {
 		enlarge = "raise the node's storage_quota"
 	}
 	if isGateway {
@@ -139,7 +139,7 @@ func (r *Registry) writeError(x *requestState, err error) {
 			r.log.Error("request failed", "method", x.req.Method, "path", x.req.URL.Path, "err", err)
 		}
 	}
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, api.ErrDiskFull) || errors.Is(err, api.ErrStorageQuota) {
 		e.Message += "; " + spaceAdvice(err, x.repo.isGateway)
 	}
 	if errors.Is(err, sentinel.ErrRelayBudget) && x.repo.owner == ownAuthor && !x.isMirrorClient() {
@@ -171,7 +171,7 @@ func (r *Registry) writeError(x *requestState, err error) {
 // containerd reports every 404 as "not found", and clients retry a 5xx. So another author's release without a holder
 // gets 424. The 404 stays where clients act on it: before a push, and when they can fall back to a registry.
 func (ex *requestState) statusWithReason(e *Error, err error) (status int, ok bool) {
-	lacksHolder := errors.Is(err, errdefs.ErrNoHolderAnswers) || errors.Is(err, sentinel.ErrRelayBudget)
+	lacksHolder := errors.Is(err, api.ErrNoHolderAnswers) || errors.Is(err, sentinel.ErrRelayBudget)
 	if lacksHolder && ex.repo.owner == ownAuthor && !ex.isMirrorClient() {
 		return http.StatusFailedDependency, true
 	}

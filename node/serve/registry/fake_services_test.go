@@ -8,8 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/pull"
@@ -58,18 +57,18 @@ func withReferrers(others fakeReferrers) func(*Config) {
 }
 
 func (*fakeServices) Tags(_ context.Context, name, _ string, _ int) ([]string, error) {
-	return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, name)
+	return nil, fmt.Errorf("%w: %s", api.ErrNotFound, name)
 }
 
 func (*fakeServices) UpstreamTags(_ context.Context, name string, _ url.Values) ([]string, url.Values, error) {
-	return nil, nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, name)
+	return nil, nil, fmt.Errorf("%w: %s", api.ErrNotFound, name)
 }
 
 func (*fakeServices) TagsOf(context.Context, string, digest.Digest) ([]string, error) {
 	return nil, nil
 }
 func (*fakeServices) Repositories(context.Context, string, int) ([]string, error) { return nil, nil }
-func (*fakeServices) Aliases(context.Context) ([]authorlog.Alias, error)          { return nil, nil }
+func (*fakeServices) Aliases(context.Context) ([]api.Alias, error)                { return nil, nil }
 
 type fakePuller struct{ exchange testServices }
 
@@ -83,8 +82,8 @@ func (p fakePuller) Open(ctx context.Context, blob pull.Blob, _ pull.Options) (t
 
 type noBlocks struct{}
 
-func (noBlocks) BlockOf(string, digest.Digest) *authorlog.Block { return nil }
-func (noBlocks) BlockOfPart(digest.Digest) *authorlog.Block     { return nil }
+func (noBlocks) BlockOf(string, digest.Digest) *api.Block { return nil }
+func (noBlocks) BlockOfPart(digest.Digest) *api.Block     { return nil }
 
 type noCounter struct{}
 

@@ -19,11 +19,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/views"
-	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -36,7 +35,7 @@ type fakeServices struct {
 	mu         sync.Mutex
 	released   map[string]image.Descriptor // by reference, without a digest
 	content    map[digest.Digest][]byte
-	published  []publish.PublishRequest
+	published  []api.PublishRequest
 	refuse     error // of Publish
 	pulled     []string
 	coming     time.Duration // before the bytes of a blob
@@ -77,10 +76,10 @@ func (f *fakeServices) find(ref string) (image.Descriptor, error) {
 			return d, nil
 		}
 	}
-	return image.Descriptor{}, fmt.Errorf("%w: %s", errdefs.ErrNotFound, ref)
+	return image.Descriptor{}, fmt.Errorf("%w: %s", api.ErrNotFound, ref)
 }
 
-func (f *fakeServices) Publish(_ context.Context, req publish.PublishRequest, _ func(transfers.Progress)) (publish.Published, error) {
+func (f *fakeServices) Publish(_ context.Context, req api.PublishRequest, _ func(api.Progress)) (api.Published, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	defer func() { f.signal <- struct{}{} }()
@@ -88,10 +87,10 @@ func (f *fakeServices) Publish(_ context.Context, req publish.PublishRequest, _ 
 		f.publishing()
 	}
 	if f.refuse != nil {
-		return publish.Published{}, f.refuse
+		return api.Published{}, f.refuse
 	}
 	f.published = append(f.published, req)
-	return publish.Published{Ref: req.As}, nil
+	return api.Published{Ref: req.As}, nil
 }
 
 func (f *fakeServices) Pull(_ context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
@@ -100,7 +99,7 @@ func (f *fakeServices) Pull(_ context.Context, req transfers.PullRequest) (trans
 	f.pulled = append(f.pulled, ref)
 	f.mu.Unlock()
 	if ref == "alice/forged:1" {
-		return transfers.Pulled{}, &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{
+		return transfers.Pulled{}, &api.RejectedError{Ref: ref, Verdict: ledger.Verdict{
 			Reasons: []ledger.Reason{{Rule: "signed", Text: "The release is not properly signed."}},
 		}}
 	}
@@ -117,7 +116,7 @@ func (f *fakeServices) OpenContent(_ context.Context, _ string, d digest.Digest)
 	defer f.mu.Unlock()
 	b, ok := f.content[d]
 	if !ok {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, d)
 	}
 	return &fakeContent{bytes.NewReader(b), f.coming}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -59,7 +60,7 @@ func TestDeletingOnAFullDisk(t *testing.T) {
 		t.Errorf("removing a repository: %v", err)
 	}
 	sweep := retention.Sweep{Before: time.Now().Add(time.Hour), Untagged: true, Stays: func(digest.Digest) bool { return false }}
-	if err := NewKeeper(bucket, f.registry.Blobs).Needs(t.Context(), sweep, func(digest.Digest) {}, func(retention.CollectedItem) {}); err != nil {
+	if err := NewKeeper(bucket, f.registry.Blobs).Needs(t.Context(), sweep, func(digest.Digest) {}, func(api.CollectedItem) {}); err != nil {
 		t.Errorf("collecting: %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // forgetLostPushes removes from a gateway's repositories the manifests and blobs whose files are gone, as after
@@ -52,7 +52,7 @@ func (r *Registry) forgetLostPushes() error {
 func (r *Registry) removalsOfLost(tx kv.Txn, name string) (all []func(kv.Txn) error) {
 	isLost := func(d digest.Digest) bool {
 		_, err := r.Blobs.Stat(d)
-		return errors.Is(err, blobs.ErrNotFound)
+		return errors.Is(err, api.ErrNoBlob)
 	}
 	for tag, value := range tx.Each(tagKey(name, ""), "") {
 		var t tagRecord

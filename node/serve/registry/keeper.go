@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
@@ -39,7 +40,7 @@ const maxUnlink = 500
 //
 // A blob that a client has just found is not collected, because every request marks it with blobs.Store.Use. Removal
 // cannot race with a manifest push, because both are transactions.
-func (k *Keeper) Needs(ctx context.Context, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
+func (k *Keeper) Needs(ctx context.Context, s retention.Sweep, need func(digest.Digest), gone func(api.CollectedItem)) error {
 	repos, err := k.repositoryNames()
 	if err != nil {
 		return fmt.Errorf("listing the local repositories: %w", err)
@@ -72,13 +73,13 @@ func (k *Keeper) repositoryNames() (names []string, err error) {
 	return names, err
 }
 
-func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
+func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest), gone func(api.CollectedItem)) error {
 	var left map[digest.Digest]bool
 	if s.Untagged || s.IsCached != nil {
 		var err error
 		left, err = k.collectUntagged(name, s)
 		for d := range left {
-			gone(retention.CollectedItem{Kind: "manifest", Name: name, Digest: d.String(), Why: "no tag leads to it"})
+			gone(api.CollectedItem{Kind: "manifest", Name: name, Digest: d.String(), Why: "no tag leads to it"})
 		}
 		if err != nil {
 			return err
@@ -137,7 +138,7 @@ func isCached(name string, d digest.Digest, s retention.Sweep) bool {
 
 // unlink removes the blobs ds from the named repository during garbage collection, except those that clients have used
 // or pushed since s.Before. It calls gone for each removed blob, and need for the others. A dry run only calls gone.
-func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
+func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(api.CollectedItem)) error {
 	going := ds
 	if !s.DryRun {
 		err := k.repositories.writes.free(func(tx kv.Txn) error {
@@ -166,7 +167,7 @@ func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need
 	left := map[digest.Digest]bool{}
 	for _, d := range going {
 		left[d] = true
-		gone(retention.CollectedItem{Kind: "link", Name: name, Digest: d.String(), Why: "no manifest of the repository needs it"})
+		gone(api.CollectedItem{Kind: "link", Name: name, Digest: d.String(), Why: "no manifest of the repository needs it"})
 	}
 	for _, d := range ds {
 		if !left[d] {

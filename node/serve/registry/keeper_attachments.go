@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -65,7 +66,7 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a publish.Attache
 	})
 	for _, m := range referrers[max(0, len(referrers)-maxAttached):] {
 		d, err := describeManifest(k.blobs, m)
-		if errors.Is(err, blobs.ErrNotFound) {
+		if errors.Is(err, api.ErrNoBlob) {
 			continue // deleted from the disk by hand
 		}
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -31,7 +32,7 @@ func (f *fixture) sweep(s retention.Sweep) (gone, left map[digest.Digest]bool) {
 	if s.Stays == nil {
 		s.Stays = func(digest.Digest) bool { return false }
 	}
-	err := k.Needs(f.t.Context(), s, func(d digest.Digest) { needed[d] = true }, func(i retention.CollectedItem) { left[digest.Digest(i.Digest)] = true })
+	err := k.Needs(f.t.Context(), s, func(d digest.Digest) { needed[d] = true }, func(i api.CollectedItem) { left[digest.Digest(i.Digest)] = true })
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -18,10 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/query/views"
-	"github.com/dockchains/dockchain/node/release/publish"
 )
 
 // A deleted image of this node's author stays hidden, even if it was released, until it is pushed again.
@@ -105,7 +103,7 @@ func TestEvents(t *testing.T) {
 func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.PublishRefusal = func() error { return errors.New("--invitation was empty") } })
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: new(true)}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: new(true)}); err != nil {
 		t.Fatal(err)
 	}
 	img := makeImage(t, "layer")
@@ -124,7 +122,7 @@ func TestPushGetsWarningOfAudience(t *testing.T) {
 			return audiencerule.Ruling{Reason: name + " may be private", Hint: "choose"}, nil
 		}
 	})
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: new(true)}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: new(true)}); err != nil {
 		t.Fatal(err)
 	}
 	img := makeImage(t, "layer")
@@ -140,10 +138,10 @@ func TestPublishOnPush(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	on := true
-	if _, err := f.registry.SetRepo(t.Context(), "team/app", views.RepositorySettings{PublishOnPush: &on}); !errors.Is(err, errdefs.ErrBadRequest) {
+	if _, err := f.registry.SetRepo(t.Context(), "team/app", api.RepositorySettings{PublishOnPush: &on}); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("a local repository publishes: %v", err)
 	}
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	f.exchange.refuse = errors.New("no network")
@@ -163,7 +161,7 @@ func TestPublishOnPush(t *testing.T) {
 	later := time.Now().Add(time.Hour)
 	f.restart(func(c *Config) { c.Now = func() time.Time { return later } })
 	f.publishOnce()
-	want := []publish.PublishRequest{{Source: "blobs:" + img.digest.String(), As: "me/app:1"}}
+	want := []api.PublishRequest{{Source: "blobs:" + img.digest.String(), As: "me/app:1"}}
 	if d := cmp.Diff(want, f.exchange.published); d != "" {
 		t.Error(d)
 	}
@@ -214,7 +212,7 @@ func TestPublishedWhileStopping(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	on := true
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	f.push("me/app", "1", makeImage(t, "layer"))
@@ -252,11 +250,11 @@ func TestRepositories(t *testing.T) {
 	}
 	f.want(f.do("GET", "/v2/a/bc/manifests/1", nil), 200)
 	for _, name := range []string{"a/b", "alice/app"} {
-		if err := f.registry.RemoveRepo(t.Context(), name); !errors.Is(err, errdefs.ErrNotFound) {
+		if err := f.registry.RemoveRepo(t.Context(), name); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("removing %s: %v", name, err)
 		}
 	}
-	if _, err := f.registry.Repo(t.Context(), "A"); !errors.Is(err, errdefs.ErrBadRequest) {
+	if _, err := f.registry.Repo(t.Context(), "A"); !errors.Is(err, api.ErrBadRequest) {
 		t.Errorf("showing a bad name: %v", err)
 	}
 }

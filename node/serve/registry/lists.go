@@ -13,8 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // page holds the pagination parameters of a list request.
@@ -55,7 +54,7 @@ type Lists interface {
 	// Repositories returns the repositories that this node's author released, named like "me/app".
 	Repositories(ctx context.Context, after string, limit int) ([]string, error)
 	// Aliases returns the user's local names for authors.
-	Aliases(ctx context.Context) ([]authorlog.Alias, error)
+	Aliases(ctx context.Context) ([]api.Alias, error)
 }
 
 // tagList is the response body of tags/list. Tags is never null.
@@ -74,7 +73,7 @@ func (r *Registry) listTags(x *requestState) error {
 		return err
 	}
 	tags, err := r.tagsOf(x, p)
-	if errors.Is(err, errdefs.ErrNotFound) {
+	if errors.Is(err, api.ErrNotFound) {
 		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}
 	if err != nil {
@@ -111,7 +110,7 @@ func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	if x.repo.owner == ownMine {
 		released = func(after string, limit int) ([]string, error) {
 			tags, err := r.Lists.Tags(x.req.Context(), x.repo.name, after, limit)
-			if known && errors.Is(err, errdefs.ErrNotFound) {
+			if known && errors.Is(err, api.ErrNotFound) {
 				return nil, nil
 			}
 			return tags, err
@@ -132,7 +131,7 @@ func (r *Registry) listUpstream(x *requestState) error {
 	ns := query.Get("ns")
 	query.Del("ns")
 	tags, next, err := r.Requesters.ListTags(x.req.Context(), x.who, x.repo.name, query)
-	if errors.Is(err, errdefs.ErrNotFound) {
+	if errors.Is(err, api.ErrNotFound) {
 		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}
 	if err != nil {

@@ -14,22 +14,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // listing is an exchange that knows names.
 type listing struct {
 	*fakeServices
 	tags    map[string][]string // by repository, in order
-	aliases []authorlog.Alias
+	aliases []api.Alias
 	asked   []string // queries to quay.io
 }
 
 func (l *listing) Tags(_ context.Context, name, after string, limit int) ([]string, error) {
 	tags, ok := l.tags[name]
 	if !ok {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, name)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, name)
 	}
 	return listOf(tags)(after, limit)
 }
@@ -52,16 +51,16 @@ func (l *listing) UpstreamTags(_ context.Context, name string, query url.Values)
 	l.asked = append(l.asked, name+"?"+query.Encode())
 	switch {
 	case name == "quay.io/org/closed":
-		return nil, nil, errdefs.ErrUpstreamDenied
+		return nil, nil, api.ErrUpstreamDenied
 	case name != "quay.io/org/app":
-		return nil, nil, errdefs.ErrNotFound
+		return nil, nil, api.ErrNotFound
 	case query.Has("next_page"):
 		return nil, nil, nil
 	}
 	return []string{"b", "a"}, url.Values{"next_page": {"x=/+"}, "n": {"2"}}, nil
 }
 
-func (l *listing) Aliases(context.Context) ([]authorlog.Alias, error) { return l.aliases, nil }
+func (l *listing) Aliases(context.Context) ([]api.Alias, error) { return l.aliases, nil }
 
 func listOf(all []string) sortedLister {
 	return func(after string, limit int) ([]string, error) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 const (
@@ -50,14 +50,14 @@ func (r *Registry) hasLostContent(x *requestState, m manifestInfo, seen map[dige
 	defer r.documents.Release(m.Size)
 	b, err := readDocument(m, r.opener(m.digest))
 	if err != nil {
-		return errors.Is(err, blobs.ErrNotFound) || r.isDamaged(x, m.digest)
+		return errors.Is(err, api.ErrNoBlob) || r.isDamaged(x, m.digest)
 	}
 	doc, err := image.Parse(m.MediaType, b)
 	if err != nil {
 		return false
 	}
 	for _, ref := range references(doc) {
-		if _, err := r.Blobs.Stat(ref.Digest); !errors.Is(err, blobs.ErrNotFound) {
+		if _, err := r.Blobs.Stat(ref.Digest); !errors.Is(err, api.ErrNoBlob) {
 			continue
 		}
 		if _, linked, _, _ := r.repositories.linked(x.repo.name, ref.Digest); linked { // else a client deleted it

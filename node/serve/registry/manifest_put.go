@@ -11,9 +11,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/views"
-	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
@@ -130,7 +130,7 @@ func (r *Registry) syncReferences(doc *image.Document) error {
 		if err == nil {
 			err = r.Blobs.Sync(d.Digest) // a pull may have replaced a lost file
 		}
-		if errors.Is(err, blobs.ErrNotFound) {
+		if errors.Is(err, api.ErrNoBlob) {
 			return notPushed(d.Digest)
 		}
 		if err != nil {

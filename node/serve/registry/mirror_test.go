@@ -15,7 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -88,21 +88,21 @@ func doors(f *fixture) map[string]func(path string) string {
 // Mirror clients get 404, so that they fall back to the upstream registry at once. Direct clients get the real error.
 func TestMirrorClientsFallBack(t *testing.T) {
 	t.Parallel()
-	revoked := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Text: "The author takes it back."}}}}
+	revoked := &api.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Text: "The author takes it back."}}}}
 	for _, tt := range []struct {
 		err                  error
 		own, manifests, blob int // status by name; as a mirror
 	}{
-		{errdefs.ErrNotFound, 404, 404, 404},
-		{errdefs.ErrUpstreamDenied, 403, 404, 404},
-		{errdefs.ErrUpstreamLimited, 429, 404, 404},
-		{errdefs.ErrUpstream, 502, 502, 404},
-		{errdefs.ErrTimeout, 404, 404, 404},
+		{api.ErrNotFound, 404, 404, 404},
+		{api.ErrUpstreamDenied, 403, 404, 404},
+		{api.ErrUpstreamLimited, 429, 404, 404},
+		{api.ErrUpstream, 502, 502, 404},
+		{api.ErrTimeout, 404, 404, 404},
 		{transfers.ErrBusy, 429, 404, 404},
-		{errdefs.ErrPaused, 503, 404, 404},
-		{errdefs.ErrOffline, 503, 404, 404},
-		{errdefs.ErrNoSpace, 507, 404, 404},
-		{errdefs.ErrStorageQuota, 403, 404, 404},
+		{api.ErrPaused, 503, 404, 404},
+		{api.ErrOffline, 503, 404, 404},
+		{api.ErrNoSpace, 507, 404, 404},
+		{api.ErrStorageQuota, 403, 404, 404},
 		{errors.New("a fault"), 500, 404, 404},
 		{revoked, 403, 403, 403},
 	} {
@@ -148,7 +148,7 @@ func TestBlobBeginsOrIsRefused(t *testing.T) {
 			layer = d
 		}
 	}
-	for _, err := range []error{errdefs.ErrUpstreamDenied, errHangs} {
+	for _, err := range []error{api.ErrUpstreamDenied, errHangs} {
 		t.Run(err.Error(), func(t *testing.T) {
 			t.Parallel()
 			ex := &troubled{fakeServices: newFakeServices(), read: err}
@@ -185,7 +185,7 @@ func TestConcurrentRangesAreAborted(t *testing.T) {
 	t.Parallel()
 	content := bytes.Repeat([]byte("part"), 1000)
 	d := digest.FromBytes(content)
-	ex := &troubled{fakeServices: newFakeServices(), at: 1000, read: errdefs.ErrUpstream}
+	ex := &troubled{fakeServices: newFakeServices(), at: 1000, read: api.ErrUpstream}
 	ex.content[d] = content
 	f := newFixture(t, withServices(ex))
 	url := f.server.URL + "/v2/org/app/blobs/" + d.String() + "?ns=quay.io"

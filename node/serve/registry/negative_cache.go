@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // failedHeadTTL is how long a timed-out HEAD's error is reused for the GET that follows it.
@@ -43,7 +43,7 @@ func (v *failedHeads) lookup(req *http.Request, now time.Time) error {
 }
 
 func (v *failedHeads) record(req *http.Request, err error, now time.Time) {
-	if req.Method != http.MethodHead || !errors.Is(err, errdefs.ErrTimeout) {
+	if req.Method != http.MethodHead || !errors.Is(err, api.ErrTimeout) {
 		return
 	}
 	v.mu.Lock()

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -80,12 +80,12 @@ func (r *Registry) withoutPrefix(name string) string {
 // those of Config.Gateway.
 func (r *Registry) MayNameNetwork(_ context.Context, name string) error {
 	if slices.Contains(r.Gateway.Roots(), name) {
-		return fmt.Errorf("%w: the setting publish_pushes uses %s/…", errdefs.ErrNetworkTaken, name)
+		return fmt.Errorf("%w: the setting publish_pushes uses %s/…", api.ErrNetworkTaken, name)
 	}
 	pushed, err := r.repositories.listAfter(repoKey(name))("", r.Page)
 	for _, rest := range pushed {
 		if rest == "" || rest[0] == '/' {
-			return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", errdefs.ErrNetworkTaken, name, rest)
+			return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", api.ErrNetworkTaken, name, rest)
 		}
 	}
 	return err

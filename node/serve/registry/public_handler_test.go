@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // openHub admits what is at quay.io.
@@ -21,7 +21,7 @@ func (openHub) AdmitGuest(ctx context.Context, name, _ string) (context.Context,
 	if strings.HasPrefix(name, "quay.io/") {
 		return ctx, nil
 	}
-	return ctx, fmt.Errorf("%w: it wants a login", errdefs.ErrUpstreamDenied)
+	return ctx, fmt.Errorf("%w: it wants a login", api.ErrUpstreamDenied)
 }
 
 // The table lists every path and method that other machines may use. All others are refused.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/release/publish"
 )
 
 // pendingRecord is a push that waits to be published.
@@ -97,7 +97,7 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	}
 	name, subject, isReferrer := strings.Cut(ref, ":@")
 	if !isReferrer {
-		_, err := r.Authors.Publish(ctx, publish.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
+		_, err := r.Authors.Publish(ctx, api.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
 		return err
 	}
 	if err := r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject)); err != nil || ref == p.ref {

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -61,7 +61,7 @@ func (r *Registry) findForClient(x *requestState, ref reference) (m manifestInfo
 	m, open, err = r.findManifest(x, ref)
 	// Clients give up a push after any status but 404, and only containerd's pulls can be told from probes.
 	isPull := usesContainerd(x.req) && !acceptsOneType(x.req)
-	if errors.Is(err, errdefs.ErrRejected) && !isPull {
+	if errors.Is(err, api.ErrRejected) && !isPull {
 		err = noManifest(ref.String())
 	}
 	if err == nil && publishes && ref.tag != "" && isContainerdProbe(x.req) {

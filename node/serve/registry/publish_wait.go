@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -80,7 +80,7 @@ func (r *Registry) awaitPublish(x *requestState, p push, replaced map[string]tag
 // explain returns why a push was not published. Registry clients see no hint, so it adds the one for a key for CI.
 func (r *Registry) explain(err error) string {
 	why := clip(err.Error())
-	if hint := errdefs.CIKeyHint(err); hint != "" && r.AwaitPublish {
+	if hint := api.CIKeyAdvice(err); hint != "" && r.AwaitPublish {
 		return why + "; " + hint
 	}
 	return why

@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -27,7 +27,7 @@ func (r *Registry) openPulled(x *requestState, d digest.Digest) (transfers.Conte
 func (r *Registry) openReleased(x *requestState, blob pull.Blob) (transfers.Content, error) {
 	ctx := x.req.Context()
 	if x.isConfined && !r.Releases.IsPart(ctx, blob.Digest, r.Gateway.Match) {
-		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, blob.Digest)
+		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, blob.Digest)
 	}
 	return r.Pulls.Open(ctx, blob, pull.Options{Requester: x.who})
 }

@@ -11,10 +11,9 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // Referrers publishes the OCI referrers of images, such as signatures, SBOMs and attestations.
@@ -97,7 +96,7 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
 	switch {
-	case mine && errors.Is(err, errdefs.ErrNotFound):
+	case mine && errors.Is(err, api.ErrNotFound):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("asking for the referrers of %s: %w", subject, err)
@@ -148,7 +147,7 @@ func (r *Registry) describe(x *requestState, all []manifestInfo) (list []image.D
 			return list, last, nil
 		}
 		d, err := r.describeOne(x, m)
-		if errors.Is(err, blobs.ErrNotFound) {
+		if errors.Is(err, api.ErrNoBlob) {
 			continue // deleted from the disk by hand
 		}
 		if err != nil {

@@ -9,10 +9,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // fakeReferrers knows what refers to digests, by name.
@@ -24,7 +23,7 @@ type fakeReferrers struct {
 func (f fakeReferrers) Referrers(_ context.Context, req mirror.ReferrersRequest) ([]image.Descriptor, error) {
 	list, ok := f.lists[req.Name]
 	if !ok {
-		return nil, fmt.Errorf("%w: nobody can tell", errdefs.ErrNotFound)
+		return nil, fmt.Errorf("%w: nobody can tell", api.ErrNotFound)
 	}
 	return slices.DeleteFunc(slices.Clone(list), func(d image.Descriptor) bool {
 		return req.ArtifactType != "" && d.ArtifactType != req.ArtifactType
@@ -102,7 +101,7 @@ func TestReferrersPublishOnPush(t *testing.T) {
 	others := fakeReferrers{published: make(chan string, 1)}
 	f := newFixture(t, withReferrers(others))
 	on := true
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	img := makeImage(t, "layer")

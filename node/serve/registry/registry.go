@@ -14,12 +14,12 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/sockets"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/release/gateway"
-	"github.com/dockchains/dockchain/node/release/publish"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -31,7 +31,7 @@ type Authors interface {
 	OwnerOf(first string) (authorlog.Owner, error)
 	// Released reports whether the local ledger has a release for ref.
 	Released(ctx context.Context, ref string) (bool, error)
-	Publish(ctx context.Context, req publish.PublishRequest, report func(transfers.Progress)) (publish.Published, error)
+	Publish(ctx context.Context, req api.PublishRequest, report func(api.Progress)) (api.Published, error)
 }
 
 // Counter counts the bytes served from published and upstream images.

@@ -6,13 +6,12 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Repos lists the repositories of this node, by name.
-func (r *Registry) Repos(ctx context.Context) ([]views.Repository, error) {
-	all := []views.Repository{}
+func (r *Registry) Repos(ctx context.Context) ([]api.Repository, error) {
+	all := []api.Repository{}
 	err := r.repositories.bucket.View(func(tx kv.Txn) error {
 		for name := range tx.Each("repo/", "") {
 			if err := ctx.Err(); err != nil {
@@ -29,8 +28,8 @@ func (r *Registry) Repos(ctx context.Context) ([]views.Repository, error) {
 	return all, err
 }
 
-// Repo returns a pushed repository with its tags, or errdefs.ErrNotFound.
-func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, err error) {
+// Repo returns a pushed repository with its tags, or api.ErrNotFound.
+func (r *Registry) Repo(_ context.Context, name string) (repo api.Repository, err error) {
 	parsed, err := r.localName(name)
 	if err != nil {
 		return repo, err
@@ -43,17 +42,17 @@ func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, 
 }
 
 // SetRepo changes a repository's settings, creating the repository if necessary.
-func (r *Registry) SetRepo(ctx context.Context, name string, set views.RepositorySettings) (views.Repository, error) {
+func (r *Registry) SetRepo(ctx context.Context, name string, set api.RepositorySettings) (api.Repository, error) {
 	parsed, err := r.localName(name)
 	if err != nil {
-		return views.Repository{}, err
+		return api.Repository{}, err
 	}
 	if set.PublishOnPush != nil && *set.PublishOnPush && parsed.owner != ownMine {
-		return views.Repository{}, fmt.Errorf("%w: only repositories under me/ can be published on push: %s", errdefs.ErrBadRequest, name)
+		return api.Repository{}, fmt.Errorf("%w: only repositories under me/ can be published on push: %s", api.ErrBadRequest, name)
 	}
 	if set.PublishOnPush != nil && !*set.PublishOnPush && parsed.isGateway {
-		return views.Repository{}, fmt.Errorf("%w: the setting publish_pushes publishes %s; change that, and restart the node",
-			errdefs.ErrBadRequest, name)
+		return api.Repository{}, fmt.Errorf("%w: the setting publish_pushes publishes %s; change that, and restart the node",
+			api.ErrBadRequest, name)
 	}
 	err = r.repositories.writes.update(func(tx kv.Txn) error {
 		rec := repoRecord{Created: r.Now().UTC()}
@@ -66,7 +65,7 @@ func (r *Registry) SetRepo(ctx context.Context, name string, set views.Repositor
 		return save(tx, repoKey(parsed.name), rec)
 	})
 	if err != nil {
-		return views.Repository{}, err
+		return api.Repository{}, err
 	}
 	return r.Repo(ctx, name)
 }
@@ -83,7 +82,7 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 		return err
 	}
 	if !known {
-		return fmt.Errorf("%w: repository %s", errdefs.ErrNotFound, name)
+		return fmt.Errorf("%w: repository %s", api.ErrNotFound, name)
 	}
 	return r.repositories.clear(ctx, parsed.name)
 }
@@ -92,24 +91,24 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 func (r *Registry) localName(name string) (repository, error) {
 	parsed, err := r.parseRepository(name)
 	if refused := toRegistryError(err); refused != nil {
-		return parsed, fmt.Errorf("%w: %s", errdefs.ErrBadRequest, refused.Message)
+		return parsed, fmt.Errorf("%w: %s", api.ErrBadRequest, refused.Message)
 	}
 	if err == nil && !parsed.writable() {
-		err = fmt.Errorf("%w: %s is not a repository of this node", errdefs.ErrNotFound, name)
+		err = fmt.Errorf("%w: %s is not a repository of this node", api.ErrNotFound, name)
 	}
 	return parsed, err
 }
 
-func (r *Registry) describeRepo(tx kv.Txn, name string, whole bool) (views.Repository, error) {
+func (r *Registry) describeRepo(tx kv.Txn, name string, whole bool) (api.Repository, error) {
 	var rec repoRecord
 	ok, err := load(tx, repoKey(name), &rec)
 	if err == nil && !ok {
-		err = fmt.Errorf("%w: repository %s", errdefs.ErrNotFound, name)
+		err = fmt.Errorf("%w: repository %s", api.ErrNotFound, name)
 	}
 	if err != nil {
-		return views.Repository{}, err
+		return api.Repository{}, err
 	}
-	repo := views.Repository{Name: name, Created: rec.Created, PublishOnPush: rec.PublishOnPush || r.isGatewayName(name)}
+	repo := api.Repository{Name: name, Created: rec.Created, PublishOnPush: rec.PublishOnPush || r.isGatewayName(name)}
 	for tag := range tx.Each(tagKey(name, ""), "") {
 		repo.TagCount++
 		if !whole {
@@ -127,7 +126,7 @@ func (r *Registry) describeRepo(tx kv.Txn, name string, whole bool) (views.Repos
 	return repo, tx.Err()
 }
 
-func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (views.RepositoryTag, error) {
+func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (api.RepositoryTag, error) {
 	var rec tagRecord
 	var m manifestRecord
 	var p pendingRecord
@@ -135,7 +134,7 @@ func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (views.RepositoryTa
 	if err == nil {
 		_, err = load(tx, manifestKey(name, rec.Digest), &m)
 	}
-	t := views.RepositoryTag{Tag: tag, Digest: rec.Digest.String(), MediaType: m.MediaType, Size: m.Size, Pushed: rec.Time}
+	t := api.RepositoryTag{Tag: tag, Digest: rec.Digest.String(), MediaType: m.MediaType, Size: m.Size, Pushed: rec.Time}
 	if err == nil {
 		t.Waiting, err = load(tx, pendingKey(name, tag), &p)
 		t.Tries, t.Error = p.Tries, p.Error

@@ -19,7 +19,7 @@ type requesterService interface {
 	Challenge(ctx context.Context, who access.Requester, err error) string
 	// ListTags returns the page of HOST/REPO's tags that query selects, and the query for the next page.
 	ListTags(ctx context.Context, who access.Requester, name string, query url.Values) ([]string, url.Values, error)
-	// Referrers returns the released or upstream referrers of an image. It returns errdefs.ErrNotFound if no source is
+	// Referrers returns the released or upstream referrers of an image. It returns api.ErrNotFound if no source is
 	// available.
 	Referrers(ctx context.Context, who access.Requester, req mirror.ReferrersRequest) (mirror.ReferrersResult, error)
 	// Prepare sees an image before podman or containerd receives the manifest, and mounts the layers if it can. It

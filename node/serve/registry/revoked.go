@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // A revocation also ends the pushed copy of a release, in the repository that released it. A later push overrides that,
@@ -58,7 +58,7 @@ func (r *Registry) findInPlaceOfRevoked(x *requestState, ref reference, why stri
 		}
 	}
 	return manifestInfo{}, fmt.Errorf("%w: this image's release in %s is no longer valid: %s",
-		errdefs.ErrRejected, x.repo.requested, clip(why))
+		api.ErrRejected, x.repo.requested, clip(why))
 }
 
 // overridesOf returns the revocations that p overrides.

@@ -12,13 +12,12 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Searcher searches the image catalogue for docker search.
 type Searcher interface {
-	Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error)
+	Search(ctx context.Context, req api.SearchRequest) ([]api.Found, int, error)
 }
 
 // Bounds of a search.
@@ -85,11 +84,11 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": "the term is too long"})
 		return
 	}
-	found, _, err := s.x.Search(req.Context(), authorlog.SearchRequest{Query: term, Limit: maxResults, Group: true})
+	found, _, err := s.x.Search(req.Context(), api.SearchRequest{Query: term, Limit: maxResults, Group: true})
 	switch {
-	case errors.Is(err, errdefs.ErrNoAlias), errors.Is(err, errdefs.ErrNotFound):
+	case errors.Is(err, api.ErrNoAlias), errors.Is(err, api.ErrNotFound):
 		found = nil
-	case errors.Is(err, errdefs.ErrBadRequest):
+	case errors.Is(err, api.ErrBadRequest):
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": sanitizeLine(err.Error())})
 		return
 	case err != nil:
@@ -102,7 +101,7 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 }
 
 // repositories returns up to n distinct repositories of the found images, best match first.
-func (s *search) repositories(ctx context.Context, found []authorlog.Found, n int) []searchResult {
+func (s *search) repositories(ctx context.Context, found []api.Found, n int) []searchResult {
 	results := []searchResult{}
 	seen := map[string]bool{}
 	for _, f := range found {
@@ -118,7 +117,7 @@ func (s *search) repositories(ctx context.Context, found []authorlog.Found, n in
 
 // describeResult returns the only text that docker search shows. The node's words come first, and the author's are
 // quoted.
-func describeResult(f authorlog.Found) string {
+func describeResult(f api.Found) string {
 	text := sanitizeLine(cmp.Or(f.Description, f.Title))
 	switch {
 	case f.LooksLike != "": // replaces the description, which may imitate too

@@ -16,17 +16,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 type fakeCatalogue struct {
-	found []authorlog.Found
+	found []api.Found
 	err   error
-	asked authorlog.SearchRequest
+	asked api.SearchRequest
 }
 
-func (f *fakeCatalogue) Search(_ context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
+func (f *fakeCatalogue) Search(_ context.Context, req api.SearchRequest) ([]api.Found, int, error) {
 	f.asked = req
 	return f.found, len(f.found), f.err
 }
@@ -39,10 +38,10 @@ type searchAnswer struct {
 
 func TestSearch(t *testing.T) {
 	t.Parallel()
-	catalogue := &fakeCatalogue{found: []authorlog.Found{
+	catalogue := &fakeCatalogue{found: []api.Found{
 		{Ref: "alice/debian:12", Description: "bookworm"}, {Ref: "alice/debian:11", Description: "bullseye"},
 		{Ref: "bafkreix/org/app:1@sha256:ab", Title: `An " app`, NoHolder: true}, {Ref: "me/x:1"},
-		{Ref: "docker.io/library/debian:12", Title: "a stranger's word", Shared: &authorlog.Shared{People: 3, Since: time.Date(2020, 12, 3, 0, 0, 0, 0, time.UTC)}},
+		{Ref: "docker.io/library/debian:12", Title: "a stranger's word", Shared: &api.Shared{People: 3, Since: time.Date(2020, 12, 3, 0, 0, 0, 0, time.UTC)}},
 	}}
 	stars := func(_ context.Context, name string) int { return len(name) }
 	for _, c := range []struct {
@@ -56,11 +55,11 @@ func TestSearch(t *testing.T) {
 			{Name: "docker.io/library/debian", Description: "shared by 3 people; same digest since 3 December 2020", Stars: 24},
 		}},
 		{"bounded", "q=debian&n=1", nil, 200, []searchResult{{Name: "alice/debian", Description: `"bookworm"`, Stars: 12}}},
-		{"an author that nobody knows", "q=nobody/x", errdefs.ErrNoAlias, 200, []searchResult{}},
+		{"an author that nobody knows", "q=nobody/x", api.ErrNoAlias, 200, []searchResult{}},
 		{"CVE-2023-2253 an endless page", "q=x&n=1000000000", nil, 400, nil},
 		{"no number", "q=x&n=x", nil, 400, nil},
 		{"too long", "q=" + strings.Repeat("x", maxTerm+1), nil, 400, nil},
-		{"not a query", "q=%22", errdefs.ErrBadRequest, 400, nil},
+		{"not a query", "q=%22", api.ErrBadRequest, 400, nil},
 		{"broken", "q=x", errors.New("the index is gone"), 500, nil},
 	} {
 		f := &fakeCatalogue{found: catalogue.found, err: c.err}
@@ -98,7 +97,7 @@ func TestSearchPing(t *testing.T) {
 // An author's text, however long, cannot inject terminal escapes into search results (CVE-2022-46165, CVE-2020-26283).
 func TestSearchIsHarmlessCVE202246165CVE202026283(t *testing.T) {
 	t.Parallel()
-	f := &fakeCatalogue{found: []authorlog.Found{{Ref: "a/b:1", Description: "evil\x1b[31m\x07\u009b2J\u202egnp\xff\n<script>" + strings.Repeat("x", 100_000)}}}
+	f := &fakeCatalogue{found: []api.Found{{Ref: "a/b:1", Description: "evil\x1b[31m\x07\u009b2J\u202egnp\xff\n<script>" + strings.Repeat("x", 100_000)}}}
 	w := httptest.NewRecorder()
 	SearchHandler(f, nil, slog.New(slog.DiscardHandler)).ServeHTTP(w, httptest.NewRequest("GET", "/v1/search?q="+url.QueryEscape("\x1b[2J"), nil))
 	var got searchAnswer
@@ -124,7 +123,7 @@ func FuzzSearch(f *testing.F) {
 	f.Fuzz(func(t *testing.T, q, n, ref, text string) {
 		target := fmt.Sprintf("/v1/search?q=%s&n=%s", url.QueryEscape(q), url.QueryEscape(n))
 		w := httptest.NewRecorder()
-		h := SearchHandler(&fakeCatalogue{found: []authorlog.Found{{Ref: ref, Description: text}}}, nil, slog.New(slog.DiscardHandler))
+		h := SearchHandler(&fakeCatalogue{found: []api.Found{{Ref: ref, Description: text}}}, nil, slog.New(slog.DiscardHandler))
 		h.ServeHTTP(w, httptest.NewRequest("GET", target, nil))
 		if w.Code >= 500 || !json.Valid(w.Body.Bytes()) {
 			t.Errorf("%d %s", w.Code, w.Body)

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/statusline"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -20,7 +20,7 @@ func TestRefusedHeadTellsWhy(t *testing.T) {
 	x := &troubled{fakeServices: newFakeServices()}
 	f := newFixture(t, withServices(x))
 	reason := ledger.Reason{Rule: "trusted", Text: "ein Schlüssel fehlt\r\nX-Made-Up: 1\r\n\r\n" + strings.Repeat("é", 2*statusline.MaxReason)}
-	x.pull = &errdefs.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
+	x.pull = &api.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 	for name, url := range doors(f) {
 		for range 2 { // the connection ends, and the next request has another one
 			res, err := http.Head(url("manifests/1"))
@@ -44,7 +44,7 @@ type counting struct {
 
 func (c *counting) Pull(context.Context, transfers.PullRequest) (transfers.Pulled, error) {
 	c.pulls.Add(1)
-	return transfers.Pulled{}, fmt.Errorf("%w: nobody has it", errdefs.ErrTimeout)
+	return transfers.Pulled{}, fmt.Errorf("%w: nobody has it", api.ErrTimeout)
 }
 
 // docker sends a HEAD and then a GET. Only the HEAD waits for an unavailable image.

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -69,7 +70,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	}
 	defer r.Blobs.NewLease().Add(d).Release()
 	if _, err := r.Blobs.Use(d); err != nil {
-		if errors.Is(err, blobs.ErrNotFound) {
+		if errors.Is(err, api.ErrNoBlob) {
 			err = nil
 		}
 		return false, err
@@ -196,7 +197,7 @@ func (r *Registry) append(x *requestState, id string, from int64) (int64, error)
 	wait, cancel := context.WithTimeout(x.req.Context(), uploadWait)
 	defer cancel()
 	size, err := r.uploads.Append(x.req.Context(), wait, x.repo.name, id, from, r.body(x))
-	if errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
+	if errors.Is(err, api.ErrDiskFull) || errors.Is(err, api.ErrStorageQuota) {
 		r.drainBody(x)
 	}
 	return size, err

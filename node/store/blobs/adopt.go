@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Partial returns the path for a partial download of d, or "" if d is invalid. The caller creates the file, fills it
@@ -61,7 +62,7 @@ func (s *Store) adopt(
 		if s.hasComplete(d, size) { // another caller was faster
 			return s.syncName(d)
 		}
-		return fmt.Errorf("download of %s: %w", d, ErrNotFound)
+		return fmt.Errorf("download of %s: %w", d, api.ErrNoBlob)
 	}
 	if err != nil {
 		return fmt.Errorf("adopting blob %s: %w", d, err)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestAdopt(t *testing.T) {
@@ -29,7 +31,7 @@ func TestAdopt(t *testing.T) {
 		{"empty", []byte{}, size, ErrSizeMismatch, true},
 		{"long", append(bytes.Clone(data), 0), size, ErrSizeMismatch, false},
 		{"other", content(2, len(data)), size, ErrDigestMismatch, false},
-		{"absent", nil, size, ErrNotFound, false},
+		{"absent", nil, size, api.ErrNoBlob, false},
 	}
 	for _, alg := range algorithms {
 		for _, tt := range tests {

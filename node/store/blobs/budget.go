@@ -5,6 +5,8 @@ import (
 	"math"
 	"os"
 	"sync"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // MaxSmallBlob is the size, in bytes, of the largest blob that may use [Limits.SmallReserve]. Typical manifests and
@@ -92,7 +94,7 @@ func (s *Store) checkSpace(more, disk, blobSize int64) error {
 	}
 	if err == nil && over > 0 {
 		return &fullError{fmt.Errorf("%w: %d more bytes are needed; %d are free, and %d of them must stay free",
-			ErrNoSpace, disk, free, keep), over}
+			api.ErrDiskFull, disk, free, keep), over}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestBudget(t *testing.T) {
@@ -54,7 +55,7 @@ func TestBudget(t *testing.T) {
 			done()
 		}
 		_, err = s.Reserve(t.Context(), []Want{{digest.FromString(name), c.write * mb}})
-		if errors.Is(err, ErrNoSpace) == c.fits {
+		if errors.Is(err, api.ErrDiskFull) == c.fits {
 			t.Errorf("%s: Reserve: %v", name, err)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // old makes the files of a store as old as those of an earlier process, which
@@ -340,7 +342,7 @@ func TestCollectSparesLeasesThatEnd(t *testing.T) {
 	if err := s.Collect(s.Cutoff(time.Now().Add(time.Hour)), false, none, func(digest.Digest, int64) { gone++ }); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Stat(d); gone != 1 || !errors.Is(err, ErrNotFound) {
+	if _, err := s.Stat(d); gone != 1 || !errors.Is(err, api.ErrNoBlob) {
 		t.Errorf("%d went the next time: %v", gone, err)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing/iotest"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Many callers store, adopt, read and delete the same few blobs at once.
@@ -48,13 +50,13 @@ func change(t *testing.T, s *Store, kind int, d digest.Digest, data []byte) erro
 		return err
 	case 4:
 		err := s.Delete(d)
-		if errors.Is(err, ErrNotFound) {
+		if errors.Is(err, api.ErrNoBlob) {
 			err = nil
 		}
 		return err
 	}
 	f, err := s.Open(d)
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, api.ErrNoBlob) {
 		return nil
 	}
 	if err != nil {

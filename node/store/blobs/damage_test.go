@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 type damageCounter struct {
@@ -35,7 +37,7 @@ func TestCheckSetsDamageAside(t *testing.T) {
 		t.Fatal(err)
 	}
 	flip(t, s.Path(d), 500)
-	for _, want := range []error{ErrDigestMismatch, ErrNotFound} {
+	for _, want := range []error{ErrDigestMismatch, api.ErrNoBlob} {
 		if err := s.Check(t.Context(), d); !errors.Is(err, want) {
 			t.Errorf("Check = %v, want %v", err, want)
 		}

@@ -38,16 +38,15 @@ import (
 	"syscall"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Errors of this package. They are wrapped with the digest concerned.
 var (
-	ErrNotFound       = errors.New("blob not found")
 	ErrBadDigest      = errors.New("bad digest")
 	ErrDigestMismatch = errors.New("content does not match its digest")
 	ErrSizeMismatch   = errors.New("content does not have its size")
-	ErrNoSpace        = errors.New("no space left for blobs")      // the disk is too full; also wraps the system's error, if any
-	ErrQuota          = errors.New("the storage quota is used up") // a write would exceed the quota; a QuotaError has the amounts
 
 	ErrNoUpload       = errors.New("no such upload")
 	ErrOffset         = errors.New("upload continues at another offset") // data does not start where the upload left off; see OffsetError
@@ -73,10 +72,10 @@ func checkAlgorithm(a digest.Algorithm) error {
 	return nil
 }
 
-// noSpace wraps ENOSPC and EDQUOT errors in [ErrNoSpace].
+// noSpace wraps ENOSPC and EDQUOT errors in [api.ErrDiskFull].
 func noSpace(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return fmt.Errorf("%w: %w", ErrNoSpace, err)
+		return fmt.Errorf("%w: %w", api.ErrDiskFull, err)
 	}
 	return err
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // operation is one way to change the store, for fault and crash tests.
@@ -53,7 +55,7 @@ var operations = []operation{
 		},
 		run: func(_ context.Context, s *Store, data []byte) error {
 			err := s.Delete(digest.FromBytes(data))
-			if errors.Is(err, ErrNotFound) { // a second try, after the first did it
+			if errors.Is(err, api.ErrNoBlob) { // a second try, after the first did it
 				err = nil
 			}
 			return err
@@ -209,7 +211,7 @@ func checkFault(t *testing.T, op string, err, fail error) {
 	if !errors.Is(err, fail) {
 		t.Errorf("%s failed with %v, reported as %v", op, fail, err)
 	}
-	if full := fail == syscall.ENOSPC; errors.Is(err, ErrNoSpace) != full {
+	if full := fail == syscall.ENOSPC; errors.Is(err, api.ErrDiskFull) != full {
 		t.Errorf("%s failed with %v, which is ErrNoSpace: %t", op, err, !full)
 	}
 }

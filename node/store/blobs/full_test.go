@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestIsFull(t *testing.T) {
@@ -25,7 +27,7 @@ func TestIsFull(t *testing.T) {
 		check("at the quota", 600, true)
 		check("below the quota", 1000, false)
 		stream := io.MultiReader(bytes.NewReader(content(2, 300)), bytes.NewReader(content(3, 300)))
-		if _, _, err := s.Ingest(t.Context(), digest.SHA256, stream); !errors.Is(err, ErrQuota) {
+		if _, _, err := s.Ingest(t.Context(), digest.SHA256, stream); !errors.Is(err, api.ErrStorageQuota) {
 			t.Fatalf("Ingest: %v, want ErrQuota", err)
 		}
 		check("after a refusal", 1000, true)

@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // smallDisk is a directory on a file system of 1 MiB.
@@ -45,7 +46,7 @@ func TestDiskFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := digest.SHA512.FromBytes(big)
-	if err := s.Put(t.Context(), d, int64(len(big)), bytes.NewReader(big)); !errors.Is(err, ErrNoSpace) || !errors.Is(err, syscall.ENOSPC) {
+	if err := s.Put(t.Context(), d, int64(len(big)), bytes.NewReader(big)); !errors.Is(err, api.ErrDiskFull) || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("Put on a full disk: %v", err)
 	}
 	if n := checkStore(t, s); n != 1 {
@@ -73,7 +74,7 @@ func TestKeepFree(t *testing.T) {
 	s.SetLimits(Limits{KeepFree: 500 << 10}, nil)
 	kept := put(t, s, 1, 300<<10)
 	data := content(2, 300<<10)
-	if err := s.Put(t.Context(), digest.FromBytes(data), -1, bytes.NewReader(data)); !errors.Is(err, ErrNoSpace) || errors.Is(err, syscall.ENOSPC) {
+	if err := s.Put(t.Context(), digest.FromBytes(data), -1, bytes.NewReader(data)); !errors.Is(err, api.ErrDiskFull) || errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("Put into what is to be left free: %v", err)
 	}
 	s.SetLimits(Limits{KeepFree: 500 << 10}, func(context.Context, int64) {

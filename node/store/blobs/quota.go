@@ -7,6 +7,8 @@ import (
 	"os"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Limits bounds a store's disk usage.
@@ -49,11 +51,11 @@ const (
 type QuotaError struct{ Need, Used, Quota int64 }
 
 func (e *QuotaError) Error() string {
-	return fmt.Sprintf("%v: %d more bytes are needed, and %d of %d are used", ErrQuota, e.Need, e.Used, e.Quota)
+	return fmt.Sprintf("%v: %d more bytes are needed, and %d of %d are used", api.ErrStorageQuota, e.Need, e.Used, e.Quota)
 }
 
 // Is makes errors.Is(err, ErrQuota) true.
-func (e *QuotaError) Is(target error) bool { return target == ErrQuota }
+func (e *QuotaError) Is(target error) bool { return target == api.ErrStorageQuota }
 
 // Usage is a store's disk usage, in bytes.
 type Usage struct {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestQuota(t *testing.T) {
@@ -25,7 +27,7 @@ func TestQuota(t *testing.T) {
 	isFull := func(what string, err error) {
 		t.Helper()
 		var e *QuotaError
-		if !errors.As(err, &e) || !errors.Is(err, ErrQuota) || e.Quota != 1000 {
+		if !errors.As(err, &e) || !errors.Is(err, api.ErrStorageQuota) || e.Quota != 1000 {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -112,7 +114,7 @@ func TestConcurrentWritersEvict(t *testing.T) {
 			for j := range 20 {
 				data := content(i*100+j, 5000)
 				err := s.Put(t.Context(), digest.FromBytes(data), 5000, bytes.NewReader(data))
-				if err != nil && !errors.Is(err, ErrQuota) { // others were faster
+				if err != nil && !errors.Is(err, api.ErrStorageQuota) { // others were faster
 					t.Error(err)
 				}
 				if u := s.Usage(); u.Bytes > quota {
@@ -137,7 +139,7 @@ func TestWritesInFlightCountAgainstQuota(t *testing.T) {
 	first := &putWriter{ctx: t.Context(), s: s}
 	first.w = writerFunc(func(b []byte) (int, error) {
 		second := &putWriter{ctx: t.Context(), s: s, w: io.Discard}
-		if n, err := second.Write(make([]byte, 1000)); n != 0 || !errors.Is(err, ErrQuota) {
+		if n, err := second.Write(make([]byte, 1000)); n != 0 || !errors.Is(err, api.ErrStorageQuota) {
 			t.Errorf("wrote %d bytes beside the last that fit: %v", n, err)
 		}
 		second.release()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
@@ -145,7 +146,7 @@ func (s *Store) SyncedPath(d digest.Digest) string {
 	return filepath.Join(s.dir, "blobs", d.Algorithm().String(), d.Encoded())
 }
 
-// Stat returns the size of a blob in bytes, or [ErrNotFound].
+// Stat returns the size of a blob in bytes, or [api.ErrNoBlob].
 func (s *Store) Stat(d digest.Digest) (int64, error) {
 	if err := checkDigest(d); err != nil {
 		return 0, err
@@ -153,21 +154,21 @@ func (s *Store) Stat(d digest.Digest) (int64, error) {
 	info, err := atPath(s, d, os.Lstat)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || (err == nil && !info.Mode().IsRegular()):
-		return 0, fmt.Errorf("%s: %w", d, ErrNotFound)
+		return 0, fmt.Errorf("%s: %w", d, api.ErrNoBlob)
 	case err != nil:
 		return 0, fmt.Errorf("finding blob %s: %w", d, err)
 	}
 	return info.Size(), nil
 }
 
-// Open opens a blob for reading, or returns [ErrNotFound]. The file stays readable if the blob is deleted.
+// Open opens a blob for reading, or returns [api.ErrNoBlob]. The file stays readable if the blob is deleted.
 func (s *Store) Open(d digest.Digest) (*os.File, error) {
 	if err := checkDigest(d); err != nil {
 		return nil, err
 	}
 	f, err := atPath(s, d, os.Open)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w", d, ErrNotFound)
+		return nil, fmt.Errorf("%s: %w", d, api.ErrNoBlob)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening blob %s: %w", d, err)
@@ -175,7 +176,7 @@ func (s *Store) Open(d digest.Digest) (*os.File, error) {
 	return f, nil
 }
 
-// Delete removes a blob even if it is in use, or returns [ErrNotFound].
+// Delete removes a blob even if it is in use, or returns [api.ErrNoBlob].
 func (s *Store) Delete(d digest.Digest) error {
 	if err := checkDigest(d); err != nil {
 		return err
@@ -185,7 +186,7 @@ func (s *Store) Delete(d digest.Digest) error {
 	err := s.moveOut(d)
 	s.mu.Unlock()
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s: %w", d, ErrNotFound)
+		return fmt.Errorf("%s: %w", d, api.ErrNoBlob)
 	}
 	if err == nil {
 		err = s.files.SyncDir(filepath.Dir(path))
@@ -212,7 +213,7 @@ func (s *Store) Walk(fn func(d digest.Digest, size int64) error) error {
 	slices.Sort(all)
 	for _, d := range slices.Compact(all) {
 		size, err := s.Stat(d)
-		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrBadDigest) {
+		if errors.Is(err, api.ErrNoBlob) || errors.Is(err, ErrBadDigest) {
 			continue
 		}
 		if err != nil {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func newStore(t *testing.T) *Store {
@@ -105,7 +107,7 @@ func TestPut(t *testing.T) {
 			}
 			blobs := checkStore(t, s)
 			if tt.want != nil {
-				if _, err := s.Stat(tt.digest); !errors.Is(err, ErrNotFound) || blobs != 0 {
+				if _, err := s.Stat(tt.digest); !errors.Is(err, api.ErrNoBlob) || blobs != 0 {
 					t.Errorf("after a refused Put: %d blobs, Stat: %v", blobs, err)
 				}
 				return
@@ -272,7 +274,7 @@ func TestDeleteWalkVerify(t *testing.T) {
 		t.Errorf("reading a deleted blob: %d bytes, %v", len(b), err)
 	}
 	for name, err := range map[string]error{"Delete": s.Delete(gone), "Verify": s.Verify(t.Context(), gone)} {
-		if !errors.Is(err, ErrNotFound) {
+		if !errors.Is(err, api.ErrNoBlob) {
 			t.Errorf("%s of a deleted blob: %v", name, err)
 		}
 	}

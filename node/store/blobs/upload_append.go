@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // buffers pools the copy buffers of Append.
@@ -31,7 +33,7 @@ func (u *Uploads) Append(ctx, wait context.Context, scope, id string, from int64
 		return up.size.Load(), nil
 	}
 	size := up.size.Load()
-	if errors.Is(err, ErrNoSpace) || errors.Is(err, ErrQuota) { // free the space for other writers
+	if errors.Is(err, api.ErrDiskFull) || errors.Is(err, api.ErrStorageQuota) { // free the space for other writers
 		size, err = 0, errors.Join(err, u.drop(up))
 	}
 	return size, fmt.Errorf("writing an upload: %w", err)
@@ -111,7 +113,7 @@ func (u *Uploads) write(up *upload, f file, b []byte) error {
 	}
 	u.account(up, int64(n), int64(len(b)))
 	up.lastWrite.Store(u.limits.Now().UnixNano())
-	if err = noSpace(err); errors.Is(err, ErrNoSpace) {
+	if err = noSpace(err); errors.Is(err, api.ErrDiskFull) {
 		u.store.recordRefusal(minFreeBytes) // the size of the rest is unknown
 	}
 	return err

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Idle uploads are evicted for new ones: empty ones first, then the oldest, and never active ones.
@@ -106,8 +108,8 @@ func TestNoEvictionForOversizedUpload(t *testing.T) {
 				}
 				return
 			}
-			if !errors.Is(err, ErrQuota) {
-				t.Errorf("%v, want %v", err, ErrQuota)
+			if !errors.Is(err, api.ErrStorageQuota) {
+				t.Errorf("%v, want %v", err, api.ErrStorageQuota)
 			}
 			if _, err := s.Stat(d); err != nil {
 				t.Errorf("what was there went all the same: %v", err)
@@ -125,8 +127,8 @@ func TestEndlessUpload(t *testing.T) {
 	t.Parallel()
 	s, d, asked := fetched(t, 10*chunkSize, 4*chunkSize)
 	u := newUploads(t, s, UploadLimits{})
-	if _, err := u.Append(t.Context(), t.Context(), "a", begin(t, u, digest.SHA256), 0, zeros{}); !errors.Is(err, ErrQuota) {
-		t.Errorf("%v, want %v", err, ErrQuota)
+	if _, err := u.Append(t.Context(), t.Context(), "a", begin(t, u, digest.SHA256), 0, zeros{}); !errors.Is(err, api.ErrStorageQuota) {
+		t.Errorf("%v, want %v", err, api.ErrStorageQuota)
 	}
 	if _, err := s.Stat(d); err != nil || len(*asked) != 1 || slices.Max(*asked) < maxTail {
 		t.Errorf("%v; room was asked for %d", err, *asked)

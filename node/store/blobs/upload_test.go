@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func newUploads(t *testing.T, s *Store, limits UploadLimits) *Uploads {
@@ -254,7 +256,7 @@ func TestUploadOnAFullDisk(t *testing.T) {
 		return true, nil
 	}}
 	n, err := appendTo(t, u, id, 0, data)
-	if !errors.Is(err, ErrNoSpace) || !errors.Is(err, syscall.ENOSPC) || n != 0 {
+	if !errors.Is(err, api.ErrDiskFull) || !errors.Is(err, syscall.ENOSPC) || n != 0 {
 		t.Fatalf("%d, %v", n, err)
 	}
 	checkUploads(t, u, 0)

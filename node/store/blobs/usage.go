@@ -86,7 +86,7 @@ func (s *Store) cutoff(before time.Time) time.Time {
 	return before
 }
 
-// Use returns the size of the blob d, or [ErrNotFound]. It also marks the blob as used, which delays its garbage
+// Use returns the size of the blob d, or [api.ErrNoBlob]. It also marks the blob as used, which delays its garbage
 // collection.
 func (s *Store) Use(d digest.Digest) (int64, error) {
 	s.mu.Lock()

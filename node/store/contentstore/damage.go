@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -24,7 +25,7 @@ func (e *DamagedError) Unwrap() error { return blobs.ErrDigestMismatch }
 // of containerd cannot be set aside, so it is ignored until containerd replaces it or the node restarts.
 func (o *Overlay) CheckPaced(ctx context.Context, d digest.Digest, pace func(n int)) error {
 	err := o.own.CheckPaced(ctx, d, pace)
-	if !errors.Is(err, blobs.ErrNotFound) {
+	if !errors.Is(err, api.ErrNoBlob) {
 		return err
 	}
 	err = o.verify(ctx, d, pace)

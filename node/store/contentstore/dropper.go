@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -95,7 +96,7 @@ func (dr *Dropper) Drop(ctx context.Context, layers map[digest.Digest][]digest.D
 		switch err := dr.link(ctx, d, manifests); {
 		case err == nil:
 			linked[d], dr.hasKept = true, true
-		case !errors.Is(err, blobs.ErrNotFound) && !errors.Is(err, blobs.ErrDigestMismatch):
+		case !errors.Is(err, api.ErrNoBlob) && !errors.Is(err, blobs.ErrDigestMismatch):
 			errs = append(errs, err)
 		}
 	}

@@ -33,6 +33,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
@@ -76,7 +77,7 @@ func NewOverlay(dir string, own *blobs.Store, records kv.Bucket, log *slog.Logge
 // IsEnabled reports whether containerd's store is configured.
 func (o *Overlay) IsEnabled() bool { return o.dir != "" }
 
-// Stat returns the size of an own or linked blob, or [blobs.ErrNotFound].
+// Stat returns the size of an own or linked blob, or [api.ErrNoBlob].
 func (o *Overlay) Stat(d digest.Digest) (int64, error) { return o.size(d, o.own.Stat) }
 
 // Use is like Stat, but also marks an own blob as used, as [blobs.Store.Use] does.
@@ -84,7 +85,7 @@ func (o *Overlay) Use(d digest.Digest) (int64, error) { return o.size(d, o.own.U
 
 func (o *Overlay) size(d digest.Digest, ownSize func(digest.Digest) (int64, error)) (int64, error) {
 	size, err := ownSize(d)
-	if !errors.Is(err, blobs.ErrNotFound) {
+	if !errors.Is(err, api.ErrNoBlob) {
 		return size, err
 	}
 	f, size, err := o.openLinked(d)
@@ -94,10 +95,10 @@ func (o *Overlay) size(d digest.Digest, ownSize func(digest.Digest) (int64, erro
 	return size, f.Close()
 }
 
-// Open opens an own or linked blob, or returns [blobs.ErrNotFound]. The file stays readable if the blob is deleted.
+// Open opens an own or linked blob, or returns [api.ErrNoBlob]. The file stays readable if the blob is deleted.
 func (o *Overlay) Open(d digest.Digest) (*os.File, error) {
 	f, err := o.own.Open(d)
-	if errors.Is(err, blobs.ErrNotFound) {
+	if errors.Is(err, api.ErrNoBlob) {
 		f, _, err = o.openLinked(d)
 	}
 	return f, err
@@ -148,7 +149,7 @@ func (o *Overlay) Committed(d digest.Digest) (at time.Time, ok bool) {
 
 // Restore gives the node its own copy of a linked blob, and marks it as used. A missing blob is not an error.
 func (o *Overlay) Restore(ctx context.Context, d digest.Digest) error {
-	if _, err := o.own.Use(d); !errors.Is(err, blobs.ErrNotFound) {
+	if _, err := o.own.Use(d); !errors.Is(err, api.ErrNoBlob) {
 		return err
 	}
 	f, size, err := o.openLinked(d)
@@ -178,7 +179,7 @@ func (o *Overlay) openLinked(d digest.Digest) (*os.File, int64, error) {
 	return f, size, nil
 }
 
-// open opens containerd's file of d, linked or not. Every error matches [blobs.ErrNotFound].
+// open opens containerd's file of d, linked or not. Every error matches [api.ErrNoBlob].
 func (o *Overlay) open(d digest.Digest) (*os.File, fs.FileInfo, error) {
 	if !o.IsEnabled() || d.Validate() != nil {
 		return nil, nil, notFound(d)
@@ -189,7 +190,7 @@ func (o *Overlay) open(d digest.Digest) (*os.File, fs.FileInfo, error) {
 	}
 	f, err := os.Open(o.path(d))
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", blobs.ErrNotFound, err)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrNoBlob, err)
 	}
 	return f, info, nil
 }
@@ -199,4 +200,4 @@ func (o *Overlay) path(d digest.Digest) string {
 	return BlobPath(o.dir, d)
 }
 
-func notFound(d digest.Digest) error { return fmt.Errorf("%s: %w", d, blobs.ErrNotFound) }
+func notFound(d digest.Digest) error { return fmt.Errorf("%s: %w", d, api.ErrNoBlob) }

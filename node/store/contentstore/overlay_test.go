@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -77,7 +78,7 @@ func (f *fixture) location() string {
 	if s := f.Status(); listed != (err == nil) || (s.Bytes == MinSize) != (err == nil && ownErr != nil) {
 		f.t.Errorf("Open: %v; listed: %t; status: %+v", err, listed, s)
 	}
-	if errors.Is(err, blobs.ErrNotFound) {
+	if errors.Is(err, api.ErrNoBlob) {
 		return "nowhere"
 	}
 	f.must(err, file.Close(), f.CheckPaced(f.t.Context(), layer, nil))
@@ -125,7 +126,7 @@ func TestRestoreRespectsQuota(t *testing.T) {
 	f := newFixture(t)
 	f.drop()
 	f.own.SetLimits(blobs.Limits{Quota: 1}, nil)
-	if err := f.Restore(t.Context(), layer); !errors.Is(err, blobs.ErrQuota) || f.location() != "containerd" {
+	if err := f.Restore(t.Context(), layer); !errors.Is(err, api.ErrStorageQuota) || f.location() != "containerd" {
 		t.Errorf("Restore: %v; the layer is at %q", err, f.location())
 	}
 }
@@ -138,7 +139,7 @@ func TestStatusReportsProblems(t *testing.T) {
 	if _, ok := errors.AsType[*DamagedError](f.CheckPaced(t.Context(), layer, nil)); !ok {
 		t.Error("CheckPaced does not report the damage")
 	}
-	if s := f.Status(); *s != (ContainerdStatus{Damaged: 1}) {
+	if s := f.Status(); *s != (api.ContainerdStatus{Damaged: 1}) {
 		t.Errorf("with a damaged file: %+v", s)
 	}
 	f.must(os.RemoveAll(f.dir))

@@ -6,24 +6,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
-// ContainerdStatus describes the node's use of containerd's content store.
-type ContainerdStatus struct {
-	Layers  int    `json:"layers"`            // number of cached layers that only containerd stores
-	Bytes   int64  `json:"bytes"`             // their size, which does not count against the quota
-	Damaged int    `json:"damaged,omitempty"` // number of containerd's files that the node found damaged
-	Fault   string `json:"fault,omitempty"`   // why the node cannot read the store
-	// Discards is true if containerd has deleted the layers of its last pull after unpacking them.
-	Discards bool `json:"discards,omitempty"`
-}
-
 // Status returns the current state of containerd's store, or nil if none is configured.
-func (o *Overlay) Status() *ContainerdStatus {
+func (o *Overlay) Status() *api.ContainerdStatus {
 	if !o.IsEnabled() {
 		return nil
 	}
-	s := ContainerdStatus{Discards: o.Forecast.Discards()}
+	s := api.ContainerdStatus{Discards: o.Forecast.Discards()}
 	for _, size := range o.Linked() {
 		s.Layers++
 		s.Bytes += size

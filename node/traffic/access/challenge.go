@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
@@ -15,7 +16,7 @@ import (
 func Challenge(r Registries, who Requester, err error) string {
 	denied := upstream.IsAccessDenied(err) || errors.Is(err, login.ErrHelperFailed)
 	// Some registries hide private images behind 404, and logins have higher rate limits.
-	loginMayHelp := denied || errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrRateLimited)
+	loginMayHelp := denied || errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, api.ErrRegistryRateLimited)
 	if !loginMayHelp {
 		return ""
 	}

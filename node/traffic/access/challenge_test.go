@@ -3,6 +3,7 @@ package access
 import (
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
@@ -26,15 +27,15 @@ func TestChallenge(t *testing.T) {
 		err  error
 		want string
 	}{
-		"plain HTTP":     {As(Local), upstream.ErrDenied, ""},
-		"limited":        {as(""), upstream.ErrRateLimited, challenge},
-		"limited login":  {as(alice), upstream.ErrRateLimited, ""},
-		"no login":       {as(""), upstream.ErrDenied, challenge},
-		"hidden image":   {as(""), upstream.ErrNotFound, challenge},
-		"outage":         {as(""), upstream.ErrUnreachable, ""},
-		"wrong password": {as(alice), upstream.ErrDenied, ""},
-		"expired token":  {as("Bearer x"), upstream.ErrDenied, challenge + `,error="invalid_token"`},
-		"missing image":  {as("Bearer x"), upstream.ErrNotFound, ""},
+		"plain HTTP":     {As(Local), api.ErrRegistryDenied, ""},
+		"limited":        {as(""), api.ErrRegistryRateLimited, challenge},
+		"limited login":  {as(alice), api.ErrRegistryRateLimited, ""},
+		"no login":       {as(""), api.ErrRegistryDenied, challenge},
+		"hidden image":   {as(""), api.ErrRegistryNotFound, challenge},
+		"outage":         {as(""), api.ErrRegistryUnreachable, ""},
+		"wrong password": {as(alice), api.ErrRegistryDenied, ""},
+		"expired token":  {as("Bearer x"), api.ErrRegistryDenied, challenge + `,error="invalid_token"`},
+		"missing image":  {as("Bearer x"), api.ErrRegistryNotFound, ""},
 	} {
 		if got := Challenge(new(fakeRegistry), tt.who, tt.err); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)

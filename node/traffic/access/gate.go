@@ -7,12 +7,12 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
-// ErrWithheld means that no origin lets the requester read a blob. It matches [blobs.ErrNotFound] and has the same
+// ErrWithheld means that no origin lets the requester read a blob. It matches [api.ErrNoBlob] and has the same
 // text, because a requester must not learn what the node stores.
-var ErrWithheld = fmt.Errorf("%w", blobs.ErrNotFound)
+var ErrWithheld = fmt.Errorf("%w", api.ErrNoBlob)
 
 // Files opens stored blobs without any check.
 type Files interface {

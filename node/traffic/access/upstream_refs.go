@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 )
@@ -23,8 +24,8 @@ func WithDigest(ref upstream.Ref, d digest.Digest) upstream.Ref {
 
 // IsRefusal reports whether a registry has denied a request, or does not have what it names.
 func IsRefusal(err error) bool {
-	isDeniedByRegistry := errors.Is(err, upstream.ErrDenied) && !errors.Is(err, login.ErrHelperFailed)
-	return errors.Is(err, upstream.ErrNotFound) || isDeniedByRegistry
+	isDeniedByRegistry := errors.Is(err, api.ErrRegistryDenied) && !errors.Is(err, login.ErrHelperFailed)
+	return errors.Is(err, api.ErrRegistryNotFound) || isDeniedByRegistry
 }
 
 // IsNode reports whether requests to ref's repository on the requester's behalf use the node's own credentials, rather

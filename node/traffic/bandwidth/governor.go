@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -100,8 +101,8 @@ func (g *Governor) Run(ctx context.Context) error {
 }
 
 // Set applies and saves a user's change. ErrNotKept means that the change applies but will not survive a restart.
-func (g *Governor) Set(r Request) error {
-	if err := r.Validate(); err != nil {
+func (g *Governor) Set(r api.LimitsRequest) error {
+	if err := ValidateRequest(r); err != nil {
 		return err
 	}
 	g.mu.Lock()
@@ -109,7 +110,7 @@ func (g *Governor) Set(r Request) error {
 	if r.Reset {
 		g.override = override{}
 	}
-	g.override.Change = g.override.Change.merged(r.Change)
+	g.override.Change = mergeChanges(g.override.Change, r.LimitsChange)
 	now := g.now()
 	switch {
 	case r.Pause:
@@ -131,20 +132,20 @@ func (g *Governor) Set(r Request) error {
 
 // state computes the effective limits at the given time. The caller holds mu.
 func (g *Governor) state(now time.Time) state {
-	s := state{limits: g.cfg.Limits, guests: g.cfg.Guests, window: g.cfg.Schedule.at(now), override: !g.override.Change.isEmpty()}
+	s := state{limits: g.cfg.Limits, guests: g.cfg.Guests, window: g.cfg.Schedule.at(now), override: !isEmpty(g.override.Change)}
 	if len(g.cfg.Schedule) > 0 {
 		s.schedule = g.cfg.Schedule.next(now)
 	}
 	if s.window >= 0 {
 		w := g.cfg.Schedule[s.window]
-		w.apply(&s.limits)
-		s.guests = w.guestRate(s.guests)
+		applyChange(w.LimitsChange, &s.limits)
+		s.guests = guestRateOf(w.LimitsChange, s.guests)
 		if w.Pause {
 			s.paused, s.by, s.until = true, BySchedule, s.schedule
 		}
 	}
-	g.override.Change.apply(&s.limits)
-	s.guests = g.override.Change.guestRate(s.guests)
+	applyChange(g.override.Change, &s.limits)
+	s.guests = guestRateOf(g.override.Change, s.guests)
 	if h := g.override.Hold; h != nil {
 		s.paused, s.by, s.until = h.Paused, ByCommand, h.Until
 	}
@@ -207,46 +208,12 @@ func (m *meter) add(up, down int64, elapsed float64) {
 	m.sumUp, m.sumDown = up, down
 }
 
-// Class holds the rate limits and traffic of one kind of peer, such as those on the LAN or behind a relay.
-type Class struct {
-	Name string `json:"class"`
-	swarmdefs.Rates
-	UploadRate   float64 `json:"upload_rate"` // recent upload rate to these peers, in bytes per second
-	DownloadRate float64 `json:"download_rate"`
-	Uploaded     int64   `json:"uploaded"` // bytes sent to these peers since the node started
-	Downloaded   int64   `json:"downloaded"`
-	Connections  int     `json:"connections"`
-}
-
-// Status holds the current limits and traffic.
-type Status struct {
-	swarmdefs.Rates
-	LimitLAN     bool      `json:"limit_lan"`
-	UploadRate   float64   `json:"upload_rate"`
-	DownloadRate float64   `json:"download_rate"`
-	Classes      []Class   `json:"classes"`
-	Paused       bool      `json:"paused"`
-	PausedBy     string    `json:"paused_by,omitempty"` // what paused the traffic: "command" (the user) or "schedule"
-	PausedUntil  time.Time `json:"paused_until,omitzero"`
-	Changed      bool      `json:"changed,omitempty"` // whether the user has overridden any configured rate limit
-	Window       string    `json:"window,omitempty"`  // the time window of the bandwidth schedule that applies now
-	Next         time.Time `json:"next,omitzero"`     // when the bandwidth schedule next switches to another time window
-
-	Connections int    `json:"connections"`
-	Budget      Budget `json:"budget"`
-	Loaded      int    `json:"torrents_loaded"`
-	Active      int    `json:"torrents_active"` // loaded torrents with a connected peer
-	Unreachable int64  `json:"unreachable"`     // connections that failed
-	Banned      int64  `json:"banned"`          // peers banned for corrupt data
-	Refused     int64  `json:"refused"`         // number of connections refused because of the connection limits
-}
-
 // Status returns the current limits and traffic.
-func (g *Governor) Status() Status {
+func (g *Governor) Status() api.LimitsStatus {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s := g.state(g.now())
-	out := Status{Rates: s.limits.Rates, LimitLAN: s.limits.LimitLAN, Paused: s.paused, Changed: s.override, Next: s.schedule}
+	out := api.LimitsStatus{Rates: s.limits.Rates, LimitLAN: s.limits.LimitLAN, Paused: s.paused, Changed: s.override, Next: s.schedule}
 	if s.paused {
 		out.PausedBy, out.PausedUntil = s.by, s.until
 	}
@@ -261,13 +228,13 @@ func (g *Governor) Status() Status {
 		out.Connections += t.Conns
 		out.UploadRate += m.up
 		out.DownloadRate += m.down
-		out.Classes = append(out.Classes, Class{
+		out.Classes = append(out.Classes, api.LimitsClass{
 			Name: swarmdefs.Class(c).String(), Rates: s.limits.Classes[c], UploadRate: m.up, DownloadRate: m.down,
 			Uploaded: t.TorrentUp + t.RequestUp, Downloaded: t.TorrentDown + t.RequestDown, Connections: t.Conns,
 		})
 	}
 	if g.guests != nil {
-		c := Class{Name: Guests, Rates: swarmdefs.Rates{Upload: s.guestRate()}, UploadRate: g.guestMeter.up}
+		c := api.LimitsClass{Name: Guests, Rates: swarmdefs.Rates{Upload: s.guestRate()}, UploadRate: g.guestMeter.up}
 		c.Uploaded, c.Connections = g.guests()
 		out.Classes = append(out.Classes, c)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -67,7 +68,7 @@ const (
 	every = 10 * time.Second
 )
 
-func upTo(n int64) Change { return Change{Upload: &n} }
+func upTo(n int64) api.LimitsChange { return api.LimitsChange{Upload: &n} }
 
 // start runs a governor in a bubble, whose clock begins at a midnight of UTC, on a
 // Saturday.
@@ -92,7 +93,7 @@ func start(t *testing.T, cfg Config) (*Governor, *fake) {
 	return g, f
 }
 
-func set(t *testing.T, g *Governor, r Request) {
+func set(t *testing.T, g *Governor, r api.LimitsRequest) {
 	t.Helper()
 	if err := g.Set(r); err != nil {
 		t.Fatal(err)
@@ -113,8 +114,8 @@ func TestScheduleHolds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{Limits: swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 20 * mb}}, Schedule: Schedule{
 			{From: 2 * 60, To: 3 * 60, Pause: true},
-			{From: 8 * 60, To: 18 * 60, Days: 0b0111110, Change: upTo(mb)},
-			{From: 22 * 60, To: 6 * 60, Days: 1 << time.Sunday, Change: upTo(0)},
+			{From: 8 * 60, To: 18 * 60, Days: 0b0111110, LimitsChange: upTo(mb)},
+			{From: 22 * 60, To: 6 * 60, Days: 1 << time.Sunday, LimitsChange: upTo(0)},
 		}}
 		g, f := start(t, cfg)
 		at := func(day, hour, minute int) {
@@ -158,9 +159,9 @@ func TestScheduleHolds(t *testing.T) {
 func TestUserOverSchedule(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{Schedule: Schedule{{From: 8 * 60, To: 18 * 60, Change: upTo(mb)}}}
+		cfg := Config{Schedule: Schedule{{From: 8 * 60, To: 18 * 60, LimitsChange: upTo(mb)}}}
 		g, f := start(t, cfg)
-		set(t, g, Request{Change: upTo(5 * mb)})
+		set(t, g, api.LimitsRequest{LimitsChange: upTo(5 * mb)})
 		if u, _ := f.says(); u != 5*mb {
 			t.Errorf("%d holds after Set", u)
 		}
@@ -171,19 +172,19 @@ func TestUserOverSchedule(t *testing.T) {
 		}
 		one := int64(mb)
 		lan := true
-		set(t, g, Request{Change: Change{Download: &one, LimitLAN: &lan, Classes: map[string]swarmdefs.Rates{"lan": {Upload: mb}}}})
+		set(t, g, api.LimitsRequest{LimitsChange: api.LimitsChange{Download: &one, LimitLAN: &lan, Classes: map[string]swarmdefs.Rates{"lan": {Upload: mb}}}})
 		want := swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 5 * mb, Download: mb}, LimitLAN: true}
 		want.Classes[swarmdefs.LAN].Upload = mb
 		if diff := cmp.Diff(want, f.limits); diff != "" {
 			t.Errorf("limits (-want +got):\n%s", diff)
 		}
-		set(t, g, Request{Reset: true})
+		set(t, g, api.LimitsRequest{Reset: true})
 		expect(t, f, "after reset", mb, false)
-		for _, bad := range []Request{
-			{Change: upTo(1)}, {Change: Change{Classes: map[string]swarmdefs.Rates{"wan": {}}}}, {Pause: true, Resume: true},
+		for _, bad := range []api.LimitsRequest{
+			{LimitsChange: upTo(1)}, {LimitsChange: api.LimitsChange{Classes: map[string]swarmdefs.Rates{"wan": {}}}}, {Pause: true, Resume: true},
 			{For: time.Second}, {Pause: true, For: -1},
 		} {
-			if err := g.Set(bad); !errors.Is(err, ErrBadLimit) {
+			if err := g.Set(bad); !errors.Is(err, api.ErrBadLimit) {
 				t.Errorf("%+v: %v", bad, err)
 			}
 		}
@@ -195,7 +196,7 @@ func TestPauseForAWhile(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g, f := start(t, Config{})
-		set(t, g, Request{Pause: true, For: 30 * time.Minute})
+		set(t, g, api.LimitsRequest{Pause: true, For: 30 * time.Minute})
 		time.Sleep(29 * time.Minute)
 		expect(t, f, "before it ends", 0, true)
 		if s := g.Status(); s.PausedBy != ByCommand || s.PausedUntil.IsZero() {
@@ -203,10 +204,10 @@ func TestPauseForAWhile(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		expect(t, f, "after", 0, false)
-		set(t, g, Request{Pause: true})
+		set(t, g, api.LimitsRequest{Pause: true})
 		time.Sleep(20 * time.Hour)
 		expect(t, f, "without an end", 0, true)
-		set(t, g, Request{Resume: true})
+		set(t, g, api.LimitsRequest{Resume: true})
 		if _, p := f.says(); p {
 			t.Error("it did not resume at once")
 		}
@@ -220,14 +221,14 @@ func TestResumeFromSchedule(t *testing.T) {
 		g, f := start(t, Config{Schedule: Schedule{{From: 8 * 60, To: 18 * 60, Pause: true}}})
 		time.Sleep(9 * time.Hour)
 		expect(t, f, "at nine", 0, true)
-		set(t, g, Request{Resume: true})
+		set(t, g, api.LimitsRequest{Resume: true})
 		expect(t, f, "resumed", 0, false)
 		time.Sleep(8 * time.Hour)
 		expect(t, f, "at five", 0, false)
 		time.Sleep(16 * time.Hour)
 		expect(t, f, "at nine of the next day", 0, true)
 		// One by hand within it lasts beyond it.
-		set(t, g, Request{Pause: true})
+		set(t, g, api.LimitsRequest{Pause: true})
 		time.Sleep(12 * time.Hour)
 		expect(t, f, "in the evening", 0, true)
 	})
@@ -261,8 +262,8 @@ func TestConfigIsChecked(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"rate":   {Limits: swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 1}}},
 		"empty":  {Schedule: Schedule{{From: 60, To: 120}}},
-		"window": {Schedule: Schedule{{From: 60, To: 120, Change: upTo(-1)}}},
-		"class":  {Schedule: Schedule{{Change: Change{Classes: map[string]swarmdefs.Rates{"x": {}}}}}},
+		"window": {Schedule: Schedule{{From: 60, To: 120, LimitsChange: upTo(-1)}}},
+		"class":  {Schedule: Schedule{{LimitsChange: api.LimitsChange{Classes: map[string]swarmdefs.Rates{"x": {}}}}}},
 		"many":   {Schedule: make(Schedule, maxWindows+1)},
 	} {
 		if _, err := New(cfg, &fake{}, nil, slog.Default()); err == nil {

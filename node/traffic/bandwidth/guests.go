@@ -1,6 +1,10 @@
 package bandwidth
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/dockchains/dockchain/node/api"
+)
 
 // Guests is the class name of clients that pull without a node. The guest listener, not the swarm, enforces its rate.
 const Guests = "guests"
@@ -23,9 +27,9 @@ func (g *Governor) CountGuests(traffic func() (bytes int64, connections int)) {
 	g.guests = traffic
 }
 
-// guestRate returns the upload limit that c sets for clients that run no node, in bytes per second. If c sets none, it
+// guestRateOf returns the upload limit that c sets for clients that run no node, in bytes per second. If c sets none, it
 // returns before.
-func (c Change) guestRate(before int64) int64 {
+func guestRateOf(c api.LimitsChange, before int64) int64 {
 	if r, ok := c.Classes[Guests]; ok {
 		return r.Upload
 	}

@@ -7,17 +7,15 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// ErrNotKept means that a change applies now but could not be saved for the next start.
-var ErrNotKept = errors.New("it applies until the node stops, because it could not be saved")
 
 // override holds the user's runtime changes to the limits. It is stored as JSON:
 //
 //	{"change":{"upload":5000000},"hold":{"paused":true,"until":"2026-12-18T12:00:00Z"}}
 type override struct {
-	Change Change         `json:"change"`
-	Hold   *pauseOverride `json:"hold,omitempty"`
+	Change api.LimitsChange `json:"change"`
+	Hold   *pauseOverride   `json:"hold,omitempty"`
 }
 
 // A pauseOverride is a pause or resume by the user, which takes precedence over the schedule.
@@ -33,7 +31,7 @@ func parseOverride(b []byte) (s override, err error) {
 	if err := json.Unmarshal(b, &s); err != nil {
 		return override{}, err
 	}
-	if err := s.Change.validate(); err != nil {
+	if err := validateChange(s.Change); err != nil {
 		return override{}, err
 	}
 	return s, nil
@@ -70,7 +68,7 @@ func (g *Governor) save() error {
 		return err
 	}
 	if err := kv.MakeRoom(g.cfg.Kept, func(tx kv.Txn) error { return tx.Set(overrideKey, b) }); err != nil {
-		return fmt.Errorf("%w: %w", ErrNotKept, err)
+		return fmt.Errorf("%w: %w", api.ErrNotKept, err)
 	}
 	return nil
 }

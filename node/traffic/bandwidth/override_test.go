@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -23,7 +24,7 @@ func TestOverrideSurvivesRestart(t *testing.T) {
 		first, _ := start(t, cfg)
 		change := upTo(5 * mb)
 		change.Classes = map[string]swarmdefs.Rates{"client": {Upload: mb}}
-		set(t, first, Request{Change: change, Pause: true, For: time.Hour})
+		set(t, first, api.LimitsRequest{LimitsChange: change, Pause: true, For: time.Hour})
 
 		second, f := start(t, cfg)
 		if s := second.Status(); s.Upload != 5*mb || s.Download != 9*mb || s.Classes[swarmdefs.Client].Upload != mb || !s.Changed || !s.Paused || s.PausedBy != ByCommand {
@@ -33,7 +34,7 @@ func TestOverrideSurvivesRestart(t *testing.T) {
 		expect(t, f, "when the pause is over", 5*mb, false)
 		third, f := start(t, cfg)
 		expect(t, f, "after a start then", 5*mb, false)
-		set(t, third, Request{Reset: true})
+		set(t, third, api.LimitsRequest{Reset: true})
 		_, f = start(t, cfg)
 		expect(t, f, "after a reset and a start", 20*mb, false)
 	})
@@ -50,7 +51,7 @@ func TestLimitsHoldOnAFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := g.Set(Request{Change: upTo(mb)}); !errors.Is(err, ErrNotKept) || !errors.Is(err, syscall.ENOSPC) {
+	if err := g.Set(api.LimitsRequest{LimitsChange: upTo(mb)}); !errors.Is(err, api.ErrNotKept) || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("said with a full disk: %v", err)
 	}
 	if up, _ := f.says(); up != mb {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // ErrBadWindow means that a schedule window is invalid.
@@ -76,7 +77,7 @@ func (c Clock) String() string { return fmt.Sprintf("%02d:%02d", int(c)/60, int(
 type Window struct {
 	From, To Clock
 	Days     Days
-	Change
+	api.LimitsChange
 	// Pause stops all traffic with peers.
 	Pause bool
 }
@@ -88,10 +89,10 @@ func (w Window) String() string {
 
 // Validate says what is wrong with a window.
 func (w Window) Validate() error {
-	if w.isEmpty() && !w.Pause {
+	if isEmpty(w.LimitsChange) && !w.Pause {
 		return fmt.Errorf("%w: %v changes nothing", ErrBadWindow, w)
 	}
-	if err := w.Change.validate(); err != nil {
+	if err := validateChange(w.LimitsChange); err != nil {
 		return fmt.Errorf("%w: %v: %w", ErrBadWindow, w, err)
 	}
 	return nil

@@ -13,12 +13,12 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation"
 )
 
 // ErrNoHolder means that no peer sent the document.
-var ErrNoHolder = fmt.Errorf("%w: no node that can be reached has it now", errdefs.ErrNotFound)
+var ErrNoHolder = fmt.Errorf("%w: no node that can be reached has it now", api.ErrNotFound)
 
 // Network sends a request to one peer and returns the response, whose size it limits by the type of request.
 type Network interface {
@@ -68,7 +68,7 @@ type Fetcher struct {
 // New returns a Fetcher that sends its requests over net.
 func New(net Network, peers Peers) Fetcher { return Fetcher{net: net, peers: peers} }
 
-// From requests the document from p. If p sends other bytes, From penalizes it and returns [errdefs.ErrMalformed].
+// From requests the document from p. If p sends other bytes, From penalizes it and returns [api.ErrMalformed].
 func (f Fetcher) From(ctx context.Context, p peer.ID, req Request) (Document, error) {
 	if req.Timeout > 0 {
 		var cancel context.CancelFunc
@@ -82,7 +82,7 @@ func (f Fetcher) From(ctx context.Context, p peer.ID, req Request) (Document, er
 	}
 	if !req.matches(b) {
 		f.peers.Penalize(p, req.Penalty)
-		return Document{}, fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, req.Digest)
+		return Document{}, fmt.Errorf("%w: the bytes are not %s", api.ErrMalformed, req.Digest)
 	}
 	if req.Reward {
 		f.peers.Reward(p, int64(len(b)), time.Since(start))

@@ -15,7 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -52,7 +52,7 @@ func (s *fakeSwarm) Request(ctx context.Context, p peer.ID, op string, body []by
 	s.mu.Unlock()
 	switch {
 	case op != "op" || string(body) != "body" || p == "empty":
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	case p == "corrupt":
 		return []byte("DOCUMENT"), nil
 	case p == "good", p == "slow" && retry.Sleep(ctx, slowDelay):
@@ -102,10 +102,10 @@ func TestFrom(t *testing.T) {
 		{"right size", "good", func(r *Request) { r.Size = &size }, nil, 0},
 		{"SHA-512", "good", func(r *Request) { r.Digest = digest.SHA512.FromString(content) }, nil, 0},
 		{"no timeout", "slow", func(r *Request) { r.Timeout = 0 }, nil, 0},
-		{"wrong size", "good", func(r *Request) { r.Size = &wrongSize }, errdefs.ErrMalformed, 0},
-		{"invalid digest", "good", func(r *Request) { r.Digest = "x" }, errdefs.ErrMalformed, 0},
-		{"wrong bytes", "corrupt", reward, errdefs.ErrMalformed, 0},
-		{"not found", "empty", reward, errdefs.ErrNotFound, 0},
+		{"wrong size", "good", func(r *Request) { r.Size = &wrongSize }, api.ErrMalformed, 0},
+		{"invalid digest", "good", func(r *Request) { r.Digest = "x" }, api.ErrMalformed, 0},
+		{"wrong bytes", "corrupt", reward, api.ErrMalformed, 0},
+		{"not found", "empty", reward, api.ErrNotFound, 0},
 		{"timeout", "silent", reward, context.DeadlineExceeded, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestFrom(t *testing.T) {
 					t.Errorf("From = %q, %v; want error %v", doc.Data, err, tt.err)
 				}
 				var want []reputation.Event
-				if errors.Is(tt.err, errdefs.ErrMalformed) {
+				if errors.Is(tt.err, api.ErrMalformed) {
 					want = append(want, req.Penalty)
 				}
 				if !slices.Equal(s.penalties, want) || s.rewarded != tt.rewarded {

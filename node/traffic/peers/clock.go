@@ -10,7 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Limits for querying peers' clocks.
@@ -18,17 +18,6 @@ const (
 	maxClockPeers = 16
 	clockTimeout  = 3 * time.Second
 )
-
-// ClockStatus compares this node's clock with those of its peers. Some of them may lie, but it takes
-// half of them to move the median.
-type ClockStatus struct {
-	Now   time.Time `json:"now"`   // the time on this node
-	Peers int       `json:"peers"` // number of peers that sent their time
-	// Ahead is how far this node's clock is ahead of the peers' median, in seconds.
-	Ahead float64 `json:"ahead"`
-	// Stepped is how far the clock was set forward since the node started, in seconds; negative: back.
-	Stepped float64 `json:"stepped"`
-}
 
 // clockBaseline holds the wall and monotonic clock readings at startup.
 type clockBaseline struct{ wall, monotonic time.Time }
@@ -45,7 +34,7 @@ func (t clockBaseline) drift(now time.Time) time.Duration {
 // HandleTime responds to a peer with this node's time, in Unix milliseconds.
 func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	if len(req) != 0 {
-		return nil, fmt.Errorf("%w: a time request must be empty", errdefs.ErrMalformed)
+		return nil, fmt.Errorf("%w: a time request must be empty", api.ErrMalformed)
 	}
 	return strconv.AppendInt(nil, ps.deps.Clock.Now().UnixMilli(), 10), nil
 }
@@ -53,18 +42,18 @@ func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, e
 // decodeTime parses an OpTime response: Unix milliseconds in decimal.
 func decodeTime(b []byte) (time.Time, error) {
 	if len(b) > 20 {
-		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", errdefs.ErrMalformed, len(b))
+		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", api.ErrMalformed, len(b))
 	}
 	ms, err := strconv.ParseInt(string(b), 10, 64)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return time.Time{}, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return time.UnixMilli(ms), nil
 }
 
 // Clock asks peers for their time.
-func (ps *Peers) Clock(ctx context.Context) (ClockStatus, error) {
-	s := ClockStatus{Now: ps.deps.Clock.Now(), Stepped: ps.baseline.drift(ps.deps.Clock.Now()).Seconds()}
+func (ps *Peers) Clock(ctx context.Context) (api.ClockStatus, error) {
+	s := api.ClockStatus{Now: ps.deps.Clock.Now(), Stepped: ps.baseline.drift(ps.deps.Clock.Now()).Seconds()}
 	if ps.deps.Net == nil {
 		return s, nil
 	}

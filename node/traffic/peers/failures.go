@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -69,7 +69,7 @@ func (f *Failures) RelayBudget() (first *sentinel.RelayBudgetError) {
 // Explain adds the holders' last errors to timeout. They become text, so that no peer can choose the exit code.
 func (f *Failures) Explain(timeout error) error {
 	if budget := f.RelayBudget(); budget != nil {
-		timeout = fmt.Errorf("%w: %w", errdefs.ErrTimeout, errdefs.WithRelayAdvice(budget))
+		timeout = fmt.Errorf("%w: %w", api.ErrTimeout, api.WithRelayAdvice(budget))
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // DecodeMessage decodes and validates a message. It ignores unknown fields, for compatibility between versions.
@@ -18,7 +18,7 @@ func DecodeMessage[M interface{ Validate() error }](b []byte) (M, error) {
 		err = m.Validate()
 	}
 	if err != nil {
-		return zero, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return zero, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	return m, nil
 }

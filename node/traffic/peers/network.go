@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Network is the part of the peer-to-peer host that services use.
@@ -49,33 +51,5 @@ func (p Pause) Active() bool { return p != nil && p() }
 // PeerInfo is a connected peer as the host sees it.
 type PeerInfo struct {
 	ID     peer.ID
-	Status PeerStatus
-}
-
-// PeerStatus is a peer that this node knows, with its reputation and the reasons for it.
-type PeerStatus struct {
-	ID        string   `json:"id"`
-	Addrs     []string `json:"addrs,omitempty"`
-	Connected bool     `json:"connected"`
-	// Name is the peer's host name. Only members of this node's site reveal it.
-	Name string `json:"name,omitempty"`
-	// Address is the IP:PORT of a direct connection to the peer, if there is one.
-	Address string `json:"address,omitempty"`
-	// Direction is "in" if the peer connected to this node, "out" if this node connected to it.
-	Direction string `json:"direction,omitempty"`
-	// Road is the connection's transport: "tcp", "quic", or "relay", which goes through a third node and is slow and
-	// limited.
-	Road    string `json:"road,omitempty"`
-	Near    bool   `json:"near,omitempty"`    // the peer is on this machine or its local network
-	Punched bool   `json:"punched,omitempty"` // the connection was made by NAT hole punching
-	// Site is set if the peer exchanges cached images with this node: "member" if it proved that it knows the
-	// site's secret, otherwise "neighbour".
-	Site      string  `json:"site,omitempty"`
-	LatencyMS float64 `json:"latency_ms,omitempty"`
-	BytesFrom int64   `json:"bytes_from,omitempty"` // verified bytes received from the peer in the last day
-	// BytesTo is the image traffic sent to the peer in the last day, since this node started.
-	BytesTo int64    `json:"bytes_to,omitempty"`
-	Agent   string   `json:"agent,omitempty"`
-	Score   float64  `json:"score"` // the peer's reputation: -1 worst, 0 unknown, 1 best
-	Reasons []string `json:"reasons,omitempty"`
+	Status api.PeerStatus
 }

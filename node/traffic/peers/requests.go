@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -80,8 +80,8 @@ func (ps *Peers) ObserveSwarm(from string, e swarmdefs.Event) {
 func (ps *Peers) PeerScore(p peer.ID) float64 { return ps.deps.Reputation.Score(PeerSubject(p)) }
 
 // Peers lists the connected and remembered peers, with their reputation scores and the reasons for them.
-func (ps *Peers) Peers(context.Context) ([]PeerStatus, error) {
-	var out []PeerStatus
+func (ps *Peers) Peers(context.Context) ([]api.PeerStatus, error) {
+	var out []api.PeerStatus
 	seen := map[string]bool{}
 	if ps.deps.Net != nil {
 		for _, p := range ps.deps.Net.PeerInfos() {
@@ -93,7 +93,7 @@ func (ps *Peers) Peers(context.Context) ([]PeerStatus, error) {
 	}
 	for _, s := range ps.deps.Reputation.Standings(reputation.Peer) {
 		if !seen[s.ID] {
-			out = append(out, PeerStatus{
+			out = append(out, api.PeerStatus{
 				ID:        s.ID,
 				Score:     s.Score,
 				Reasons:   s.Reasons,
@@ -111,10 +111,10 @@ func (ps *Peers) Peers(context.Context) ([]PeerStatus, error) {
 // Connect connects to a peer by multiaddr.
 func (ps *Peers) Connect(ctx context.Context, addr string) error {
 	if ps.deps.Net == nil {
-		return errdefs.ErrOffline
+		return api.ErrOffline
 	}
 	if _, err := peer.AddrInfoFromString(addr); err != nil {
-		return fmt.Errorf("%w: %q is not an address that ends in /p2p/ID: %w", errdefs.ErrBadRequest, addr, err)
+		return fmt.Errorf("%w: %q is not an address that ends in /p2p/ID: %w", api.ErrBadRequest, addr, err)
 	}
 	if err := ps.deps.Net.Connect(ctx, addr); err != nil {
 		return fmt.Errorf("connecting to %s: %w", addr, err)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -21,7 +21,7 @@ func (ps *Peers) RequestInfo(ctx context.Context, p peer.ID, ih metainfo.Infohas
 	}
 	if metainfo.InfohashOf(info) != ih {
 		ps.Penalize(p, reputation.BadPiece)
-		return nil, fmt.Errorf("%w: an info dict of another torrent", errdefs.ErrMalformed)
+		return nil, fmt.Errorf("%w: an info dict of another torrent", api.ErrMalformed)
 	}
 	return info, nil
 }

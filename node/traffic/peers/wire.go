@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -182,10 +182,10 @@ func DecodeStrict(b []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(v); err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if !bytes.Equal(Encode(v), b) {
-		return fmt.Errorf("%w: the JSON is not canonical", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the JSON is not canonical", api.ErrMalformed)
 	}
 	return nil
 }
@@ -208,13 +208,13 @@ func DecodeReleases(b []byte) ([]*ledger.Proved, error) {
 		return nil, err
 	}
 	if len(a.Releases) > MaxReleases {
-		return nil, fmt.Errorf("%w: %d releases in one answer", errdefs.ErrMalformed, len(a.Releases))
+		return nil, fmt.Errorf("%w: %d releases in one answer", api.ErrMalformed, len(a.Releases))
 	}
 	out := make([]*ledger.Proved, 0, len(a.Releases))
 	for _, raw := range a.Releases {
 		p, err := ledger.DecodeProved(raw)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 		out = append(out, p)
 	}
@@ -228,16 +228,16 @@ func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
 		return nil, err
 	}
 	if len(a.Authors) > MaxFrozen {
-		return nil, fmt.Errorf("%w: %d authors in one answer", errdefs.ErrMalformed, len(a.Authors))
+		return nil, fmt.Errorf("%w: %d authors in one answer", api.ErrMalformed, len(a.Authors))
 	}
 	out := make([]ledger.AuthorID, len(a.Authors))
 	for i, s := range a.Authors {
 		id, err := ledger.ParseAuthorID(s)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 		}
 		if s <= after {
-			return nil, fmt.Errorf("%w: authors out of order", errdefs.ErrMalformed)
+			return nil, fmt.Errorf("%w: authors out of order", api.ErrMalformed)
 		}
 		out[i], after = id, s
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
@@ -35,7 +35,7 @@ func TestDecodersRefuse(t *testing.T) {
 		{"frozen: too many", frozenErr, `{"authors":[` + strings.Repeat(`"x",`, MaxFrozen) + `"x"]}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if err := c.decode([]byte(c.in)); !errors.Is(err, errdefs.ErrMalformed) {
+			if err := c.decode([]byte(c.in)); !errors.Is(err, api.ErrMalformed) {
 				t.Errorf("got %v, want ErrGarbage", err)
 			}
 		})
@@ -99,7 +99,7 @@ func FuzzSpelling(f *testing.F) {
 			if err == nil && !bytes.Equal(Encode(v), b) {
 				t.Errorf("%T takes %q and spells it %q", v, b, Encode(v))
 			}
-			if err != nil && !errors.Is(err, errdefs.ErrMalformed) {
+			if err != nil && !errors.Is(err, api.ErrMalformed) {
 				t.Errorf("%T: %v is not ErrGarbage", v, err)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -68,7 +69,7 @@ func TestEachPullIsARow(t *testing.T) {
 	if again := p.pulls("10.0.0.1:3", "1", "a"); again == one || again.Name != aRepo+":1" {
 		t.Errorf("pulled again, it is %+v", again.PullRecord)
 	}
-	list, err := (&Transfers{PullList: p}).Pulls(t.Context(), PullsRequest{})
+	list, err := (&Transfers{PullList: p}).Pulls(t.Context(), api.PullsRequest{})
 	if err != nil || len(list) != 4 {
 		t.Errorf("the list is %+v, %v", list, err)
 	}
@@ -81,28 +82,28 @@ func TestAbortedPull(t *testing.T) {
 	o := p.pulls("10.0.0.1:1", "1", "a")
 	client, _ := p.opens(t, "10.0.0.1:1", "layer")
 	load := p.BeginTransfer(aRepo, o)
-	if o.State != PullRunning {
+	if o.State != api.PullRunning {
 		t.Errorf("while its client reads it is %s", o.State)
 	}
 	client.Finish(false, nil)
 	load.AddBytes(Sources{Upstream: 5})
 	load.End("", nil)
-	if r := o.record(c.now()); r.State != PullFailed || r.Why != "the client left before it had everything" {
+	if r := o.record(c.now()); r.State != api.PullFailed || r.Why != "the client left before it had everything" {
 		t.Errorf("broken off, it is %+v", r)
 	}
 	client, _ = p.opens(t, "10.0.0.1:2", "layer")
 	client.Finish(true, nil)
-	if r := o.record(c.now()); r.State != PullDone || r.Why != "" {
+	if r := o.record(c.now()); r.State != api.PullDone || r.Why != "" {
 		t.Errorf("gone on with, it is %+v", r)
 	}
 	client, _ = p.opens(t, "10.0.0.1:2", "other")
 	client.Finish(false, errors.New("the registry is away"))
-	if r := o.record(c.now()); r.State != PullFailed || r.Why != "the registry is away" {
+	if r := o.record(c.now()); r.State != api.PullFailed || r.Why != "the registry is away" {
 		t.Errorf("refused a layer, it is %+v", r)
 	}
 	left := p.Begin(PullRequest{Target: aRepo + ":2", Client: "docker"}, aRepo)
 	p.SetResolved(left, Pulled{}, context.Canceled)
-	if left.State != PullFailed || left.Why != clientLeft {
+	if left.State != api.PullFailed || left.Why != clientLeft {
 		t.Errorf("left before an answer, it is %+v", left.PullRecord)
 	}
 }
@@ -146,7 +147,7 @@ func TestWhyAPullWasSlow(t *testing.T) {
 	one()
 	c.passes(10 * time.Second)
 	first.AddBytes(Sources{Upstream: 8e6})
-	if r := o.record(c.now()); r.State != PullRunning || r.Registry != 20 || r.Seconds != 32 {
+	if r := o.record(c.now()); r.State != api.PullRunning || r.Registry != 20 || r.Seconds != 32 {
 		t.Errorf("while it runs it is %+v", r)
 	}
 	two()
@@ -155,7 +156,7 @@ func TestWhyAPullWasSlow(t *testing.T) {
 	first.End("", nil)
 	second.End("small blobs come from the registry", nil)
 	const want = "the registry gave 400 kB/s; 12 s in a queue; waited 8 s for a neighbour; small blobs come from the registry"
-	if r := o.record(c.now()); r.Why != want || r.Queue != 12 || r.Silence != 8 || r.State != PullDone {
+	if r := o.record(c.now()); r.Why != want || r.Queue != 12 || r.Silence != 8 || r.State != api.PullDone {
 		t.Errorf("it says %+v, not %q", r, want)
 	}
 	quick := p.pulls("10.0.0.3:1", "1", "a")
@@ -208,7 +209,7 @@ func TestPickByBlobChecksEachImageOnce(t *testing.T) {
 		}
 		var pulls []*TrackedPull
 		for _, d := range tt.images {
-			pulls = append(pulls, &TrackedPull{PullRecord: PullRecord{Digest: string(d)}})
+			pulls = append(pulls, &TrackedPull{PullRecord: api.PullRecord{Digest: string(d)}})
 		}
 		if got := slices.Index(pulls, p.pickByBlob(pulls, "b/layer")); got != tt.want || checked != tt.checked {
 			t.Errorf("%s: picked %d after checking %q, want %d after %q", tt.images, got, checked, tt.want, tt.checked)
@@ -224,10 +225,10 @@ func TestPullInOpenRanges(t *testing.T) {
 		state string
 		bytes int64
 	}{
-		"in order":       {[][2]int64{{0, 45}, {40, 90}, {80, size}}, PullDone, size},
-		"last first":     {[][2]int64{{80, size}, {0, 45}, {40, 90}}, PullDone, size},
-		"a part missing": {[][2]int64{{80, size}, {0, 45}}, PullFailed, 65},
-		"only the end":   {[][2]int64{{80, size}}, PullDone, 20},
+		"in order":       {[][2]int64{{0, 45}, {40, 90}, {80, size}}, api.PullDone, size},
+		"last first":     {[][2]int64{{80, size}, {0, 45}, {40, 90}}, api.PullDone, size},
+		"a part missing": {[][2]int64{{80, size}, {0, 45}}, api.PullFailed, 65},
+		"only the end":   {[][2]int64{{80, size}}, api.PullDone, 20},
 	} {
 		c, p := newList()
 		o := p.pulls("10.0.0.1:1", "1", "a")

@@ -12,7 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
@@ -137,7 +137,7 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 		offset += c.blob.size
 	}
 	if offset < 0 {
-		return 0, fmt.Errorf("%w: seeking before the first byte", errdefs.ErrBadRequest)
+		return 0, fmt.Errorf("%w: seeking before the first byte", api.ErrBadRequest)
 	}
 	c.off = offset
 	return offset, nil

@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -37,7 +37,7 @@ func (t *Transfers) listingOf(d digest.Digest) (listing, bool) {
 		return l, true
 	}
 	doc, err := t.document(d)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		return l, false
 	}
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -37,7 +38,7 @@ const (
 // A Use is what the node knows about the use of a name.
 type Use struct {
 	State UseState `json:"state"`
-	// Bypass is the kind of the [PullCause] with which the last request failed. The engine then asks the registry.
+	// Bypass is the kind of the [api.PullCause] with which the last request failed. The engine then asks the registry.
 	Bypass string `json:"bypass,omitempty"`
 	// Platforms are those that clients have pulled of the image PlatformsOf, the latest last.
 	Platforms   []string      `json:"platforms,omitempty"`
@@ -161,7 +162,7 @@ func (p *PullList) RecordBypass(req PullRequest, repo string, err error) {
 	kind := kindOf(err)
 	p.recent.changeName(req.Target, func(img *RecentImage) {
 		switch {
-		case kind != CauseNotFound:
+		case kind != api.CauseNotFound:
 			img.At, img.Use.State, img.Use.Bypass = p.now().UTC(), NamePulled, kind
 		case img.Use.Bypass != "" && img.Digest == "":
 			img.Use = Use{State: nameUnused}

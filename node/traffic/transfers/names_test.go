@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestBypassedNames(t *testing.T) {
@@ -20,11 +20,11 @@ func TestBypassedNames(t *testing.T) {
 		errs []error
 		want string
 	}{
-		"denied":                    {head, []error{upstream.ErrDenied}, CauseDenied},
-		"missing after a challenge": {head, []error{upstream.ErrDenied, upstream.ErrNotFound}, ""},
+		"denied":                    {head, []error{api.ErrRegistryDenied}, api.CauseDenied},
+		"missing after a challenge": {head, []error{api.ErrRegistryDenied, api.ErrRegistryNotFound}, ""},
 		"plain HTTP":                {head, []error{tls.RecordHeaderError{}}, CauseCertificate},
-		"a part of the image":       {part, []error{upstream.ErrDenied}, ""},
-		"a look":                    {PullRequest{Target: head.Target, Client: "skopeo/1"}, []error{upstream.ErrDenied}, ""},
+		"a part of the image":       {part, []error{api.ErrRegistryDenied}, ""},
+		"a look":                    {PullRequest{Target: head.Target, Client: "skopeo/1"}, []error{api.ErrRegistryDenied}, ""},
 	} {
 		p, got := newPullList(time.Now, nil), ""
 		for _, err := range c.errs {

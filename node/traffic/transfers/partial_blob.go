@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 )
 
@@ -29,7 +30,7 @@ type PartialBlob struct {
 	readers   map[*partialReader]blobfetch.Set // what each reader still wants; empty before its first read
 	urgent    []*urgentReader                  // oldest first
 	newReader chan struct{}                    // receives a value when a reader wants a new range
-	last      Progress                         // the download's latest progress
+	last      api.Progress                     // the download's latest progress
 }
 
 // attempts tracks the restarts of a blob's download after it received wrong data.
@@ -123,14 +124,14 @@ func (b *PartialBlob) State() (readable int64, attempt int, changed <-chan struc
 }
 
 // SetProgress records the progress of the blob's download.
-func (b *PartialBlob) SetProgress(p Progress) {
+func (b *PartialBlob) SetProgress(p api.Progress) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.last = p
 }
 
 // Progress returns the last value passed to SetProgress, if any.
-func (b *PartialBlob) Progress() (p Progress, ok bool) {
+func (b *PartialBlob) Progress() (p api.Progress, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.last, b.last.Step != ""

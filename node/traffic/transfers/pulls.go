@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lru"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -24,49 +24,9 @@ const (
 	maxReasonLen   = 400 // maximum length of a pull's explanation, in bytes
 )
 
-// States of a PullRecord.
-const (
-	PullRunning = "running"
-	PullDone    = "done"
-	PullFailed  = "failed"
-)
-
-// PullRecord is one pull by a client of the registry, with the sources of its bytes.
-type PullRecord struct {
-	ID        uint64    `json:"id"`
-	Started   time.Time `json:"started"`
-	Name      string    `json:"name"` // the image name that the client requested
-	Digest    string    `json:"digest,omitempty"`
-	Client    string    `json:"client,omitempty"` // user agent
-	State     string    `json:"state"`            // running, done, failed
-	FromPeers int64     `json:"bytes_from_peers"`
-	// FromNeighbours is how many of the bytes from peers came from nodes on the local network or in the same site.
-	FromNeighbours int64   `json:"bytes_from_neighbours"`
-	FromUpstream   int64   `json:"bytes_from_upstream"`
-	FromDisk       int64   `json:"bytes_from_disk"`
-	Seconds        float64 `json:"seconds"` // from the first request to the last byte
-	Why            string  `json:"why,omitempty"`
-	// Cause is set if the pull failed.
-	Cause PullCause `json:"cause,omitzero"`
-	PullTimes
-	Member string `json:"member,omitempty"` // the node that served the pull; set in site-wide lists
-	// Done of Total bytes have reached the client, of the blobs that it has asked for so far. Only lists of running
-	// pulls have these and the rate.
-	Done  int64 `json:"bytes_done,omitempty"`
-	Total int64 `json:"bytes_total,omitempty"`
-	Rate  int64 `json:"bytes_per_second,omitempty"` // over the last few seconds
-}
-
-// PullsRequest selects entries from the list of pulls.
-type PullsRequest struct {
-	Limit   int    `json:"limit,omitempty"`   // maximum number of pulls to list; 0 means 20, at most 1000
-	After   uint64 `json:"after,omitempty"`   // only pulls with a higher ID
-	Running bool   `json:"running,omitempty"` // only running pulls, with their progress
-}
-
 // TrackedPull is an entry of a PullList: a PullRecord and the pull's live state.
 type TrackedPull struct {
-	PullRecord
+	api.PullRecord
 	repo     string // the pulled repository, as HOST/REPO or AUTHOR-ID/REPO
 	registry string // RegistryOf(repo), which is too slow for each step of a download
 	Active   int    // downloads in progress
@@ -163,8 +123,8 @@ func (p *PullList) RestartIfChanged(o *TrackedPull, req PullRequest, repo string
 
 // add puts a pull on the list. The caller holds mu.
 func (p *PullList) add(req PullRequest, repo string, now time.Time) *TrackedPull {
-	o := &TrackedPull{repo: repo, registry: RegistryOf(repo), last: now, PullRecord: PullRecord{
-		ID: p.nextID, Started: now, Name: truncate(req.Target, 600), Client: truncate(req.Client, 200), State: PullRunning,
+	o := &TrackedPull{repo: repo, registry: RegistryOf(repo), last: now, PullRecord: api.PullRecord{
+		ID: p.nextID, Started: now, Name: truncate(req.Target, 600), Client: truncate(req.Client, 200), State: api.PullRunning,
 	}, machine: clientOf(req.Client, req.From).machine, remoteAddr: req.From}
 	if e, _ := p.unattributed.Peek(repo); now.Sub(e.at) <= samePullWindow {
 		o.addBytes(e.Sources)
@@ -198,11 +158,11 @@ func (p *PullList) Update(o *TrackedPull, f func(*TrackedPull)) {
 	o.Why = truncate(o.Why, maxReasonLen)
 	switch {
 	case o.Failed, o.progress.isAborted():
-		o.State = PullFailed
+		o.State = api.PullFailed
 	case o.Active > 0, o.progress.requests > 0:
-		o.State = PullRunning
+		o.State = api.PullRunning
 	default:
-		o.State = PullDone
+		o.State = api.PullDone
 	}
 	p.dirty[o.ID] = true
 	p.count(o)
@@ -256,7 +216,7 @@ func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 			return
 		}
 		if o.Failed {
-			o.Failed, o.Cause = false, PullCause{}
+			o.Failed, o.Cause = false, api.PullCause{}
 		}
 		if o.Digest == "" {
 			o.Digest = got.Root.Digest.String()
@@ -307,10 +267,10 @@ func (p *PullList) IsPulling(root digest.Digest) bool {
 }
 
 // Pulls lists what clients pulled, the newest first.
-func (t *Transfers) Pulls(_ context.Context, req PullsRequest) ([]PullRecord, error) {
+func (t *Transfers) Pulls(_ context.Context, req api.PullsRequest) ([]api.PullRecord, error) {
 	limit := req.Limit
 	if limit < 0 {
-		return nil, fmt.Errorf("%w: limit must not be negative", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: limit must not be negative", api.ErrBadRequest)
 	}
 	if limit == 0 {
 		limit = 20
@@ -318,12 +278,12 @@ func (t *Transfers) Pulls(_ context.Context, req PullsRequest) ([]PullRecord, er
 	p := t.PullList
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	out, now := []PullRecord{}, p.now()
+	out, now := []api.PullRecord{}, p.now()
 	for i := len(p.list) - 1; i >= 0 && len(out) < limit && p.list[i].ID > req.After; i-- {
 		switch o := p.list[i]; {
 		case !req.Running:
 			out = append(out, o.record(now))
-		case o.State == PullRunning:
+		case o.State == api.PullRunning:
 			out = append(out, o.liveRecord(now))
 		}
 	}

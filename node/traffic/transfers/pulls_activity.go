@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // An Activity sums up what clients have done with one image.
@@ -22,12 +24,12 @@ func (p *PullList) ActivityOf(agent, repo string, documents []digest.Digest, sin
 	defer p.mu.Unlock()
 	a, agent := Activity{Read: map[digest.Digest]bool{}}, clientOf(agent, "").agent
 	for _, o := range p.list {
-		if o.repo != repo || o.Client != agent || (o.State != PullRunning && o.last.Before(since)) ||
+		if o.repo != repo || o.Client != agent || (o.State != api.PullRunning && o.last.Before(since)) ||
 			!slices.Contains(documents, digest.Digest(o.Digest)) {
 			continue
 		}
-		a.Last, a.IsRunning = later(a.Last, o.last), a.IsRunning || o.State == PullRunning
-		a.HasFailed = o.State == PullFailed
+		a.Last, a.IsRunning = later(a.Last, o.last), a.IsRunning || o.State == api.PullRunning
+		a.HasFailed = o.State == api.PullFailed
 		for d := range o.progress.blobs {
 			a.Read[d] = true
 		}

@@ -8,20 +8,11 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/login"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
-
-// A PullCause says why a pull failed.
-type PullCause struct {
-	// Kind is blocked, certificate, credential_helper, damaged, denied, disk, errors, left, limited, not_found,
-	// unknown_host, unreachable or other.
-	Kind string `json:"kind"`
-	Host string `json:"host,omitempty"` // the registry, mirror, token server or storage that failed
-	Text string `json:"text"`
-}
 
 // The kinds of a PullCause.
 const (
@@ -29,24 +20,20 @@ const (
 	CauseCertificate = "certificate"
 	CauseHelper      = "credential_helper"
 	CauseDamaged     = "damaged"
-	CauseDenied      = "denied" // also how registries answer a mistyped name
 	CauseDisk        = "disk"
 	CauseErrors      = "errors"
-	CauseLeft        = "left"
 	CauseLimited     = "limited"
-	CauseNotFound    = "not_found"
 	CauseUnknownHost = "unknown_host"
 	CauseUnreachable = "unreachable"
-	CauseOther       = "other" // such as the user's own rules
 )
 
 // CauseOf classifies err, which has ended a pull from the given registry.
-func CauseOf(registry string, err error) PullCause {
-	c := PullCause{Kind: kindOf(err), Text: truncate(err.Error(), maxReasonLen)}
+func CauseOf(registry string, err error) api.PullCause {
+	c := api.PullCause{Kind: kindOf(err), Text: truncate(err.Error(), maxReasonLen)}
 	switch c.Kind {
-	case CauseLeft:
+	case api.CauseLeft:
 		c.Text = clientLeft
-	case CauseDamaged, CauseDisk, CauseOther:
+	case CauseDamaged, CauseDisk, api.CauseOther:
 	default:
 		if registry != ReleasedLabel {
 			c.Host = cmp.Or(response.HostOf(err).Host, registry)
@@ -62,10 +49,10 @@ func kindOf(err error) string {
 	isPage := res.Form == response.Page && res.Status != http.StatusPreconditionFailed
 	switch {
 	case errors.Is(err, context.Canceled):
-		return CauseLeft
-	case errdefs.IsFull(err):
+		return api.CauseLeft
+	case api.IsFull(err):
 		return CauseDisk
-	case errors.Is(err, errdefs.ErrDamaged):
+	case errors.Is(err, api.ErrDamaged):
 		return CauseDamaged
 	case errors.Is(err, login.ErrHelperFailed):
 		return CauseHelper
@@ -73,35 +60,26 @@ func kindOf(err error) string {
 		return CauseCertificate
 	case lookup != nil && lookup.IsNotFound:
 		return CauseUnknownHost
-	case errors.Is(err, upstream.ErrRateLimited):
+	case errors.Is(err, api.ErrRegistryRateLimited):
 		return CauseLimited
-	case errors.Is(err, upstream.ErrPrivateAddress), errors.Is(err, upstream.ErrDenied) && (isStorage || isPage):
+	case errors.Is(err, api.ErrPrivateAddress), errors.Is(err, api.ErrRegistryDenied) && (isStorage || isPage):
 		return CauseBlocked
-	case errors.Is(err, upstream.ErrDenied), errors.Is(err, errdefs.ErrUpstreamDenied):
-		return CauseDenied
-	case !isStorage && (errors.Is(err, upstream.ErrNotFound) || errors.Is(err, errdefs.ErrNotFound)):
-		return CauseNotFound
-	case upstream.IsAway(err) && errors.Is(err, errdefs.ErrUpstream):
+	case errors.Is(err, api.ErrRegistryDenied), errors.Is(err, api.ErrUpstreamDenied):
+		return api.CauseDenied
+	case !isStorage && (errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, api.ErrNotFound)):
+		return api.CauseNotFound
+	case upstream.IsAway(err) && errors.Is(err, api.ErrUpstream):
 		return CauseUnreachable
-	case res.Status != 0, errors.Is(err, errdefs.ErrUpstream), errors.Is(err, upstream.ErrUnreachable):
+	case res.Status != 0, errors.Is(err, api.ErrUpstream), errors.Is(err, api.ErrRegistryUnreachable):
 		return CauseErrors
 	}
-	return CauseOther
-}
-
-// IsFault reports whether the node or its way to the registry has failed, rather than the request being wrong.
-func (c PullCause) IsFault() bool {
-	switch c.Kind {
-	case "", CauseDenied, CauseLeft, CauseNotFound, CauseOther:
-		return false
-	}
-	return true
+	return api.CauseOther
 }
 
 // NoteHoldUp says why a pull makes no progress. If its client then gives up, that is the cause.
 func (o *TrackedPull) NoteHoldUp(why string) {
 	if !o.Cause.IsFault() {
-		o.Cause = PullCause{Kind: CauseOther, Text: truncate(why, maxReasonLen)}
+		o.Cause = api.PullCause{Kind: api.CauseOther, Text: truncate(why, maxReasonLen)}
 	}
 	o.AddReason(why)
 }

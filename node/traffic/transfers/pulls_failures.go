@@ -3,6 +3,8 @@ package transfers
 import (
 	"slices"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // failureWindow is how long a failed pull counts, unless a later one succeeds.
@@ -25,10 +27,10 @@ func (p *PullList) Failures() (all []Failure) {
 			continue
 		}
 		f := Failure{Registry: o.registry, Kind: o.Cause.Kind, Host: o.Cause.Host}
-		if o.State == PullDone && o.wantsContent {
+		if o.State == api.PullDone && o.wantsContent {
 			names[o.Name], registries[f.Registry] = true, registries[f.Registry] || o.FromUpstream > 0
 		}
-		if o.State != PullFailed || !o.Cause.IsFault() || names[o.Name] || registries[f.Registry] {
+		if o.State != api.PullFailed || !o.Cause.IsFault() || names[o.Name] || registries[f.Registry] {
 			continue
 		}
 		i := slices.IndexFunc(all, func(g Failure) bool {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // PullDurationBuckets returns the upper bounds, in seconds, of the pull duration histogram.
@@ -20,7 +22,7 @@ type PullOutcomes struct {
 }
 
 func newPullOutcomes() PullOutcomes {
-	e := PullOutcomes{ByState: map[string]uint64{PullDone: 0, PullFailed: 0}, Buckets: map[float64]uint64{}}
+	e := PullOutcomes{ByState: map[string]uint64{api.PullDone: 0, api.PullFailed: 0}, Buckets: map[float64]uint64{}}
 	for _, bound := range PullDurationBuckets() {
 		e.Buckets[bound] = 0
 	}
@@ -28,9 +30,9 @@ func newPullOutcomes() PullOutcomes {
 }
 
 // add counts an ended pull. Failed pulls are left out of the durations.
-func (e *PullOutcomes) add(r PullRecord) {
+func (e *PullOutcomes) add(r api.PullRecord) {
 	e.ByState[r.State]++
-	if r.State != PullDone {
+	if r.State != api.PullDone {
 		return
 	}
 	e.Seconds += r.Seconds
@@ -44,7 +46,7 @@ func (e *PullOutcomes) add(r PullRecord) {
 // countEnded adds the pulls that have ended by now to the PullOutcomes metrics, each once. The caller holds mu.
 func (p *PullList) countEnded(now time.Time) {
 	for _, o := range p.list {
-		if o.outcomeCounted || o.restored || o.Client == SelfClient || o.State == PullRunning || o.isOpen(now) {
+		if o.outcomeCounted || o.restored || o.Client == SelfClient || o.State == api.PullRunning || o.isOpen(now) {
 			continue
 		}
 		o.outcomeCounted = true

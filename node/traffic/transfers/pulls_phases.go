@@ -16,16 +16,6 @@ const (
 	numPhases
 )
 
-// PullTimes holds the durations of a pull's phases, in seconds. Phases may overlap.
-type PullTimes struct {
-	Answer     float64 `json:"answer_seconds,omitzero"`         // resolving the name to a digest
-	Queue      float64 `json:"queue_seconds,omitzero"`          // waiting for other transfers from the registry
-	Silence    float64 `json:"neighbour_wait_seconds,omitzero"` // waiting for neighbours that sent nothing
-	Registry   float64 `json:"registry_seconds,omitzero"`       // downloading from the upstream registry
-	Neighbours float64 `json:"neighbour_seconds,omitzero"`      // downloading from neighbours
-	Peers      float64 `json:"peer_seconds,omitzero"`           // downloading from other peers
-}
-
 // span is a time interval.
 type span struct{ from, to time.Time }
 

@@ -3,6 +3,7 @@ package transfers
 import (
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 )
 
@@ -42,7 +43,7 @@ func (b *blobProgress) received() (ended, all int64) {
 }
 
 // liveRecord returns the record of a running pull, with its progress and rate. The caller holds mu.
-func (o *TrackedPull) liveRecord(now time.Time) PullRecord {
+func (o *TrackedPull) liveRecord(now time.Time) api.PullRecord {
 	r := o.record(now)
 	var streamed, sendingStored int64
 	for _, b := range o.progress.blobs {
@@ -75,7 +76,7 @@ func (p *PullList) sampleProgress() {
 	defer p.mu.Unlock()
 	now := p.now()
 	for _, o := range p.list {
-		if o.State != PullRunning {
+		if o.State != api.PullRunning {
 			continue
 		}
 		sample := progressSample{at: now}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -46,7 +47,7 @@ func TestRunningPullsShowProgress(t *testing.T) {
 		step.do()
 		d.now = d.now.Add(time.Second)
 		list.sampleProgress()
-		running, err := (&Transfers{PullList: list}).Pulls(t.Context(), PullsRequest{Running: true})
+		running, err := (&Transfers{PullList: list}).Pulls(t.Context(), api.PullsRequest{Running: true})
 		var got progress
 		for _, r := range running {
 			got = progress{r.Done, r.Total, r.FromDisk, r.Rate}

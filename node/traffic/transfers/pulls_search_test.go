@@ -5,13 +5,15 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestSearchForBlobIsBounded(t *testing.T) {
 	t.Parallel()
 	var all []*TrackedPull
 	for i := range MaxPulls {
-		all = append(all, &TrackedPull{PullRecord: PullRecord{Digest: fmt.Sprint(i)}})
+		all = append(all, &TrackedPull{PullRecord: api.PullRecord{Digest: fmt.Sprint(i)}})
 	}
 	for blob, want := range map[digest.Digest]string{"0": "0", "63": "63", "unlisted": "0"} {
 		checks := 0

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -20,26 +21,26 @@ const (
 )
 
 // record returns o's PullRecord for display, with phase times and the causes of slowness. The caller holds mu.
-func (o *TrackedPull) record(now time.Time) PullRecord {
+func (o *TrackedPull) record(now time.Time) api.PullRecord {
 	r := o.PullRecord
 	if o.restored { // the saved record is already complete
 		return r
 	}
 	of := func(on int) float64 { return o.phases[on].seconds(now) }
-	r.PullTimes = PullTimes{of(PhaseResolve), of(PhaseQueue), of(PhaseIdle), of(PhaseRegistry), of(PhaseNeighbours),
+	r.PullTimes = api.PullTimes{of(PhaseResolve), of(PhaseQueue), of(PhaseIdle), of(PhaseRegistry), of(PhaseNeighbours),
 		of(PhasePeers)}
-	if r.State == PullRunning {
+	if r.State == api.PullRunning {
 		r.Seconds = max(r.Seconds, now.Sub(r.Started).Seconds())
 	}
-	why := r.slowReason()
+	why := slowReasonOf(&r)
 	switch {
-	case r.State != PullFailed:
-		r.Cause = PullCause{}
+	case r.State != api.PullFailed:
+		r.Cause = api.PullCause{}
 	case r.Cause.Kind != "":
 	case o.progress.isAborted():
-		r.Cause = PullCause{Kind: CauseLeft, Text: "the client left before it had everything"}
+		r.Cause = api.PullCause{Kind: api.CauseLeft, Text: "the client left before it had everything"}
 	default:
-		r.Cause = PullCause{Kind: CauseOther, Text: r.Why}
+		r.Cause = api.PullCause{Kind: api.CauseOther, Text: r.Why}
 	}
 	if r.Cause.Text != "" { // it comes first, so that it is never cut off
 		why = slices.Insert(why, 0, r.Cause.Text)
@@ -52,8 +53,8 @@ func (o *TrackedPull) record(now time.Time) PullRecord {
 	return r
 }
 
-// slowReason reports what a slow pull spent most of its time on.
-func (r *PullRecord) slowReason() (why []string) {
+// slowReasonOf reports what a slow pull spent most of its time on.
+func slowReasonOf(r *api.PullRecord) (why []string) {
 	type cause struct {
 		seconds float64
 		text    string

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -43,12 +44,12 @@ func (t *Transfers) loadPulls() error {
 
 // restoredPull converts a record saved before a restart to a TrackedPull. A client's later requests can join that pull
 // only if the image is from another registry. For other images, the saved name does not identify the repository.
-func restoredPull(r PullRecord) *TrackedPull {
+func restoredPull(r api.PullRecord) *TrackedPull {
 	o := &TrackedPull{
 		PullRecord:      r,
 		restored:        true,
 		last:            r.Started,
-		Failed:          r.State == PullFailed,
+		Failed:          r.State == api.PullFailed,
 		upstreamCounted: r.FromUpstream > 0,
 	}
 	if ref, err := upstream.ParseRef(r.Name); err == nil {
@@ -62,8 +63,8 @@ func restoredPull(r PullRecord) *TrackedPull {
 }
 
 // DecodePull parses a stored PullRecord.
-func DecodePull(b []byte) (PullRecord, error) {
-	var r PullRecord
+func DecodePull(b []byte) (api.PullRecord, error) {
+	var r api.PullRecord
 	if err := json.Unmarshal(b, &r); err != nil {
 		return r, err
 	}
@@ -111,9 +112,9 @@ func (t *Transfers) FlushPulls() {
 	p := t.PullList
 	p.mu.Lock()
 	now := p.now()
-	var changed []PullRecord
+	var changed []api.PullRecord
 	for _, o := range p.list {
-		if p.dirty[o.ID] && o.State != PullRunning {
+		if p.dirty[o.ID] && o.State != api.PullRunning {
 			changed = append(changed, o.record(now))
 			delete(p.dirty, o.ID)
 		}

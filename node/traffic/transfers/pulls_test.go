@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/image"
-
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
 )
 
 // A download counts for the pull that started it. Bytes fetched for a HEAD request count for the pull that follows.
@@ -26,11 +26,11 @@ func TestPullByteAttribution(t *testing.T) {
 	second := p.Begin(PullRequest{Target: repo + ":1", Client: "b"}, repo)
 	load.AddBytes(Sources{Neighbours: 100, Peers: 20})
 	load.AddBytes(Sources{Upstream: 5})
-	if first.State != PullRunning {
+	if first.State != api.PullRunning {
 		t.Errorf("while a transfer is under way it is %s", first.State)
 	}
 	load.End("why", nil)
-	if first.FromPeers != 120 || first.FromNeighbours != 100 || first.FromUpstream != 12 || first.State != PullDone || first.Why != "why" {
+	if first.FromPeers != 120 || first.FromNeighbours != 100 || first.FromUpstream != 12 || first.State != api.PullDone || first.Why != "why" {
 		t.Errorf("the first pull is %+v", first.PullRecord)
 	}
 	if second.FromPeers+second.FromUpstream != 0 || second.Active != 0 {
@@ -52,7 +52,7 @@ func TestPullByteAttribution(t *testing.T) {
 	own := p.Begin(PullRequest{Target: repo + ":1", Client: SelfClient}, repo)
 	p.SetResolved(own, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
 	f, err := book.Today()
-	if want := (PullFigures{Pulls: 1, Asked: 1, FromPeers: 120, FromNeighbours: 100, FromUpstream: 22}); err != nil || f != want {
+	if want := (api.PullFigures{Pulls: 1, Asked: 1, FromPeers: 120, FromNeighbours: 100, FromUpstream: 22}); err != nil || f != want {
 		t.Errorf("counted are %+v, %v, not %+v", f, err, want)
 	}
 }
@@ -93,7 +93,7 @@ func TestDailyStatsMatchPulls(t *testing.T) {
 	for _, o := range p.list {
 		days[dayOf(o.Started)] += o.FromPeers
 	}
-	rows, err := book.Savings(t.Context(), FiguresRequest{Daily: true})
+	rows, err := book.Savings(t.Context(), api.FiguresRequest{Daily: true})
 	counted := map[string]int64{}
 	for _, r := range rows {
 		counted[r.Day] += r.FromPeers
@@ -102,7 +102,7 @@ func TestDailyStatsMatchPulls(t *testing.T) {
 	if err != nil || !maps.Equal(days, want) || !maps.Equal(counted, want) {
 		t.Errorf("the pulls have %v, and the days %v (%v), not %v", days, counted, err, want)
 	}
-	if sum, err := book.Savings(t.Context(), FiguresRequest{}); err != nil || len(sum) != 2 || sum[0].Pulls+sum[1].Pulls != 3 {
+	if sum, err := book.Savings(t.Context(), api.FiguresRequest{}); err != nil || len(sum) != 2 || sum[0].Pulls+sum[1].Pulls != 3 {
 		t.Errorf("in all it is %+v, %v", sum, err)
 	}
 	if old.FromNeighbours != 22 {

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const (
@@ -146,7 +147,7 @@ func (r *recentImages) write(tx kv.Txn, keys []string) error {
 // image returns the image of a pull, and whether a client got it or is still getting it.
 func (o *TrackedPull) image() (RecentImage, bool) {
 	img := RecentImage{Name: o.Name, Digest: digest.Digest(o.Digest), At: o.Started}
-	return img, o.State != PullFailed && o.Client != SelfClient && o.Digest != ""
+	return img, o.State != api.PullFailed && o.Client != SelfClient && o.Digest != ""
 }
 
 // RecordFetch adds a fetched image to the result of [PullList.Recent].
@@ -159,7 +160,7 @@ func (p *PullList) Recent() []RecentImage {
 	p.mu.Lock()
 	all := p.recent.snapshot()
 	for _, o := range p.list {
-		if img, ok := o.image(); ok && o.State == PullDone && !img.At.Before(all[img.key()].At) {
+		if img, ok := o.image(); ok && o.State == api.PullDone && !img.At.Before(all[img.key()].At) {
 			all[img.key()] = img
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -19,28 +20,6 @@ const (
 	// maxRegistryLabels limits the distinct registries in the running totals, each of which becomes a metrics label.
 	maxRegistryLabels = 100
 )
-
-// PullFigures counts the pulls of a period.
-type PullFigures struct {
-	Pulls          int64 `json:"pulls"`                 // images pulled by clients, however many requests each one took
-	Asked          int64 `json:"asked"`                 // pulls that downloaded from the upstream registry
-	FromPeers      int64 `json:"bytes_from_peers"`      // bytes that peers sent to this node for these pulls
-	FromNeighbours int64 `json:"bytes_from_neighbours"` // bytes from peers that came from the local network or the same site
-	FromUpstream   int64 `json:"bytes_from_upstream"`   // bytes that registries sent to this node
-	FromDisk       int64 `json:"bytes_from_disk"`       // bytes sent to clients from this node's disk
-	Saved          int64 `json:"bytes_saved"`           // bytes sent to clients without a registry having to send them
-}
-
-// Add adds the counters of o to f.
-func (f *PullFigures) Add(o PullFigures) {
-	f.Pulls += o.Pulls
-	f.Asked += o.Asked
-	f.FromPeers += o.FromPeers
-	f.FromNeighbours += o.FromNeighbours
-	f.FromUpstream += o.FromUpstream
-	f.FromDisk += o.FromDisk
-	f.Saved += o.Saved
-}
 
 // Sources counts downloaded bytes by their source.
 type Sources struct {
@@ -59,14 +38,14 @@ type Savings struct {
 	flushMu sync.Mutex // held while unsaved statistics are written to the database
 
 	mu      sync.Mutex
-	totals  map[string]*registryAccount // each registry's pull statistics since the node started
-	pending map[statsKey]PullFigures    // statistics not yet saved to the database
+	totals  map[string]*registryAccount  // each registry's pull statistics since the node started
+	pending map[statsKey]api.PullFigures // statistics not yet saved to the database
 	// pendingHours has the same statistics as pending, by the hour in which they were counted.
 	pendingHours hourlyFigures
 }
 
 type registryAccount struct {
-	PullFigures
+	api.PullFigures
 	unserved int64 // bytes received from the registry and not yet served to a client
 }
 
@@ -81,7 +60,7 @@ func NewSavings(bucket kv.Bucket, now func() time.Time, log *slog.Logger) *Savin
 		safeNow:      now,
 		log:          log,
 		totals:       map[string]*registryAccount{},
-		pending:      map[statsKey]PullFigures{},
+		pending:      map[statsKey]api.PullFigures{},
 		pendingHours: hourlyFigures{},
 	}
 }
@@ -114,7 +93,7 @@ func (b *Savings) account(registry string) *registryAccount {
 }
 
 // add adds f to a registry's totals, to its statistics for day, and to this hour's. The caller holds mu.
-func (b *Savings) add(day, registry string, f PullFigures) {
+func (b *Savings) add(day, registry string, f api.PullFigures) {
 	b.account(registry).Add(f)
 	b.pendingHours.add(b.now(), HourFigures{PullFigures: f})
 	at := statsKey{day, registry}
@@ -130,14 +109,14 @@ func (b *Savings) add(day, registry string, f PullFigures) {
 func (b *Savings) CountPull(registry, day string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.add(day, registry, PullFigures{Pulls: 1})
+	b.add(day, registry, api.PullFigures{Pulls: 1})
 }
 
 // CountUpstreamPull counts a pull on day that downloaded from the upstream registry.
 func (b *Savings) CountUpstreamPull(registry, day string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.add(day, registry, PullFigures{Asked: 1})
+	b.add(day, registry, api.PullFigures{Asked: 1})
 }
 
 // AddReceived counts bytes that this node downloaded for a pull that began on day.
@@ -150,7 +129,7 @@ func (b *Savings) AddReceived(registry, day string, s Sources) {
 // addReceived requires mu.
 func (b *Savings) addReceived(registry, day string, s Sources) {
 	b.account(registry).unserved += s.Upstream
-	b.add(day, registry, PullFigures{FromPeers: s.Peers + s.Neighbours, FromNeighbours: s.Neighbours, FromUpstream: s.Upstream})
+	b.add(day, registry, api.PullFigures{FromPeers: s.Peers + s.Neighbours, FromNeighbours: s.Neighbours, FromUpstream: s.Upstream})
 }
 
 // AddServed counts n bytes served to a client. fromDisk means that they were already stored.
@@ -160,7 +139,7 @@ func (b *Savings) AddServed(registry string, n int64, fromDisk bool) {
 	a := b.account(registry)
 	due := min(n, a.unserved)
 	a.unserved -= due
-	f := PullFigures{Saved: n - due}
+	f := api.PullFigures{Saved: n - due}
 	if fromDisk {
 		f.FromDisk = f.Saved
 	}
@@ -168,10 +147,10 @@ func (b *Savings) AddServed(registry string, n int64, fromDisk bool) {
 }
 
 // Totals returns the statistics of each registry since the node started, for metrics.
-func (b *Savings) Totals() map[string]PullFigures {
+func (b *Savings) Totals() map[string]api.PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	out := make(map[string]PullFigures, len(b.totals))
+	out := make(map[string]api.PullFigures, len(b.totals))
 	for registry, a := range b.totals {
 		out[registry] = a.PullFigures
 	}
@@ -179,16 +158,16 @@ func (b *Savings) Totals() map[string]PullFigures {
 }
 
 // takePending returns and clears the unsaved statistics.
-func (b *Savings) takePending() (map[statsKey]PullFigures, hourlyFigures) {
+func (b *Savings) takePending() (map[statsKey]api.PullFigures, hourlyFigures) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	taken, hours := b.pending, b.pendingHours
-	b.pending, b.pendingHours = map[statsKey]PullFigures{}, hourlyFigures{}
+	b.pending, b.pendingHours = map[statsKey]api.PullFigures{}, hourlyFigures{}
 	return taken, hours
 }
 
 // restorePending merges the result of takePending back into the unsaved statistics after a failed write.
-func (b *Savings) restorePending(taken map[statsKey]PullFigures, hours hourlyFigures) {
+func (b *Savings) restorePending(taken map[statsKey]api.PullFigures, hours hourlyFigures) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for at, f := range b.pending {
@@ -201,7 +180,7 @@ func (b *Savings) restorePending(taken map[statsKey]PullFigures, hours hourlyFig
 	}
 }
 
-func (b *Savings) copyPending() map[statsKey]PullFigures {
+func (b *Savings) copyPending() map[statsKey]api.PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return maps.Clone(b.pending)

@@ -3,11 +3,13 @@ package transfers
 import (
 	"cmp"
 	"slices"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // MergeRows sums rows with the same registry and day. It sorts the result by newest day, then by most pulls.
-func MergeRows(rows []RegistryFigures) []RegistryFigures {
-	sums := map[statsKey]PullFigures{}
+func MergeRows(rows []api.RegistryFigures) []api.RegistryFigures {
+	sums := map[statsKey]api.PullFigures{}
 	for _, r := range rows {
 		at := statsKey{r.Day, r.Registry}
 		sum := sums[at]
@@ -17,12 +19,12 @@ func MergeRows(rows []RegistryFigures) []RegistryFigures {
 	return sortedRows(sums)
 }
 
-func sortedRows(sums map[statsKey]PullFigures) []RegistryFigures {
-	rows := make([]RegistryFigures, 0, len(sums))
+func sortedRows(sums map[statsKey]api.PullFigures) []api.RegistryFigures {
+	rows := make([]api.RegistryFigures, 0, len(sums))
 	for at, f := range sums {
-		rows = append(rows, RegistryFigures{at.registry, at.day, f})
+		rows = append(rows, api.RegistryFigures{at.registry, at.day, f})
 	}
-	slices.SortFunc(rows, func(x, y RegistryFigures) int {
+	slices.SortFunc(rows, func(x, y api.RegistryFigures) int {
 		return cmp.Or(cmp.Compare(y.Day, x.Day), cmp.Compare(y.Pulls, x.Pulls), cmp.Compare(x.Registry, y.Registry))
 	})
 	return rows
@@ -30,7 +32,7 @@ func sortedRows(sums map[statsKey]PullFigures) []RegistryFigures {
 
 // CollapseRows shortens per-registry statistics by merging the registries with the fewest pulls into rows labelled
 // OthersLabel. It returns at most limit rows, or two rows per day if that is more.
-func CollapseRows(rows []RegistryFigures, limit int) []RegistryFigures {
+func CollapseRows(rows []api.RegistryFigures, limit int) []api.RegistryFigures {
 	if len(rows) <= limit {
 		return rows
 	}

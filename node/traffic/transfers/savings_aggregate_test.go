@@ -3,15 +3,17 @@ package transfers
 import (
 	"fmt"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // CollapseRows reduces the number of rows and preserves each day's totals.
 func TestCollapseRows(t *testing.T) {
 	t.Parallel()
-	var rows []RegistryFigures
+	var rows []api.RegistryFigures
 	for day := range 30 {
 		for r := range 100 {
-			rows = append(rows, RegistryFigures{fmt.Sprintf("r%d.example", r), fmt.Sprintf("2026-12-%02d", day+1), PullFigures{Pulls: int64(r)}})
+			rows = append(rows, api.RegistryFigures{fmt.Sprintf("r%d.example", r), fmt.Sprintf("2026-12-%02d", day+1), api.PullFigures{Pulls: int64(r)}})
 		}
 	}
 	folded := CollapseRows(rows, 300)

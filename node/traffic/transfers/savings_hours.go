@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Hourly statistics are sums over all registries. They are stored in the bucket store.Upstream:
@@ -19,7 +20,7 @@ const (
 
 // HourFigures are the statistics of one hour.
 type HourFigures struct {
-	PullFigures
+	api.PullFigures
 	// Prefetched is the part of FromPeers that no client asked for, such as for a pin.
 	Prefetched int64 `json:"bytes_prefetched,omitempty"`
 }

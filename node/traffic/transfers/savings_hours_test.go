@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestHoursSurviveRestartsAndExpire(t *testing.T) {
@@ -23,7 +25,7 @@ func TestHoursSurviveRestartsAndExpire(t *testing.T) {
 	d.Came(quay, Sources{Upstream: 40})
 	d.now = d.now.Add(2 * time.Hour)
 	d.addPrefetched(hub, Sources{Peers: 7})
-	all := []HourFigures{{PullFigures{FromUpstream: 100}, 0}, {}, {PullFigures{FromPeers: 7}, 7}}
+	all := []HourFigures{{api.PullFigures{FromUpstream: 100}, 0}, {}, {api.PullFigures{FromPeers: 7}, 7}}
 	want("partly saved", all...)
 	d.restorePending(d.takePending())
 	want("after a failed write", all...)

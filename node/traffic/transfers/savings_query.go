@@ -6,24 +6,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
-
-// FiguresRequest selects a date range of pull statistics.
-type FiguresRequest struct {
-	From  string `json:"from,omitempty"`  // the first day, such as 2026-12-21; "": a range of 30 days
-	To    string `json:"to,omitempty"`    // the last day; "": today
-	Daily bool   `json:"daily,omitempty"` // return one row per registry and day
-}
-
-// RegistryFigures counts the pulls from one registry.
-type RegistryFigures struct {
-	// Registry is the registry's host, such as "docker.io". "dockchain" stands for images published on dockchain, and
-	// "others" for registries beyond 1,000 a day.
-	Registry string `json:"registry"`
-	Day      string `json:"day,omitempty"` // UTC date; empty for the sum of all requested days
-	PullFigures
-}
 
 const (
 	defaultDays = 30
@@ -31,40 +15,40 @@ const (
 	maxRows = 50_000
 )
 
-// days validates the request's date range, and returns its first and last day with defaults applied.
-func (r FiguresRequest) days(now time.Time) (from, to string, err error) {
+// requestedDays validates the request's date range, and returns its first and last day with defaults applied.
+func requestedDays(r api.FiguresRequest, now time.Time) (from, to string, err error) {
 	last := now.UTC()
 	if r.To != "" {
 		if last, err = time.Parse(time.DateOnly, r.To); err != nil {
-			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", errdefs.ErrBadRequest, r.To)
+			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", api.ErrBadRequest, r.To)
 		}
 	}
 	first := last.AddDate(0, 0, 1-defaultDays)
 	if r.From != "" {
 		if first, err = time.Parse(time.DateOnly, r.From); err != nil {
-			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", errdefs.ErrBadRequest, r.From)
+			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", api.ErrBadRequest, r.From)
 		}
 	}
 	if from, to = dayOf(first), dayOf(last); from > to {
-		return "", "", fmt.Errorf("%w: the first day, %s, is after the last, %s", errdefs.ErrBadRequest, from, to)
+		return "", "", fmt.Errorf("%w: the first day, %s, is after the last, %s", api.ErrBadRequest, from, to)
 	}
 	return from, to, nil
 }
 
 // Savings returns pull statistics per registry, sorted by newest day, then by most pulls.
-func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigures, error) {
-	from, to, err := r.days(b.now())
+func (b *Savings) Savings(_ context.Context, r api.FiguresRequest) ([]api.RegistryFigures, error) {
+	from, to, err := requestedDays(r, b.now())
 	if err != nil {
 		return nil, err
 	}
-	sums := map[statsKey]PullFigures{}
-	err = b.each(from, to, func(at statsKey, f PullFigures) error {
+	sums := map[statsKey]api.PullFigures{}
+	err = b.each(from, to, func(at statsKey, f api.PullFigures) error {
 		if !r.Daily {
 			at.day = ""
 		}
 		sum, there := sums[at]
 		if !there && len(sums) == maxRows {
-			return fmt.Errorf("%w: more than %d rows: ask for fewer days", errdefs.ErrBadRequest, maxRows)
+			return fmt.Errorf("%w: more than %d rows: ask for fewer days", api.ErrBadRequest, maxRows)
 		}
 		sum.Add(f)
 		sums[at] = sum
@@ -77,9 +61,9 @@ func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigure
 }
 
 // Today returns today's pull statistics, summed over all registries.
-func (b *Savings) Today() (sum PullFigures, err error) {
+func (b *Savings) Today() (sum api.PullFigures, err error) {
 	day := dayOf(b.now())
-	err = b.each(day, day, func(_ statsKey, f PullFigures) error {
+	err = b.each(day, day, func(_ statsKey, f api.PullFigures) error {
 		sum.Add(f)
 		return nil
 	})
@@ -88,7 +72,7 @@ func (b *Savings) Today() (sum PullFigures, err error) {
 
 // each calls fn for the statistics in an inclusive date range. A key can occur twice, with saved and with unsaved
 // counts.
-func (b *Savings) each(from, to string, fn func(statsKey, PullFigures) error) error {
+func (b *Savings) each(from, to string, fn func(statsKey, api.PullFigures) error) error {
 	b.flushMu.Lock()
 	defer b.flushMu.Unlock()
 	err := b.bucket.View(func(tx kv.Txn) error {

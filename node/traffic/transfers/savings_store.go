@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Daily statistics are stored in the bucket store.Upstream:
@@ -28,17 +29,17 @@ const (
 var errBadStats = errors.New("invalid statistics record")
 
 // decodeStats parses and validates a stored PullFigures record.
-func decodeStats(b []byte) (f PullFigures, err error) {
+func decodeStats(b []byte) (f api.PullFigures, err error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&f); err != nil {
-		return PullFigures{}, fmt.Errorf("%w: %w", errBadStats, err)
+		return api.PullFigures{}, fmt.Errorf("%w: %w", errBadStats, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return PullFigures{}, fmt.Errorf("%w: trailing data", errBadStats)
+		return api.PullFigures{}, fmt.Errorf("%w: trailing data", errBadStats)
 	}
 	if min(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved) < 0 {
-		return PullFigures{}, fmt.Errorf("%w: negative count", errBadStats)
+		return api.PullFigures{}, fmt.Errorf("%w: negative count", errBadStats)
 	}
 	return f, nil
 }
@@ -89,7 +90,7 @@ type statsWriter struct {
 	added      bool           // a new record was created
 }
 
-func (w *statsWriter) add(at statsKey, f PullFigures) error {
+func (w *statsWriter) add(at statsKey, f api.PullFigures) error {
 	was, err := w.tx.Get(at.key())
 	if errors.Is(err, kv.ErrNotFound) {
 		if at.registry != OthersLabel && !w.hasCapacity(at.day) {

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 const hub, quay = "docker.io", "quay.io"
@@ -49,7 +49,7 @@ func (d *desk) store() {
 	}
 }
 
-func (d *desk) want(r FiguresRequest, want ...RegistryFigures) {
+func (d *desk) want(r api.FiguresRequest, want ...api.RegistryFigures) {
 	d.t.Helper()
 	got, err := d.Savings.Savings(context.Background(), r)
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -77,18 +77,18 @@ func TestSaved(t *testing.T) {
 	d.Came(hub, Sources{Upstream: 100})
 	d.AddServed(hub, 30, false)
 	d.AddServed(hub, 70, true)
-	f := PullFigures{FromUpstream: 100}
-	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
+	f := api.PullFigures{FromUpstream: 100}
+	d.want(api.FiguresRequest{}, api.RegistryFigures{Registry: hub, PullFigures: f})
 	d.AddServed(hub, 100, false)
 	f.Saved = 100
-	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
+	d.want(api.FiguresRequest{}, api.RegistryFigures{Registry: hub, PullFigures: f})
 	d.AddServed(hub, 100, true)
 	f.Saved, f.FromDisk = 200, 100
-	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
+	d.want(api.FiguresRequest{}, api.RegistryFigures{Registry: hub, PullFigures: f})
 	d.Came(hub, Sources{Neighbours: 50, Peers: 7})
 	d.AddServed(hub, 57, false)
 	f.Saved, f.FromNeighbours, f.FromPeers = 257, 50, 57
-	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
+	d.want(api.FiguresRequest{}, api.RegistryFigures{Registry: hub, PullFigures: f})
 	if got := d.Totals()[hub]; got != f {
 		t.Errorf("since the start it is %+v", got)
 	}
@@ -107,24 +107,24 @@ func TestMidnight(t *testing.T) {
 	d.Savings.AddReceived(hub, day, Sources{Upstream: 10, Peers: 30})
 	d.Came(hub, Sources{Upstream: 40}) // for another one
 	d.AddServed(hub, 100, false)
-	yesterday := RegistryFigures{hub, "2026-12-20", PullFigures{Pulls: 1, Asked: 1, FromUpstream: 70, FromPeers: 30}}
-	today := RegistryFigures{hub, "2026-12-21", PullFigures{FromUpstream: 40}}
-	d.want(FiguresRequest{Daily: true}, today, yesterday)
+	yesterday := api.RegistryFigures{hub, "2026-12-20", api.PullFigures{Pulls: 1, Asked: 1, FromUpstream: 70, FromPeers: 30}}
+	today := api.RegistryFigures{hub, "2026-12-21", api.PullFigures{FromUpstream: 40}}
+	d.want(api.FiguresRequest{Daily: true}, today, yesterday)
 	d.store()
 	d.restart()
-	d.want(FiguresRequest{Daily: true}, today, yesterday)
+	d.want(api.FiguresRequest{Daily: true}, today, yesterday)
 	d.Pulled(quay)
 	d.AddServed(quay, 5, true)
-	d.want(FiguresRequest{From: "2026-12-21"}, RegistryFigures{Registry: quay, PullFigures: PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, RegistryFigures{Registry: hub, PullFigures: today.PullFigures})
-	d.want(FiguresRequest{To: "2026-12-20"}, RegistryFigures{Registry: hub, PullFigures: yesterday.PullFigures})
-	if f, err := d.Today(); err != nil || f != (PullFigures{Pulls: 1, FromUpstream: 40, FromDisk: 5, Saved: 5}) {
+	d.want(api.FiguresRequest{From: "2026-12-21"}, api.RegistryFigures{Registry: quay, PullFigures: api.PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, api.RegistryFigures{Registry: hub, PullFigures: today.PullFigures})
+	d.want(api.FiguresRequest{To: "2026-12-20"}, api.RegistryFigures{Registry: hub, PullFigures: yesterday.PullFigures})
+	if f, err := d.Today(); err != nil || f != (api.PullFigures{Pulls: 1, FromUpstream: 40, FromDisk: 5, Saved: 5}) {
 		t.Errorf("today it is %+v, %v", f, err)
 	}
 	d.now = d.now.AddDate(1, 0, 0)
 	d.Pulled(hub)
 	d.store()
-	d.want(FiguresRequest{From: "2020-01-01", Daily: true},
-		RegistryFigures{hub, "2027-12-21", PullFigures{Pulls: 1}}, RegistryFigures{quay, "2026-12-21", PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, today)
+	d.want(api.FiguresRequest{From: "2020-01-01", Daily: true},
+		api.RegistryFigures{hub, "2027-12-21", api.PullFigures{Pulls: 1}}, api.RegistryFigures{quay, "2026-12-21", api.PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, today)
 }
 
 // Statistics name at most 1,000 registries per day, even across restarts, and metrics at most 100.
@@ -142,8 +142,8 @@ func TestOverflow(t *testing.T) {
 		}
 	}
 	d.store()
-	rows, err := d.Savings.Savings(t.Context(), FiguresRequest{})
-	if err != nil || len(rows) != maxRegistries+1 || rows[0] != (RegistryFigures{Registry: OthersLabel, PullFigures: PullFigures{Pulls: 50}}) {
+	rows, err := d.Savings.Savings(t.Context(), api.FiguresRequest{})
+	if err != nil || len(rows) != maxRegistries+1 || rows[0] != (api.RegistryFigures{Registry: OthersLabel, PullFigures: api.PullFigures{Pulls: 50}}) {
 		t.Errorf("%d rows, the first is %+v: %v", len(rows), rows[0], err)
 	}
 	if since := d.Totals(); len(since) != maxRegistryLabels+1 || since[OthersLabel].Pulls != maxRegistries+50-701-maxRegistryLabels {
@@ -154,7 +154,7 @@ func TestOverflow(t *testing.T) {
 // full is a bucket on a full disk.
 type full struct{ kv.Bucket }
 
-func (full) Update(func(kv.Txn) error) error { return errdefs.ErrNoSpace }
+func (full) Update(func(kv.Txn) error) error { return api.ErrNoSpace }
 
 // Statistics that cannot be saved stay in memory and are saved later.
 func TestFullDisk(t *testing.T) {
@@ -162,20 +162,20 @@ func TestFullDisk(t *testing.T) {
 	d := newDesk(t)
 	d.Pulled(hub)
 	d.Savings.bucket = full{d.bucket}
-	if err := d.Flush(); !errors.Is(err, errdefs.ErrNoSpace) {
+	if err := d.Flush(); !errors.Is(err, api.ErrNoSpace) {
 		t.Errorf("on a full disk: %v", err)
 	}
 	d.Pulled(hub)
 	d.Savings.bucket = d.bucket
 	d.store()
 	d.restart()
-	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: PullFigures{Pulls: 2}})
+	d.want(api.FiguresRequest{}, api.RegistryFigures{Registry: hub, PullFigures: api.PullFigures{Pulls: 2}})
 }
 
 func TestBadRequests(t *testing.T) {
 	t.Parallel()
-	for _, r := range []FiguresRequest{{From: "yesterday"}, {To: "2026-13-01"}, {From: "2026-12-21", To: "2026-12-20"}} {
-		if _, err := newDesk(t).Savings.Savings(t.Context(), r); !errors.Is(err, errdefs.ErrBadRequest) {
+	for _, r := range []api.FiguresRequest{{From: "yesterday"}, {To: "2026-13-01"}, {From: "2026-12-21", To: "2026-12-20"}} {
+		if _, err := newDesk(t).Savings.Savings(t.Context(), r); !errors.Is(err, api.ErrBadRequest) {
 			t.Errorf("%+v: %v", r, err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // failureTTL is how long Find still returns a failed task, so that follow-up requests get its error.
@@ -61,7 +61,7 @@ func (ts *Tasks[T]) Join(
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.stopped {
-		return nil, nil, fmt.Errorf("%w: %w", errdefs.ErrOffline, errStopping)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrOffline, errStopping)
 	}
 	if t = ts.live[key]; t == nil || t.abandoned || t.IsDone() {
 		if ts.working >= ts.max {

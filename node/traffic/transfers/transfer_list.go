@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // TransferList tracks the running fetches, for the node's status.
@@ -14,7 +16,7 @@ type TransferList struct {
 
 type transferEntry struct {
 	list  *TransferList
-	state Transfer
+	state api.Transfer
 	sum   ProgressSum
 }
 
@@ -24,13 +26,13 @@ type ProgressSum struct {
 	Done  int64
 	Rate  float64
 	Peers int
-	items map[string]Progress // the latest progress of each blob
+	items map[string]api.Progress // the latest progress of each blob
 }
 
 // Add records the latest progress of one blob, and recomputes the totals.
-func (s *ProgressSum) Add(p Progress) {
+func (s *ProgressSum) Add(p api.Progress) {
 	if s.items == nil {
-		s.items = map[string]Progress{}
+		s.items = map[string]api.Progress{}
 	}
 	s.items[p.Item] = p
 	s.Done, s.Rate, s.Peers = 0, 0, 0
@@ -45,7 +47,7 @@ func (s *ProgressSum) Add(p Progress) {
 
 // Begin adds a running fetch of the image named target to the list. total is its size in bytes.
 func (t *TransferList) Begin(target string, total int64) *transferEntry {
-	e := &transferEntry{list: t, state: Transfer{Target: target, Total: total, Started: time.Now()}}
+	e := &transferEntry{list: t, state: api.Transfer{Target: target, Total: total, Started: time.Now()}}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.live == nil {
@@ -56,7 +58,7 @@ func (t *TransferList) Begin(target string, total int64) *transferEntry {
 }
 
 // Update records the fetch's download progress.
-func (e *transferEntry) Update(p Progress) {
+func (e *transferEntry) Update(p api.Progress) {
 	if p.Step != "fetch" {
 		return
 	}
@@ -74,17 +76,17 @@ func (e *transferEntry) End() {
 }
 
 // Transfers returns the running fetches, oldest first.
-func (t *Transfers) Transfers() []Transfer { return t.Fetches.List() }
+func (t *Transfers) Transfers() []api.Transfer { return t.Fetches.List() }
 
 // List returns the running fetches, oldest first.
-func (t *TransferList) List() []Transfer {
+func (t *TransferList) List() []api.Transfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := make([]Transfer, 0, len(t.live))
+	out := make([]api.Transfer, 0, len(t.live))
 	for e := range t.live {
 		out = append(out, e.state)
 	}
-	slices.SortFunc(out, func(a, b Transfer) int { return a.Started.Compare(b.Started) })
+	slices.SortFunc(out, func(a, b api.Transfer) int { return a.Started.Compare(b.Started) })
 	return out
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/distribution/reference"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -74,7 +75,7 @@ func (c *completer) complete(ctx context.Context, r io.Reader) error {
 		// An Engine that fails midway ends the archive, and appends its error message.
 		rest, _ := io.ReadAll(io.LimitReader(r, maxLoadMessage)) // the message is optional
 		return fmt.Errorf("%w: the Engine's archive has no valid %s, and ends with %q",
-			transport.ErrIncomplete, dockerManifestFile, bytes.Trim(rest, "\x00\r\n"))
+			api.ErrIncompleteImage, dockerManifestFile, bytes.Trim(rest, "\x00\r\n"))
 	}
 	finder := c.fallback.Finder(c.knownOrigins())
 	defer finder.Close()
@@ -90,7 +91,7 @@ func (c *completer) complete(ctx context.Context, r io.Reader) error {
 	for _, m := range listed {
 		for _, name := range append(m.Layers, m.Config) {
 			if name = cleanPath(name); !c.written[name] && !optional[name] {
-				return fmt.Errorf("%w: its archive has no %.100q", transport.ErrMissingBlobs, name)
+				return fmt.Errorf("%w: its archive has no %.100q", api.ErrMissingBlobs, name)
 			}
 		}
 	}

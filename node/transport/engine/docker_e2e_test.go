@@ -19,6 +19,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -100,7 +101,7 @@ func forget(t *testing.T, e *Engine, ref string) {
 	t.Helper()
 	t.Cleanup(func() {
 		// The test's own context has ended by now.
-		if err := e.Remove(context.WithoutCancel(t.Context()), ref); err != nil && !errors.Is(err, ErrNoSuchImage) {
+		if err := e.Remove(context.WithoutCancel(t.Context()), ref); err != nil && !errors.Is(err, api.ErrNoSuchImage) {
 			t.Error(err)
 		}
 	})
@@ -245,7 +246,7 @@ func testLoadWithoutName(t *testing.T) {
 	if err := e.Remove(t.Context(), id); err != nil {
 		t.Error(err)
 	}
-	if _, err := e.Import(t.Context(), id, m.s, nil); !errors.Is(err, ErrNoSuchImage) {
+	if _, err := e.Import(t.Context(), id, m.s, nil); !errors.Is(err, api.ErrNoSuchImage) {
 		t.Errorf("import after remove: %v", err)
 	}
 }
@@ -270,7 +271,7 @@ func testLoadOfWhatIsRefusedAtTheEnd(t *testing.T) {
 		t.Errorf("load: %v", err)
 	}
 	for _, ref := range []string{name, configOf(t, root, m.s).String(), root.Digest.String()} {
-		if _, err := e.Import(t.Context(), ref, m.s, nil); !errors.Is(err, ErrNoSuchImage) {
+		if _, err := e.Import(t.Context(), ref, m.s, nil); !errors.Is(err, api.ErrNoSuchImage) {
 			t.Errorf("the Engine has %s: %v", ref, err)
 		}
 	}
@@ -281,13 +282,13 @@ func testAbsentImages(t *testing.T) {
 	e := open(t)
 	m := newMaker(t)
 	nothing := own + "nothing:0"
-	if _, err := e.Import(t.Context(), nothing, m.s, nil); !errors.Is(err, ErrNoSuchImage) {
+	if _, err := e.Import(t.Context(), nothing, m.s, nil); !errors.Is(err, api.ErrNoSuchImage) {
 		t.Errorf("import: %v", err)
 	}
-	if _, _, err := e.Run(t.Context(), nothing); !errors.Is(err, ErrNoSuchImage) {
+	if _, _, err := e.Run(t.Context(), nothing); !errors.Is(err, api.ErrNoSuchImage) {
 		t.Errorf("run: %v", err)
 	}
-	if err := e.Remove(t.Context(), nothing); !errors.Is(err, ErrNoSuchImage) {
+	if err := e.Remove(t.Context(), nothing); !errors.Is(err, api.ErrNoSuchImage) {
 		t.Errorf("remove: %v", err)
 	}
 	if _, err := e.Import(t.Context(), "../containers/json", m.s, nil); err == nil {
@@ -314,8 +315,8 @@ func testWhatTheEngineCannotTake(t *testing.T) {
 	}{
 		"layer is not its diff id": {m.image(runtime.GOARCH, lie), "", ErrRefused},
 		"artifact":                 {m.putJSON(artifact.MediaType, artifact), "", image.ErrNoPlatform},
-		"artifact that is told so": {m.putJSON(artifact.MediaType, artifact), "", transport.ErrArtifact},
-		"rotten layer":             {m.image(runtime.GOARCH, rotten), "", transport.ErrCorrupt},
+		"artifact that is told so": {m.putJSON(artifact.MediaType, artifact), "", api.ErrArtifact},
+		"rotten layer":             {m.image(runtime.GOARCH, rotten), "", api.ErrCorruptFile},
 		"bad name":                 {m.runnable(ocispec.MediaTypeImageLayerGzip), "UPPER", image.ErrBadReference},
 	} {
 		t.Run(name, func(t *testing.T) {

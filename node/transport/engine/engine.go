@@ -18,6 +18,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
@@ -26,8 +27,6 @@ var (
 	ErrNoEngine = errors.New("cannot reach the Docker Engine")
 	// ErrNotAllowed is wrapped together with ErrNoEngine if the user has no permission to use the Engine.
 	ErrNotAllowed = errors.New("this user has no permission to use Docker")
-	// ErrNoSuchImage means that the Engine does not have the image.
-	ErrNoSuchImage = transport.ErrNoSuchImage
 	// ErrRefused means that the Engine rejected an image, or that it is an artifact that cannot be run.
 	ErrRefused = errors.New("the Docker Engine rejected the image")
 	// ErrNameTaken means that the name belongs to another image, which must not be replaced.
@@ -139,7 +138,7 @@ func (e *Engine) Remove(ctx context.Context, ref string) error {
 // imageError converts the Engine's not-found error to ErrNoSuchImage.
 func imageError(err error) error {
 	if errdefs.IsNotFound(err) {
-		return ErrNoSuchImage // the Engine's message adds nothing
+		return api.ErrNoSuchImage // the Engine's message adds nothing
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
@@ -68,7 +69,7 @@ func (e *Engine) dockerSave(ctx context.Context, x export) (io.ReadCloser, error
 	}
 	tar, err := e.api.ImageSave(ctx, []string{name}, opts...)
 	if errdefs.IsNotFound(err) && !e.isRemoved(ctx, x.img.ID) {
-		return nil, fmt.Errorf("%w: the Engine says %q", transport.ErrIncomplete, clip(err.Error()))
+		return nil, fmt.Errorf("%w: the Engine says %q", api.ErrIncompleteImage, clip(err.Error()))
 	}
 	return tar, imageError(err)
 }

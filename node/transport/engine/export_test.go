@@ -23,6 +23,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -150,8 +151,8 @@ func TestImageWithoutBlobs(t *testing.T) {
 		"on the node":             {local: true, pulled: true},
 		"in the registry":         {pulled: true, downloads: true},
 		"damaged on the node":     {badLocal: true, pulled: true, downloads: true},
-		"damaged in the registry": {pulled: true, badRegistry: true, downloads: true, want: transport.ErrMissingBlobs},
-		"built here":              {want: transport.ErrMissingBlobs},
+		"damaged in the registry": {pulled: true, badRegistry: true, downloads: true, want: api.ErrMissingBlobs},
+		"built here":              {want: api.ErrMissingBlobs},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -223,7 +224,7 @@ func TestAssembleHidesLocalNames(t *testing.T) {
 		t.Cleanup(func() { from.Registries.Close() })
 		img := Image{Origins: []string{c.name + "@" + manifest.Digest.String()}, pulledFrom: c.pulledFrom}
 		err := newCompleter(io.Discard, img, from).assemble(t.Context(), manifest, "")
-		if n := registries.requests.Load(); !errors.Is(err, transport.ErrMissingBlobs) || (n > 0) != c.asks {
+		if n := registries.requests.Load(); !errors.Is(err, api.ErrMissingBlobs) || (n > 0) != c.asks {
 			t.Errorf("%s, pulled from %q: %d requests, %v", c.name, c.pulledFrom, n, err)
 		}
 	}
@@ -252,7 +253,7 @@ func TestBadImageSpoilsNoOther(t *testing.T) {
 		for id, err := range hashAll(t, s.open()) {
 			var want error
 			if id == bad.manifest.Digest {
-				want = transport.ErrIncomplete
+				want = api.ErrIncompleteImage
 			}
 			if !errors.Is(err, want) {
 				t.Errorf("next to %+v, %s has the error %v, want %v", bad, id, err, want)
@@ -265,7 +266,7 @@ func TestArchiveEndsWithAnError(t *testing.T) {
 	t.Parallel()
 	sent := append(tarOf(map[string][]byte{"blobs/sha256/00": {1}}), `{"error":"unexpected digest"}`...)
 	err := newCompleter(io.Discard, Image{}, transport.Fallback{}).complete(t.Context(), bytes.NewReader(sent))
-	if !errors.Is(err, transport.ErrIncomplete) || !strings.Contains(err.Error(), "unexpected digest") {
+	if !errors.Is(err, api.ErrIncompleteImage) || !strings.Contains(err.Error(), "unexpected digest") {
 		t.Errorf("complete() = %v", err)
 	}
 }
@@ -286,7 +287,7 @@ func TestIsAltered(t *testing.T) {
 		want bool
 	}{
 		{nil, false},
-		{transport.ErrCorrupt, true},
+		{api.ErrCorruptFile, true},
 		{errors.New(`file integrity checksum failed for "bin/sh"`), true},
 		{gone("/var/lib/docker/overlay2/" + id + "/merged/bin/sh"), true},
 		{gone("/var/lib/docker/overlay2/" + id[:25] + "/diff/tmp/file"), true},
@@ -295,7 +296,7 @@ func TestIsAltered(t *testing.T) {
 		{gone("/var/lib/containerd/io.containerd.content.v1.content/blobs/sha256/" + id), false},
 		{errors.New("dial unix /run/containerd/containerd.sock: connect: no such file or directory"), false},
 		{&fs.PathError{Op: "mkdir", Path: "/scratch/dockchain-verify-1", Err: syscall.ENOENT}, false},
-		{fmt.Errorf("%w: the registry says: integrity checksum failed", transport.ErrMissingBlobs), false},
+		{fmt.Errorf("%w: the registry says: integrity checksum failed", api.ErrMissingBlobs), false},
 	} {
 		if got := IsAltered(c.err); got != c.want {
 			t.Errorf("IsAltered(%v) = %v", c.err, got)

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -156,11 +157,11 @@ var alteredLayerRegexp = lazyregexp.New(`integrity checksum failed|could not ver
 // the Engine's own checksums during an export, and files that were deleted from a layer.
 func IsAltered(err error) bool {
 	switch {
-	case err == nil, errors.Is(err, ErrNoSuchImage):
+	case err == nil, errors.Is(err, api.ErrNoSuchImage):
 		return false
 	case transport.IsAltered(err):
 		return true
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, transport.ErrMissingBlobs): // the text is not the Engine's
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, api.ErrMissingBlobs): // the text is not the Engine's
 		return false
 	}
 	return alteredLayerRegexp().MatchString(err.Error())

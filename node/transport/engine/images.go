@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -93,7 +94,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 		g.Go(func() error {
 			img, err := e.Image(gctx, item.ID)
 			switch {
-			case errors.Is(err, ErrNoSuchImage) && e.isRemoved(gctx, digest.Digest(item.ID)):
+			case errors.Is(err, api.ErrNoSuchImage) && e.isRemoved(gctx, digest.Digest(item.ID)):
 				return nil
 			case gctx.Err() != nil:
 				return context.Cause(gctx)

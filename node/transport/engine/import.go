@@ -19,7 +19,7 @@ func (e *Engine) Import(ctx context.Context, ref string, dst transport.Blobs, p 
 }
 
 // ImportFor is like Import for a caller that needs only one platform. The result may include others. If platform is
-// nil and the Engine has several of the image's platforms but not all, it returns [transport.ErrSomePlatforms].
+// nil and the Engine has several of the image's platforms but not all, it returns [api.ErrSomePlatforms].
 func (e *Engine) ImportFor(
 	ctx context.Context, ref string, platform *ocispec.Platform, dst transport.Blobs, p transport.Progress,
 ) (root image.Descriptor, err error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -160,11 +161,11 @@ func (e *Engine) selectManifest(
 	s.manifest, config, err = transport.Loadable(ctx, root, platform, src)
 	if errors.Is(err, image.ErrNoPlatform) {
 		// Content with no platform at all is an artifact.
-		if _, _, other := transport.Loadable(ctx, root, nil, src); errors.Is(other, image.ErrNoPlatform) || errors.Is(other, transport.ErrArtifact) {
-			err = fmt.Errorf("%w: %w", transport.ErrArtifact, err)
+		if _, _, other := transport.Loadable(ctx, root, nil, src); errors.Is(other, image.ErrNoPlatform) || errors.Is(other, api.ErrArtifact) {
+			err = fmt.Errorf("%w: %w", api.ErrArtifact, err)
 		}
 	}
-	if errors.Is(err, transport.ErrArtifact) {
+	if errors.Is(err, api.ErrArtifact) {
 		err = fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return s, config, err

@@ -11,8 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/transport"
 )
 
 // A variant is one platform of an image in the containerd image store.
@@ -83,10 +83,10 @@ func bestManifest(ctx context.Context, manifests []image.Descriptor, p ocispec.P
 }
 
 // onlyVariant returns the one platform of img that Docker has. Unless there is exactly one, it returns
-// [transport.ErrSomePlatforms].
+// [api.ErrSomePlatforms].
 func (img Image) onlyVariant() (*variant, error) {
 	if len(img.variants) != 1 {
-		return nil, fmt.Errorf("%w: %q", transport.ErrSomePlatforms, img.platformNames())
+		return nil, fmt.Errorf("%w: %q", api.ErrSomePlatforms, img.platformNames())
 	}
 	return &img.variants[0], nil
 }

@@ -7,10 +7,12 @@ import (
 	"io"
 
 	"github.com/containerd/errdefs"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // SaveArchive writes an image to w like docker save. ref is a name or an image ID. The output is not reproducible.
-// It returns [transport.ErrIncomplete] rather than finish an archive that docker load could not use.
+// It returns [api.ErrIncompleteImage] rather than finish an archive that docker load could not use.
 func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) error {
 	x, err := e.savedExport(ctx, ref)
 	if err != nil {
@@ -25,7 +27,7 @@ func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) error
 // differ if the image was not pulled for the Engine's own platform, because it is then saved without its index.
 func (e *Engine) SavedID(ctx context.Context, ref string) (string, error) {
 	x, err := e.savedExport(ctx, ref)
-	if errors.Is(err, ErrNoSuchImage) {
+	if errors.Is(err, api.ErrNoSuchImage) {
 		return "", nil
 	}
 	return x.id().String(), err

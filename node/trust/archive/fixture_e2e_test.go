@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/trust/archive"
@@ -71,7 +72,7 @@ func newSaved(t *testing.T, e *engine.Engine) saved {
 	s := saved{all.Bytes(), name, "sha256:" + hex.EncodeToString(id[:])}
 	t.Cleanup(func() {
 		for _, ref := range []string{s.name, s.id} {
-			if err := e.Remove(context.WithoutCancel(t.Context()), ref); err != nil && !errors.Is(err, engine.ErrNoSuchImage) {
+			if err := e.Remove(context.WithoutCancel(t.Context()), ref); err != nil && !errors.Is(err, api.ErrNoSuchImage) {
 				t.Error(err)
 			}
 		}

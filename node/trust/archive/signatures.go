@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
@@ -178,7 +179,7 @@ func openBundle(ctx context.Context, f *os.File) (p bundle, ok bool, err error) 
 		case errors.Is(err, io.EOF):
 			return p, true, nil
 		case err != nil:
-			return p, true, fmt.Errorf("%w: %w", transport.ErrBadArchive, err)
+			return p, true, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 		case h.Typeflag != tar.TypeReg, isAppleDouble(path.Base(h.Name)):
 			continue
 		}
@@ -186,7 +187,7 @@ func openBundle(ctx context.Context, f *os.File) (p bundle, ok bool, err error) 
 		case isSignature(name):
 			b, err := io.ReadAll(io.LimitReader(tr, openpgp.MaxSignatures+1))
 			if err != nil {
-				return p, true, fmt.Errorf("%w: %w", transport.ErrBadArchive, err)
+				return p, true, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 			}
 			_ = p.add(name, b) // add records unreadable files; they are not fatal
 		case isArchive(name) && p.archive != "":
@@ -207,7 +208,7 @@ func (p bundle) open(f *os.File) (io.Reader, func(), error) {
 		h, err := tr.Next()
 		if err != nil {
 			end()
-			return nil, nil, fmt.Errorf("%w: %w", transport.ErrBadArchive, err)
+			return nil, nil, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 		}
 		if h.Name == p.archive && h.Typeflag == tar.TypeReg {
 			return tr, end, nil

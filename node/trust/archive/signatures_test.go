@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func tarOf(t testing.TB, names ...string) []byte {
@@ -62,7 +62,7 @@ func FuzzParcel(f *testing.F) {
 	f.Add([]byte("\x1f\x8b\x08\x00"))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		file, p, ok, err := parcelIn(t, content)
-		if err != nil && !errors.Is(err, ErrNotOne) && !errors.Is(err, transport.ErrBadArchive) {
+		if err != nil && !errors.Is(err, ErrNotOne) && !errors.Is(err, api.ErrBadArchive) {
 			return // of a decoder
 		}
 		if err != nil || !ok {

@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/reach"
@@ -134,12 +135,12 @@ func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult
 		return checkResult{digest: d, problem: fmt.Sprintf(
 			"%s is %s, which is not the image of an author who claims %s; "+
 				"push it again with dockchain author claim %[3]s", place, d, name)}
-	case errors.Is(err, upstream.ErrNotFound):
+	case errors.Is(err, api.ErrRegistryNotFound):
 		return checkResult{problem: fmt.Sprintf("%s does not exist (404); push it with dockchain author claim %s", place, name)}
-	case errors.Is(err, upstream.ErrDenied) && ref.Host == "ghcr.io":
+	case errors.Is(err, api.ErrRegistryDenied) && ref.Host == "ghcr.io":
 		return checkResult{problem: place + " is private or does not exist (denied); new packages are private: " +
 			"on GitHub, open the package dockchain, then Package settings, Change visibility"}
-	case errors.Is(err, upstream.ErrDenied):
+	case errors.Is(err, api.ErrRegistryDenied):
 		return checkResult{problem: place + " is private or does not exist (denied); make that repository public"}
 	}
 	return unreachableResult(place, err)

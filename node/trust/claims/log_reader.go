@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/store"
@@ -68,7 +68,7 @@ func (r *Resolver) reload(author ledger.AuthorID) {
 	r.readMu.Lock()
 	defer r.readMu.Unlock()
 	all, err := r.read(author)
-	if err != nil && !errdefs.IsNotFound(err) {
+	if err != nil && !api.IsNotFound(err) {
 		r.log.Warn("cannot read the names that an author claims", "author", author, "err", err)
 		return
 	}

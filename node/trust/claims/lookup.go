@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 )
@@ -23,7 +23,7 @@ const (
 	maxNegativeEntries       = 1000
 )
 
-var errDisabled = fmt.Errorf("%w: %s", errdefs.ErrUnproven, disabledText)
+var errDisabled = fmt.Errorf("%w: %s", api.ErrUnproven, disabledText)
 
 const disabledText = "this node does not check names; " +
 	"to turn on --check-names: dockchain config set check_names true && dockchain restart"
@@ -34,7 +34,7 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 	r := n.deps.Resolver
 	text, err := nameproof.Parse(text)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if !r.cfg.Check {
 		if author, _ := r.resolve(text); author != "" {
@@ -55,7 +55,7 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 	case name.isValid(n.deps.Clock.SafeNow()):
 		return name.Owner, nil
 	default:
-		return "", fmt.Errorf("%w: %s", errdefs.ErrUnproven, name.invalidReason(""))
+		return "", fmt.Errorf("%w: %s", api.ErrUnproven, name.invalidReason(""))
 	}
 }
 
@@ -96,7 +96,7 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 	author, claimed := n.deps.Resolver.resolve(domain)
 	if author != "" {
 		err := use()
-		if name := n.deps.Resolver.snapshot(domain); name.hidesRegistry() && errors.Is(err, errdefs.ErrNotFound) {
+		if name := n.deps.Resolver.snapshot(domain); name.hidesRegistry() && errors.Is(err, api.ErrNotFound) {
 			return withRegistryHint(err, domain)
 		}
 		return err
@@ -121,7 +121,7 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 
 // isNoRegistry reports whether a pull that failed with err may have addressed a host that runs no registry.
 func isNoRegistry(err error) bool {
-	return errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrOtherRegistry)
+	return errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrUpstream) || errors.Is(err, api.ErrOtherRegistry)
 }
 
 // lookupUnlessRegistry verifies which author owns domain, unless the domain runs a registry. Concurrent pulls share

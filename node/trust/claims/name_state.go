@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 )
 
@@ -152,9 +152,9 @@ func (n *nameState) checkOwner(author ledger.AuthorID, now time.Time) error {
 	case n.isValid(now) && (author == "" || author == n.Owner):
 		return nil
 	case author == "" && n.ownerChanged():
-		return fmt.Errorf("%w: %s now names the author %s, and no longer %s", errdefs.ErrChangedHands, n.text, n.HostAuthor, n.Owner)
+		return fmt.Errorf("%w: %s now names the author %s, and no longer %s", api.ErrChangedHands, n.text, n.HostAuthor, n.Owner)
 	}
-	return fmt.Errorf("%w: %s", errdefs.ErrUnproven, n.invalidReason(author))
+	return fmt.Errorf("%w: %s", api.ErrUnproven, n.invalidReason(author))
 }
 
 // invalidReason explains to the user why the name does not resolve to author.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/identity"
 	"github.com/dockchains/dockchain/node/author/signing"
@@ -45,7 +46,7 @@ func (n *Names) Run(ctx context.Context) { n.deps.Resolver.Run(ctx) }
 func (n *Names) Results() map[string]uint64 { return n.deps.Resolver.Results() }
 
 // Changed lists the claimed names whose owner has changed. See [Resolver.Changed].
-func (n *Names) Changed() []ChangedName { return n.deps.Resolver.Changed() }
+func (n *Names) Changed() []api.ChangedName { return n.deps.Resolver.Changed() }
 
 // CheckSoon schedules an immediate check of the names that author claims, unless they have been checked before.
 func (n *Names) CheckSoon(author ledger.AuthorID) { n.deps.Resolver.CheckSoon(author) }

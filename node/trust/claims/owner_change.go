@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 )
 
@@ -18,20 +18,10 @@ const (
 	maxChanged = 10
 )
 
-// ChangedName is a name whose proof now points to a different author. It does not resolve until you choose an owner.
-type ChangedName struct {
-	Name   string    `json:"name"`
-	Before string    `json:"before"` // the previous author
-	Now    string    `json:"now"`    // the author in the current proof
-	Since  time.Time `json:"since"`
-	// Kept is set if the name is also your alias for the previous author, and so still resolves to that author.
-	Kept bool `json:"kept,omitempty"`
-}
-
 // Changed lists the claimed names whose owner has changed, starting with those that the user uses or whose previous
 // owner the user knows. The remaining names are listed only for ownerChangeTTL, because anyone can cause such a change
 // with a domain of their own.
-func (r *Resolver) Changed() (all []ChangedName) {
+func (r *Resolver) Changed() (all []api.ChangedName) {
 	known := r.known()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -45,9 +35,9 @@ func (r *Resolver) Changed() (all []ChangedName) {
 				continue
 			}
 		}
-		all = append(all, ChangedName{name.text, string(name.Owner), string(name.HostAuthor), name.Since, known.aliases[name.text] == name.Owner})
+		all = append(all, api.ChangedName{name.text, string(name.Owner), string(name.HostAuthor), name.Since, known.aliases[name.text] == name.Owner})
 	}
-	slices.SortFunc(all, func(a, b ChangedName) int {
+	slices.SortFunc(all, func(a, b api.ChangedName) int {
 		return cmp.Or(rank[a.Name]-rank[b.Name], b.Since.Compare(a.Since), cmp.Compare(a.Name, b.Name))
 	})
 	return all[:min(len(all), maxChanged)]

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 )
 
@@ -75,7 +75,7 @@ func (r *Resolver) DomainOf(author ledger.AuthorID) string {
 
 // NamesOf returns author's verified domains, accounts and registry namespaces. If the user does not know author, names
 // that resemble a known name are flagged. It implements [authorlog.Claims].
-func (r *Resolver) NamesOf(author ledger.AuthorID) []authorlog.Name {
+func (r *Resolver) NamesOf(author ledger.AuthorID) []api.Name {
 	r.mu.Lock()
 	all := r.validNames(author)
 	r.mu.Unlock()
@@ -91,10 +91,10 @@ func (r *Resolver) NamesOf(author ledger.AuthorID) []authorlog.Name {
 }
 
 // validNames returns author's currently verified names. The caller must hold mu.
-func (r *Resolver) validNames(author ledger.AuthorID) (all []authorlog.Name) {
+func (r *Resolver) validNames(author ledger.AuthorID) (all []api.Name) {
 	for _, c := range r.claims[author] {
 		if name := r.names[c.Name]; name.Owner == author && name.isValid(r.deps.Clock.SafeNow()) {
-			all = append(all, authorlog.Name{Name: c.Name, Checked: name.Answered, Registry: name.meansRegistry()})
+			all = append(all, api.Name{Name: c.Name, Checked: name.Answered, Registry: name.meansRegistry()})
 		}
 	}
 	return all

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -46,7 +46,7 @@ func (ap *Approver) repositories(target string) (u Use, own bool, err error) {
 	if ap.deps.ThirdParty != nil && ap.deps.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
-			return u, false, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return u, false, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		return Use{Repositories: []string{ref.Repository()}, Outside: ref.Name()}, false, nil
 	}
@@ -142,7 +142,7 @@ func (ap *Approver) reasonWithoutRule(ctx context.Context, trust *people.Trust, 
 
 // Refusal returns a RejectedError for ref with a single reason.
 func Refusal(ref string, reason ledger.Reason) error {
-	return &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
+	return &api.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 }
 
 // resolvePublisher sets u.Publisher to the author who released the image, or an index that contains it, in one of

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -60,7 +60,7 @@ func (ap *Approver) ProveSigned(ctx context.Context, repository string, d digest
 		logs = append(logs, log)
 	}
 	if len(logs) == 0 {
-		return nil, fmt.Errorf("%w: this node knows nobody who signed %s@%s", errdefs.ErrNotFound, repository, d)
+		return nil, fmt.Errorf("%w: this node knows nobody who signed %s@%s", api.ErrNotFound, repository, d)
 	}
 	p, n := ledger.NewSigned(repository, d, logs...)
 	if n < len(logs) {

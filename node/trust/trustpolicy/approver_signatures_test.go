@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
@@ -55,14 +56,14 @@ func (w world) says(a *authortest.Author, all ...ledger.Statement) {
 
 func (w world) trusts(name string, keys ...string) {
 	w.t.Helper()
-	if _, err := w.Trust(w.t.Context(), TrustRequest{Name: name, Keys: keys}); err != nil {
+	if _, err := w.Trust(w.t.Context(), api.TrustRequest{Name: name, Keys: keys}); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
 func (w world) requires(n int, images string, of ...string) {
 	w.t.Helper()
-	if _, err := w.Require(w.t.Context(), TrustRule{Images: images, Signatures: n, Of: of}); err != nil {
+	if _, err := w.Require(w.t.Context(), api.TrustRule{Images: images, Signatures: n, Of: of}); err != nil {
 		w.t.Fatal(err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -91,9 +91,9 @@ func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo
 // withNamespace adds a check to (v, err), the result of verifying target, an image of another registry. It compares
 // the registry's image with the release signed by the author who owns that registry namespace. img is the hashed local
 // copy, or nil.
-func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
+func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image, v api.Verified, err error) (api.Verified, error) {
 	ref, ok, _ := vf.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
-	if !ok || (err != nil && !errdefs.IsNoRelease(err)) || vf.deps.Upstream == nil {
+	if !ok || (err != nil && !api.IsNoRelease(err)) || vf.deps.Upstream == nil {
 		return v, err
 	}
 	author, repo := vf.namespaceOwner(ctx, ref)
@@ -108,7 +108,7 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 		vf.log.Debug("cannot compare an image with its release", "ref", ref, "err", failed)
 		return v, nil
 	case err == nil:
-		v.add(c.reason)
+		addReason(&v, c.reason)
 		return v, nil
 	case img != nil: // the registry's image says nothing about the local copy
 		return v, err
@@ -170,7 +170,7 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 	}
 	if len(all) == 0 {
 		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it",
-			errdefs.ErrNotFound, ref, vf.deps.Catalog.NameOf(author))
+			api.ErrNotFound, ref, vf.deps.Catalog.NameOf(author))
 	}
 	unrevoked := slices.IndexFunc(all, func(r index.Record) bool { return r.Revoked == "" })
 	return all[max(unrevoked, 0)], nil
@@ -179,10 +179,10 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 // namespaceVerdict builds the verification result for ref, an image in a registry namespace that an author owns. It
 // combines three checks: whether that author's release is valid, whether the registry's image matches it (c), and the
 // user's rules for ref. No local copy is checked.
-func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison) (Verified, error) {
+func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison) (api.Verified, error) {
 	t, err := vf.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {
-		return Verified{}, err
+		return api.Verified{}, err
 	}
 	v := vf.describe(t, c.release)
 	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), false
@@ -191,10 +191,10 @@ func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c co
 		return v, err
 	}
 	v.Verdict = vf.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
-	v.add(c.reason)
+	addReason(&v, c.reason)
 	why, said, err := vf.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
 	if said {
-		v.add(why)
+		addReason(&v, why)
 	}
 	return v, err
 }

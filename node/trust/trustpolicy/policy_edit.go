@@ -10,58 +10,18 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// TrustStatus lists the people you trust and the signatures that images need.
-type TrustStatus struct {
-	People []TrustedPerson `json:"people"`
-	Rules  []TrustRule     `json:"rules"`
-	File   string          `json:"file"` // path of the policy file
-	// Problem is why the file cannot be used as it is now; the last good version applies.
-	Problem string   `json:"problem,omitempty"`
-	Notes   []string `json:"notes,omitempty"` // warnings and hints
-}
-
-// TrustedPerson is a person with all of their keys.
-type TrustedPerson struct {
-	Name string       `json:"name"`
-	Keys []TrustedKey `json:"keys"`
-}
-
-// TrustedKey is an author id, or a key of OpenPGP or cosign.
-type TrustedKey struct {
-	ID    string   `json:"id"`              // an author id, openpgp:FINGERPRINT or cosign:SHA256
-	Names []string `json:"names,omitempty"` // the names in an OpenPGP key
-	// Fault is why the key's signatures do not count, for example because it expired or was revoked.
-	Fault string `json:"fault,omitempty"`
-}
-
-// TrustRule says how many signatures images need.
-type TrustRule struct {
-	Images     string   `json:"images"`       // a repository name, or a prefix followed by /*
-	Signatures int      `json:"signatures"`   // number of signatures required; 0 means none
-	Of         []string `json:"of,omitempty"` // people whose signatures count; empty: everybody in the file
-	As         string   `json:"as,omitempty"` // only signatures with this role count, and not the publisher's
-}
-
-// TrustRequest adds keys to a person.
-type TrustRequest struct {
-	Name string `json:"name"`
-	// Keys are author ids, aliases, or OpenPGP or cosign public keys as text. If empty, Name is used as an alias.
-	Keys []string `json:"keys,omitempty"`
-}
-
 // Trusted returns the trusted people and the rules, with warnings about rules that cannot be met.
-func (ap *Approver) Trusted(context.Context) (TrustStatus, error) {
+func (ap *Approver) Trusted(context.Context) (api.TrustStatus, error) {
 	trust, _, err := ap.file.read()
 	if trust == nil {
-		return TrustStatus{}, err
+		return api.TrustStatus{}, err
 	}
 	s := ap.status(trust)
 	if err != nil {
@@ -88,12 +48,12 @@ func (ap *Approver) PolicyText(context.Context) ([]byte, error) {
 	return ap.file.text, nil
 }
 
-func (ap *Approver) status(t *people.Trust) TrustStatus {
-	s := TrustStatus{People: []TrustedPerson{}, Rules: []TrustRule{}, File: ap.file.path}
+func (ap *Approver) status(t *people.Trust) api.TrustStatus {
+	s := api.TrustStatus{People: []api.TrustedPerson{}, Rules: []api.TrustRule{}, File: ap.file.path}
 	for _, p := range t.People {
-		out := TrustedPerson{Name: p.Name}
+		out := api.TrustedPerson{Name: p.Name}
 		for _, k := range p.Keys {
-			key := TrustedKey{ID: k.ID()}
+			key := api.TrustedKey{ID: k.ID()}
 			if k.OpenPGP != nil {
 				key.Names = k.OpenPGP.Names()
 			}
@@ -105,16 +65,16 @@ func (ap *Approver) status(t *people.Trust) TrustStatus {
 		s.People = append(s.People, out)
 	}
 	for _, r := range t.Rules {
-		s.Rules = append(s.Rules, TrustRule{r.Images, r.Signatures, r.Of, r.As})
+		s.Rules = append(s.Rules, api.TrustRule{r.Images, r.Signatures, r.Of, r.As})
 	}
 	return s
 }
 
 // Trust adds keys to a trusted person, and creates the person if needed.
-func (ap *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, error) {
+func (ap *Approver) Trust(_ context.Context, req api.TrustRequest) (api.TrustStatus, error) {
 	name := strings.ToLower(typed.Word(req.Name))
 	if err := people.CheckName(name); err != nil {
-		return TrustStatus{}, err
+		return api.TrustStatus{}, err
 	}
 	if len(req.Keys) == 0 {
 		req.Keys = []string{name}
@@ -124,13 +84,13 @@ func (ap *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, err
 		if people.CheckName(typed.Word(text)) == nil {
 			id, err := ap.deps.Catalog.ResolveAuthor(text)
 			if err != nil {
-				return TrustStatus{}, err
+				return api.TrustStatus{}, err
 			}
 			text = string(id)
 		}
 		more, err := people.ReadKeys([]byte(text))
 		if err != nil {
-			return TrustStatus{}, err
+			return api.TrustStatus{}, err
 		}
 		keys = append(keys, more...)
 	}
@@ -138,17 +98,17 @@ func (ap *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, err
 }
 
 // updatePolicy applies change to the policy file and returns the new status.
-func (ap *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus, error) {
+func (ap *Approver) updatePolicy(change func(*people.Trust) error) (api.TrustStatus, error) {
 	t, err := ap.file.update(change)
 	if err != nil {
-		return TrustStatus{}, err
+		return api.TrustStatus{}, err
 	}
 	return ap.status(t), nil
 }
 
 // Distrust removes the given key ids from a person or, without keys, the whole person. It fails if a rule would become
 // impossible to meet.
-func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
+func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (api.TrustStatus, error) {
 	now := ap.deps.Clock.Now()
 	return ap.updatePolicy(func(t *people.Trust) error {
 		viable := slices.DeleteFunc(slices.Clone(t.Rules), func(r people.Rule) bool { return t.CheckRule(r, now) != nil })
@@ -166,10 +126,10 @@ func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (Tr
 
 // Require adds or replaces a rule that requires signatures on images. A rule for an author's domain is stored for both
 // the author's id and the domain. An exemption is stored only for the id, so that it never covers a registry there.
-func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
+func (ap *Approver) Require(_ context.Context, r api.TrustRule) (api.TrustStatus, error) {
 	images, domain, err := ap.portablePattern(r.Images)
 	if err != nil {
-		return TrustStatus{}, err
+		return api.TrustStatus{}, err
 	}
 	notes := []string{"the rule covers " + people.Covers(images)}
 	if domain != "" && r.Signatures > 0 {
@@ -198,15 +158,15 @@ func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error)
 }
 
 // Unrequire removes the rule for an image pattern.
-func (ap *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
+func (ap *Approver) Unrequire(ctx context.Context, images string) (api.TrustStatus, error) {
 	return ap.UnrequireAs(ctx, images, "")
 }
 
 // UnrequireAs removes the rule for an image pattern that requires the given role.
-func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
+func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (api.TrustStatus, error) {
 	images, domain, unresolved := ap.portablePattern(images)
 	if unresolved != nil && domain == "" {
-		return TrustStatus{}, unresolved
+		return api.TrustStatus{}, unresolved
 	}
 	twins := ap.twinPatterns(images, domain)
 	return ap.updatePolicy(func(t *people.Trust) error {
@@ -258,7 +218,7 @@ func (ap *Approver) portablePattern(images string) (portable, domain string, _ e
 		return images, "", nil
 	}
 	id, err := ap.deps.Catalog.ResolveAuthor(first)
-	if errors.Is(err, errdefs.ErrNoAlias) {
+	if errors.Is(err, api.ErrNoAlias) {
 		return images, "", nil
 	}
 	if upstream.IsHost(first) {
@@ -274,20 +234,20 @@ func (ap *Approver) CheckAlias(name string, author ledger.AuthorID) error {
 		return nil
 	}
 	if p := trust.Person(typed.Word(name)); p != nil && len(p.Authors()) > 0 && !slices.Contains(p.Authors(), author) {
-		return fmt.Errorf("%w: %s is %s in dockchain trust", errdefs.ErrAliasTaken, name, p.Authors()[0])
+		return fmt.Errorf("%w: %s is %s in dockchain trust", api.ErrAliasTaken, name, p.Authors()[0])
 	}
 	return nil
 }
 
 // Unnamed returns the aliases to create for trusted people who have an author but no alias yet.
-func (ap *Approver) Unnamed() (all []authorlog.Alias) {
+func (ap *Approver) Unnamed() (all []api.Alias) {
 	trust, _, _ := ap.file.read()
 	if trust == nil {
 		return nil
 	}
 	for _, p := range trust.People {
 		if _, err := ap.deps.Store.Alias(p.Name); errors.Is(err, store.ErrNotFound) && len(p.Authors()) > 0 && p.Authors()[0] != ap.deps.Me.ID {
-			all = append(all, authorlog.Alias{Name: p.Name, Author: string(p.Authors()[0])})
+			all = append(all, api.Alias{Name: p.Name, Author: string(p.Authors()[0])})
 		}
 	}
 	return all

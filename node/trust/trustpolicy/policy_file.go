@@ -14,7 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
@@ -88,7 +88,7 @@ func (f *PolicyFile) reloadIfChanged() {
 		case err == nil:
 			now = fileStamp{true, info.Size(), info.ModTime()}
 		case !errors.Is(err, fs.ErrNotExist):
-			f.reportError(fmt.Errorf("%w: %w", people.ErrBadFile, err))
+			f.reportError(fmt.Errorf("%w: %w", api.ErrBadTrustFile, err))
 			return
 		}
 	}
@@ -122,12 +122,12 @@ func (f *PolicyFile) reportError(err error) {
 func readFile(path string) (*people.Trust, []byte, error) {
 	in, err := os.Open(path)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", people.ErrBadFile, err)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrBadTrustFile, err)
 	}
 	defer in.Close()
-	text, err := typed.ReadRaw(in, people.MaxFile)
+	text, err := typed.ReadRaw(in, api.MaxTrustFile)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", people.ErrBadFile, err)
+		return nil, nil, fmt.Errorf("%w: %w", api.ErrBadTrustFile, err)
 	}
 	t, err := people.Read(text)
 	return t, text, err
@@ -140,7 +140,7 @@ func (f *PolicyFile) update(change func(*people.Trust) error) (*people.Trust, er
 	defer f.mu.Unlock()
 	f.reloadIfChanged()
 	if f.path == "" {
-		return nil, errdefs.ErrOffline
+		return nil, api.ErrOffline
 	}
 	if f.loadErr != nil {
 		return nil, f.loadErr
@@ -157,7 +157,7 @@ func (f *PolicyFile) update(change func(*people.Trust) error) (*people.Trust, er
 		return nil, err
 	}
 	if err := replaceFile(f.path, text); err != nil {
-		return nil, errdefs.SpaceError(err)
+		return nil, api.SpaceError(err)
 	}
 	f.reloadIfChanged()
 	if f.loadErr != nil {
@@ -220,7 +220,7 @@ func (f *PolicyFile) checkNames(t *people.Trust) error {
 		if all := p.Authors(); len(all) > 0 && !slices.Contains(all, id) {
 			return fmt.Errorf("%w: %s is %s in the file, but %s in dockchain alias; "+
 				"to remove that name, run dockchain alias rm %s",
-				errdefs.ErrAliasTaken, p.Name, all[0], id, p.Name)
+				api.ErrAliasTaken, p.Name, all[0], id, p.Name)
 		}
 	}
 	return nil

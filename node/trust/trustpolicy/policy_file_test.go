@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
@@ -25,7 +26,7 @@ func TestOwnRegistryInRules(t *testing.T) {
 			t.Errorf("no rule covers %s", repository)
 		}
 	}
-	s, err := w.Require(t.Context(), TrustRule{Images: "http://localhost:5000/alice/", Signatures: 1})
+	s, err := w.Require(t.Context(), api.TrustRule{Images: "http://localhost:5000/alice/", Signatures: 1})
 	if err != nil || !strings.Contains(strings.Join(s.Notes, " "), "alice/") || len(s.Rules) != 2 && len(s.Rules) != 3 {
 		t.Fatalf("%+v, %v", s, err)
 	}

@@ -5,12 +5,13 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 )
 
 // AddManifests adds the manifests of the signed image to p, as far as the node has them or gets them quickly. The
 // proof is valid without them.
-func (vf *Verifier) AddManifests(ctx context.Context, p *authorlog.LedgerProof) {
+func (vf *Verifier) AddManifests(ctx context.Context, p *api.LedgerProof) {
 	signed, err := authorlog.CheckSignatures([]byte(p.Proof), authorlog.Checking{})
 	if err != nil {
 		return

@@ -11,7 +11,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -53,7 +53,7 @@ func inspectBlob(r io.Reader, blob image.Descriptor) (runnable bool, err error) 
 		return false, err
 	}
 	if !verifier.Verified() {
-		return false, errdefs.ErrDamaged
+		return false, api.ErrDamaged
 	}
 	return runnable, nil
 }

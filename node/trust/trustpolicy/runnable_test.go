@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -57,7 +57,7 @@ func TestInspectBlob(t *testing.T) {
 		if got, err := inspectBlob(strings.NewReader(c.content), blob); got != c.runnable || err != nil {
 			t.Errorf("%s: runnable = %v, %v", name, got, err)
 		}
-		if _, err := inspectBlob(strings.NewReader("other"), blob); !errors.Is(err, errdefs.ErrDamaged) {
+		if _, err := inspectBlob(strings.NewReader("other"), blob); !errors.Is(err, api.ErrDamaged) {
 			t.Errorf("%s, with other content: %v", name, err)
 		}
 	}

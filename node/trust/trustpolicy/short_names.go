@@ -10,21 +10,11 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
-	"github.com/dockchains/dockchain/reputation/runs"
 )
-
-// FullName is one possible expansion of an abbreviated image name or author id.
-type FullName struct {
-	// Name is the image as search lists it, or the author's id.
-	Name     string         `json:"name"`
-	Author   string         `json:"author"`             // the matching author; "" for an image of Docker Hub
-	Known    bool           `json:"known"`              // the author is you, someone you gave an alias, or someone you trust
-	Standing *runs.Standing `json:"standing,omitempty"` // the image's score
-}
 
 // registryTimeout limits the check whether Docker Hub has an image with the same short name.
 const registryTimeout = 8 * time.Second
@@ -38,7 +28,7 @@ const maxFullNames = 20
 //
 // Anyone can create an id whose short form equals another's. So short names are only for interactive use, where the
 // user can choose among the matches.
-func (rt *Rater) FullImages(ctx context.Context, text string, checkHub bool) ([]FullName, error) {
+func (rt *Rater) FullImages(ctx context.Context, text string, checkHub bool) ([]api.FullName, error) {
 	name := rt.deps.Catalog.Normalize(text)
 	if name != image.Meant(text) { // it was named with this node's registry
 		return nil, nil
@@ -48,7 +38,7 @@ func (rt *Rater) FullImages(ctx context.Context, text string, checkHub bool) ([]
 		return rt.releasedAs(ctx, name, checkHub)
 	}
 	ids, err := rt.authorsLike(author)
-	names := make([]FullName, 0, len(ids))
+	names := make([]api.FullName, 0, len(ids))
 	for _, id := range ids {
 		full, err := rt.fullName(id, rt.deps.Catalog.NameOf(id)+"/"+rest)
 		if err != nil {
@@ -62,9 +52,9 @@ func (rt *Rater) FullImages(ctx context.Context, text string, checkHub bool) ([]
 }
 
 // FullAuthors returns the authors that match an abbreviated id, and nothing for any other name.
-func (rt *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error) {
+func (rt *Rater) FullAuthors(_ context.Context, text string) ([]api.FullName, error) {
 	ids, err := rt.authorsLike(strings.TrimRight(typed.Word(text), "/"))
-	names := make([]FullName, 0, len(ids))
+	names := make([]api.FullName, 0, len(ids))
 	for _, id := range ids {
 		full, err := rt.fullName(id, string(id))
 		if err != nil {
@@ -75,14 +65,14 @@ func (rt *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error)
 	return names, err
 }
 
-func (rt *Rater) fullName(author ledger.AuthorID, name string) (FullName, error) {
+func (rt *Rater) fullName(author ledger.AuthorID, name string) (api.FullName, error) {
 	known, err := rt.deps.Catalog.Trusts(author)
-	return FullName{Name: name, Author: string(author), Known: known}, err
+	return api.FullName{Name: name, Author: string(author), Known: known}, err
 }
 
 // releasedAs returns the full names of all authors' releases of name, REPO[:TAG], with the user's own first. If
 // checkHub is set and Docker Hub has the name too, that image replaces the matches.
-func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]FullName, error) {
+func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]api.FullName, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {
 		return nil, nil //nolint:nilerr // a digest, a link, or what others tell is wrong
@@ -106,7 +96,7 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]
 		others := slices.DeleteFunc(hits, func(h index.Hit) bool { return h.Author == me })
 		hits = slices.Insert(others, 0, index.Hit{Record: own[0]})
 	}
-	var names []FullName
+	var names []api.FullName
 	for _, h := range hits {
 		if h.Author == "" { // a shared upstream image
 			continue
@@ -120,7 +110,7 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]
 		names = append(names, full)
 	}
 	if checkHub && len(names) > 0 && rt.isAtRegistry(ctx, hub) {
-		return []FullName{{Name: hub.String(), Known: true}}, nil
+		return []api.FullName{{Name: hub.String(), Known: true}}, nil
 	}
 	return names, nil
 }
@@ -146,7 +136,7 @@ func (rt *Rater) searchReleases(ctx context.Context, ref image.Ref, hub upstream
 		if !matches || r.Author == "" || len(hits) >= maxFullNames {
 			continue
 		}
-		if _, err := rt.deps.Ledger.Head(r.Author); errdefs.IsNotFound(err) { // otherwise the index is up to date
+		if _, err := rt.deps.Ledger.Head(r.Author); api.IsNotFound(err) { // otherwise the index is up to date
 			hits = append(hits, index.Hit{Record: r})
 		}
 	}
@@ -201,7 +191,7 @@ func (rt *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
 		}
 	}
 	if len(ids) == 0 && marked {
-		return nil, fmt.Errorf("%w: this node knows no author with an id like %s", errdefs.ErrNoAlias, short)
+		return nil, fmt.Errorf("%w: this node knows no author with an id like %s", api.ErrNoAlias, short)
 	}
 	return ids[:min(len(ids), maxFullNames)], nil
 }

@@ -8,8 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 )
 
@@ -62,7 +61,7 @@ func TestThreatAlikeIDs(t *testing.T) {
 	if err != nil || len(found) != 2 {
 		t.Errorf("%s may be %+v, %v", short, found, err)
 	}
-	if err := w.deps.Syncer.SetAlias(t.Context(), authorlog.Alias{Name: id[:8], Author: made}); err != nil {
+	if err := w.deps.Syncer.SetAlias(t.Context(), api.Alias{Name: id[:8], Author: made}); err != nil {
 		t.Fatal(err)
 	}
 	w.means(id[:8] + "/hello:1") // which is a name of the user's own now
@@ -111,7 +110,7 @@ func TestFullImages(t *testing.T) {
 	w.says(sharer, shares(postgres, 5))
 	w.means("postgres:17") // is Docker Hub's, as for docker
 
-	if _, err := w.FullImages(t.Context(), "bafkreiaa…"+strings.Repeat("a", 20)+"/hello:1", false); !errors.Is(err, errdefs.ErrNoAlias) {
+	if _, err := w.FullImages(t.Context(), "bafkreiaa…"+strings.Repeat("a", 20)+"/hello:1", false); !errors.Is(err, api.ErrNoAlias) {
 		t.Errorf("an id that nobody here has: %v", err)
 	}
 }

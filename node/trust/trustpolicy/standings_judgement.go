@@ -12,37 +12,29 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/signing"
-	"github.com/dockchains/dockchain/reputation/runs"
 )
-
-// JudgementRequest asks to trust another author's judgement of images.
-type JudgementRequest struct {
-	Author string    `json:"author"` // alias or author id
-	Until  time.Time `json:"until"`  // expiry; a time in the past withdraws the trust
-	signing.Way
-}
 
 // TrustJudgement signs a statement that this author trusts another's judgement of images. It replaces any earlier one
 // about that author.
-func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (signing.Appended, error) {
+func (rt *Rater) TrustJudgement(ctx context.Context, req api.JudgementRequest) (api.Said, error) {
 	author, err := rt.deps.Catalog.ResolveAuthor(req.Author)
-	if errors.Is(err, errdefs.ErrNoAlias) {
+	if errors.Is(err, api.ErrNoAlias) {
 		if p := rt.deps.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
 			author, err = p.Authors()[0], nil
 		}
 	}
 	if err != nil {
-		return signing.Appended{}, err
+		return api.Said{}, err
 	}
 	if author == rt.deps.Me.ID {
-		return signing.Appended{}, fmt.Errorf("%w: you cannot vouch for your own judgement", errdefs.ErrBadRequest)
+		return api.Said{}, fmt.Errorf("%w: you cannot vouch for your own judgement", api.ErrBadRequest)
 	}
 	j := ledger.Judgement{Of: author, Until: req.Until.UTC().Truncate(time.Second)}
 	st, err := j.Attest()
 	if err != nil {
-		return signing.Appended{}, signing.WrapBadEntry(err)
+		return api.Said{}, signing.WrapBadEntry(err)
 	}
 	return rt.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return rt.isLatestJudgement(st) })
 }
@@ -72,39 +64,14 @@ func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) erro
 	return err
 }
 
-// Standings lists the people whose image ratings count for you. If you asked about an author, or a repository in
-// another registry, it also has their reputation scores.
-type Standings struct {
-	People []Counted      `json:"people"`           // the people whose image ratings count, highest weight first
-	Author *runs.Standing `json:"author,omitempty"` // reputation score of all the requested author's images
-	// Repositories are the author's repositories, best first, or the requested one in another
-	// registry.
-	Repositories []RepositoryStanding `json:"repositories,omitempty"`
-}
-
-// Counted is a person whose reports and endorsements contribute to the image reputation scores that you see.
-type Counted struct {
-	Who       string   `json:"who"`    // your name for them
-	Weight    float64  `json:"weight"` // how much the person's ratings count, from 0 to 1
-	VouchedBy []string `json:"vouched_by,omitempty"`
-	Authors   []string `json:"authors"`          // the person's author ids, if any
-	Unread    bool     `json:"unread,omitempty"` // none of the person's logs is on this node yet
-}
-
-// RepositoryStanding is the reputation score of an author's repository, or of a repository in another registry.
-type RepositoryStanding struct {
-	Ref string `json:"ref"` // the repository's name, without a tag
-	runs.Standing
-}
-
 // Standings lists the people whose image ratings count for the user. If the argument of names an author or a
 // HOST/REPO, the result also has the reputation scores of that author's images or of that repository.
-func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
+func (rt *Rater) Standings(_ context.Context, of string) (api.Standings, error) {
 	if err := rt.RescoreIfStale(); err != nil {
-		return Standings{}, err
+		return api.Standings{}, err
 	}
 	t := rt.scores.Load()
-	s := Standings{People: t.people}
+	s := api.Standings{People: t.people}
 	if of == "" {
 		return s, nil
 	}
@@ -116,27 +83,27 @@ func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 			return s, err
 		}
 		if stands != nil {
-			s.Repositories = []RepositoryStanding{{ref.Name(), *stands}}
+			s.Repositories = []api.RepositoryStanding{{ref.Name(), *stands}}
 		}
 		return s, nil
 	}
 	s.Author = t.authors[author]
 	for repo, stands := range t.repos {
 		if repo.Author == author {
-			s.Repositories = append(s.Repositories, RepositoryStanding{rt.deps.Catalog.NameOf(author) + "/" + repo.Name, *stands})
+			s.Repositories = append(s.Repositories, api.RepositoryStanding{rt.deps.Catalog.NameOf(author) + "/" + repo.Name, *stands})
 		}
 	}
-	slices.SortFunc(s.Repositories, func(a, b RepositoryStanding) int {
+	slices.SortFunc(s.Repositories, func(a, b api.RepositoryStanding) int {
 		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Ref, b.Ref))
 	})
 	return s, nil
 }
 
 // countedPeople lists the people whose image ratings count for the user, those whose ratings weigh the most first.
-func (w *scoring) countedPeople() []Counted {
-	all := []Counted{}
+func (w *scoring) countedPeople() []api.Counted {
+	all := []api.Counted{}
 	for who, weight := range w.circle.weightsFor("") {
-		c := Counted{Who: who, Weight: weight, Unread: true}
+		c := api.Counted{Who: who, Weight: weight, Unread: true}
 		if id, err := ledger.ParseAuthorID(who); err == nil {
 			c.Who, c.VouchedBy = w.standings.deps.Catalog.NameOf(id), w.circle.vouchersOf(who, "")
 		}
@@ -150,9 +117,9 @@ func (w *scoring) countedPeople() []Counted {
 	}
 	for _, p := range w.trusted.People {
 		if len(p.Authors()) == 0 { // without a log, a person cannot publish run reports
-			all = append(all, Counted{Who: p.Name, Authors: []string{}})
+			all = append(all, api.Counted{Who: p.Name, Authors: []string{}})
 		}
 	}
-	slices.SortFunc(all, func(a, b Counted) int { return cmp.Or(cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Who, b.Who)) })
+	slices.SortFunc(all, func(a, b api.Counted) int { return cmp.Or(cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Who, b.Who)) })
 	return all
 }

@@ -14,8 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -25,30 +24,6 @@ const MaxReports = 50
 
 // reportCheckInterval is how often the node checks whether a reporting period has ended.
 const reportCheckInterval = time.Hour
-
-// RanReport is a run report: everything that is published about the use of one image.
-type RanReport struct {
-	Author  string    `json:"author"`  // author of the release; "" for a shared image of another registry
-	Repo    string    `json:"repo"`    // the image's repository; HOST/REPO if it has no author
-	Release uint64    `json:"release"` // index of the release in its author's log
-	Digest  string    `json:"digest"`
-	From    time.Time `json:"from"`            // first day of the four-week period
-	Days    int       `json:"days"`            // approximate number of days on which the image ran
-	Bad     int       `json:"bad"`             // approximate number of days with a failed run
-	Entry   uint64    `json:"entry,omitempty"` // entry in this author's log, once it is signed
-}
-
-// Reports are the statements that this author publishes about the images that ran here.
-type Reports struct {
-	On      bool        `json:"on"`      // new reports are published every four weeks
-	Next    time.Time   `json:"next"`    // end of the current four-week reporting period
-	Reports []RanReport `json:"reports"` // reports for the last completed period
-}
-
-// ReportsRequest turns the publishing of run reports, every four weeks, on or off.
-type ReportsRequest struct {
-	On bool `json:"on"`
-}
 
 // reportState is the publishing state of run reports, stored under the key "share".
 type reportState struct {
@@ -77,44 +52,44 @@ func (rt *Rater) saveReportState(s reportState) error {
 
 // Reports previews the run reports for the last completed four-week period, without signing them. A run report is a
 // signed statement of how many days an image ran and failed.
-func (rt *Rater) Reports(context.Context) (Reports, error) {
+func (rt *Rater) Reports(context.Context) (api.Reports, error) {
 	s, err := rt.loadReportState()
 	if err != nil {
-		return Reports{}, err
+		return api.Reports{}, err
 	}
 	all, err := rt.reports()
-	r := Reports{On: s.On, Next: ledger.ReportFrom(rt.deps.Clock.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
+	r := api.Reports{On: s.On, Next: ledger.ReportFrom(rt.deps.Clock.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []api.RanReport{}}
 	for _, one := range all {
 		r.Reports = append(r.Reports, toRanReport(one))
 	}
 	return r, err
 }
 
-func toRanReport(r *ledger.Report) RanReport {
-	return RanReport{Author: string(r.Author), Repo: r.Repo, Release: r.Release, Digest: r.Digest.String(), From: r.From, Days: r.Days, Bad: r.Bad}
+func toRanReport(r *ledger.Report) api.RanReport {
+	return api.RanReport{Author: string(r.Author), Repo: r.Repo, Release: r.Release, Digest: r.Digest.String(), From: r.From, Days: r.Days, Bad: r.Bad}
 }
 
 // ShareReports turns the publishing of run reports on or off. A run report is a signed statement of how many days an
 // image ran and failed. Turning it on publishes the reports for the last completed four-week period.
-func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
+func (rt *Rater) ShareReports(ctx context.Context, req api.ReportsRequest) (api.Reports, error) {
 	if !req.On {
 		if err := rt.saveReportState(reportState{}); err != nil {
-			return Reports{}, err
+			return api.Reports{}, err
 		}
 		return rt.Reports(ctx)
 	}
 	if err := rt.deps.Signer.CheckSingleKey(false); err != nil {
-		return Reports{}, err
+		return api.Reports{}, err
 	}
 	if rt.deps.Journal == nil {
-		return Reports{}, fmt.Errorf("%w: this node keeps no journal of containers", errdefs.ErrNotFound)
+		return api.Reports{}, fmt.Errorf("%w: this node keeps no journal of containers", api.ErrNotFound)
 	}
 	if err := rt.saveReportState(reportState{On: true}); err != nil {
-		return Reports{}, err
+		return api.Reports{}, err
 	}
 	signed, err := rt.publishReports(ctx)
 	if err != nil {
-		return Reports{}, err
+		return api.Reports{}, err
 	}
 	r, err := rt.Reports(ctx)
 	r.Reports = signed
@@ -123,25 +98,25 @@ func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports,
 
 // publishReports appends to this node's log the reports of how images ran here in the last completed four-week period.
 // It does so only if reporting is on and they are not published yet.
-func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
+func (rt *Rater) publishReports(ctx context.Context) ([]api.RanReport, error) {
 	rt.reportMu.Lock()
 	defer rt.reportMu.Unlock()
 	s, err := rt.loadReportState()
 	last := lastPeriodStart(rt.deps.Clock.Now())
 	if err != nil || !s.On || !s.LastPeriod.Before(last) {
-		return []RanReport{}, err
+		return []api.RanReport{}, err
 	}
 	all, err := rt.reports()
 	if err != nil {
 		return nil, err
 	}
-	signed := []RanReport{}
+	signed := []api.RanReport{}
 	for _, r := range all {
 		st, err := r.Attest()
 		if err != nil {
 			return signed, err
 		}
-		out, err := rt.deps.Signer.AppendStatement(ctx, st, signing.Way{}, func() (uint64, bool, error) { return rt.findDuplicate(st) })
+		out, err := rt.deps.Signer.AppendStatement(ctx, st, api.Way{}, func() (uint64, bool, error) { return rt.findDuplicate(st) })
 		if err != nil {
 			return signed, fmt.Errorf("reporting on %s: %w", r.Repository(), err)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -21,7 +22,7 @@ func TestReports(t *testing.T) {
 	r := w.releases(publisher, "nginx", "1", 1)
 	journal[r.Image.Digest] = runs.Days{Clean: 24, Bad: 2}
 	got, err := w.Reports(t.Context())
-	want := Reports{Next: ledger.ReportFrom(today).AddDate(0, 0, 28), Reports: []RanReport{{
+	want := api.Reports{Next: ledger.ReportFrom(today).AddDate(0, 0, 28), Reports: []api.RanReport{{
 		Author: string(publisher.ID), Repo: "nginx", Release: r.Seq, Digest: r.Image.Digest.String(),
 		From: ledger.ReportFrom(today).AddDate(0, 0, -28), Days: 28, Bad: 1,
 	}}}

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/store"
@@ -34,7 +35,7 @@ const journalDays = 400
 // directly or indirectly.
 type scoreTable struct {
 	fingerprint string // identifies the trusted people for whom the scores were computed
-	people      []Counted
+	people      []api.Counted
 	circle      []ledger.AuthorID // the authors whose ratings count, sorted
 	repos       map[index.Repo]*runs.Standing
 	authors     map[ledger.AuthorID]*runs.Standing

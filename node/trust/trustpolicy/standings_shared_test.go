@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -99,10 +100,10 @@ func TestSharedRanHere(t *testing.T) {
 	names := map[digest.Digest]string{picture(1): "postgres:17", picture(2): "localhost:5000/" + postgres + ":17", picture(3): "localhost:5000/postgres:17"}
 	w.deps.Journal = called{made{picture(1): {Clean: 10}, picture(2): {Clean: 15}, picture(3): {Clean: 20}}, names}
 	w.standsElsewhere("nobody shares it", postgres, "-")
-	told := func(want ...RanReport) {
+	told := func(want ...api.RanReport) {
 		t.Helper()
 		r, err := w.Reports(t.Context())
-		if d := cmp.Diff(append([]RanReport{}, want...), r.Reports); err != nil || d != "" {
+		if d := cmp.Diff(append([]api.RanReport{}, want...), r.Reports); err != nil || d != "" {
 			t.Errorf("%v; what would be told (-want +got):\n%s", err, d)
 		}
 	}
@@ -110,11 +111,11 @@ func TestSharedRanHere(t *testing.T) {
 	w.says(a[0], shares(postgres, 1))
 	w.standsElsewhere("by a stranger", postgres, "25  1 person")
 	from := ledger.ReportFrom(today).AddDate(0, 0, -28)
-	one := RanReport{Repo: postgres, Digest: picture(1).String(), From: from, Days: 7}
+	one := api.RanReport{Repo: postgres, Digest: picture(1).String(), From: from, Days: 7}
 	told(one)
 	w.says(a[0], shares(postgres, 2), shares(postgres, 3))
 	w.standsElsewhere("pulled by this node's registry, and not what was pushed there", postgres, "33  1 person")
-	told(RanReport{Repo: postgres, Digest: picture(2).String(), From: from, Days: 14}, one)
+	told(api.RanReport{Repo: postgres, Digest: picture(2).String(), From: from, Days: 14}, one)
 }
 
 // An upstream or author repository that serves the digest of a well-rated image does not inherit its standing, even if

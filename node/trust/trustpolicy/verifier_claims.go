@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -101,7 +101,7 @@ func (vf *Verifier) taggedRelease(ctx context.Context, author ledger.AuthorID, r
 		return rec, false, nil
 	}
 	rec, err = vf.deps.Catalog.Resolve(ctx, author, repo, tag)
-	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+	if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 		return rec, false, nil
 	}
 	return rec, err == nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -42,7 +43,7 @@ type finding struct {
 	state  string
 	reason string
 	owned  bool // the name is an author's, so releases under other names do not count
-	Verified
+	api.Verified
 }
 
 func (f finding) worse(than finding) bool {
@@ -81,7 +82,7 @@ func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 	case img.Altered != nil:
 		return alteredFinding(name, "its bytes do not match its manifest and config: "+img.Altered.Error()), nil
 	case img.Unread != nil:
-		return finding{state: Unread, reason: img.Unread.Error(), Verified: Verified{Ref: name}}, nil
+		return finding{state: Unread, reason: img.Unread.Error(), Verified: api.Verified{Ref: name}}, nil
 	}
 	same := vf.equivalentDigests(ctx, img)
 	out := finding{state: Unknown, reason: reasonUnknown}
@@ -157,7 +158,7 @@ func (vf *Verifier) withRulesOfName(ctx context.Context, f finding, img Image, n
 	}
 	if why := vf.deps.Approver.checkLocalName(ctx, s, name); !why.OK {
 		f.Ref, f.state, f.reason = cmp.Or(f.Ref, name), Refused, why.Text
-		f.add(why)
+		addReason(&f.Verified, why)
 	}
 	return f
 }
@@ -175,7 +176,7 @@ func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full
 	f.Verdict = ledger.Verdict{Accepted: true, Reasons: []ledger.Reason{{
 		Rule: ledger.RuleContent, OK: true, Text: "Its bytes match its config and manifest.",
 	}}}
-	f.add(why)
+	addReason(&f.Verified, why)
 	f.state, f.reason = Trusted, why.Text
 	if !why.OK {
 		f.state = Refused
@@ -301,7 +302,7 @@ func (vf *Verifier) releaseFinding(ctx context.Context, rec index.Record, why le
 	}
 	f.Verdict = vf.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
 	if said {
-		f.add(why)
+		addReason(&f.Verified, why)
 	}
 	name := vf.deps.Catalog.NameOf(rec.Author)
 	switch {

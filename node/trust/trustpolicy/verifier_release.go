@@ -9,40 +9,15 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/seed"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Verified is the result of verifying one image.
-type Verified struct {
-	Ref    string           `json:"ref"`
-	Digest string           `json:"digest,omitempty"`
-	Author string           `json:"author,omitempty"`
-	Names  []authorlog.Name `json:"names,omitempty"` // the author's verified domains and accounts
-	Magnet string           `json:"magnet,omitempty"`
-	Local  bool             `json:"local"` // the bytes are on this node, and were hashed again
-	// Copy says which copy of the image was hashed: "node", "docker", or the file or registry that the request named.
-	// It is left out if only signatures were checked.
-	Copy string `json:"copy,omitempty"`
-	// Foreign is the number of non-distributable layers, which no node stores or checks. It is 0 if the image is not
-	// on this node.
-	Foreign int              `json:"foreign,omitempty"`
-	Verdict ledger.Verdict   `json:"verdict"`
-	Moved   []authorlog.Move `json:"moved,omitempty"` // transfers of the repository to its current owner
-	// Shared describes an image of another registry, and who shares it. It does not affect the
-	// verdict.
-	Shared *authorlog.Shared `json:"shared,omitempty"`
-	// Behind is a warning if this comes from a copy of the author's log that is known to lack newer entries.
-	Behind string `json:"behind,omitempty"`
-	authorlog.Opinions
-}
-
-// Values of [Verified.Copy].
+// Values of [api.Verified.Copy].
 const (
 	copyNode   = "node"
 	copyDocker = "docker"
@@ -50,22 +25,22 @@ const (
 
 // VerifyRelease verifies a known release. Locally stored content is hashed again unless req.Quick is set. A rejection
 // is reported in the result, not as an error. A platform's digest gets the result of its index.
-func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+func (vf *Verifier) VerifyRelease(ctx context.Context, req api.VerifyRequest, report func(api.Progress)) (api.Verified, error) {
 	vf.deps.Syncer.RequireImage(ctx, req.Target)
 	t, err := vf.deps.Catalog.MovedTarget(req.Target)
 	if err != nil {
-		return Verified{}, err
+		return api.Verified{}, err
 	}
 	records, err := vf.recordsOf(ctx, t)
-	if errdefs.IsNotFound(err) {
+	if api.IsNotFound(err) {
 		if t, err = vf.deps.Fetcher.FindParent(ctx, t, err); err == nil {
 			records, err = vf.recordsOf(ctx, t)
 		}
 	}
 	if err != nil {
-		return Verified{}, err
+		return api.Verified{}, err
 	}
-	var best Verified
+	var best api.Verified
 	for i, rec := range records {
 		v, err := vf.verifyRecord(ctx, t, rec, req.Quick, report)
 		if err != nil || v.Verdict.Accepted {
@@ -90,7 +65,7 @@ func (vf *Verifier) recordsOf(ctx context.Context, t authorlog.Target) ([]index.
 	return nil, vf.deps.Catalog.NotFoundError(t)
 }
 
-func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
+func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(api.Progress)) (api.Verified, error) {
 	vf.deps.Quotas.Touch(rec.Author, false)
 	vf.deps.Syncer.StartLookUp(rec.Author)(ctx)
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
@@ -122,7 +97,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 	subject := fetch.Subject{Author: rec.Author, Repo: rec.Repo, Digest: rec.Digest}
 	why, err := vf.deps.Approver.CheckRelease(t.Text)(ctx, subject)
 	if why != nil {
-		v.add(*why)
+		addReason(&v, *why)
 	} else if err != nil {
 		return v, err
 	}
@@ -131,8 +106,8 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 }
 
 // describe returns a Verified with rec's metadata and no verdict yet.
-func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
-	v := Verified{Ref: vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
+func (vf *Verifier) describe(t authorlog.Target, rec index.Record) api.Verified {
+	v := api.Verified{Ref: vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
 	v.Behind = vf.deps.Catalog.Behind(rec.Author)
 	v.Names = vf.deps.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
@@ -142,14 +117,14 @@ func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
 	return v
 }
 
-// add appends a reason to the verdict. A failed reason makes it a rejection.
-func (v *Verified) add(why ledger.Reason) {
+// addReason appends a reason to the verdict. A failed reason makes it a rejection.
+func addReason(v *api.Verified, why ledger.Reason) {
 	v.Verdict.Reasons = append(v.Verdict.Reasons, why)
 	v.Verdict.Accepted = v.Verdict.Accepted && why.OK
 }
 
 // hashContent rehashes every blob of a local image. If all platforms are stored, it also recomputes the infohash.
-func (vf *Verifier) hashContent(ctx context.Context, hold *seed.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
+func (vf *Verifier) hashContent(ctx context.Context, hold *seed.LocalImage, root digest.Digest, report func(api.Progress)) *ledger.Content {
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {
 		if err := vf.deps.Blobs.Verify(ctx, b.Digest); err != nil {
@@ -157,7 +132,7 @@ func (vf *Verifier) hashContent(ctx context.Context, hold *seed.LocalImage, root
 			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
 		}
 		done += b.Size
-		report(transfers.Progress{Step: "verify", Item: root.String(), Done: done, Total: hold.Map.Size})
+		report(api.Progress{Step: "verify", Item: root.String(), Done: done, Total: hold.Map.Size})
 	}
 	if hold.Subset != nil && hold.Map.Image.Digest == root {
 		return &ledger.Content{Digest: root, Infohash: hold.Record.Infohash}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -273,7 +274,7 @@ func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 		return nil // it would make the whole backup fail to restore
 	}
 	f, err := a.Layers.Open(d)
-	if errors.Is(err, blobs.ErrNotFound) {
+	if errors.Is(err, api.ErrNoBlob) {
 		return nil
 	}
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -92,7 +93,7 @@ type pinner interface {
 
 // A pullService downloads images.
 type pullService interface {
-	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
+	Fetch(context.Context, api.FetchRequest, pull.Options) (api.Fetched, error)
 }
 
 // Donor fills donated disk space (--share-room) with shared images of other registries that few nodes hold. It fetches

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -242,7 +243,7 @@ func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r record) error
 		}
 	}()
 	target := metainfo.Magnet{Infohash: c.infohash}.String()
-	req := fetch.FetchRequest{Target: target, Timeout: idleTimeout, Behind: true, OnlyCached: true}
+	req := api.FetchRequest{Target: target, Timeout: idleTimeout, Behind: true, OnlyCached: true}
 	_, err := d.deps.Pulls.Fetch(ctx, req, pull.Options{})
 	if err != nil {
 		d.Forget(c.infohash)

@@ -178,7 +178,7 @@ func (d *docker) remove(ctx context.Context, old api.Loaded) bool {
 	}
 	img, err := d.Image(ctx, old.ID)
 	if err != nil {
-		return errors.Is(err, engine.ErrNoSuchImage)
+		return errors.Is(err, api.ErrNoSuchImage)
 	}
 	if slices.ContainsFunc(img.Names, func(name string) bool { return name != old.Name }) ||
 		slices.ContainsFunc(img.Origins, func(origin string) bool { return !inRegistry(d.registry, origin) }) {

@@ -14,10 +14,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 const (
@@ -35,44 +34,15 @@ const (
 	maxImages = 100
 )
 
-// Request asks the nodes of a site to fetch images before clients pull them.
-type Request struct {
-	// Images are references or magnet links, as for a fetch.
-	Images []string `json:"images"`
-	// Site asks all nodes that share this node's site secret to fetch the images, this node included.
-	Site bool `json:"site,omitempty"`
-	// Members lists the individual nodes that should fetch the images, by machine name or peer ID. Use it instead of
-	// asking the whole site.
-	Members []string `json:"members,omitempty"`
-	// Platform is the only platform to fetch, as os/arch[/variant]. By default, each node fetches its own platform.
-	Platform string `json:"platform,omitempty"`
-	// Load also loads the images into Docker.
-	Load bool `json:"load,omitempty"`
-}
-
-// Preheated is the result of prefetching one image on one node.
-type Preheated struct {
-	site.Member
-	Image   string  `json:"image"`
-	State   string  `json:"state"`            // done, failed
-	Digest  string  `json:"digest,omitempty"` // digest of the image for the fetching node's platform
-	Size    int64   `json:"size"`             // bytes
-	Seconds float64 `json:"seconds"`
-	Code    string  `json:"code,omitempty"` // error code
-	Why     string  `json:"why,omitempty"`
-	// Old is a warning if the image's registry is down or has deleted the tag, and the node used its last answer.
-	Old string `json:"old,omitempty"`
-}
-
 // Preheat asks nodes of this node's site to fetch images, and waits until each has succeeded or failed.
 func (h *Preheater) Preheat(
-	ctx context.Context, req Request, report func(transfers.Progress),
-) ([]Preheated, error) {
+	ctx context.Context, req api.PreheatRequest, report func(api.Progress),
+) ([]api.Preheated, error) {
 	if len(req.Images) == 0 || len(req.Images) > maxImages {
-		return nil, fmt.Errorf("%w: name 1 to %d images", errdefs.ErrBadRequest, maxImages)
+		return nil, fmt.Errorf("%w: name 1 to %d images", api.ErrBadRequest, maxImages)
 	}
 	if req.Site == (len(req.Members) > 0) {
-		return nil, fmt.Errorf("%w: choose all members of the site, or name some of them", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: choose all members of the site, or name some of them", api.ErrBadRequest)
 	}
 	all, err := h.deps.Site.SiteMembers(ctx)
 	if err != nil {
@@ -87,10 +57,10 @@ func (h *Preheater) Preheat(
 	for _, m := range all {
 		named[m.Name]++
 	}
-	out := make([]Preheated, 0, len(chosen)*len(req.Images))
+	out := make([]api.Preheated, 0, len(chosen)*len(req.Images))
 	for _, image := range req.Images {
 		for _, m := range chosen {
-			p := Preheated{Member: m.Member, Image: image}
+			p := api.Preheated{SiteMember: m.SiteMember, Image: image}
 			if named[p.Name] > 1 && p.Name != "" {
 				p.Name += "/" + p.Peer[max(0, len(p.Peer)-6):]
 			}
@@ -101,7 +71,7 @@ func (h *Preheater) Preheat(
 	q := query{ID: rand.Text(), Platform: req.Platform, Load: req.Load}
 	var wg sync.WaitGroup
 	for first, m := range chosen {
-		job := memberPreheat{preheater: h, member: m.Member, query: q, namesImages: len(req.Images) > 1, report: report}
+		job := memberPreheat{preheater: h, member: m.SiteMember, query: q, namesImages: len(req.Images) > 1, report: report}
 		for i := first; i < len(out); i += len(chosen) {
 			job.pending = append(job.pending, &out[i])
 		}
@@ -113,8 +83,8 @@ func (h *Preheater) Preheat(
 
 // withoutLeft removes the members that have left the site from all. It keeps those that one of names can only mean,
 // so that the user learns that they do not answer.
-func (h *Preheater) withoutLeft(all []site.MemberStatus, names []string) []site.MemberStatus {
-	kept := slices.DeleteFunc(slices.Clone(all), func(m site.MemberStatus) bool {
+func (h *Preheater) withoutLeft(all []api.MemberStatus, names []string) []api.MemberStatus {
+	kept := slices.DeleteFunc(slices.Clone(all), func(m api.MemberStatus) bool {
 		id, err := peer.Decode(m.Peer)
 		return err == nil && h.deps.Site.HasLeft(id)
 	})
@@ -127,16 +97,16 @@ func (h *Preheater) withoutLeft(all []site.MemberStatus, names []string) []site.
 }
 
 // membersCalled returns the members with this machine name or peer ID.
-func membersCalled(all []site.MemberStatus, name string) []site.MemberStatus {
+func membersCalled(all []api.MemberStatus, name string) []api.MemberStatus {
 	name = typed.Word(name)
-	return slices.DeleteFunc(slices.Clone(all), func(m site.MemberStatus) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(m api.MemberStatus) bool {
 		return !strings.EqualFold(m.Name, name) && m.Peer != name
 	})
 }
 
 // chooseMembers returns the nodes in all whose machine name or peer ID is in names. It returns all nodes if names is
 // empty.
-func chooseMembers(all []site.MemberStatus, names []string) (chosen []site.MemberStatus, err error) {
+func chooseMembers(all []api.MemberStatus, names []string) (chosen []api.MemberStatus, err error) {
 	if len(names) == 0 {
 		return all, nil
 	}
@@ -145,11 +115,11 @@ func chooseMembers(all []site.MemberStatus, names []string) (chosen []site.Membe
 		switch {
 		case len(found) == 0:
 			return nil, fmt.Errorf("%w: no member of the site is called %q; dockchain status --site lists them",
-				errdefs.ErrBadRequest, name)
+				api.ErrBadRequest, name)
 		case len(found) > 1:
 			return nil, fmt.Errorf("%w: %d members are called %q; "+
-				"use the peer ID of one, which dockchain status --site shows", errdefs.ErrBadRequest, len(found), name)
-		case !slices.ContainsFunc(chosen, func(m site.MemberStatus) bool { return m.Peer == found[0].Peer }):
+				"use the peer ID of one, which dockchain status --site shows", api.ErrBadRequest, len(found), name)
+		case !slices.ContainsFunc(chosen, func(m api.MemberStatus) bool { return m.Peer == found[0].Peer }):
 			chosen = append(chosen, found[0])
 		}
 	}
@@ -160,12 +130,12 @@ func chooseMembers(all []site.MemberStatus, names []string) (chosen []site.Membe
 // block the others on its route.
 type memberPreheat struct {
 	preheater   *Preheater
-	member      site.Member
+	member      api.SiteMember
 	query       query // without an image
 	namesImages bool  // progress reports include the image
-	report      func(transfers.Progress)
+	report      func(api.Progress)
 
-	pending []*Preheated // the results that have no state yet
+	pending []*api.Preheated // the results that have no state yet
 	heard   time.Time
 }
 
@@ -206,7 +176,7 @@ func (m *memberPreheat) poll(ctx context.Context) error {
 		if m.namesImages {
 			item += " " + p.Image
 		}
-		m.report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
+		m.report(api.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
 		if a.State != stateDone && a.State != stateFailed {
 			i++
 			continue

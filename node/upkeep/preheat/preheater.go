@@ -9,10 +9,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -35,7 +33,7 @@ type Deps struct {
 
 // A pullService downloads images.
 type pullService interface {
-	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
+	Fetch(context.Context, api.FetchRequest, pull.Options) (api.Fetched, error)
 }
 
 // siteMembers is the part of [site.Site] that a Preheater uses.
@@ -44,7 +42,7 @@ type siteMembers interface {
 	AcceptsPreheats() bool
 	IsMember(peer.ID) bool
 	HasLeft(peer.ID) bool
-	SiteMembers(context.Context) ([]site.MemberStatus, error)
+	SiteMembers(context.Context) ([]api.MemberStatus, error)
 	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }
 
@@ -83,7 +81,7 @@ type download struct {
 	sum     transfers.ProgressSum
 	done    int64
 	total   int64
-	result  fetch.Fetched
+	result  api.Fetched
 	took    time.Duration
 }
 
@@ -101,7 +99,7 @@ func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) (
 		return nil, err
 	}
 	if !h.deps.Site.HasSecret() || !h.deps.Site.IsMember(from) {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	if !h.deps.Site.AcceptsPreheats() {
 		return peers.Encode(response{
@@ -162,7 +160,7 @@ func (h *Preheater) removeWaiter(key string, a *waiter) {
 
 func failedPreheat(err error) response {
 	a := response{State: stateFailed}
-	a.Why, a.Code = errdefs.Summarize(err)
+	a.Why, a.Code = api.Summarize(err)
 	return a
 }
 
@@ -176,7 +174,7 @@ func (h *Preheater) fetch(ctx context.Context, q query, pt *download) error {
 		return context.Cause(ctx)
 	}
 	pt.update(func() { pt.running = true })
-	req := fetch.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
+	req := api.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
 	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{Progress: pt.progress})
 	pt.update(func() { pt.result, pt.took = got, time.Since(pt.began) })
 	return err
@@ -188,7 +186,7 @@ func (pt *download) update(f func()) {
 	f()
 }
 
-func (pt *download) progress(p transfers.Progress) {
+func (pt *download) progress(p api.Progress) {
 	pt.mu.Lock()
 	defer pt.mu.Unlock()
 	if p.Found != nil {

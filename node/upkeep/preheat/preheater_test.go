@@ -15,11 +15,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
-	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -38,10 +36,10 @@ func (s *fakeSite) AcceptsPreheats() bool { return !s.optedOut }
 func (s *fakeSite) HasLeft(peer.ID) bool  { return s.left }
 func (s *fakeSite) IsMember(peer.ID) bool { return !s.excludesUs }
 
-func (s *fakeSite) SiteMembers(context.Context) ([]site.MemberStatus, error) {
-	return []site.MemberStatus{
-		{Member: site.Member{Name: "web-1", Peer: fakeNet{}.ID().String()}},
-		{Member: site.Member{Name: "web-2", Peer: peer.ID("\x00\x05web-2").String()}}, // an identity multihash
+func (s *fakeSite) SiteMembers(context.Context) ([]api.MemberStatus, error) {
+	return []api.MemberStatus{
+		{SiteMember: api.SiteMember{Name: "web-1", Peer: fakeNet{}.ID().String()}},
+		{SiteMember: api.SiteMember{Name: "web-2", Peer: peer.ID("\x00\x05web-2").String()}}, // an identity multihash
 	}, nil
 }
 
@@ -61,7 +59,7 @@ type fakePulls struct {
 	started, active, inBackground, withLoad atomic.Int64
 }
 
-func (f *fakePulls) Fetch(ctx context.Context, req fetch.FetchRequest, _ pull.Options) (fetch.Fetched, error) {
+func (f *fakePulls) Fetch(ctx context.Context, req api.FetchRequest, _ pull.Options) (api.Fetched, error) {
 	f.started.Add(1)
 	if transfers.IsBackground(ctx) {
 		f.inBackground.Add(1)
@@ -72,9 +70,9 @@ func (f *fakePulls) Fetch(ctx context.Context, req fetch.FetchRequest, _ pull.Op
 	f.active.Add(1)
 	defer f.active.Add(-1)
 	if !retry.Sleep(ctx, f.delay) {
-		return fetch.Fetched{}, ctx.Err()
+		return api.Fetched{}, ctx.Err()
 	}
-	return fetch.Fetched{Digest: digest.FromString(req.Target).String(), Size: 1000}, f.err
+	return api.Fetched{Digest: digest.FromString(req.Target).String(), Size: 1000}, f.err
 }
 
 // run runs a parallel subtest in a synctest bubble.
@@ -100,13 +98,13 @@ func expectError(t *testing.T, got, want error) {
 }
 
 // preheat runs the command on web-1. Both members download with pulls.
-func preheat(ctx context.Context, t *testing.T, pulls *fakePulls, s fakeSite, req Request) ([]Preheated, error) {
+func preheat(ctx context.Context, t *testing.T, pulls *fakePulls, s fakeSite, req api.PreheatRequest) ([]api.Preheated, error) {
 	deps := Deps{Net: fakeNet{}, Site: &s, Pulls: pulls}
 	self := New(deps, authortest.DiscardLogger)
 	s.other = New(deps, authortest.DiscardLogger)
 	t.Cleanup(self.Stop)
 	t.Cleanup(s.other.Stop)
-	return self.Preheat(ctx, req, func(transfers.Progress) {})
+	return self.Preheat(ctx, req, func(api.Progress) {})
 }
 
 // All members fetch the image, or those that --members names, by their own rules and after the pulls of clients.
@@ -125,7 +123,7 @@ func TestPreheat(t *testing.T) {
 		"--members":         {members: []string{"WEB-2"}, want: "web-2 done", fetches: 1},
 		"left":              {site: fakeSite{left: true}, want: "web-1 done", fetches: 1},
 		"left, but named":   {site: fakeSite{left: true, excludesUs: true}, members: []string{"web-2"}, want: "web-2 failed"},
-		"unknown member":    {members: []string{"db-1"}, err: errdefs.ErrBadRequest},
+		"unknown member":    {members: []string{"db-1"}, err: api.ErrBadRequest},
 		"opted out":         {site: fakeSite{optedOut: true}, want: "web-1 done, web-2 failed", fetches: 1},
 		"no secret":         {site: fakeSite{noSecret: true}, want: "web-1 done, web-2 failed", fetches: 1},
 		"not a member":      {site: fakeSite{excludesUs: true}, want: "web-1 done, web-2 failed", fetches: 1},
@@ -136,7 +134,7 @@ func TestPreheat(t *testing.T) {
 			if tt.untrusted {
 				pulls.err = errors.New("no trusted signature")
 			}
-			req := Request{Images: []string{"alice/app:1"}, Site: tt.members == nil, Members: tt.members, Load: true}
+			req := api.PreheatRequest{Images: []string{"alice/app:1"}, Site: tt.members == nil, Members: tt.members, Load: true}
 			results, err := preheat(t.Context(), t, pulls, tt.site, req)
 			expectError(t, err, tt.err)
 			var got []string
@@ -157,7 +155,7 @@ func TestPreheatStops(t *testing.T) {
 	for count, active := range map[int]int64{1: 2, 5: 6} {
 		run(t, fmt.Sprint(count, " images"), func(t *testing.T) {
 			pulls := &fakePulls{delay: time.Hour}
-			req := Request{Site: true}
+			req := api.PreheatRequest{Site: true}
 			for i := range count {
 				req.Images = append(req.Images, fmt.Sprint("alice/app:", i))
 			}
@@ -181,7 +179,7 @@ func TestPreheatStops(t *testing.T) {
 func TestPreheatManyImages(t *testing.T) {
 	t.Parallel()
 	run(t, "more than are polled at once", func(t *testing.T) {
-		pulls, req := &fakePulls{}, Request{Site: true}
+		pulls, req := &fakePulls{}, api.PreheatRequest{Site: true}
 		for i := range 2*maxPolledImages + 1 {
 			req.Images = append(req.Images, fmt.Sprint("alice/app:", i))
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -53,22 +53,22 @@ type response struct {
 
 func decodeQuery(b []byte) (q query, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return q, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if q.ID == "" || len(q.ID) > 64 || q.Image == "" || len(q.Image) > maxImageName || len(q.Platform) > 100 {
-		return q, fmt.Errorf("%w: nothing to fetch", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: nothing to fetch", api.ErrMalformed)
 	}
 	return q, nil
 }
 
 func decodeResponse(b []byte) (a response, err error) {
 	if err := json.Unmarshal(b, &a); err != nil {
-		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return a, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if !slices.Contains([]string{stateWaiting, stateRunning, stateDone, stateFailed}, a.State) || a.Done < 0 || a.Total < 0 ||
 		!(a.Took >= 0) ||
 		(a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil) {
-		return a, fmt.Errorf("%w: invalid preheat response", errdefs.ErrMalformed)
+		return a, fmt.Errorf("%w: invalid preheat response", api.ErrMalformed)
 	}
 	for _, s := range []*string{&a.Code, &a.Why, &a.Old} {
 		*s = strings.Map(func(r rune) rune {

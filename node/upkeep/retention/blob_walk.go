@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -25,7 +25,7 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 		}
 		seen[d] = true
 		have, err := pn.deps.Blobs.Stat(d)
-		if errdefs.IsNotFound(err) {
+		if api.IsNotFound(err) {
 			visit(d, size)
 			for _, ref := range pn.salvageReferences(d) {
 				if err := walk(ref, 0, depth+1); err != nil {

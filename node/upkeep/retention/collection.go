@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -33,46 +33,10 @@ import (
 // partialGrace is how long an abandoned download is kept.
 const partialGrace = 7 * 24 * time.Hour
 
-// CollectRequest holds the options for a garbage collection.
-type CollectRequest struct {
-	DryRun bool `json:"dry_run,omitempty"` // removes nothing, and lists what would be removed
-	// Grace is how long unused files are kept, in nanoseconds. The default is the configured grace period.
-	Grace *time.Duration `json:"grace,omitempty"`
-	// Untagged also removes manifests of the local registry that no tag references and that are older than the grace
-	// period. If false, the configured setting applies.
-	Untagged bool `json:"untagged,omitempty"`
-	// To evicts unprotected images until at most this many bytes are used. By default, images are evicted only as the
-	// quota requires.
-	To *int64 `json:"to,omitempty"`
-}
-
-// Collected is the result of a collection.
-type Collected struct {
-	DryRun  bool            `json:"dry_run,omitempty"`
-	Items   []CollectedItem `json:"items"`
-	Freed   int64           `json:"freed"`   // bytes freed
-	Used    int64           `json:"used"`    // bytes used afterwards
-	Quota   int64           `json:"quota"`   // the disk quota in bytes; 0 if there is none
-	Images  int             `json:"images"`  // number of evicted images
-	Files   int             `json:"files"`   // number of removed files
-	Recent  int64           `json:"recent"`  // unused bytes that are still within the grace period
-	Seconds float64         `json:"seconds"` // duration of the collection
-}
-
-// CollectedItem is an item that garbage collection removed. An image's bytes exclude files that are still in use. Its
-// deleted files are also listed separately.
-type CollectedItem struct {
-	Kind   string `json:"kind"` // image, file, download, upload, link, manifest
-	Name   string `json:"name,omitempty"`
-	Digest string `json:"digest"`
-	Bytes  int64  `json:"bytes"`
-	Why    string `json:"why"`
-}
-
 // collection is one run of the garbage collector.
 type collection struct {
 	gc         *Collector
-	req        CollectRequest
+	req        api.CollectRequest
 	began      time.Time
 	grace      time.Duration
 	wantBytes  int64     // bytes to free for a write that does not fit; 0 if no write is waiting
@@ -82,24 +46,24 @@ type collection struct {
 	isUrgent bool
 	// forCache is set if the space is needed only to cache upstream content. Replaced releases are then not evicted.
 	forCache bool
-	res      Collected
+	res      api.Collected
 	trimmed  map[digest.Digest]bool // the files that trimmed images had before they were trimmed
 	tags     pulled.TagIndex        // the cached upstream tags; nil until the first upstream image is evicted
 }
 
 // Collect deletes unused files, and evicts images if the disk usage is over its limits.
 func (gc *Collector) Collect(
-	ctx context.Context, req CollectRequest, report func(transfers.Progress),
-) (Collected, error) {
+	ctx context.Context, req api.CollectRequest, report func(api.Progress),
+) (api.Collected, error) {
 	c := &collection{gc: gc, req: req, grace: gc.deps.PinState.Cfg.Grace}
 	if req.Grace != nil {
 		if *req.Grace < 0 {
-			return Collected{}, fmt.Errorf("%w: the grace period must not be negative", errdefs.ErrBadRequest)
+			return api.Collected{}, fmt.Errorf("%w: the grace period must not be negative", api.ErrBadRequest)
 		}
 		c.grace = *req.Grace
 	}
 	if req.To != nil && *req.To < 0 {
-		return Collected{}, fmt.Errorf("%w: the number of bytes must not be negative", errdefs.ErrBadRequest)
+		return api.Collected{}, fmt.Errorf("%w: the number of bytes must not be negative", api.ErrBadRequest)
 	}
 	err := c.runExclusive(ctx, transfers.Reporter(report))
 	return c.res, err
@@ -114,7 +78,7 @@ func (gc *Collector) Discard(ctx context.Context, files []digest.Digest) error {
 	defer done()
 	before, s := gc.deps.Blobs.Cutoff(time.Now()), newLiveSet()
 	s.brief = true
-	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
 		return err
 	}
 	if err := gc.confirm(s); err != nil {
@@ -126,7 +90,7 @@ func (gc *Collector) Discard(ctx context.Context, files []digest.Digest) error {
 }
 
 // runExclusive waits for other collections and removals, runs c and updates the statistics.
-func (c *collection) runExclusive(ctx context.Context, report func(transfers.Progress)) error {
+func (c *collection) runExclusive(ctx context.Context, report func(api.Progress)) error {
 	st := c.gc.disk
 	done, err := st.lock(ctx)
 	if err != nil {
@@ -139,7 +103,7 @@ func (c *collection) runExclusive(ctx context.Context, report func(transfers.Pro
 	c.res.DryRun, c.res.Used, c.res.Quota = c.req.DryRun, u.Used(), u.Quota
 	c.res.Seconds = time.Since(c.began).Seconds()
 	if c.res.Items == nil {
-		c.res.Items = []CollectedItem{}
+		c.res.Items = []api.CollectedItem{}
 	}
 	if c.req.DryRun {
 		c.res.Used = max(c.res.Used-c.res.Freed, 0)
@@ -159,10 +123,10 @@ func (c *collection) runExclusive(ctx context.Context, report func(transfers.Pro
 	return err
 }
 
-func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i) }
+func (c *collection) add(i api.CollectedItem) { c.res.Items = append(c.res.Items, i) }
 
-func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
-	report(transfers.Progress{Step: "look"})
+func (c *collection) run(ctx context.Context, report func(api.Progress)) error {
+	report(api.Progress{Step: "look"})
 	// Blobs.Cutoff moves a time back to the start of the oldest lease. Ask for it before marking. The files that an
 	// import has leased now then stay, even if the lease ends before files are deleted.
 	began := c.gc.deps.Blobs.Cutoff(c.began)
@@ -190,13 +154,13 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	}
 	needed := s.needed()
 	maps.Copy(needed, s.leased)
-	report(transfers.Progress{Step: "remove"})
+	report(api.Progress{Step: "remove"})
 	file := func(kind, why string) func(d digest.Digest, size int64) {
 		return func(d digest.Digest, size int64) {
 			c.res.Files++
 			c.res.Freed += size
-			c.add(CollectedItem{Kind: kind, Digest: d.String(), Bytes: size, Why: why})
-			report(transfers.Progress{Step: "remove", Done: c.res.Freed})
+			c.add(api.CollectedItem{Kind: kind, Digest: d.String(), Bytes: size, Why: why})
+			report(api.Progress{Step: "remove", Done: c.res.Freed})
 		}
 	}
 	went := file("file", "nothing needs it")
@@ -221,12 +185,12 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		err = errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, gone))
 	}
 	if c.req.DryRun {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	linked := maps.Clone(needed)
 	maps.Copy(linked, c.trimmed)
 	err = errors.Join(err, c.gc.deps.Layers.Prune(linked))
-	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.LocalImages.PruneNames()))
+	return api.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.LocalImages.PruneNames()))
 }
 
 // cutoff returns the time d before the collection began. Unless the request sets a grace period, it allows for clock
@@ -321,7 +285,7 @@ func (c *collection) dropStale(s *liveSet) {
 		if !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) {
 			continue // the image is being added right now
 		}
-		c.add(CollectedItem{Kind: "image", Digest: rec.Root.Digest.String(), Why: "it is incomplete"})
+		c.add(api.CollectedItem{Kind: "image", Digest: rec.Root.Digest.String(), Why: "it is incomplete"})
 		if c.req.DryRun {
 			continue
 		}

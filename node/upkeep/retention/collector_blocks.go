@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -25,33 +25,26 @@ const (
 	maxParts = 16_000
 )
 
-// BlockRequest asks the node to stop serving and fetching an image, a repository or an author's images.
-type BlockRequest struct {
-	// Target is an image (a name with a tag, a digest or a magnet link), a repository or an author.
-	Target string `json:"target"`
-	Reason string `json:"reason"` // one line of at most 500 characters, which guests can read
-}
-
 // BlockRecords returns all blocklist entries, newest first.
 func (gc *Collector) BlockRecords() []authorlog.BlockRecord { return gc.deps.Blocks.All() }
 
 // Block adds req.Target to the blocklist, so that the node neither serves nor fetches it. BitTorrent seeding of it has
 // stopped when Block returns.
-func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
+func (gc *Collector) Block(ctx context.Context, req api.BlockRequest) (api.Block, error) {
 	reason := strings.Join(strings.Fields(req.Reason), " ")
 	isHidden := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 	if reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason ||
 		strings.ContainsFunc(reason, isHidden) {
-		return authorlog.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters",
-			errdefs.ErrBadRequest, maxReason)
+		return api.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters",
+			api.ErrBadRequest, maxReason)
 	}
 	r, err := gc.resolveBlock(ctx, typed.Word(req.Target))
 	if err != nil {
-		return authorlog.Block{}, err
+		return api.Block{}, err
 	}
 	r.Reason, r.Since = reason, gc.deps.Clock.Now().UTC()
 	if err := gc.saveBlock(ctx, r); err != nil {
-		return authorlog.Block{}, err
+		return api.Block{}, err
 	}
 	return r.Block, nil
 }
@@ -82,7 +75,7 @@ func (gc *Collector) saveBlock(ctx context.Context, r authorlog.BlockRecord) err
 
 // Unblock removes and returns a blocklist entry. target is either the entry's listed name, or an image, repository or
 // author as [Collector.Block] accepts it.
-func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
+func (gc *Collector) Unblock(ctx context.Context, target string) (api.Block, error) {
 	all := gc.deps.Blocks.All()
 	target = typed.Word(target)
 	i := slices.IndexFunc(all, func(r authorlog.BlockRecord) bool { return r.Name == target || r.ID == target })
@@ -93,18 +86,18 @@ func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Bloc
 	}
 	if i < 0 {
 		meant, err := gc.resolveBlock(ctx, target)
-		if err != nil && !errdefs.IsNoRelease(err) {
-			return authorlog.Block{}, err
+		if err != nil && !api.IsNoRelease(err) {
+			return api.Block{}, err
 		}
 		i = slices.IndexFunc(all, func(r authorlog.BlockRecord) bool {
 			return err == nil && (r.ID == meant.ID || slices.Contains(r.Also, meant.ID))
 		})
 	}
 	if i < 0 {
-		return authorlog.Block{}, fmt.Errorf("%w: there is no block of %.200q", errdefs.ErrNotFound, target)
+		return api.Block{}, fmt.Errorf("%w: there is no block of %.200q", api.ErrNotFound, target)
 	}
 	if err := gc.deps.Blocks.Delete(all[i].ID); err != nil {
-		return authorlog.Block{}, fmt.Errorf("ending the block: %w", err)
+		return api.Block{}, fmt.Errorf("ending the block: %w", err)
 	}
 	return all[i].Block, nil
 }
@@ -116,12 +109,12 @@ func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog
 	_, isDigest := image.BareDigest(text)
 	switch last := text[strings.LastIndexByte(text, '/')+1:]; {
 	case text == "":
-		return r, fmt.Errorf("%w: name an image, a repository or an author", errdefs.ErrBadRequest)
+		return r, fmt.Errorf("%w: name an image, a repository or an author", api.ErrBadRequest)
 	case isDigest || metainfo.IsMagnet(text) || strings.ContainsAny(last, ":@"):
 		return gc.resolveImageBlock(ctx, text)
 	case last == text:
 		author, err := gc.deps.Catalog.ResolveAuthor(text)
-		r.Block = authorlog.Block{
+		r.Block = api.Block{
 			Kind: authorlog.BlockedAuthor,
 			ID:   string(author),
 			Name: gc.deps.Catalog.NameOf(author),
@@ -134,7 +127,7 @@ func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog
 	if err != nil {
 		return r, err
 	}
-	r.Block = authorlog.Block{
+	r.Block = api.Block{
 		Kind: authorlog.BlockedRepository,
 		ID:   authorlog.RepoName(t),
 		Name: gc.deps.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo,
@@ -150,9 +143,9 @@ func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog
 func (gc *Collector) resolveThirdPartyBlock(text string) (r authorlog.BlockRecord, err error) {
 	ref, err := upstream.ParseRef(text)
 	if err != nil {
-		return r, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return r, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
-	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: ref.Repository(), Name: ref.Repository()}
+	r.Block = api.Block{Kind: authorlog.BlockedRepository, ID: ref.Repository(), Name: ref.Repository()}
 	r.Parts, err = gc.filesOfRepository(r.ID)
 	return r, err
 }
@@ -173,7 +166,7 @@ func (gc *Collector) filesOfRepository(repo string) ([]digest.Digest, error) {
 }
 
 func (gc *Collector) resolveImageBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
-	r.Block = authorlog.Block{Kind: authorlog.BlockedImage, Name: text}
+	r.Block = api.Block{Kind: authorlog.BlockedImage, Name: text}
 	if m, err := metainfo.ParseMagnet(text); err == nil {
 		r.ID = m.Infohash.String()
 		r.Name, r.Also = metainfo.Magnet{Infohash: m.Infohash}.String(), []string{r.ID}
@@ -212,7 +205,7 @@ func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.
 		return c.root(), nil
 	}
 	return "", fmt.Errorf("%w: this node does not know which image %.200q is; "+
-		"block its digest, or the repository without a tag", errdefs.ErrNotFound, text)
+		"block its digest, or the repository without a tag", api.ErrNotFound, text)
 }
 
 func (gc *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
@@ -224,7 +217,7 @@ func (gc *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
 	}
 	if len(files) > maxParts {
 		return nil, fmt.Errorf("%w: it has more than %d files here; remove images with dockchain rm first",
-			errdefs.ErrBadRequest, maxParts)
+			api.ErrBadRequest, maxParts)
 	}
 	return slices.Sorted(maps.Keys(files)), nil
 }

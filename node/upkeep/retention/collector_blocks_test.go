@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -60,19 +60,19 @@ func TestBlockFails(t *testing.T) {
 		target, reason string
 		want           error
 	}{
-		"no reason":                   {"alice", " \n", errdefs.ErrBadRequest},
-		"reason too long":             {"alice", strings.Repeat("x", 501), errdefs.ErrBadRequest},
-		"not UTF-8":                   {"alice", "\xff", errdefs.ErrBadRequest},
-		"control character":           {"alice", "\x1b[2J", errdefs.ErrBadRequest},
-		"direction override":          {"alice", "a\u202eb", errdefs.ErrBadRequest},
-		"no target":                   {"", "malware", errdefs.ErrBadRequest},
-		"unknown author":              {"nobody", "malware", errdefs.ErrNoAlias},
-		"unknown tag":                 {"alice/app:2", "malware", errdefs.ErrNotFound},
-		"unknown tag, longest reason": {upstreamTag, strings.Repeat("ü", 500), errdefs.ErrNotFound},
+		"no reason":                   {"alice", " \n", api.ErrBadRequest},
+		"reason too long":             {"alice", strings.Repeat("x", 501), api.ErrBadRequest},
+		"not UTF-8":                   {"alice", "\xff", api.ErrBadRequest},
+		"control character":           {"alice", "\x1b[2J", api.ErrBadRequest},
+		"direction override":          {"alice", "a\u202eb", api.ErrBadRequest},
+		"no target":                   {"", "malware", api.ErrBadRequest},
+		"unknown author":              {"nobody", "malware", api.ErrNoAlias},
+		"unknown tag":                 {"alice/app:2", "malware", api.ErrNotFound},
+		"unknown tag, longest reason": {upstreamTag, strings.Repeat("ü", 500), api.ErrNotFound},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.add("alice/app:1")
-			_, err := n.gc.Block(t.Context(), BlockRequest{Target: tt.target, Reason: tt.reason})
+			_, err := n.gc.Block(t.Context(), api.BlockRequest{Target: tt.target, Reason: tt.reason})
 			expectError(t, err, tt.want)
 		})
 	}

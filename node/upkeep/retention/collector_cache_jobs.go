@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/completion"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // cacheJobsInterval is how often the pull-through cache is polled for background downloads. Polling is needed because
@@ -42,11 +41,11 @@ func (gc *Collector) makeSpace(ctx context.Context, need int64, usedAt time.Time
 		return nil
 	}
 	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: short, usedBefore: usedAt, forCache: true}
-	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
+	if err := c.runExclusive(ctx, func(api.Progress) {}); err != nil {
 		return err
 	}
 	if shortfall(gc.deps.Blobs.Usage(), need) > 0 {
-		return fmt.Errorf("%w: the other images are pinned, or were used more recently", errdefs.ErrStorageQuota)
+		return fmt.Errorf("%w: the other images are pinned, or were used more recently", api.ErrStorageQuota)
 	}
 	return nil
 }

@@ -9,16 +9,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/release/seed"
 )
-
-// RevokedImage is an image on this node that its author revoked.
-type RevokedImage struct {
-	Ref    string `json:"ref"`
-	Digest string `json:"digest"`
-	Reason string `json:"reason"` // why it was revoked, as a sentence fragment
-}
 
 // maxRevoked bounds the result of [Collector.Revoked].
 const maxRevoked = 100
@@ -26,7 +20,7 @@ const maxRevoked = 100
 // revokedCache caches the list of revoked local images. The longer the list took to build, the longer it is cached.
 type revokedCache struct {
 	mu      sync.Mutex
-	all     []RevokedImage
+	all     []api.RevokedImage
 	expires time.Time
 	// suspects are the images that had a revoked release, or no known release, when the list was last built. As long as
 	// nothing is revoked and no image is removed, the next build reads only these and the newly stored images.
@@ -36,7 +30,7 @@ type revokedCache struct {
 }
 
 // Revoked returns up to maxRevoked local images that their authors revoked, sorted by name.
-func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
+func (gc *Collector) Revoked(ctx context.Context) ([]api.RevokedImage, error) {
 	l := &gc.disk.revoked
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,7 +45,7 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 	} else {
 		images = gc.deps.Inventory.All()
 	}
-	all, suspects := []RevokedImage{}, []*seed.LocalImage{}
+	all, suspects := []api.RevokedImage{}, []*seed.LocalImage{}
 	for _, held := range images {
 		releases, err := gc.readReleases(ctx, held.Record.Infohash)
 		if err != nil {
@@ -63,10 +57,10 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 		}
 		if r := gc.revokedRelease(releases); r.Revoked != "" {
 			ref := gc.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag)
-			all = append(all, RevokedImage{ref, held.Record.Root.Digest.String(), r.Revoked})
+			all = append(all, api.RevokedImage{ref, held.Record.Root.Digest.String(), r.Revoked})
 		}
 	}
-	slices.SortFunc(all, func(a, b RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
+	slices.SortFunc(all, func(a, b api.RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
 	all = slices.Compact(all) // an image that was stored during the last call can be both new and a suspect
 	l.suspects, l.revocations, l.version = suspects, revocations, version
 	l.all, l.expires = all[:min(len(all), maxRevoked)], time.Now().Add(cacheTTLFactor*time.Since(began))

@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 )
@@ -148,7 +148,7 @@ func (dd *deduplicator) drop(
 	deps := dd.gc.deps
 	s := newLiveSet()
 	s.brief = true
-	if err := dd.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+	if err := dd.gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
 		return err
 	}
 	err := dd.dropper.Drop(ctx, dd.choose(s, duplicates, isBusy), before)
@@ -241,7 +241,7 @@ func (s *liveSet) withoutCache() *liveSet {
 // copies back the layers that only containerd stores.
 func (pn *Pinner) restoreLayers(ctx context.Context, root digest.Digest) error {
 	if !pn.deps.Layers.IsEnabled() && len(pn.deps.Blobs.Unsynced()) == 0 {
-		return errdefs.SpaceError(pn.deps.Blobs.Sync()) // there is nothing to copy, but a sync may still be running
+		return api.SpaceError(pn.deps.Blobs.Sync()) // there is nothing to copy, but a sync may still be running
 	}
 	var files []digest.Digest
 	if err := pn.WalkBlobs(root, func(d digest.Digest, _ int64) { files = append(files, d) }); err != nil {
@@ -249,8 +249,8 @@ func (pn *Pinner) restoreLayers(ctx context.Context, root digest.Digest) error {
 	}
 	for _, d := range files {
 		if err := pn.deps.Layers.Restore(ctx, d); err != nil {
-			return fmt.Errorf("copying a layer from containerd's store: %w", errdefs.SpaceError(err))
+			return fmt.Errorf("copying a layer from containerd's store: %w", api.SpaceError(err))
 		}
 	}
-	return errdefs.SpaceError(pn.deps.Blobs.Sync(files...))
+	return api.SpaceError(pn.deps.Blobs.Sync(files...))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -66,7 +67,7 @@ type releaseChecker interface {
 
 // A pullService downloads images. [pull.Service] implements it.
 type pullService interface {
-	Fetch(context.Context, fetch.FetchRequest, pull.Options) (fetch.Fetched, error)
+	Fetch(context.Context, api.FetchRequest, pull.Options) (api.Fetched, error)
 	Pull(context.Context, transfers.PullRequest, pull.Options) (transfers.Pulled, error)
 	Download(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts pull.Options) error
 }

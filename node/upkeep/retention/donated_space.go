@@ -3,8 +3,8 @@ package retention
 import (
 	"context"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -26,7 +26,7 @@ type UserPulls struct {
 func NewUserPulls(pulls pullService, donor donatedSpace) UserPulls { return UserPulls{pulls, donor} }
 
 // Fetch calls [pull.Service.Fetch], and takes the fetched image out of donated space. It overwrites opts.OnFetched.
-func (p UserPulls) Fetch(ctx context.Context, req fetch.FetchRequest, opts pull.Options) (fetch.Fetched, error) {
+func (p UserPulls) Fetch(ctx context.Context, req api.FetchRequest, opts pull.Options) (api.Fetched, error) {
 	opts.OnFetched = p.donor.Forget
 	return p.pullService.Fetch(ctx, req, opts)
 }

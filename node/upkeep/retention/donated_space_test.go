@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -86,7 +87,7 @@ func TestDonorDrops(t *testing.T) {
 		}
 	}
 	pinnedByLink := func(n *testNode, img *fakeImage) {
-		n.pin(PinRequest{Target: metainfo.Magnet{Infohash: img.infohash}.String()})
+		n.pin(api.PinRequest{Target: metainfo.Magnet{Infohash: img.infohash}.String()})
 	}
 	for name, tt := range map[string]struct {
 		space  int64

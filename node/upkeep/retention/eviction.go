@@ -12,11 +12,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -96,7 +95,7 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 			pins.recordEviction(set, v.root)
 		}
 		c.res.Images++
-		c.add(CollectedItem{
+		c.add(api.CollectedItem{
 			Kind:   "image",
 			Name:   v.name,
 			Digest: v.root.String(),
@@ -129,7 +128,7 @@ func (c *collection) dropEmpty(ctx context.Context, s *liveSet, before time.Time
 			return false
 		}
 		_, err := c.gc.deps.Content.ReadBlob(u.root, image.MaxManifest)
-		return errdefs.IsNotFound(err) && c.evict(ctx, u)
+		return api.IsNotFound(err) && c.evict(ctx, u)
 	})
 }
 
@@ -264,7 +263,7 @@ func (gc *Collector) reclaimer(forCache bool) blobs.MakeRoom {
 			return
 		}
 		c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: need, forCache: forCache}
-		if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
+		if err := c.runExclusive(ctx, func(api.Progress) {}); err != nil {
 			gc.log.Warn("cannot free space", "err", err)
 		}
 		if c.res.Freed < need {
@@ -282,7 +281,7 @@ func (gc *Collector) runGC(ctx context.Context) {
 		return
 	}
 	for wait := min(every, 5*time.Minute); retry.Sleep(ctx, retry.Jitter(wait, 0.9, 1)); wait = every {
-		if _, err := gc.Collect(ctx, CollectRequest{}, nil); err != nil && ctx.Err() == nil {
+		if _, err := gc.Collect(ctx, api.CollectRequest{}, nil); err != nil && ctx.Err() == nil {
 			gc.log.Warn("cannot remove unneeded files", "err", err)
 		}
 	}

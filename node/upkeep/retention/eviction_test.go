@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
-	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // storage.md, "What is deleted, and what stays": fetched and pulled images are deleted when space is short. Pinned
@@ -37,13 +37,13 @@ func TestEvictionSparesProtectedImages(t *testing.T) {
 			img := n.add(tt.image)
 			tt.is(n, img)
 			advance(1000 * time.Hour)
-			n.collect(CollectRequest{})
+			n.collect(api.CollectRequest{})
 			expect(t, "stays while space is plenty", n.hasLayer(img), true)
 
-			dry := n.collect(CollectRequest{To: new(int64), DryRun: true})
+			dry := n.collect(api.CollectRequest{To: new(int64), DryRun: true})
 			expect(t, "stays in a dry run", n.hasLayer(img), true)
 
-			res := n.collect(CollectRequest{To: new(int64)})
+			res := n.collect(api.CollectRequest{To: new(int64)})
 			expect(t, "stays", n.hasLayer(img), tt.stays)
 			expect(t, "items of the dry run", dry.Items, res.Items)
 		})
@@ -88,7 +88,7 @@ func TestEvictionOrder(t *testing.T) {
 					n.inventory.Use(img.infohash, time.Now().Add(-s.idle))
 				}
 				to := int64(imageSize * 3 / 2)
-				n.collect(CollectRequest{To: &to})
+				n.collect(api.CollectRequest{To: &to})
 				expect(t, "stored images", n.which(n.hasLayer), []int{1 - victim})
 				expect(t, "seeded images", n.which(n.isSeeded), []int{1 - victim})
 			})
@@ -108,8 +108,8 @@ func TestQuota(t *testing.T) {
 		"fits":                  {imageSize / 2, nil, []int{0, 1, 2}},
 		"evicts one":            {imageSize, nil, []int{0, 2}},
 		"evicts two":            {2 * imageSize, nil, []int{0}},
-		"needs the pin's space": {3 * imageSize, blobs.ErrQuota, []int{0, 1, 2}},
-		"exceeds the quota":     {5 * imageSize, blobs.ErrQuota, []int{0, 1, 2}},
+		"needs the pin's space": {3 * imageSize, api.ErrStorageQuota, []int{0, 1, 2}},
+		"exceeds the quota":     {5 * imageSize, api.ErrStorageQuota, []int{0, 1, 2}},
 	} {
 		runNode(t, name, StorageConfig{Quota: 4 * imageSize}, func(t *testing.T, n *testNode) {
 			pinned(n, n.add("alice/app:0"))
@@ -154,7 +154,7 @@ func TestSharedLayersAreFreedLast(t *testing.T) {
 		n.check(n.store(t.Context(), n.releaseLayer("alice/app:2", first.layer)))
 		advance(time.Hour)
 		to := int64(imageSize)
-		res := n.collect(CollectRequest{To: &to})
+		res := n.collect(api.CollectRequest{To: &to})
 		expect(t, "evicted images", res.Images, 2)
 		expect(t, "bytes of the first", res.Items[0].Bytes, int64(len(first.manifest)))
 		expect(t, "bytes used", res.Used, 0)
@@ -168,7 +168,7 @@ func TestRequestedImageIsNoLongerDonated(t *testing.T) {
 		donated(n, img)
 		n.fetches.deps.Pulls = NewUserPulls(n.fetcher, n.donor)
 		n.start(n.fetches.Run)
-		_, err := n.fetches.AskFetch(t.Context(), Request{Target: img.name})
+		_, err := n.fetches.AskFetch(t.Context(), api.FetchAsked{Target: img.name})
 		n.check(err)
 		advance(time.Second)
 		expect(t, "donated", n.donor.Has(img.infohash), false)
@@ -180,7 +180,7 @@ func TestRecordsWithoutFilesAreDropped(t *testing.T) {
 	runNode(t, "passed on", StorageConfig{}, func(t *testing.T, n *testNode) {
 		n.check(n.blobs.Delete(n.add(upstreamTag).Digest))
 		for _, want := range []int{1, 0} { // within --gc-settle, and after it
-			n.collect(CollectRequest{})
+			n.collect(api.CollectRequest{})
 			all, err := n.gc.pulledImages()
 			n.check(err)
 			expect(t, "records", len(all), want)
@@ -193,7 +193,7 @@ func TestEachRecordIsScannedOnce(t *testing.T) {
 	t.Parallel()
 	const count = 20
 	for name, run := range map[string]func(*testNode) (images int){
-		"eviction": func(n *testNode) int { return n.collect(CollectRequest{To: new(int64)}).Images },
+		"eviction": func(n *testNode) int { return n.collect(api.CollectRequest{To: new(int64)}).Images },
 		"selection for removal": func(n *testNode) int {
 			all, err := n.gc.pulledImages()
 			n.check(err)

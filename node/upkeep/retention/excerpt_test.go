@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -134,7 +135,7 @@ func TestUploadNeedsNoFullUpdate(t *testing.T) {
 	t.Parallel()
 	runNode(t, "with a limit", StorageConfig{}, func(t *testing.T, n *testNode) {
 		n.add("alice/app:1")
-		n.pin(PinRequest{Target: "alice/*", Follow: true, Keep: 1})
+		n.pin(api.PinRequest{Target: "alice/*", Follow: true, Keep: 1})
 		n.start(n.keep)
 		advance(2 * time.Second)
 		upload := func(img *fakeImage) {
@@ -160,7 +161,7 @@ func TestLargeKeeperAddsUploadsToItsCounts(t *testing.T) {
 	t.Parallel()
 	runNode(t, "all tags", StorageConfig{}, func(t *testing.T, n *testNode) {
 		author := n.add("alice/app:1").Author
-		n.pin(PinRequest{Target: "alice/*", Follow: true})
+		n.pin(api.PinRequest{Target: "alice/*", Follow: true})
 		counts := func() string {
 			kept, err := n.pinner.Kept(t.Context())
 			n.check(err)

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/seeders"
@@ -121,7 +121,7 @@ func (c fakeCatalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	case "alice":
 		return c.n.alice.ID, nil
 	}
-	return "", errdefs.ErrNoAlias
+	return "", api.ErrNoAlias
 }
 
 func (c fakeCatalog) NameOf(id ledger.AuthorID) string {
@@ -176,7 +176,7 @@ func (c fakeCatalog) Newest(
 			return img.Record, nil
 		}
 	}
-	return index.Record{}, errdefs.ErrNotFound
+	return index.Record{}, api.ErrNotFound
 }
 
 func (c fakeCatalog) Of(key string) ([]authorlog.Sharer, int, error) {
@@ -328,7 +328,7 @@ func (r fakeRegistry) LeasedImages(time.Duration) (roots []digest.Digest) {
 	return roots
 }
 
-func (r fakeRegistry) Needs(_ context.Context, _ Sweep, need func(digest.Digest), _ func(CollectedItem)) error {
+func (r fakeRegistry) Needs(_ context.Context, _ Sweep, need func(digest.Digest), _ func(api.CollectedItem)) error {
 	for _, img := range r.n.images {
 		if img.pushed {
 			for _, d := range img.blobs() {
@@ -363,7 +363,7 @@ func (fakeNet) PeerScore(p peer.ID) float64 {
 func (f fakeNet) PeerInfos() (all []peers.PeerInfo) {
 	for i, p := range f.Connected() {
 		addr := fmt.Sprintf("/ip6/2001:db8:%d::1/tcp/1", i)
-		all = append(all, peers.PeerInfo{ID: p, Status: peers.PeerStatus{Addrs: []string{addr}}})
+		all = append(all, peers.PeerInfo{ID: p, Status: api.PeerStatus{Addrs: []string{addr}}})
 	}
 	return all
 }
@@ -380,7 +380,7 @@ func (f fakeNet) Request(_ context.Context, to peer.ID, _ string, b []byte) ([]b
 		return nil, err
 	}
 	if slices.Index(f.Connected(), to) >= f.n.find(req.Digest.String()).holders {
-		return nil, errdefs.ErrNotFound
+		return nil, api.ErrNotFound
 	}
 	return nil, nil
 }
@@ -397,7 +397,7 @@ type fakeFetcher struct {
 }
 
 type fetchCall struct {
-	fetch.FetchRequest
+	api.FetchRequest
 	at time.Time
 }
 
@@ -407,7 +407,7 @@ func (f *fakeFetcher) attempts() []fetchCall {
 	return slices.Clone(f.calls)
 }
 
-func (f *fakeFetcher) Fetch(ctx context.Context, req fetch.FetchRequest, opts pull.Options) (fetch.Fetched, error) {
+func (f *fakeFetcher) Fetch(ctx context.Context, req api.FetchRequest, opts pull.Options) (api.Fetched, error) {
 	f.mu.Lock()
 	f.calls = append(f.calls, fetchCall{req, time.Now()})
 	f.mu.Unlock()
@@ -416,21 +416,21 @@ func (f *fakeFetcher) Fetch(ctx context.Context, req fetch.FetchRequest, opts pu
 	img := f.n.find(req.Target)
 	switch {
 	case !retry.Sleep(ctx, f.delay):
-		return fetch.Fetched{}, ctx.Err()
+		return api.Fetched{}, ctx.Err()
 	case img.dead:
 		retry.Sleep(ctx, time.Minute)
-		return fetch.Fetched{}, errdefs.ErrTimeout
+		return api.Fetched{}, api.ErrTimeout
 	case f.err != nil:
-		return fetch.Fetched{}, f.err
+		return api.Fetched{}, f.err
 	case img.Digest == "":
-		return fetch.Fetched{}, errdefs.ErrNotFound
+		return api.Fetched{}, api.ErrNotFound
 	case img.untrusted && opts.SkipRules == 0:
-		return fetch.Fetched{}, errUntrusted
+		return api.Fetched{}, errUntrusted
 	}
 	if opts.OnFetched != nil {
 		opts.OnFetched(img.infohash)
 	}
-	return fetch.Fetched{
+	return api.Fetched{
 		Digest:   img.Digest.String(),
 		Author:   string(img.Author),
 		Magnet:   metainfo.Magnet{Infohash: img.infohash, Name: img.Repo + ":" + img.Tag}.String(),
@@ -440,7 +440,7 @@ func (f *fakeFetcher) Fetch(ctx context.Context, req fetch.FetchRequest, opts pu
 }
 
 func (f *fakeFetcher) Download(ctx context.Context, _ upstream.Ref, d digest.Digest, _ string, o pull.Options) error {
-	_, err := f.Fetch(ctx, fetch.FetchRequest{Target: d.String()}, o)
+	_, err := f.Fetch(ctx, api.FetchRequest{Target: d.String()}, o)
 	return err
 }
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // schedule starts the fetches that are due, and returns the time until it should run again. The caller holds mu.
@@ -46,8 +46,8 @@ func (f *Fetches) startDue(list []*fetchEntry) time.Duration {
 			wait = min(wait, stallThreshold-now.Sub(e.lastProgress))
 		default:
 			all++
-			if e.State == Running && !f.deps.Pause.Active() {
-				e.State, e.Why = Waiting, "nobody is sending it now; it continues as soon as somebody does"
+			if e.State == api.FetchRunning && !f.deps.Pause.Active() {
+				e.State, e.Why = api.FetchWaiting, "nobody is sending it now; it continues as soon as somebody does"
 				e.Rate, e.Peers = 0, 0
 			}
 		}
@@ -87,7 +87,7 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	ctx, stop := context.WithCancel(f.runCtx)
 	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
 	if e.lastAttempt.IsZero() { // a retry stays Waiting until data arrives
-		e.State = Running
+		e.State = api.FetchRunning
 	}
 	if e.run != nil {
 		f.startWanted(ctx, e)
@@ -95,8 +95,8 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	}
 	f.wg.Go(func() {
 		defer stop()
-		opts := pull.Options{Progress: func(p transfers.Progress) { f.progress(e, p) }}
-		got, err := f.deps.Pulls.Fetch(ctx, fetch.FetchRequest{Target: e.Target}, opts)
+		opts := pull.Options{Progress: func(p api.Progress) { f.progress(e, p) }}
+		got, err := f.deps.Pulls.Fetch(ctx, api.FetchRequest{Target: e.Target}, opts)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.finishAttempt(e, got, err, ctx.Err() != nil)
@@ -106,7 +106,7 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 }
 
 // setRelease records the release that a fetch resolved to. The caller holds mu.
-func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
+func (f *Fetches) setRelease(e *fetchEntry, found *api.FoundImage) {
 	if (e.Digest == found.Digest.String() && e.Ref == found.Ref) || !slices.Contains(f.list, e) {
 		return
 	}
@@ -121,7 +121,7 @@ func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
 
 // progress records p as the progress of the background fetch e. The byte count never decreases on a retry, because
 // downloaded bytes are kept.
-func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
+func (f *Fetches) progress(e *fetchEntry, p api.Progress) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if p.Found != nil {
@@ -138,16 +138,16 @@ func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	if done > e.Done || p.Moved.After(e.lastProgress) {
 		e.Done = max(e.Done, done)
 		e.lastProgress = time.Now()
-		e.State, e.Why, e.Code = Running, "", ""
+		e.State, e.Why, e.Code = api.FetchRunning, "", ""
 	}
-	if e.State == Running {
+	if e.State == api.FetchRunning {
 		e.Rate, e.Peers = e.sum.Rate, e.sum.Peers
 	}
 }
 
 // finishAttempt records the result of trying to download the queued image e, and schedules a retry after a transient
 // error. stopped is true if the attempt was canceled, as at shutdown. The caller holds mu.
-func (f *Fetches) finishAttempt(e *fetchEntry, got fetch.Fetched, err error, stopped bool) {
+func (f *Fetches) finishAttempt(e *fetchEntry, got api.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()
 	if !slices.Contains(f.list, e) {
@@ -155,12 +155,12 @@ func (f *Fetches) finishAttempt(e *fetchEntry, got fetch.Fetched, err error, sto
 	}
 	switch {
 	case err == nil:
-		e.State, e.Why, e.Code, e.Ended = Done, "", "", f.deps.Clock.Now().UTC()
+		e.State, e.Why, e.Code, e.Ended = api.FetchDone, "", "", f.deps.Clock.Now().UTC()
 		e.Ref, e.Digest, e.Total, e.Done = got.Ref, got.Digest, got.Size, got.Size
 	case stopped: // the node is stopping
 	case f.isTransient(err):
-		e.State = Waiting
-		e.Why, e.Code = errdefs.Summarize(err)
+		e.State = api.FetchWaiting
+		e.Why, e.Code = api.Summarize(err)
 		e.backoff = retry.Backoff{Min: minFetchBackoff, Max: maxFetchBackoff}.Next(e.backoff)
 		if isNoSpace(err) {
 			e.backoff = min(e.backoff, maxNoSpaceBackoff)
@@ -176,9 +176,9 @@ func (f *Fetches) finishAttempt(e *fetchEntry, got fetch.Fetched, err error, sto
 }
 
 func (f *Fetches) fail(e *fetchEntry, err error) {
-	e.State, e.Ended = Failed, f.deps.Clock.Now().UTC()
-	e.Why, e.Code = errdefs.Summarize(err)
-	var rejected *errdefs.RejectedError
+	e.State, e.Ended = api.FetchFailed, f.deps.Clock.Now().UTC()
+	e.Why, e.Code = api.Summarize(err)
+	var rejected *api.RejectedError
 	if errors.As(err, &rejected) {
 		e.Verdict = &rejected.Verdict
 	}
@@ -188,7 +188,7 @@ func (f *Fetches) fail(e *fetchEntry, err error) {
 // revocations and bad requests are final. "Not found" is final once the node has peers to ask.
 func (f *Fetches) isTransient(err error) bool {
 	alone := len(f.deps.Net.Connected()) == 0
-	var rejected *errdefs.RejectedError
+	var rejected *api.RejectedError
 	// A release that lacks witnesses' cosignatures may still become acceptable. Without peers the node cannot get them,
 	// and a wrong clock makes them look expired or future-dated.
 	if errors.As(err, &rejected) {
@@ -197,11 +197,11 @@ func (f *Fetches) isTransient(err error) bool {
 	if isNoSpace(err) {
 		return true
 	}
-	if errors.Is(err, errdefs.ErrNotFound) {
+	if errors.Is(err, api.ErrNotFound) {
 		return alone // retry until there are peers to query
 	}
 	for _, final := range []error{
-		errdefs.ErrBadRequest, errdefs.ErrNoAlias, errdefs.ErrUnknownHash, errdefs.ErrUpstreamDenied,
+		api.ErrBadRequest, api.ErrNoAlias, metainfo.ErrUnknownHash, api.ErrUpstreamDenied,
 		ledger.ErrRevoked, ledger.ErrRetired, ledger.ErrFrozen,
 		ledger.ErrTransferred, ledger.ErrWrongState, ledger.ErrBadSignature,
 	} {
@@ -216,5 +216,5 @@ func (f *Fetches) isTransient(err error) bool {
 const maxNoSpaceBackoff = time.Minute
 
 func isNoSpace(err error) bool {
-	return errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrStorageQuota)
+	return errors.Is(err, api.ErrNoSpace) || errors.Is(err, api.ErrStorageQuota)
 }

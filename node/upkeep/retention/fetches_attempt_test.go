@@ -9,8 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -32,18 +31,18 @@ func (clockOff) Heard(time.Time)      {}
 // A fetch retries after transient errors (full disk, no peers, wrong clock), and fails on permanent ones.
 func TestTransientFetchErrors(t *testing.T) {
 	t.Parallel()
-	unseen := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: ledger.RuleWitnessed}}}}
+	unseen := &api.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: ledger.RuleWitnessed}}}}
 	for name, c := range map[string]struct {
 		err   error
 		peers int
 		off   clockOff
 		want  bool
 	}{
-		"full disk":                     {fmt.Errorf("storing: %w", errdefs.ErrNoSpace), 3, false, true},
-		"full disk, as the store says":  {errdefs.SpaceError(blobs.ErrNoSpace), 3, false, true},
-		"full quota":                    {errdefs.ErrStorageQuota, 3, false, true},
-		"nobody has it":                 {errdefs.ErrNotFound, 3, false, false},
-		"nobody is there":               {errdefs.ErrNotFound, 0, false, true},
+		"full disk":                     {fmt.Errorf("storing: %w", api.ErrNoSpace), 3, false, true},
+		"full disk, as the store says":  {api.SpaceError(api.ErrDiskFull), 3, false, true},
+		"full quota":                    {api.ErrStorageQuota, 3, false, true},
+		"nobody has it":                 {api.ErrNotFound, 3, false, false},
+		"nobody is there":               {api.ErrNotFound, 0, false, true},
 		"too few witnesses":             {unseen, 3, false, false},
 		"witnesses, by a clock of 1970": {unseen, 3, true, true},
 		"revoked":                       {ledger.ErrRevoked, 3, true, false},

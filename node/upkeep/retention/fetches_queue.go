@@ -7,8 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -22,57 +21,15 @@ const (
 	maxTarget = 16 << 10
 )
 
-// The states of a background fetch, as its [Record] shows them.
-const (
-	Waiting = "waiting"
-	Running = "running"
-	Done    = "done"
-	Failed  = "failed"
-)
-
-// Record is a background fetch.
-type Record struct {
-	ID     string `json:"id"`
-	Target string `json:"target"` // the image as it was requested
-	Ref    string `json:"ref"`    // the image's name, or "" if it is not known
-	Digest string `json:"digest"` // the image's digest, or "" if it is not known
-	Outcome
-	Amount
-	Started time.Time `json:"started"`
-	Ended   time.Time `json:"ended,omitzero"`
-}
-
-// Outcome is the state of a background fetch, and the reason for it.
-type Outcome struct {
-	// State is waiting, running, done or failed. A waiting fetch is retried automatically.
-	State   string          `json:"state"`
-	Why     string          `json:"why"`               // human-readable reason for waiting or failing
-	Code    string          `json:"code,omitempty"`    // error code of the API
-	Verdict *ledger.Verdict `json:"verdict,omitempty"` // set if the image failed verification
-}
-
-// Amount is the download progress of a background fetch.
-type Amount struct {
-	Done  int64   `json:"done"`  // bytes on this node
-	Total int64   `json:"total"` // total bytes to fetch; 0 until the size is known
-	Rate  float64 `json:"rate"`  // bytes per second
-	Peers int     `json:"peers"` // number of peers sending
-}
-
-// Request asks to fetch an image in the background.
-type Request struct {
-	Target string `json:"target"` // a magnet link or a reference, as in a FetchRequest
-}
-
 // fetchEntry is a queued fetch and its scheduling state.
 type fetchEntry struct {
-	Record
+	api.FetchRecord
 	order uint64
 	key   string // canonical image name or link, for detecting duplicates
 
 	// These are set only for a wantedFetch.
 	group  wantedGroup
-	run    func(context.Context, func(transfers.Progress)) error
+	run    func(context.Context, func(api.Progress)) error
 	isDone bool
 
 	stop         context.CancelFunc    // cancels the running attempt; nil if there is none
@@ -83,20 +40,20 @@ type fetchEntry struct {
 	sum          transfers.ProgressSum // progress of the current attempt
 }
 
-func (e *fetchEntry) ended() bool { return e.State == Done || e.State == Failed }
+func (e *fetchEntry) ended() bool { return e.State == api.FetchDone || e.State == api.FetchFailed }
 
 // isWaiting reports whether the background fetch e is unfinished and not running now.
 func (e *fetchEntry) isWaiting() bool { return !e.ended() && e.stop == nil }
 
 // AskFetch queues an image, and returns once that is saved. If an unfinished fetch has the same target, AskFetch
 // retries it at once and returns it.
-func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
+func (f *Fetches) AskFetch(_ context.Context, req api.FetchAsked) (api.FetchRecord, error) {
 	if req.Target == "" {
-		return Record{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
+		return api.FetchRecord{}, fmt.Errorf("%w: no image is named", api.ErrBadRequest)
 	}
 	if len(req.Target) > maxTarget {
-		return Record{}, fmt.Errorf("%w: a name or link of %d bytes is longer than the %d allowed",
-			errdefs.ErrBadRequest, len(req.Target), maxTarget)
+		return api.FetchRecord{}, fmt.Errorf("%w: a name or link of %d bytes is longer than the %d allowed",
+			api.ErrBadRequest, len(req.Target), maxTarget)
 	}
 	key, bad := f.keyOf(req.Target)
 	f.mu.Lock()
@@ -116,21 +73,21 @@ func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 		key:   key,
 		order: f.next,
 		due:   now,
-		Record: Record{
-			ID:      rand.Text(),
-			Target:  req.Target,
-			Outcome: Outcome{State: Waiting},
-			Started: f.deps.Clock.Now().UTC(),
+		FetchRecord: api.FetchRecord{
+			ID:          rand.Text(),
+			Target:      req.Target,
+			LoadOutcome: api.LoadOutcome{State: api.FetchWaiting},
+			Started:     f.deps.Clock.Now().UTC(),
 		},
 	}
 	if bad != nil {
 		f.fail(e, bad)
 	}
 	if err := f.prune(1); err != nil {
-		return Record{}, err
+		return api.FetchRecord{}, err
 	}
 	if err := f.save(e); err != nil {
-		return Record{}, fmt.Errorf("saving the fetch: %w", errdefs.SpaceError(err))
+		return api.FetchRecord{}, fmt.Errorf("saving the fetch: %w", api.SpaceError(err))
 	}
 	f.next++
 	if old = slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.key == key }); old >= 0 {
@@ -155,11 +112,11 @@ func (f *Fetches) keyOf(target string) (string, error) {
 }
 
 // Fetches returns all fetches, newest first.
-func (f *Fetches) Fetches(context.Context) ([]Record, error) {
+func (f *Fetches) Fetches(context.Context) ([]api.FetchRecord, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	_ = f.prune(0) // cannot fail when nothing is added
-	out := make([]Record, 0, len(f.list))
+	out := make([]api.FetchRecord, 0, len(f.list))
 	for _, e := range slices.Backward(f.list) {
 		out = append(out, f.recordOf(e))
 	}
@@ -167,23 +124,23 @@ func (f *Fetches) Fetches(context.Context) ([]Record, error) {
 }
 
 // recordOf returns the state of e as shown to users. The caller holds mu.
-func (f *Fetches) recordOf(e *fetchEntry) Record {
-	r := e.Record
+func (f *Fetches) recordOf(e *fetchEntry) api.FetchRecord {
+	r := e.FetchRecord
 	if e.ended() {
 		return r
 	}
 	var err error
 	switch {
 	case f.deps.Net == nil:
-		err = errdefs.ErrOffline
+		err = api.ErrOffline
 	case f.deps.Pause.Active():
-		err = errdefs.ErrPaused
-	case r.State == Waiting && r.Why == "":
+		err = api.ErrPaused
+	case r.State == api.FetchWaiting && r.Why == "":
 		r.Why = "others are fetched first"
 	}
 	if err != nil {
-		r.State, r.Rate, r.Peers = Waiting, 0, 0
-		r.Why, r.Code = errdefs.Summarize(err)
+		r.State, r.Rate, r.Peers = api.FetchWaiting, 0, 0
+		r.Why, r.Code = api.Summarize(err)
 	}
 	return r
 }
@@ -199,11 +156,11 @@ func (f *Fetches) StopFetch(_ context.Context, which string) error {
 		i = slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.key == key })
 	}
 	if i < 0 {
-		return fmt.Errorf("%w: no such fetch is on the list", errdefs.ErrNotFound)
+		return fmt.Errorf("%w: no such fetch is on the list", api.ErrNotFound)
 	}
 	e := f.list[i]
 	if err := f.deleteStored(e); err != nil {
-		return fmt.Errorf("removing the fetch from the list: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("removing the fetch from the list: %w", api.SpaceError(err))
 	}
 	f.list = slices.Delete(f.list, i, i+1)
 	if e.stop != nil {
@@ -228,7 +185,7 @@ func (f *Fetches) prune(more int) error {
 	for len(f.list)+more > maxFetches {
 		i := slices.IndexFunc(f.list, (*fetchEntry).ended)
 		if i < 0 {
-			return fmt.Errorf("%w: %d are waiting or running", errdefs.ErrManyFetches, len(f.list))
+			return fmt.Errorf("%w: %d are waiting or running", api.ErrManyFetches, len(f.list))
 		}
 		f.drop(f.list[i])
 	}

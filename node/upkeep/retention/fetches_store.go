@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // fetchKey is the key prefix of queued fetches in the bucket store.Storage.
@@ -15,7 +16,7 @@ const fetchKey = "fetching/"
 
 // storedFetch is the database record of a fetch.
 type storedFetch struct {
-	Record
+	api.FetchRecord
 	Order uint64 `json:"order"`
 }
 
@@ -26,7 +27,7 @@ func decodeStoredFetch(b []byte) (k storedFetch, err error) {
 	if k.ID == "" || k.Target == "" || len(k.Target) > maxTarget || k.Done < 0 || k.Total < 0 {
 		return k, errors.New("invalid fetch record")
 	}
-	if !slices.Contains([]string{Waiting, Running, Done, Failed}, k.State) {
+	if !slices.Contains([]string{api.FetchWaiting, api.FetchRunning, api.FetchDone, api.FetchFailed}, k.State) {
 		return k, errors.New("unknown fetch state")
 	}
 	return k, nil
@@ -41,10 +42,10 @@ func (f *Fetches) load() error {
 				f.log.Warn("cannot read a saved fetch", "err", err)
 				continue
 			}
-			e := &fetchEntry{Record: k.Record, order: k.Order, due: time.Now()}
+			e := &fetchEntry{FetchRecord: k.FetchRecord, order: k.Order, due: time.Now()}
 			e.key, _ = f.keyOf(e.Target) // a name that no longer resolves fails in the attempt
 			if !e.ended() {
-				e.State, e.Why, e.Code, e.Rate, e.Peers = Waiting, "", "", 0, 0
+				e.State, e.Why, e.Code, e.Rate, e.Peers = api.FetchWaiting, "", "", 0, 0
 			}
 			f.list = append(f.list, e)
 			f.next = max(f.next, k.Order+1)
@@ -56,7 +57,7 @@ func (f *Fetches) load() error {
 
 // save writes e to the database.
 func (f *Fetches) save(e *fetchEntry) error {
-	b, err := json.Marshal(storedFetch{e.Record, e.order})
+	b, err := json.Marshal(storedFetch{e.FetchRecord, e.order})
 	if err != nil {
 		return err
 	}

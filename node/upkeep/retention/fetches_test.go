@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
-func (n *testNode) askFetch(target string) Record {
-	rec, err := n.fetches.AskFetch(n.t.Context(), Request{Target: target})
+func (n *testNode) askFetch(target string) api.FetchRecord {
+	rec, err := n.fetches.AskFetch(n.t.Context(), api.FetchAsked{Target: target})
 	n.check(err)
 	synctest.Wait()
 	return rec
@@ -36,11 +36,11 @@ func TestFetchRetries(t *testing.T) {
 		delays []float64 // seconds between attempts
 		state  string
 	}{
-		"success": {nil, time.Hour, nil, Done},
-		"revoked": {ledger.ErrRevoked, time.Hour, nil, Failed},
+		"success": {nil, time.Hour, nil, api.FetchDone},
+		"revoked": {ledger.ErrRevoked, time.Hour, nil, api.FetchFailed},
 		"timeout": {os.ErrDeadlineExceeded, 30 * time.Minute,
-			[]float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 600}, Waiting},
-		"full disk": {errdefs.ErrNoSpace, 4 * time.Minute, []float64{1, 2, 4, 8, 16, 32, 60, 60}, Waiting},
+			[]float64{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 600}, api.FetchWaiting},
+		"full disk": {api.ErrNoSpace, 4 * time.Minute, []float64{1, 2, 4, 8, 16, 32, 60, 60}, api.FetchWaiting},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.fetcher.err = tt.err
@@ -61,15 +61,15 @@ func TestFetchRetries(t *testing.T) {
 func TestFetchList(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		cancel func(Record) string
+		cancel func(api.FetchRecord) string
 		after  time.Duration
 		want   []string
 	}{
-		"continues":          {nil, time.Second, []string{Running}},
-		"listed for a day":   {nil, 24 * time.Hour, []string{Done}},
+		"continues":          {nil, time.Second, []string{api.FetchRunning}},
+		"listed for a day":   {nil, 24 * time.Hour, []string{api.FetchDone}},
 		"expires":            {nil, 25 * time.Hour, nil},
-		"canceled by id":     {func(r Record) string { return r.ID }, time.Hour, nil},
-		"canceled by target": {func(r Record) string { return r.Target }, time.Hour, nil},
+		"canceled by id":     {func(r api.FetchRecord) string { return r.ID }, time.Hour, nil},
+		"canceled by target": {func(r api.FetchRecord) string { return r.Target }, time.Hour, nil},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.fetcher.delay = time.Minute

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // A wantedFetch is a download that the node queues by itself, for an image of the wanted set or for the pull-through
@@ -16,7 +16,7 @@ import (
 type wantedFetch struct {
 	key    string
 	isDone bool // no attempt is needed, but a running one may finish
-	run    func(context.Context, func(transfers.Progress)) error
+	run    func(context.Context, func(api.Progress)) error
 }
 
 // A wantedGroup is a class of wanted fetches. Each group has its own list and its own limit of concurrent downloads.
@@ -63,7 +63,7 @@ func (f *Fetches) startWanted(ctx context.Context, e *fetchEntry) {
 	run := e.run
 	e.Total = math.MaxInt64 // progress is used only to detect stalls
 	f.wg.Go(func() {
-		err := run(ctx, func(p transfers.Progress) { f.progress(e, p) })
+		err := run(ctx, func(p api.Progress) { f.progress(e, p) })
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if err != nil && ctx.Err() == nil && e.lastAttempt.IsZero() {

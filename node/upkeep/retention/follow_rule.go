@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -84,14 +84,14 @@ func (pn *Pinner) parsePattern(pattern string) (string, error) {
 	// tags.
 	const placeholder = "x"
 	malformed := fmt.Errorf("%w: a pattern is AUTHOR/*, or has * in its tag as AUTHOR/REPO:v* has, "+
-		"and cannot name another registry", errdefs.ErrBadRequest)
+		"and cannot name another registry", api.ErrBadRequest)
 	dir, last := path.Split(strings.TrimSpace(pattern))
 	repo, tag, hasTag := strings.Cut(last, ":")
 	if isPattern(dir) || (repo != wildcard && isPattern(repo)) {
 		return "", malformed
 	}
 	key, err := pn.parseFollow(dir + strings.ReplaceAll(last, wildcard, placeholder))
-	if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
+	if err != nil && !errors.Is(err, api.ErrBadRequest) {
 		return "", err
 	}
 	name, parsedTag, _ := strings.Cut(key, ":")
@@ -110,23 +110,23 @@ func (pn *Pinner) parsePattern(pattern string) (string, error) {
 
 // followPattern starts following the pattern key, and returns a summary of the images that it matches now. It does not
 // wait for downloads: the author's log and images are fetched in the background, and need not exist yet.
-func (pn *Pinner) followPattern(ctx context.Context, key string, req PinRequest) (Pin, error) {
+func (pn *Pinner) followPattern(ctx context.Context, key string, req api.PinRequest) (api.Pin, error) {
 	if req.Load {
-		return Pin{}, fmt.Errorf("%w: a pattern cannot be loaded into Docker; follow one repository or tag",
-			errdefs.ErrBadRequest)
+		return api.Pin{}, fmt.Errorf("%w: a pattern cannot be loaded into Docker; follow one repository or tag",
+			api.ErrBadRequest)
 	}
 	wanted, err := parsePlatforms(req.Platform)
 	if err == nil {
 		err = pn.follow(key, wanted, req.Keep)
 	}
 	if err != nil {
-		return Pin{}, err
+		return api.Pin{}, err
 	}
 	pn.deps.PinState.Pins.wake()
 	all, err := pn.updateWanted(ctx)
 	sum := pn.sumRule(ctx, all, key)
 	f, _ := pn.deps.PinState.Pins.followed(key)
-	return Pin{
+	return api.Pin{
 		Follows:   followName(pn.deps.Catalog, key),
 		Added:     f.Added,
 		Size:      sum.bytes,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -62,7 +63,7 @@ func (gc *Collector) markUntaggedPushes(ctx context.Context, s *liveSet) ([]*sto
 		return isOwn && gc.deps.Pinner.deps.Gateway.Match(repo) && !sweep.Stays(d) && gc.isSettled(d)
 	}
 	var manifests, layers []pushedFile
-	err := gc.markRegistry(ctx, s, sweep, func(i CollectedItem) {
+	err := gc.markRegistry(ctx, s, sweep, func(i api.CollectedItem) {
 		f := pushedFile{i.Name, digest.Digest(i.Digest)}
 		if i.Kind == "manifest" {
 			manifests = append(manifests, f)
@@ -223,11 +224,11 @@ func (c *collection) dropEvictedPushes(ctx context.Context, s *liveSet, pushes [
 		isReleased := s.sweep.IsCached != nil && s.sweep.IsCached(name, d)
 		return isReleased || (evicted[pushedFile{name, d}] && c.gc.isSettled(d))
 	}
-	reported := map[CollectedItem]bool{} // a dry run finds the items of its first sweep again
+	reported := map[api.CollectedItem]bool{} // a dry run finds the items of its first sweep again
 	for _, i := range c.res.Items {
 		reported[i] = true
 	}
-	return c.gc.markRegistry(ctx, s, sweep, func(i CollectedItem) {
+	return c.gc.markRegistry(ctx, s, sweep, func(i api.CollectedItem) {
 		if !reported[i] {
 			c.add(i)
 		}

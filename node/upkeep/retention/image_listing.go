@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/versions"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -45,75 +45,11 @@ const (
 	cacheTTLFactor = 4
 )
 
-// ImagesRequest selects a page of the local images.
-type ImagesRequest struct {
-	Kind          string // list only images of this kind, such as "pinned"; "" for all
-	Limit, Offset int    // Limit defaults to 100 and is at most 1000
-}
-
-// ImageHere is an image on this node.
-type ImageHere struct {
-	Ref       string    `json:"ref"`              // its first name, or its digest
-	Signer    string    `json:"signer,omitempty"` // who signed the release named in ref, in the format of search results
-	Names     []string  `json:"names,omitempty"`  // its other names, also in other registries
-	Digest    string    `json:"digest"`
-	Magnet    string    `json:"magnet,omitempty"`
-	Size      int64     `json:"size"` // bytes, including files that other images use too
-	Kind      string    `json:"kind"`
-	Pinned    bool      `json:"pinned,omitempty"`
-	Used      time.Time `json:"used"`                // when it was last used
-	Holders   *int      `json:"holders,omitempty"`   // number of other nodes that have the image, if counted
-	Platforms []string  `json:"platforms,omitempty"` // the platforms on this node, os/arch[/variant]
-	Partial   bool      `json:"partial,omitempty"`   // the image has other platforms too
-	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
-	// RevokedNames are those of ref and names under which the image is revoked.
-	RevokedNames []string `json:"revoked_names,omitempty"`
-	// FormerNames are those of ref and names that are not revoked, but now mean another image.
-	FormerNames []string `json:"former_names,omitempty"`
-	// Cached is set if the image was pulled from another registry.
-	Cached *authorlog.Cached `json:"cached,omitempty"`
-	// OnlyHere marks the current release of one of your tags, if no other node is known to hold it.
-	OnlyHere bool `json:"only_here,omitempty"`
-}
-
-// KindHere is the disk usage of one kind of content. Files that several images share count once.
-type KindHere struct {
-	Kind   string `json:"kind"`
-	Images int    `json:"images"`
-	Bytes  int64  `json:"bytes"`
-}
-
-// ImagesHere is a page of local images, largest first, with the disk usage of each kind.
-type ImagesHere struct {
-	Total  int         `json:"total"` // number of images of the requested kind
-	Bytes  int64       `json:"bytes"` // bytes of these images; without a kind, of the whole data directory
-	Kinds  []KindHere  `json:"kinds"`
-	Images []ImageHere `json:"images"`
-	// ImageBytes is the size of all image files, as in the status; with a kind, of the files of that kind.
-	ImageBytes int64 `json:"image_bytes,omitempty"`
-	// Reserved is the part of the database's bytes that is only set aside, so that the node can start on a full disk.
-	Reserved int64 `json:"reserved,omitempty"`
-}
-
-// Add adds bytes to the usage of kind and to the total. Use it for data other than image files.
-func (h *ImagesHere) Add(kind string, bytes int64) {
-	if bytes <= 0 {
-		return
-	}
-	h.Bytes += bytes
-	i := slices.IndexFunc(h.Kinds, func(k KindHere) bool { return k.Kind == kind })
-	if i < 0 {
-		h.Kinds = append(h.Kinds, KindHere{Kind: kind})
-		i = len(h.Kinds) - 1
-	}
-	h.Kinds[i].Bytes += bytes
-}
-
 // inventory holds the local images, largest first, and the disk usage of each kind.
 type inventory struct {
 	images []*storedImage
 	cached map[digest.Digest][]listing.CachedImage
-	sums   ImagesHere
+	sums   api.ImagesHere
 }
 
 // inventoryCache caches the list of local images and their disk usage. The longer the list took to build, the longer it
@@ -153,7 +89,7 @@ func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
 func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	s := newLiveSet()
 	s.brief = true
-	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
 		return nil, err
 	}
 	cached, err := gc.deps.Cache.ByDigest()
@@ -185,7 +121,7 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	})
 	for _, kind := range append(imageKinds(), KindPushed, KindUnfinished, KindUnneeded) {
 		if images[kind] > 0 || bytes[kind] > 0 {
-			inv.sums.Kinds = append(inv.sums.Kinds, KindHere{kind, images[kind], bytes[kind]})
+			inv.sums.Kinds = append(inv.sums.Kinds, api.KindHere{kind, images[kind], bytes[kind]})
 			inv.sums.Bytes += bytes[kind]
 		}
 	}
@@ -260,24 +196,24 @@ func (u *storedImage) kind() string {
 }
 
 // Images returns a page of the local images, largest first, and the blob store's usage by kind.
-func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
+func (gc *Collector) Images(ctx context.Context, req api.ImagesRequest) (api.ImagesHere, error) {
 	if req.Kind != "" && !slices.Contains(imageKinds(), req.Kind) {
-		return ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q",
-			errdefs.ErrBadRequest, strings.Join(imageKinds(), ", "), req.Kind)
+		return api.ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q",
+			api.ErrBadRequest, strings.Join(imageKinds(), ", "), req.Kind)
 	}
 	if req.Limit < 0 || req.Offset < 0 {
-		return ImagesHere{}, fmt.Errorf("%w: limit and offset must not be negative", errdefs.ErrBadRequest)
+		return api.ImagesHere{}, fmt.Errorf("%w: limit and offset must not be negative", api.ErrBadRequest)
 	}
 	inv, err := gc.inventory(ctx)
 	if err != nil {
-		return ImagesHere{}, fmt.Errorf("listing the images: %w", err)
+		return api.ImagesHere{}, fmt.Errorf("listing the images: %w", err)
 	}
 	onlyHere, err := gc.deps.Pinner.onlyHere(ctx)
 	if err != nil {
-		return ImagesHere{}, err
+		return api.ImagesHere{}, err
 	}
 	out := inv.sums
-	out.Kinds, out.Images = slices.Clone(out.Kinds), []ImageHere{}
+	out.Kinds, out.Images = slices.Clone(out.Kinds), []api.ImageHere{}
 	page := inv.images
 	if req.Kind != "" {
 		page = slices.DeleteFunc(slices.Clone(page), func(u *storedImage) bool { return u.kind() != req.Kind })
@@ -306,8 +242,8 @@ func (gc *Collector) CountImages() (int, error) {
 
 // describeImage returns the entry for u in the listing of stored images. It is called only for the images on the
 // requested page.
-func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached []listing.CachedImage) ImageHere {
-	i := ImageHere{
+func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached []listing.CachedImage) api.ImageHere {
+	i := api.ImageHere{
 		Digest: u.root.String(),
 		Size:   u.size,
 		Kind:   u.kind(),

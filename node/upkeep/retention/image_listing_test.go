@@ -10,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -26,7 +27,7 @@ func TestCountMatchesListing(t *testing.T) {
 
 		count, err := n.gc.CountImages()
 		n.check(err)
-		list, err := n.gc.Images(t.Context(), ImagesRequest{Offset: 3}) // only the totals
+		list, err := n.gc.Images(t.Context(), api.ImagesRequest{Offset: 3}) // only the totals
 		n.check(err)
 		expect(t, "counted", count, 3)
 		expect(t, "listed", list.Total, 3)
@@ -61,7 +62,7 @@ func TestMultiPlatformImageCountsOnce(t *testing.T) {
 
 			count, err := n.gc.CountImages()
 			n.check(err)
-			list, err := n.gc.Images(t.Context(), ImagesRequest{})
+			list, err := n.gc.Images(t.Context(), api.ImagesRequest{})
 			n.check(err)
 			expect(t, "counted", count, tt.want)
 			expect(t, "listed", len(list.Images), tt.want)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
@@ -115,7 +116,7 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 // buildLiveSet is the mark phase of garbage collection: it adds the files in use to s. The blob store itself
 // keeps files added during the scan from being deleted. sweep holds the options for cleaning up the local registry,
 // and gone is called for each item removed from it.
-func (gc *Collector) buildLiveSet(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+func (gc *Collector) buildLiveSet(ctx context.Context, s *liveSet, sweep Sweep, gone func(api.CollectedItem)) error {
 	if err := gc.markLeased(s, gc.deps.Clients.LeasedImages(transfers.LeaseTimeout)); err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (gc *Collector) buildLiveSet(ctx context.Context, s *liveSet, sweep Sweep, 
 	return err
 }
 
-func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(api.CollectedItem)) error {
 	if err := gc.markLeased(s, gc.deps.Blobs.LeasedImages()); err != nil {
 		return err
 	}
@@ -155,7 +156,7 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 }
 
 // markRegistry sweeps the local registry, and replaces s.registry by the files that it still needs.
-func (gc *Collector) markRegistry(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+func (gc *Collector) markRegistry(ctx context.Context, s *liveSet, sweep Sweep, gone func(api.CollectedItem)) error {
 	clear(s.registry)
 	err := gc.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone)
 	s.keepPushed()

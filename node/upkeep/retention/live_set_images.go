@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
@@ -162,7 +162,7 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 // isRevoked reports whether an image has a revoked release and no valid one. Other validation failures, such as missing
 // cosignatures on the author's log, do not count, because they may be temporary.
 func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
-	var e *errdefs.RejectedError
+	var e *api.RejectedError
 	return !gc.deps.Validator.MayServe(ctx, ih) && errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) &&
 		slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
 			return r.Rule == ledger.RuleUnrevoked && !r.OK

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
@@ -35,50 +35,13 @@ const (
 	maxReplaced = 50
 )
 
-// The states of loading an image into Docker, as an [InDocker] or a [LoadReport] shows them.
-const (
-	LoadWaiting   = "waiting"
-	LoadUnpacking = "unpacking"
-	LoadDone      = "loaded"
-	LoadRemoved   = "removed"
-	LoadRefused   = "refused"
-	LoadNoRoom    = "no room"
-	LoadFailed    = "failed"
-	LoadNoEngine  = "no engine"
-)
-
-// InDocker is the status of loading a followed image's newest release into Docker.
-type InDocker struct {
-	// State is waiting, unpacking, loaded, removed (by the user, from Docker), refused (by the user's rules),
-	// no room, or failed.
-	State   string    `json:"state"`
-	Name    string    `json:"name,omitempty"`    // Docker name of the last loaded release
-	Digest  string    `json:"digest,omitempty"`  // digest of the last loaded release
-	Since   time.Time `json:"since,omitzero"`    // when it was loaded
-	Next    time.Time `json:"next,omitzero"`     // time of the next load attempt
-	Why     string    `json:"why,omitempty"`     // why it is not loaded
-	Missing int64     `json:"missing,omitempty"` // additional bytes needed on Docker's disk
-}
-
-// LoadProblem explains why no image can be loaded into Docker.
-type LoadProblem struct {
-	Why string `json:"why"`
-	Fix string `json:"fix"` // a command or an instruction
-}
-
-// Loaded is an image that a loader put into Docker.
-type Loaded struct {
-	Name string `json:"name"` // the image's name in Docker, such as localhost:5000/alice/app:1.0
-	ID   string `json:"id"`   // Docker's image ID
-}
-
 // loadRecord is the saved state of loading the releases of a followed repository or tag into Docker.
 type loadRecord struct {
-	Loaded   Loaded        `json:"loaded,omitzero"`
+	Loaded   api.Loaded    `json:"loaded,omitzero"`
 	Digest   digest.Digest `json:"digest,omitempty"`
 	At       time.Time     `json:"at,omitzero"`
 	Ours     bool          `json:"ours,omitempty"`     // dockchain added the image to Docker, and so may remove it
-	Replaced []Loaded      `json:"replaced,omitempty"` // older images that the loader added and has yet to remove
+	Replaced []api.Loaded  `json:"replaced,omitempty"` // older images that the loader added and has yet to remove
 	Forced   bool          `json:"again,omitempty"`    // requested by the user, so minLoadInterval does not apply
 	Failure  loadFailure   `json:"setback,omitzero"`
 
@@ -156,7 +119,7 @@ type Loads struct {
 	loaderSeen     time.Time             // last contact with the program that loads images into Docker
 	probeWanted    bool                  // a check of Docker's availability was requested
 	lastProbe      time.Time             // when Docker's availability was last tested
-	problem        *LoadProblem          // why nothing can be loaded into Docker; nil if Docker responded
+	problem        *api.LoadProblem      // why nothing can be loaded into Docker; nil if Docker responded
 }
 
 // NewLoads returns a Loads with the state saved in deps.Records.
@@ -202,7 +165,7 @@ func (l *Loads) enable(key string) error {
 func (l *Loads) put(key string, rec loadRecord) error {
 	err := l.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) })
 	if err != nil {
-		return fmt.Errorf("saving what is loaded into Docker: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving what is loaded into Docker: %w", api.SpaceError(err))
 	}
 	l.records[key] = rec
 	l.notifyLocked()
@@ -237,7 +200,7 @@ func (l *Loads) notifyLocked() {
 
 // describe returns the status of loading newest, the latest image of the followed repository or tag key, into Docker.
 // It returns nil if loading is off for key.
-func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
+func (l *Loads) describe(key string, newest digest.Digest) *api.InDocker {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.abandonJob()
@@ -245,19 +208,19 @@ func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	if !ok {
 		return nil
 	}
-	d := &InDocker{State: LoadWaiting, Name: rec.Loaded.Name, Digest: rec.Digest.String(), Since: rec.At}
+	d := &api.InDocker{State: api.LoadWaiting, Name: rec.Loaded.Name, Digest: rec.Digest.String(), Since: rec.At}
 	switch {
 	case l.job != nil && l.job.key == key && l.job.began:
-		d.State = LoadUnpacking
+		d.State = api.LoadUnpacking
 	case rec.needsLoad(newest):
 		d.Next = rec.nextAttempt(newest, l.deps.Clock.Now())
 		if s := rec.Failure; s.Digest == newest {
 			d.State, d.Why, d.Missing = s.State, s.Reason, s.Missing
 		}
 	case rec.removed:
-		d.State = LoadRemoved
+		d.State = api.LoadRemoved
 	case rec.Digest != "":
-		d.State = LoadDone
+		d.State = api.LoadDone
 	}
 	return d
 }
@@ -267,7 +230,7 @@ const engineProbeTimeout = 8 * time.Second
 
 // probeEngine asks the program that loads images into Docker whether Docker responds, and which loaded images Docker
 // still has. It returns nil if Docker responds or nothing is to be loaded.
-func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
+func (l *Loads) probeEngine(ctx context.Context) *api.LoadProblem {
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, engineProbeTimeout)
 	defer cancel()
@@ -291,7 +254,7 @@ func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
 		l.mu.Lock()
 	}
 	if l.waitingLoaders == 0 && l.job == nil && l.loaderSeen.Before(asked) {
-		return &LoadProblem{
+		return &api.LoadProblem{
 			Why: "this node has no access to Docker, and its loader is not running",
 			Fix: "sudo systemctl enable --now dockchain-load",
 		}

@@ -16,15 +16,12 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 const (
-	// LoadReportInterval is how often the program that loads images into Docker sends the node a heartbeat while
-	// Docker unpacks an image.
-	LoadReportInterval = 2 * time.Second
 	// loaderHeartbeatTimeout is how long the program that loads an image into Docker may go without reporting before
 	// the load counts as failed.
 	loaderHeartbeatTimeout = 30 * time.Second
@@ -38,39 +35,8 @@ const (
 	engineRetryInterval = 5 * time.Second
 )
 
-// Loader is a program that asks for images to load into Docker.
-type Loader struct {
-	// Registry is the host:port under which Docker reaches the node's registry.
-	Registry string `json:"registry"`
-}
-
-// LoadJob tells a loader program which image to load into Docker. A job without a name only checks whether Docker
-// responds.
-type LoadJob struct {
-	ID       string      `json:"id"`                 // empty if there is no job yet; poll again
-	Name     string      `json:"name,omitempty"`     // the image to pull: localhost:5000/alice/app:1.0
-	Digest   string      `json:"digest,omitempty"`   // the digest that the name currently resolves to
-	Password string      `json:"password,omitempty"` // for the node's registry, if it requires a login
-	Layers   []LoadLayer `json:"layers,omitempty"`   // the image's layers, base first; empty if their sizes are unknown
-	Remove   []Loaded    `json:"remove,omitempty"`   // old releases to remove afterwards, unless something uses them
-	Check    []Loaded    `json:"check,omitempty"`    // images that Docker should still have
-}
-
-// LoadReport is a loader program's report of the progress or result of loading an image into Docker.
-type LoadReport struct {
-	ID      string   `json:"id"`                // the job's ID
-	State   string   `json:"state"`             // unpacking; or, at the end, loaded, no room, failed or no engine
-	Image   string   `json:"image,omitempty"`   // Docker's id of the image
-	Digest  string   `json:"digest,omitempty"`  // the digest that Docker pulled
-	Had     bool     `json:"had,omitempty"`     // Docker had the image before
-	Gone    []Loaded `json:"gone,omitempty"`    // images from the job's remove and check lists that Docker no longer has
-	Missing int64    `json:"missing,omitempty"` // additional bytes needed on Docker's disk
-	Why     string   `json:"why,omitempty"`
-	Fix     string   `json:"fix,omitempty"` // a command that makes Docker available
-}
-
 type runningJob struct {
-	LoadJob
+	api.LoadJob
 	key                  string // the followed repository or tag; "" if the job only checks Docker
 	assigned, lastReport time.Time
 	began                bool // Docker has started the pull
@@ -78,9 +44,9 @@ type runningJob struct {
 
 // NextLoad waits for the next job for by, a program that loads images into Docker. It returns an empty job after
 // jobPollTimeout.
-func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
+func (l *Loads) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, error) {
 	if l.deps.IsRegistry == nil || !l.deps.IsRegistry(by.Registry) {
-		return LoadJob{}, l.checkRegistry(by)
+		return api.LoadJob{}, l.checkRegistry(by)
 	}
 	defer l.addWaiter()()
 	ctx, cancel := context.WithTimeout(ctx, jobPollTimeout)
@@ -101,18 +67,18 @@ func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 		case <-changed:
 		case <-again:
 		case <-ctx.Done():
-			return LoadJob{}, nil
+			return api.LoadJob{}, nil
 		}
 	}
 }
 
-func (l *Loads) checkRegistry(by Loader) error {
-	p := &LoadProblem{
+func (l *Loads) checkRegistry(by api.Loader) error {
+	p := &api.LoadProblem{
 		Why: "this node has no registry from which Docker could pull",
 		Fix: "dockchain run --registry 127.0.0.1:5000",
 	}
 	if by.Registry != "" {
-		p = &LoadProblem{
+		p = &api.LoadProblem{
 			Why: fmt.Sprintf("the loader pulls from %.100s, which is not this node's registry", by.Registry),
 			Fix: "give dockchain loader the same --registry as the node",
 		}
@@ -120,7 +86,7 @@ func (l *Loads) checkRegistry(by Loader) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.problem, l.loaderSeen, l.lastProbe = p, time.Now(), time.Now()
-	return fmt.Errorf("%w: %s", errdefs.ErrBadRequest, p.Why)
+	return fmt.Errorf("%w: %s", api.ErrBadRequest, p.Why)
 }
 
 // addWaiter counts one more program as waiting for an image to load into Docker, until done is called.
@@ -137,7 +103,7 @@ func (l *Loads) addWaiter() (done func()) {
 
 // nextJob starts and returns the next job for the program that loads images into Docker, or returns an empty job.
 // waits reports whether the caller must poll, because a job may become due just by time passing.
-func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool) {
+func (l *Loads) nextJob(ctx context.Context, by api.Loader) (job api.LoadJob, waits bool) {
 	l.dispatchMu.Lock()
 	defer l.dispatchMu.Unlock()
 	l.markRevoked(ctx)
@@ -145,7 +111,7 @@ func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool
 	for _, key := range due {
 		job, err := l.prepare(ctx, by, key)
 		if ctx.Err() != nil {
-			return LoadJob{}, true
+			return api.LoadJob{}, true
 		}
 		if err != nil {
 			l.refuse(key, digest.Digest(job.Digest), err)
@@ -153,7 +119,7 @@ func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool
 			return l.startJob(key, job), true
 		}
 	}
-	return l.startJob("", LoadJob{}), waits
+	return l.startJob("", api.LoadJob{}), waits
 }
 
 // due returns the followed repositories and tags whose newest release may be loaded into Docker now, longest waiting
@@ -185,7 +151,7 @@ func (l *Loads) due() (keys []string, waits bool) {
 
 // prepare builds the job that loads the newest release of the followed repository or tag key into Docker, if the
 // user's trust rules allow it. job.Name is empty while an even newer release is being fetched.
-func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob, err error) {
+func (l *Loads) prepare(ctx context.Context, by api.Loader, key string) (job api.LoadJob, err error) {
 	f, _ := l.deps.PinState.Pins.followed(key)
 	job.Digest = f.Digest.String()
 	name, author, repo := key, ledger.AuthorID(""), ""
@@ -216,8 +182,8 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 // refuse records that the user's trust rules forbid loading image d, of the followed repository or tag key, into
 // Docker. The load is retried later, because missing signatures may still arrive.
 func (l *Loads) refuse(key string, d digest.Digest, why error) {
-	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
-	s.Reason, _ = errdefs.Summarize(why)
+	s := loadFailure{Digest: d, State: api.LoadRefused, Backoff: minLoadBackoff}
+	s.Reason, _ = api.Summarize(why)
 	if isThirdPartyKey(key) {
 		s.Backoff = l.deps.PinState.Cfg.FollowEvery // each retry queries the registry for signatures
 	}
@@ -229,12 +195,12 @@ func (l *Loads) refuse(key string, d digest.Digest, why error) {
 // startJob marks job, a load into Docker for the followed repository or tag key, as running and returns it. It returns
 // an empty job if another is running or loading is off for key. With an empty key, the job only checks that Docker
 // responds, and starts only if such a check was requested.
-func (l *Loads) startJob(key string, job LoadJob) LoadJob {
+func (l *Loads) startJob(key string, job api.LoadJob) api.LoadJob {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	rec, wanted := l.records[key]
 	if l.job != nil || (!wanted && (key != "" || !l.probeWanted)) {
-		return LoadJob{}
+		return api.LoadJob{}
 	}
 	job.ID, job.Remove = rand.Text(), slices.Clone(rec.Replaced)
 	if rec.Ours {
@@ -243,7 +209,7 @@ func (l *Loads) startJob(key string, job LoadJob) LoadJob {
 	for other, r := range l.records {
 		if other != key && r.Digest != "" {
 			job.Check = append(job.Check, r.Loaded)
-			job.Remove = slices.DeleteFunc(job.Remove, func(old Loaded) bool { return old.ID == r.Loaded.ID })
+			job.Remove = slices.DeleteFunc(job.Remove, func(old api.Loaded) bool { return old.ID == r.Loaded.ID })
 		}
 	}
 	l.job, l.probeWanted = &runningJob{LoadJob: job, key: key, assigned: time.Now(), lastReport: time.Now()}, false
@@ -261,34 +227,34 @@ func (l *Loads) abandonJob() {
 
 // ReportLoad records the progress or result of loading an image into Docker. It returns ErrNotFound if the job was
 // canceled.
-func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
-	if !slices.Contains([]string{LoadUnpacking, LoadDone, LoadNoRoom, LoadFailed, LoadNoEngine}, r.State) {
-		return fmt.Errorf("%w: a load has no state %.40q", errdefs.ErrBadRequest, r.State)
+func (l *Loads) ReportLoad(_ context.Context, r api.LoadReport) error {
+	if !slices.Contains([]string{api.LoadUnpacking, api.LoadDone, api.LoadNoRoom, api.LoadFailed, api.LoadNoEngine}, r.State) {
+		return fmt.Errorf("%w: a load has no state %.40q", api.ErrBadRequest, r.State)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	job := l.job
 	if job == nil || job.ID != r.ID {
-		return fmt.Errorf("%w: no such load is running", errdefs.ErrNotFound)
+		return fmt.Errorf("%w: no such load is running", api.ErrNotFound)
 	}
 	defer l.notifyLocked()
 	job.lastReport, l.loaderSeen, l.problem = time.Now(), time.Now(), nil
-	if r.State == LoadUnpacking {
+	if r.State == api.LoadUnpacking {
 		job.began = true
 		return nil
 	}
 	l.job, l.lastProbe = nil, job.assigned
-	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), errdefs.MaxSummary)], "")
+	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), api.MaxSummary)], "")
 	switch r.State {
-	case LoadNoEngine:
-		l.problem = &LoadProblem{Why: why, Fix: r.Fix}
-	case LoadFailed:
+	case api.LoadNoEngine:
+		l.problem = &api.LoadProblem{Why: why, Fix: r.Fix}
+	case api.LoadFailed:
 		l.scheduleRetry(job, why)
-	case LoadNoRoom:
+	case api.LoadNoRoom:
 		why = "Docker's disk needs " + units.Bytes(r.Missing) + " more"
 		l.recordFailure(job.key, loadFailure{
 			Digest:  digest.Digest(job.Digest),
-			State:   LoadNoRoom,
+			State:   api.LoadNoRoom,
 			Reason:  why,
 			Missing: r.Missing,
 			Backoff: minLoadBackoff,
@@ -302,8 +268,8 @@ func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 // scheduleRetry records why job failed to load an image into Docker, and doubles the delay before the next attempt.
 // The caller holds mu.
 func (l *Loads) scheduleRetry(job *runningJob, why string) {
-	s := loadFailure{Digest: digest.Digest(job.Digest), State: LoadFailed, Reason: why, Backoff: minLoadBackoff}
-	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == LoadFailed {
+	s := loadFailure{Digest: digest.Digest(job.Digest), State: api.LoadFailed, Reason: why, Backoff: minLoadBackoff}
+	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == api.LoadFailed {
 		s.Backoff = retry.Backoff{Min: minLoadBackoff, Max: maxLoadBackoff}.Next(last.Backoff)
 	}
 	l.recordFailure(job.key, s)
@@ -328,7 +294,7 @@ func (l *Loads) recordFailure(key string, s loadFailure) {
 }
 
 // recordLoaded saves that job has loaded its image into Docker, as reported in r. The caller holds mu.
-func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
+func (l *Loads) recordLoaded(job *runningJob, r api.LoadReport) error {
 	for key, rec := range l.records {
 		if slices.Contains(job.Check, rec.Loaded) {
 			rec.removed = slices.Contains(r.Gone, rec.Loaded)
@@ -343,14 +309,14 @@ func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	if before.Ours {
 		ours = append(ours, before.Loaded)
 	}
-	isNew := func(old Loaded) bool { return old.ID == r.Image }
+	isNew := func(old api.Loaded) bool { return old.ID == r.Image }
 	rec := loadRecord{
-		Loaded: Loaded{job.Name, r.Image},
+		Loaded: api.Loaded{job.Name, r.Image},
 		Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)),
 		At:     l.deps.Clock.Now().UTC(),
 		Ours:   !r.Had || slices.ContainsFunc(ours, isNew),
 	}
-	ours = slices.DeleteFunc(ours, func(old Loaded) bool { return isNew(old) || slices.Contains(r.Gone, old) })
+	ours = slices.DeleteFunc(ours, func(old api.Loaded) bool { return isNew(old) || slices.Contains(r.Gone, old) })
 	rec.Replaced = ours[max(0, len(ours)-maxReplaced):]
 	l.log.Info("a followed image was loaded into Docker",
 		"name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.assigned))

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // The rules tested here are in storage.md, "Have Docker unpack images in advance", and in the package comment.
@@ -12,7 +14,7 @@ import (
 const ownRegistry = "localhost:5000"
 
 func (n *testNode) followAndLoad(name string) {
-	n.pin(PinRequest{Target: name, Follow: true, Load: true})
+	n.pin(api.PinRequest{Target: name, Follow: true, Load: true})
 }
 
 // update releases a new image of a followed repository and lets the node pin it.
@@ -23,20 +25,20 @@ func (n *testNode) update(name string) *fakeImage {
 }
 
 // awaitLoad polls like a loader. The job is empty if none comes within limit.
-func (n *testNode) awaitLoad(limit time.Duration) (job LoadJob, waited time.Duration) {
+func (n *testNode) awaitLoad(limit time.Duration) (job api.LoadJob, waited time.Duration) {
 	ctx, cancel := context.WithTimeout(n.t.Context(), limit)
 	defer cancel()
 	start := time.Now()
 	for job.ID == "" && ctx.Err() == nil {
 		var err error
-		job, err = n.loads.NextLoad(ctx, Loader{Registry: ownRegistry})
+		job, err = n.loads.NextLoad(ctx, api.Loader{Registry: ownRegistry})
 		n.check(err)
 	}
 	return job, time.Since(start)
 }
 
 // load takes the next job and ends it with report. Docker's image id is the digest.
-func (n *testNode) load(report LoadReport) (job LoadJob, waited time.Duration) {
+func (n *testNode) load(report api.LoadReport) (job api.LoadJob, waited time.Duration) {
 	job, waited = n.awaitLoad(2 * time.Hour)
 	report.ID, report.Image = job.ID, job.Digest
 	n.check(n.loads.ReportLoad(n.t.Context(), report))
@@ -47,13 +49,13 @@ func (n *testNode) load(report LoadReport) (job LoadJob, waited time.Duration) {
 func TestLoadRetries(t *testing.T) {
 	t.Parallel()
 	for state, minutes := range map[string][]float64{
-		LoadFailed: {0, 1, 2, 4, 8, 16, 32, 60, 60},
-		LoadNoRoom: {0, 1, 1, 1},
+		api.LoadFailed: {0, 1, 2, 4, 8, 16, 32, 60, 60},
+		api.LoadNoRoom: {0, 1, 1, 1},
 	} {
 		runNode(t, state, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.followAndLoad(n.release("alice/app:1").name)
 			for _, want := range minutes {
-				_, waited := n.load(LoadReport{State: state})
+				_, waited := n.load(api.LoadReport{State: state})
 				expect(t, "minutes waited", waited.Minutes(), want)
 				n.restart(StorageConfig{})
 			}
@@ -85,7 +87,7 @@ func TestLoadSchedule(t *testing.T) {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.release("alice/app:1")
 			n.followAndLoad("alice/app")
-			n.load(LoadReport{State: LoadDone})
+			n.load(api.LoadReport{State: api.LoadDone})
 			n.update("alice/app:2")
 			tt.is(n, n.update("alice/app:3"))
 			job, waited := n.awaitLoad(never)
@@ -100,11 +102,11 @@ func TestLoadSchedule(t *testing.T) {
 // "Images are loaded one at a time." A loader that stops reporting holds up the queue for 30 seconds.
 func TestLoadOneAtATime(t *testing.T) {
 	t.Parallel()
-	for state, want := range map[string]time.Duration{LoadDone: 0, LoadUnpacking: 31 * time.Second} {
+	for state, want := range map[string]time.Duration{api.LoadDone: 0, api.LoadUnpacking: 31 * time.Second} {
 		runNode(t, state, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.followAndLoad(n.release("alice/app:1").name)
 			n.followAndLoad(n.release("alice/app:2").name)
-			n.load(LoadReport{State: state})
+			n.load(api.LoadReport{State: state})
 			job, waited := n.awaitLoad(time.Hour)
 			expect(t, "image", job.Name, ownRegistry+"/alice/app:2")
 			expect(t, "wait", waited, want)
@@ -126,11 +128,11 @@ func TestLoadRemovesPreviousRelease(t *testing.T) {
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.followAndLoad(n.release("alice/app:1").name)
-			job, _ := n.load(LoadReport{State: LoadDone, Had: tt.hadIt})
-			first := Loaded{Name: job.Name, ID: job.Digest}
-			report := LoadReport{State: LoadDone}
+			job, _ := n.load(api.LoadReport{State: api.LoadDone, Had: tt.hadIt})
+			first := api.Loaded{Name: job.Name, ID: job.Digest}
+			report := api.LoadReport{State: api.LoadDone}
 			if !tt.inUse && !tt.hadIt {
-				report.Gone = []Loaded{first}
+				report.Gone = []api.Loaded{first}
 			}
 			for _, want := range tt.want {
 				n.update("alice/app:1")
@@ -146,7 +148,7 @@ func TestLoadInSecondaryNetwork(t *testing.T) {
 	runNode(t, "acme", StorageConfig{}, func(t *testing.T, n *testNode) {
 		n.loads.deps.RegistryPrefix = "acme"
 		n.followAndLoad(n.release("alice/app:1").name)
-		job, _ := n.load(LoadReport{State: LoadDone})
+		job, _ := n.load(api.LoadReport{State: api.LoadDone})
 		expect(t, "name", job.Name, ownRegistry+"/acme/alice/app:1")
 	})
 }

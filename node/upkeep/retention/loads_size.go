@@ -11,21 +11,15 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
-
-// LoadLayer is a layer of an image that is to be loaded into Docker.
-type LoadLayer struct {
-	DiffID   string `json:"diff_id"`
-	Size     int64  `json:"size"`     // bytes of the file that Docker pulls
-	Unpacked int64  `json:"unpacked"` // uncompressed size in bytes; may be an estimate
-}
 
 // defaultUnpackRatio is about how much larger a layer becomes when it is unpacked.
 const defaultUnpackRatio = 3
 
 // layersOf lists the layers of image root for this machine's platform.
-func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, error) {
+func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]api.LoadLayer, error) {
 	manifest, err := manifestFor(ctx, l.deps.Content, root, "linux/"+runtime.GOARCH)
 	if err != nil {
 		return nil, err
@@ -52,13 +46,13 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, 
 	if len(config.RootFS.DiffIDs) != len(doc.Layers) {
 		return nil, nil // let Docker report the invalid image
 	}
-	all := make([]LoadLayer, len(doc.Layers))
+	all := make([]api.LoadLayer, len(doc.Layers))
 	for i, d := range doc.Layers {
 		f, err := l.deps.Blobs.Open(d.Digest)
 		if err != nil {
 			return nil, err
 		}
-		all[i] = LoadLayer{config.RootFS.DiffIDs[i], d.Size, unpackedSize(f, d.Size)}
+		all[i] = api.LoadLayer{config.RootFS.DiffIDs[i], d.Size, unpackedSize(f, d.Size)}
 		_ = f.Close() // read-only
 	}
 	return all, nil

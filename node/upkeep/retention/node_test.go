@@ -21,8 +21,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/api/errdefs"
-	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -116,7 +115,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 		Records: &n.upstream, Layers: layers, Origins: origins,
 		Content: seeder, Gates: seeder, LocalImages: seeder, IsPinned: state.IsPinned,
 		IsRestricted: func(upstream.Ref) bool { return false },
-		BlockOf:      func(string, digest.Digest) *authorlog.Block { return nil },
+		BlockOf:      func(string, digest.Digest) *api.Block { return nil },
 	})
 	n.pinner, err = NewPinner(PinnerDeps{
 		Store: db, Documents: db,
@@ -296,13 +295,13 @@ func (n *testNode) which(match func(*fakeImage) bool) (positions []int) {
 	return positions
 }
 
-func (n *testNode) pin(req PinRequest) {
+func (n *testNode) pin(req api.PinRequest) {
 	n.t.Helper()
 	_, err := n.pinner.Pin(n.t.Context(), req, nil)
 	n.check(err)
 }
 
-func (n *testNode) collect(req CollectRequest) Collected {
+func (n *testNode) collect(req api.CollectRequest) api.Collected {
 	n.t.Helper()
 	res, err := n.gc.Collect(n.t.Context(), req, nil)
 	n.check(err)
@@ -313,8 +312,8 @@ func (n *testNode) collect(req CollectRequest) Collected {
 type condition func(*testNode, *fakeImage)
 
 func plain(*testNode, *fakeImage)          {}
-func pinned(n *testNode, img *fakeImage)   { n.pin(PinRequest{Target: img.name}) }
-func followed(n *testNode, img *fakeImage) { n.pin(PinRequest{Target: img.name, Follow: true}) }
+func pinned(n *testNode, img *fakeImage)   { n.pin(api.PinRequest{Target: img.name}) }
+func followed(n *testNode, img *fakeImage) { n.pin(api.PinRequest{Target: img.name, Follow: true}) }
 func donated(n *testNode, img *fakeImage) {
 	record := fmt.Appendf(nil, `{"size":%d}`, img.Size)
 	n.check(n.records.Update(func(tx kv.Txn) error { return tx.Set("spare/"+img.Infohash, record) }))
@@ -336,7 +335,7 @@ func paused(n *testNode, _ *fakeImage)        { n.paused.Store(true) }
 func unfollowed(n *testNode, _ *fakeImage) { n.check(n.pinner.Unpin(n.t.Context(), "alice/app")) }
 
 func rejectedBy(rule string) error {
-	return &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: rule}}}}
+	return &api.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: rule}}}}
 }
 
 func expect[T any](t *testing.T, what string, got, want T) {

@@ -6,9 +6,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -55,7 +54,7 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 			job.key, run = job.key+"/"+w.rule.key, pn.advanceFollow
 			_, job.isDone = pn.deps.PinState.Pins.followedPin(w.rule.key, w.digest)
 		}
-		job.run = func(ctx context.Context, report func(transfers.Progress)) error {
+		job.run = func(ctx context.Context, report func(api.Progress)) error {
 			err := run(ctx, *w, report)
 			// Update the wanted set after each attempt, except a failed one for a pattern. Those are frequent on a
 			// keeper, because each CI job that connects makes it retry all its missing images.
@@ -70,7 +69,7 @@ func (pn *Pinner) fetchesFor(ctx context.Context, wanted []wantedImage) (all []w
 }
 
 // fetchImage downloads what is missing of w, unless the user has removed it meanwhile.
-func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(transfers.Progress)) error {
+func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(api.Progress)) error {
 	if pn.deps.LocalImages.IsRemoved(w.infohash.String()) {
 		return nil
 	}
@@ -78,7 +77,7 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 	if w.tag != "" {
 		link.Name, link.Size = w.name(), w.size
 	}
-	req := fetch.FetchRequest{Target: link.String(), Behind: true, OnlyCached: w.isLent}
+	req := api.FetchRequest{Target: link.String(), Behind: true, OnlyCached: w.isLent}
 	if w.pin != nil && !w.isReferrer {
 		pin := *w.pin
 		if !pn.isValidAs(ctx, pin.target()) {
@@ -86,7 +85,7 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 			// the image's releases is valid.
 			pin.Name = ""
 		}
-		req = fetch.FetchRequest{Target: pin.target()}
+		req = api.FetchRequest{Target: pin.target()}
 	}
 	for _, req.Platform = range w.platforms.each() {
 		if _, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly, Progress: report}); err != nil {
@@ -101,7 +100,7 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(tra
 }
 
 // advanceFollow fetches the newest release of a followed repository or tag, and moves its pin there.
-func (pn *Pinner) advanceFollow(ctx context.Context, w wantedImage, report func(transfers.Progress)) error {
+func (pn *Pinner) advanceFollow(ctx context.Context, w wantedImage, report func(api.Progress)) error {
 	unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(w.rule.key)
 	if !ok {
 		// A user's request is already fetching the release. Do not wait for the lock: the user may remove the image
@@ -109,7 +108,7 @@ func (pn *Pinner) advanceFollow(ctx context.Context, w wantedImage, report func(
 		return nil
 	}
 	defer unlock()
-	_, err := pn.pinNewest(ctx, w.rule.key, PinRequest{}, false, report)
+	_, err := pn.pinNewest(ctx, w.rule.key, api.PinRequest{}, false, report)
 	return err
 }
 

@@ -13,10 +13,9 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 // followRecord is the saved state of a followed name. That is usually a repository or one of its tags, whose newest
@@ -59,10 +58,10 @@ func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if ref.Digest != "" {
-		return "", fmt.Errorf("%w: to follow a repository, give its name without a digest", errdefs.ErrBadRequest)
+		return "", fmt.Errorf("%w: to follow a repository, give its name without a digest", api.ErrBadRequest)
 	}
 	author, err := pn.deps.Catalog.ResolveAuthor(ref.Author)
 	if err != nil {
@@ -102,10 +101,10 @@ func (pn *Pinner) isFollowed(name string) (key string, ok bool) {
 
 // pinFollowed begins to follow a repository or a tag, and pins its newest release if there is
 // one already.
-func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+func (pn *Pinner) pinFollowed(ctx context.Context, req api.PinRequest, report func(api.Progress)) (api.Pin, error) {
 	key, err := pn.parseFollow(req.Target)
 	if err != nil {
-		return Pin{}, err
+		return api.Pin{}, err
 	}
 	if isPattern(key) {
 		return pn.followPattern(ctx, key, req)
@@ -113,16 +112,16 @@ func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(t
 	pin := pn.pinFollowedRepo
 	if host, _, _ := strings.Cut(key, "/"); isThirdPartyKey(key) {
 		if req.Load && strings.Contains(host, ":") {
-			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, "+
-				"because its registry has a port in its name; follow it without loading it", errdefs.ErrBadRequest)
+			return api.Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, "+
+				"because its registry has a port in its name; follow it without loading it", api.ErrBadRequest)
 		}
 		pin = pn.pinFollowedTag
 	}
 	rec, err := pin(ctx, key, req, report)
 	if err != nil {
-		return Pin{}, err
+		return api.Pin{}, err
 	}
-	p := Pin{Follows: followName(pn.deps.Catalog, key)}
+	p := api.Pin{Follows: followName(pn.deps.Catalog, key)}
 	if rec.Digest != "" {
 		p = pn.describePin(rec)
 	}
@@ -139,7 +138,7 @@ func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(t
 // pinFollowedRepo starts keeping the newest release of key, an author's repository or tag, pinned. It returns the pin,
 // or a zero record if there is no release to pin.
 func (pn *Pinner) pinFollowedRepo(
-	ctx context.Context, key string, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, key string, req api.PinRequest, report func(api.Progress),
 ) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
 	if _, err := pn.deps.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
@@ -163,7 +162,7 @@ func (pn *Pinner) pinFollowedRepo(
 		return pinRecord{}, err
 	}
 	rec, err := pn.pinNewest(ctx, key, req, true, report)
-	if errors.Is(err, errdefs.ErrNotFound) { // a later release will be pinned when it appears
+	if errors.Is(err, api.ErrNotFound) { // a later release will be pinned when it appears
 		return pinRecord{}, nil
 	}
 	return rec, err
@@ -189,7 +188,7 @@ func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	is := func() (bool, error) {
 		if tagged {
 			_, err := pn.deps.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
-			if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+			if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 				return false, nil
 			}
 			return err == nil, err
@@ -225,7 +224,7 @@ func (pn *Pinner) follow(key string, wanted platforms, keep int) error {
 	case known:
 		f.platforms = f.platforms.with(wanted)
 	case len(p.follows) >= maxPins:
-		return fmt.Errorf("%w: at most %d repositories can be followed", errdefs.ErrBadRequest, maxPins)
+		return fmt.Errorf("%w: at most %d repositories can be followed", api.ErrBadRequest, maxPins)
 	default:
 		f = followRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second), platforms: wanted}
 	}
@@ -233,7 +232,7 @@ func (pn *Pinner) follow(key string, wanted platforms, keep int) error {
 	return pn.putFollow(key, f)
 }
 
-var errNotFollowed = fmt.Errorf("%w: it is not followed", errdefs.ErrNotFound)
+var errNotFollowed = fmt.Errorf("%w: it is not followed", api.ErrNotFound)
 
 // updateFollow applies change to the record of the followed repository or tag key, and saves it. It returns
 // errNotFollowed if key is not followed.
@@ -256,7 +255,7 @@ func (pn *Pinner) putFollow(key string, f followRecord) error {
 		return errors.Join(tx.Set(followStoreKey(key), peers.Encode(f)), f.platforms.write(tx, followStoreKey(key)))
 	})
 	if err != nil {
-		return fmt.Errorf("saving which repositories are followed: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving which repositories are followed: %w", api.SpaceError(err))
 	}
 	pn.deps.PinState.Pins.follows[key] = f
 	return nil
@@ -275,7 +274,7 @@ func (pn *Pinner) unfollow(key string) error {
 		)
 	})
 	if err != nil {
-		return fmt.Errorf("removing a followed repository: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("removing a followed repository: %w", api.SpaceError(err))
 	}
 	delete(p.follows, key)
 	return nil
@@ -289,8 +288,8 @@ func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (ind
 	r, err := catalog.Newest(ctx, ledger.AuthorID(author), repo, func(tag string) bool {
 		return followRule{key: key}.matches(repo, tag)
 	})
-	if errdefs.IsNotFound(err) {
-		return r, fmt.Errorf("%w: a release of %s", errdefs.ErrNotFound, followName(catalog, key))
+	if api.IsNotFound(err) {
+		return r, fmt.Errorf("%w: a release of %s", api.ErrNotFound, followName(catalog, key))
 	}
 	return r, err
 }
@@ -298,7 +297,7 @@ func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (ind
 // pinNewest moves the pin of the followed repository or tag key to its newest release. asked is true for an explicit
 // request by the user. Only then is a release that the user removed downloaded again.
 func (pn *Pinner) pinNewest(
-	ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress),
+	ctx context.Context, key string, req api.PinRequest, asked bool, report func(api.Progress),
 ) (rec pinRecord, err error) {
 	defer func() { pn.deps.PinState.Pins.setFailure(key, err) }()
 	r, err := newestRelease(ctx, pn.deps.Catalog, key)
@@ -307,7 +306,7 @@ func (pn *Pinner) pinNewest(
 	}
 	f, followed := pn.deps.PinState.Pins.followed(key)
 	if !followed {
-		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, followName(pn.deps.Catalog, key))
+		return rec, fmt.Errorf("%w: %s is not followed", api.ErrNotFound, followName(pn.deps.Catalog, key))
 	}
 	if have, ok := pn.deps.PinState.Pins.followedPin(key, r.Digest); ok {
 		return have, nil
@@ -320,7 +319,7 @@ func (pn *Pinner) pinNewest(
 	defer pn.deps.Blobs.NewLease().AddImage(r.Digest).Release()
 	target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 	for _, platform := range f.platforms.each() {
-		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}
+		byLink := api.PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}
 		rec, err = pn.findPin(ctx, byLink, report)
 		if err != nil {
 			return rec, err
@@ -338,7 +337,7 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 		return rec, err
 	}
 	if rec.Infohash != "" && pn.deps.LocalImages.IsRemoved(rec.Infohash) { // the user removed it after the fetch
-		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), pn.dropPin(rec.Digest))
+		return rec, errors.Join(fmt.Errorf("%w: it was removed", api.ErrNotFound), pn.dropPin(rec.Digest))
 	}
 	err = pn.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
 	if errors.Is(err, errNotFollowed) { // unfollowed during the fetch

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -42,10 +42,10 @@ func followStoreKey(key string) string {
 func parseFollowedTag(name string) (key string, err error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if ref.Digest != "" {
-		return "", fmt.Errorf("%w: to follow a tag, give its name without a digest", errdefs.ErrBadRequest)
+		return "", fmt.Errorf("%w: to follow a tag, give its name without a digest", api.ErrBadRequest)
 	}
 	return canonicalName(ref), nil
 }
@@ -53,7 +53,7 @@ func parseFollowedTag(name string) (key string, err error) {
 // pinFollowedTag starts tracking key, a tag in another registry, and pins the image to which it points now. It fails
 // if the tag has never been resolved to an image.
 func (pn *Pinner) pinFollowedTag(
-	ctx context.Context, key string, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, key string, req api.PinRequest, report func(api.Progress),
 ) (pinRecord, error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
@@ -65,16 +65,16 @@ func (pn *Pinner) pinFollowedTag(
 	}
 	ctx, report, stop := withStallTimeout(ctx, req.Timeout, report)
 	defer stop()
-	now, err := pulled.TagRecord{}, error(errdefs.ErrOffline)
+	now, err := pulled.TagRecord{}, error(api.ErrOffline)
 	if !req.NoFetch {
 		now, err = pn.deps.Tags.Recent(ctx, ref, 0)
 	}
 	if err != nil {
 		last, known := pn.deps.Tags.Cached(ref)
 		if !known && req.NoFetch {
-			return pinRecord{}, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, key)
+			return pinRecord{}, fmt.Errorf("%w: %s was not pulled", api.ErrNotFound, key)
 		}
-		if !known || errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstreamDenied) {
+		if !known || errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrUpstreamDenied) {
 			return pinRecord{}, err
 		}
 		now = last
@@ -104,7 +104,7 @@ func (pn *Pinner) pinFollowedTag(
 // stored.
 func (pn *Pinner) fetchTag(
 	ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool,
-	report func(transfers.Progress),
+	report func(api.Progress),
 ) (pinRecord, error) {
 	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
 	rec.platforms = wanted
@@ -205,7 +205,7 @@ func (pn *Pinner) recordCheck(key string, checked time.Time, failed error) error
 			return
 		}
 		f.Asked = pn.deps.Clock.Now().UTC()
-		f.Failed, _ = errdefs.Summarize(failed)
+		f.Failed, _ = api.Summarize(failed)
 		if limit, ok := errors.AsType[*upstream.RateError](failed); ok {
 			f.RetryAfter = limit.Until.Sub(f.Asked)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -37,7 +38,7 @@ func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest
 
 // PinStoredRelease pins the stored release AUTHOR/REPO:TAG@DIGEST under its tag. It downloads nothing.
 func (pn *Pinner) PinStoredRelease(ctx context.Context, name string) error {
-	rec, err := pn.findPin(ctx, PinRequest{Target: name, NoFetch: true}, nil)
+	rec, err := pn.findPin(ctx, api.PinRequest{Target: name, NoFetch: true}, nil)
 	if err != nil {
 		return err
 	}

@@ -12,106 +12,36 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/node/release/fetch"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // maxPins limits the number of pinned images, and separately the number of followed repositories and tags.
 const maxPins = 10_000
 
-// PinRequest asks to keep an image, regardless of the quota.
-type PinRequest struct {
-	// Target is a magnet link, a reference, or the digest of a local image.
-	Target string `json:"target"`
-	// Follow keeps the newest image pinned. The target is a repository ("alice/app"), one of its tags ("alice/app:1"),
-	// or a tag in another registry ("quay.io/org/app:1"). A pattern ("alice/*" or "alice/app:*") keeps every tag, and
-	// fetches them in the background.
-	Follow bool `json:"follow,omitempty"`
-	// Load makes Docker pull each new release of the followed name.
-	Load    bool          `json:"load,omitempty"`
-	NoFetch bool          `json:"no_fetch,omitempty"` // pins the image only if all of it is on this node
-	Timeout time.Duration `json:"timeout,omitempty"`  // as in a FetchRequest
-	// Platform pins only this platform, as os/arch[/variant]. The default is all platforms of an author's image, and the
-	// node's platform of another registry's. Pins for several platforms accumulate.
-	Platform string `json:"platform,omitempty"`
-	// Keep limits a followed pattern to latest and this many other tags of each repository, those released last.
-	Keep int `json:"keep,omitempty"`
-}
-
-// Pin is a pinned image.
-type Pin struct {
-	Digest   string    `json:"digest"` // digest of the manifest or index
-	Ref      string    `json:"ref,omitempty"`
-	Infohash string    `json:"infohash,omitempty"` // the image's torrent infohash; "" if nobody released the image
-	Magnet   string    `json:"magnet,omitempty"`
-	Size     int64     `json:"size"`
-	Added    time.Time `json:"added"`
-	Follows  string    `json:"follows,omitempty"` // the followed name that created this pin
-	Whole    bool      `json:"whole"`             // all pinned platforms are complete on this node
-	// Names are all names under which the image was pinned, if there are several.
-	Names string `json:"names,omitempty"` // separated by commas
-	// Platforms are the pinned platforms, if not all of them are: "linux/amd64,linux/arm64".
-	Platforms string `json:"platforms,omitempty"`
-	// Holders is the number of nodes that had the image at the last count, including this node. It is absent before
-	// the first count.
-	Holders *int      `json:"holders,omitempty"`
-	Counted time.Time `json:"counted,omitzero"`
-	// Cached is set in the list of pins, if the image was pulled from another registry.
-	Cached *authorlog.Cached `json:"cached,omitempty"`
-	// Docker is the load status, if the image is followed and loaded into Docker.
-	Docker *InDocker `json:"docker,omitempty"`
-	// Loader explains why the image cannot be loaded. It is set only in the response to a request with load.
-	Loader *LoadProblem `json:"loader,omitempty"`
-}
-
-// Followed is a repository whose newest release is kept pinned, or a pattern whose tags are kept.
-type Followed struct {
-	Name   string    `json:"name"` // AUTHOR/REPO[:TAG], HOST/REPO:TAG or a pattern
-	Added  time.Time `json:"added"`
-	Digest string    `json:"digest,omitempty"` // the currently pinned image
-	Error  string    `json:"error,omitempty"`  // why the newest release is not pinned
-	// Checked is when the tag was last resolved. It is set only for tags in other registries.
-	Checked time.Time `json:"checked,omitzero"`
-	Docker  *InDocker `json:"docker,omitempty"` // if its releases are loaded into Docker
-
-	Keep    int `json:"keep,omitempty"`    // a pattern's limit, as in the request
-	Images  int `json:"images,omitempty"`  // number of images that a pattern keeps, including signatures and SBOMs
-	Missing int `json:"missing,omitempty"` // how many of those are not here yet
-}
-
-// Pins is everything that is pinned or followed.
-type Pins struct {
-	Pins    []Pin      `json:"pins"`
-	Follows []Followed `json:"follows"`
-	// Loader is why followed images cannot be loaded into Docker now.
-	Loader *LoadProblem `json:"loader,omitempty"`
-}
-
 // Pin protects an image from eviction, fetching it first if necessary. The pin is durable when Pin returns.
-func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+func (pn *Pinner) Pin(ctx context.Context, req api.PinRequest, report func(api.Progress)) (api.Pin, error) {
 	if req.Keep < 0 || (req.Keep > 0 && !isPattern(req.Target)) {
-		return Pin{}, fmt.Errorf("%w: keep needs a positive number, and a pattern such as alice/*", errdefs.ErrBadRequest)
+		return api.Pin{}, fmt.Errorf("%w: keep needs a positive number, and a pattern such as alice/*", api.ErrBadRequest)
 	}
 	if isPattern(req.Target) && !req.Follow {
-		return Pin{}, fmt.Errorf("%w: a pattern can only be followed; add --follow", errdefs.ErrBadRequest)
+		return api.Pin{}, fmt.Errorf("%w: a pattern can only be followed; add --follow", api.ErrBadRequest)
 	}
 	if req.Follow {
 		return pn.pinFollowed(ctx, req, report)
 	}
 	if req.Load {
-		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it",
-			errdefs.ErrBadRequest)
+		return api.Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it",
+			api.ErrBadRequest)
 	}
 	rec, err := pn.findPin(ctx, req, report)
 	if err != nil {
-		return Pin{}, err
+		return api.Pin{}, err
 	}
 	defer pn.deps.Blobs.NewLease().AddImage(rec.Digest).Release() // until the pin is saved
 	if rec.Infohash == "" {
@@ -121,14 +51,14 @@ func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers
 		rec, err = pn.putPin(rec)
 	}
 	if err != nil {
-		return Pin{}, err
+		return api.Pin{}, err
 	}
 	pn.deps.PinState.Pins.wake()
 	return pn.describePin(rec), nil
 }
 
 // findPin resolves req to a pin record, and fetches the image if needed.
-func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (pn *Pinner) findPin(ctx context.Context, req api.PinRequest, report func(api.Progress)) (pinRecord, error) {
 	rec := pinRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
 	wanted, err := parsePlatforms(req.Platform)
 	if err != nil {
@@ -158,9 +88,9 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 // pinFetched fetches the image req.Target, and returns the pin rec with that image's digest, name, size and platforms
 // filled in. It does not save the pin.
 func (pn *Pinner) pinFetched(
-	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, rec pinRecord, req api.PinRequest, report func(api.Progress),
 ) (pinRecord, error) {
-	fetchReq := fetch.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
+	fetchReq := api.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
 	got, err := pn.deps.Pulls.Fetch(ctx, fetchReq, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
 	if err != nil {
 		return rec, err
@@ -197,13 +127,13 @@ func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Targe
 			return rec, nil
 		}
 	}
-	return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, t.Text)
+	return rec, fmt.Errorf("%w: %s is incomplete here", api.ErrNotFound, t.Text)
 }
 
 // pinDigest fills in rec for digest d. It prefers a released image, which it may fetch, and otherwise uses a local
 // image that was pushed or pulled from another registry.
 func (pn *Pinner) pinDigest(
-	ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, rec pinRecord, d digest.Digest, req api.PinRequest, report func(api.Progress),
 ) (pinRecord, error) {
 	releases, err := pn.deps.Catalog.Releases(ctx, authorlog.Target{Ref: image.Ref{Digest: d}})
 	if err != nil {
@@ -211,7 +141,7 @@ func (pn *Pinner) pinDigest(
 	}
 	for _, r := range releases {
 		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
-		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
+		byLink := api.PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
 		if got, err := pn.findPin(ctx, byLink, report); err == nil {
 			got.nameAsRelease(authorlog.Target{Ref: image.Ref{Repo: r.Repo, Digest: d}})
 			return got, nil
@@ -225,14 +155,14 @@ func (pn *Pinner) pinDigest(
 		return rec, errAllPlatforms
 	}
 	if _, err := pn.deps.Blobs.Use(d); err != nil {
-		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
+		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", api.ErrNotFound, d)
 	}
 	b, err := pn.deps.Content.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return rec, err
 	}
 	if _, err := image.Parse("", b); err != nil {
-		return rec, fmt.Errorf("%w: %s is not an image: %w", errdefs.ErrBadRequest, d, err)
+		return rec, fmt.Errorf("%w: %s is not an image: %w", api.ErrBadRequest, d, err)
 	}
 	rec.Digest = d
 	missing := digest.Digest("")
@@ -243,25 +173,25 @@ func (pn *Pinner) pinDigest(
 		}
 	})
 	if err == nil && missing != "" {
-		err = fmt.Errorf("%w: %s, which %s needs, is not here", errdefs.ErrNotFound, missing, d)
+		err = fmt.Errorf("%w: %s, which %s needs, is not here", api.ErrNotFound, missing, d)
 	}
 	return rec, err
 }
 
 // Pins lists the pins, the oldest first.
-func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
+func (pn *Pinner) Pins(ctx context.Context) (api.Pins, error) {
 	wanted, err := pn.updateWanted(ctx)
 	if err != nil {
-		return Pins{}, err
+		return api.Pins{}, err
 	}
 	return pn.listPins(ctx, wanted)
 }
 
 // listPins returns the pins and the followed names. It uses wanted only to count the images of each pattern, so wanted
 // may be nil if those counts are not needed.
-func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, error) {
-	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
-	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (api.Pins, error) {
+	all := api.Pins{Pins: []api.Pin{}, Follows: []api.Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
+	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*api.InDocker{}
 	for _, key := range slices.Sorted(maps.Keys(follows)) {
 		f := follows[key]
 		d := pn.deps.Loads.describe(key, f.Digest)
@@ -275,7 +205,7 @@ func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, err
 				f.failed = ""
 			}
 		}
-		all.Follows = append(all.Follows, Followed{
+		all.Follows = append(all.Follows, api.Followed{
 			Name:    followName(pn.deps.Catalog, key),
 			Added:   f.Added,
 			Digest:  f.Digest.String(),
@@ -289,7 +219,7 @@ func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, err
 	}
 	cached, err := pn.deps.Cache.ByDigest()
 	if err != nil {
-		return Pins{}, err
+		return api.Pins{}, err
 	}
 	for _, rec := range pn.deps.PinState.Pins.List() {
 		p := pn.describePin(rec)
@@ -305,8 +235,8 @@ func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (Pins, err
 	return all, nil
 }
 
-func (pn *Pinner) describePin(rec pinRecord) Pin {
-	p := Pin{
+func (pn *Pinner) describePin(rec pinRecord) api.Pin {
+	p := api.Pin{
 		Digest:    rec.Digest.String(),
 		Infohash:  rec.Infohash,
 		Size:      rec.Size,

@@ -11,9 +11,8 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -110,7 +109,7 @@ func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]b
 		_, err = ledger.ParseAuthorID(q.Author)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrMalformed, err)
 	}
 	if _, held := pn.deps.Inventory.Complete(ih); held {
 		return peers.Encode(keepResponse{}), nil
@@ -198,7 +197,7 @@ func (pn *Pinner) reserveReplica(r release, isRequested bool) error {
 
 // fetchReplica downloads a replica or one of its referrers. It makes only one attempt: if the image is incomplete
 // afterwards, its reservation of lent space ends, and the peer must ask again.
-func (pn *Pinner) fetchReplica(ctx context.Context, w wantedImage, report func(transfers.Progress)) (err error) {
+func (pn *Pinner) fetchReplica(ctx context.Context, w wantedImage, report func(api.Progress)) (err error) {
 	if w.isReferrer {
 		err = pn.reserveReplica(w.release, false)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/seeders"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -195,6 +195,6 @@ func decodeKeepResponse(b []byte) (bool, error) {
 }
 
 // errReplicaRefused means that this node does not store replicas for peers, or has no space left for them.
-var errReplicaRefused = fmt.Errorf("%w: this node lends no space, or no more of it", errdefs.ErrNotFound)
+var errReplicaRefused = fmt.Errorf("%w: this node lends no space, or no more of it", api.ErrNotFound)
 
 var errTooBusy = errors.New("too many replica requests")

@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -73,7 +73,7 @@ func (s *fakeSwarm) Request(_ context.Context, to peer.ID, op string, _ []byte) 
 	case *role == garbles && op == peers.OpKeep:
 		return []byte("not JSON"), nil
 	}
-	return nil, errdefs.ErrNotFound
+	return nil, api.ErrNotFound
 }
 
 func (s *fakeSwarm) Penalize(peer.ID, reputation.Event) { s.penalties++ }
@@ -94,7 +94,7 @@ func TestKeepSeedersAsksLenders(t *testing.T) {
 	t.Parallel()
 	type roles = []peerRole
 	onePlatform := func(n *testNode, img *fakeImage) {
-		n.pin(PinRequest{Target: img.name, Platform: "linux/s390x"})
+		n.pin(api.PinRequest{Target: img.name, Platform: "linux/s390x"})
 		n.inventory.Remove(img.infohash) // the fake fetcher stores all platforms
 	}
 	for name, tt := range map[string]struct {
@@ -161,7 +161,7 @@ func TestKeepSeedersRepairs(t *testing.T) {
 	}{
 		"intact":      {pinned, false, nil, 0, true},
 		"layer lost":  {pinned, true, nil, 1, true},
-		"fetch fails": {pinned, true, errdefs.ErrOffline, 10, false},
+		"fetch fails": {pinned, true, api.ErrOffline, 10, false},
 		"not pinned":  {plain, true, nil, 0, false},
 	} {
 		runNode(t, name, StorageConfig{KeepSeeders: 2}, func(t *testing.T, n *testNode) {

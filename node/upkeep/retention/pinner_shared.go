@@ -8,9 +8,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -46,11 +45,11 @@ func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.S
 // pinThirdParty pins an image of another registry. It uses the copy that authors share in the peer-to-peer network if
 // that matches the registry's image, or if the registry does not deliver it.
 func (pn *Pinner) pinThirdParty(
-	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, rec pinRecord, req api.PinRequest, report func(api.Progress),
 ) (pinRecord, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
-		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return rec, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	rec.nameAs(ref)
 	got, err := pn.pinUpstream(ctx, ref, rec, req, report)
@@ -72,7 +71,7 @@ func (pn *Pinner) pinThirdParty(
 // pinUpstream fills in rec for the image that the registry has as ref, and downloads it. Once ref is resolved, the
 // result has a digest, even with an error.
 func (pn *Pinner) pinUpstream(
-	ctx context.Context, ref upstream.Ref, rec pinRecord, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, ref upstream.Ref, rec pinRecord, req api.PinRequest, report func(api.Progress),
 ) (pinRecord, error) {
 	ctx, report, stop := withStallTimeout(ctx, req.Timeout, report)
 	defer stop()
@@ -96,7 +95,7 @@ func (pn *Pinner) pinUpstream(
 // copy unless req.NoFetch is set. ok is false if nobody shares the image, or if it is not stored and may not be
 // downloaded.
 func (pn *Pinner) pinShared(
-	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+	ctx context.Context, rec pinRecord, req api.PinRequest, report func(api.Progress),
 ) (_ pinRecord, ok bool, err error) {
 	ref, sharers := pn.sharedAs(req.Target)
 	if len(sharers) == 0 {
@@ -105,7 +104,7 @@ func (pn *Pinner) pinShared(
 	if here, ok := pn.findLocalShared(rec, ref, sharers); ok || req.NoFetch {
 		return here, ok, nil
 	}
-	rec, err = pn.pinFetched(ctx, rec, PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
+	rec, err = pn.pinFetched(ctx, rec, api.PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
 	return rec, true, err
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
@@ -249,7 +249,7 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 		}
 		rec.platforms = rec.platforms.with(old.platforms)
 	} else if len(p.byRoot) >= maxPins {
-		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)
+		return rec, fmt.Errorf("%w: at most %d images can be pinned", api.ErrBadRequest, maxPins)
 	} else {
 		rec.names = rec.names.with(p.followers()[rec.Digest]...) // the user may have removed their earlier pin
 	}
@@ -273,7 +273,7 @@ func (pn *Pinner) updatePin(root digest.Digest, change func(*pinRecord)) error {
 // savePin stores rec. The caller holds the pinList's mutex.
 func (pn *Pinner) savePin(rec pinRecord) error {
 	if err := pn.deps.Records.Update(rec.write); err != nil {
-		return fmt.Errorf("saving the pin: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("saving the pin: %w", api.SpaceError(err))
 	}
 	pn.deps.PinState.Pins.set(rec)
 	return nil
@@ -294,7 +294,7 @@ func (pn *Pinner) dropNames(root digest.Digest, names ...pinName) error {
 	rec.showRemainingName(releases)
 	rec.updateFollows()
 	if err := kv.MakeRoom(pn.deps.Records, rec.write); err != nil {
-		return fmt.Errorf("removing a name of the pin: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("removing a name of the pin: %w", api.SpaceError(err))
 	}
 	p.set(rec)
 	return nil
@@ -316,7 +316,7 @@ func (pn *Pinner) deletePin(root digest.Digest) error {
 		return errors.Join(tx.Delete(key), platforms(nil).write(tx, key), pinNames(nil).write(tx, root))
 	})
 	if err != nil {
-		return fmt.Errorf("removing the pin: %w", errdefs.SpaceError(err))
+		return fmt.Errorf("removing the pin: %w", api.SpaceError(err))
 	}
 	p.remove(root)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && pn.deps.Swarm != nil {

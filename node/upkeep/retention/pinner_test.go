@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -35,7 +35,7 @@ func TestPinPlatforms(t *testing.T) {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			img := n.release("alice/app:1")
 			for i, platform := range tt.pins {
-				n.pin(PinRequest{Target: img.name, Platform: platform})
+				n.pin(api.PinRequest{Target: img.name, Platform: platform})
 				expect(t, "fetched platform", n.fetcher.attempts()[i].Platform, platform)
 			}
 			n.restart(StorageConfig{})
@@ -49,7 +49,7 @@ func TestPinPlatforms(t *testing.T) {
 	}
 }
 
-func (n *testNode) pins() Pins {
+func (n *testNode) pins() api.Pins {
 	all, err := n.pinner.Pins(n.t.Context())
 	n.check(err)
 	return all
@@ -58,8 +58,8 @@ func (n *testNode) pins() Pins {
 // A pin with --follow keeps the newest release pinned, and fetches it only for the followed platform.
 func TestFollowRepository(t *testing.T) {
 	t.Parallel()
-	unavailable := func(n *testNode, _ *fakeImage) { n.fetcher.err = errdefs.ErrOffline }
-	pinFirst := func(n *testNode, _ *fakeImage) { n.pin(PinRequest{Target: "alice/app:1", NoFetch: true}) }
+	unavailable := func(n *testNode, _ *fakeImage) { n.fetcher.err = api.ErrOffline }
+	pinFirst := func(n *testNode, _ *fakeImage) { n.pin(api.PinRequest{Target: "alice/app:1", NoFetch: true}) }
 	signature := "alice/app:sha256-" + strings.Repeat("a", 64) + ".sig"
 	for name, tt := range map[string]struct {
 		follow, next string
@@ -77,7 +77,7 @@ func TestFollowRepository(t *testing.T) {
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.release("alice/app:1")
-			n.pin(PinRequest{Target: tt.follow, Follow: true, Platform: "linux/s390x"})
+			n.pin(api.PinRequest{Target: tt.follow, Follow: true, Platform: "linux/s390x"})
 			tt.is(n, n.release(tt.next))
 			n.restart(StorageConfig{})
 			n.runFor(0, n.keep)
@@ -107,9 +107,9 @@ func TestFollowTag(t *testing.T) {
 	}{
 		"default":        {0, plain, 4, 1, time.Hour},
 		"--follow-every": {25 * time.Minute, plain, 2, 1, 50 * time.Minute},
-		"unreachable":    {0, fails(errdefs.ErrOffline), 4, 0, 0},
-		"refused":        {0, fails(errdefs.ErrUpstreamDenied), 4, 0, 0},
-		"deleted":        {0, fails(errdefs.ErrNotFound), 4, 0, 0},
+		"unreachable":    {0, fails(api.ErrOffline), 4, 0, 0},
+		"refused":        {0, fails(api.ErrUpstreamDenied), 4, 0, 0},
+		"deleted":        {0, fails(api.ErrNotFound), 4, 0, 0},
 		"rate limit":     {0, limited, 2, 0, 0},
 		"paused":         {0, paused, 0, 0, 0},
 	} {
@@ -166,7 +166,7 @@ func TestFollowBareName(t *testing.T) {
 	t.Parallel()
 	runNode(t, "postgres", StorageConfig{}, func(t *testing.T, n *testNode) {
 		img := n.release(registryHost + "/library/postgres:17")
-		n.pin(PinRequest{Target: "postgres:17", Follow: true})
+		n.pin(api.PinRequest{Target: "postgres:17", Follow: true})
 		expect(t, "followed name", n.pins().Follows[0].Name, img.name)
 		n.check(n.pinner.Unpin(t.Context(), "postgres:17"))
 		expect(t, "pinned after unpin", n.isPinned(img), false)
@@ -188,15 +188,15 @@ func TestPinUpstream(t *testing.T) {
 		want               error
 	}{
 		"fetched":        {},
-		"registry fails": {registry: errdefs.ErrUpstream, want: errdefs.ErrUpstream},
-		"quota":          {download: errdefs.ErrStorageQuota, want: errdefs.ErrStorageQuota},
-		"--timeout":      {delay: time.Hour, want: errdefs.ErrUpstream},
-		"--no-fetch":     {noFetch: true, want: errdefs.ErrNotFound},
+		"registry fails": {registry: api.ErrUpstream, want: api.ErrUpstream},
+		"quota":          {download: api.ErrStorageQuota, want: api.ErrStorageQuota},
+		"--timeout":      {delay: time.Hour, want: api.ErrUpstream},
+		"--no-fetch":     {noFetch: true, want: api.ErrNotFound},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			img := n.release(upstreamTag)
 			n.registryErr, n.fetcher.err, n.fetcher.delay = tt.registry, tt.download, tt.delay
-			_, err := n.pinner.Pin(t.Context(), PinRequest{Target: img.name, NoFetch: tt.noFetch, Timeout: time.Minute}, nil)
+			_, err := n.pinner.Pin(t.Context(), api.PinRequest{Target: img.name, NoFetch: tt.noFetch, Timeout: time.Minute}, nil)
 			expectError(t, err, tt.want)
 			n.restart(StorageConfig{})
 			expect(t, "stored", n.hasLayer(img), tt.want == nil)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -63,10 +63,10 @@ func (pn *Pinner) unpin(ctx context.Context, target string) error {
 		rec := pinRecord{Digest: w.digest, Infohash: w.infohash.String(), Author: w.author, Name: w.name()}
 		if w.rule.isPattern() && s.describes(rec) {
 			return fmt.Errorf("%w: %s has no pin of its own; it is kept because you follow %s",
-				errdefs.ErrNotFound, target, followName(pn.deps.Catalog, w.rule.key))
+				api.ErrNotFound, target, followName(pn.deps.Catalog, w.rule.key))
 		}
 	}
-	return fmt.Errorf("%w: %s is not pinned", errdefs.ErrNotFound, target)
+	return fmt.Errorf("%w: %s is not pinned", api.ErrNotFound, target)
 }
 
 // dropSelected removes from each pin the names that choose returns, and reports whether there were any.
@@ -136,7 +136,7 @@ func (pn *Pinner) parseSelector(target string) (pinSelector, error) {
 		return pn.releaseSelector(target, s)
 	}
 	if err != nil {
-		return s, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return s, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return s, nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/pull"
@@ -40,7 +40,7 @@ func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch
 	if last, ok := pn.deps.Puller.CachedTag(ref); ok {
 		return last.Root.Digest, nil
 	}
-	return "", fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, ref)
+	return "", fmt.Errorf("%w: %s was not pulled", api.ErrNotFound, ref)
 }
 
 // completePin downloads what is missing of rec, an image in ref's repository, and fills in its platforms and size. It
@@ -49,7 +49,7 @@ func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch
 // If rec names no platform, completePin pins this machine's platform. The image may lack that platform, or noFetch may
 // forbid downloading it. completePin then pins the platforms that are already complete on the disk.
 func (pn *Pinner) completePin(
-	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(transfers.Progress),
+	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(api.Progress),
 ) (pinRecord, error) {
 	if rec.platforms != nil {
 		return pn.completePlatforms(ctx, ref, rec, noFetch, report)
@@ -70,7 +70,7 @@ func (pn *Pinner) completePin(
 }
 
 func (pn *Pinner) completePlatforms(
-	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(transfers.Progress),
+	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(api.Progress),
 ) (pinRecord, error) {
 	if _, err := pn.deps.Blobs.Stat(rec.Digest); err != nil && !noFetch {
 		byDigest := upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: rec.Digest}
@@ -96,7 +96,7 @@ func (pn *Pinner) completePlatforms(
 	}
 	var whole bool
 	if rec.Size, whole = pn.measure(ctx, rec); !whole {
-		return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, ref)
+		return rec, fmt.Errorf("%w: %s is incomplete here", api.ErrNotFound, ref)
 	}
 	return rec, nil
 }
@@ -193,18 +193,18 @@ func (pn *Pinner) repairUpstream(ctx context.Context, rec pinRecord) error {
 // withStallTimeout returns a context that ends once the returned function has reported no progress for limit. A limit
 // of 0 means none. A warning counts as progress, because it explains a wait that has its own limit.
 func withStallTimeout(
-	ctx context.Context, limit time.Duration, report func(transfers.Progress),
-) (_ context.Context, _ func(transfers.Progress), stop func()) {
+	ctx context.Context, limit time.Duration, report func(api.Progress),
+) (_ context.Context, _ func(api.Progress), stop func()) {
 	if limit <= 0 {
 		return ctx, report, func() {}
 	}
 	report = transfers.Reporter(report)
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(limit, func() {
-		cancel(fmt.Errorf("%w: nothing arrived for %s (--timeout)", errdefs.ErrUpstream, limit))
+		cancel(fmt.Errorf("%w: nothing arrived for %s (--timeout)", api.ErrUpstream, limit))
 	})
 	var done sync.Map // bytes, by item
-	watch := func(p transfers.Progress) {
+	watch := func(p api.Progress) {
 		if before, _ := done.Swap(p.Item, p.Done); before != p.Done || p.Warning != "" {
 			timer.Reset(limit)
 		}

@@ -6,17 +6,17 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
-func followedAll(n *testNode, _ *fakeImage) { n.pin(PinRequest{Target: "alice/*", Follow: true}) }
+func followedAll(n *testNode, _ *fakeImage) { n.pin(api.PinRequest{Target: "alice/*", Follow: true}) }
 func own(n *testNode, _ *fakeImage)         { n.pinner.deps.Me = n.alice.ID }
 
 func (n *testNode) evictAll() (left []int) {
 	advance(time.Hour)
-	n.collect(CollectRequest{To: new(int64)})
+	n.collect(api.CollectRequest{To: new(int64)})
 	return n.which(n.isSeeded)
 }
 
@@ -24,16 +24,16 @@ func (n *testNode) evictAll() (left []int) {
 func TestPatternProtects(t *testing.T) {
 	t.Parallel()
 	runNode(t, "restart", StorageConfig{}, func(t *testing.T, n *testNode) {
-		n.pin(PinRequest{Target: "alice/*", Follow: true, Keep: 2})
+		n.pin(api.PinRequest{Target: "alice/*", Follow: true, Keep: 2})
 		n.add("alice/app:1")
 		n.add("alice/app:" + image.ReferrersTag(n.add("alice/app:2").Digest))
 		last := n.add("alice/app:3")
 		n.restart(StorageConfig{})
 		expect(t, "kept", n.evictAll(), []int{1, 2, 3})
 
-		_, err := n.gc.Remove(t.Context(), RemoveRequest{Image: last.name})
-		expectError(t, err, errdefs.ErrKept)
-		_, err = n.gc.Remove(t.Context(), RemoveRequest{Image: last.name, Yes: true})
+		_, err := n.gc.Remove(t.Context(), api.RemoveRequest{Image: last.name})
+		expectError(t, err, api.ErrKept)
+		_, err = n.gc.Remove(t.Context(), api.RemoveRequest{Image: last.name, Yes: true})
 		n.check(err)
 		n.runFor(time.Hour, n.keep)
 		expect(t, "after a removal", n.which(n.hasLayer), []int{1, 2})
@@ -57,7 +57,7 @@ func TestRevokedReleaseIsEvicted(t *testing.T) {
 func TestBadPatterns(t *testing.T) {
 	t.Parallel()
 	runNode(t, "refused", StorageConfig{}, func(t *testing.T, n *testNode) {
-		for _, req := range []PinRequest{
+		for _, req := range []api.PinRequest{
 			{Target: "alice/*"},
 			{Target: "alice/*", Follow: true, Load: true},
 			{Target: "alice/*", Follow: true, Keep: -1},
@@ -69,7 +69,7 @@ func TestBadPatterns(t *testing.T) {
 			{Target: registryHost + "/org/app:*", Follow: true},
 		} {
 			_, err := n.pinner.Pin(t.Context(), req, nil)
-			expectError(t, err, errdefs.ErrBadRequest)
+			expectError(t, err, api.ErrBadRequest)
 		}
 	})
 }
@@ -84,7 +84,7 @@ func TestDeadReleasesHoldUpNothing(t *testing.T) {
 		followedAll(n, nil)
 		n.start(n.keep)
 		n.askFetch(asked.name)
-		expect(t, "the user's fetches", n.fetchStates(), []string{Done})
+		expect(t, "the user's fetches", n.fetchStates(), []string{api.FetchDone})
 		advance(2*stallThreshold + time.Second)
 		expect(t, "fetched", n.isSeeded(alive), true)
 		expect(t, "missing", n.pins().Follows[0].Missing, 8)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -22,7 +22,7 @@ type platforms []string
 const platformsKey = "platforms/"
 
 var errAllPlatforms = fmt.Errorf("%w: only an author's or another registry's image can be pinned for one platform",
-	errdefs.ErrBadRequest)
+	api.ErrBadRequest)
 
 // parsePlatforms parses one platform typed by the user. Empty input returns nil, which means all platforms.
 func parsePlatforms(typedIn string) (platforms, error) {
@@ -32,7 +32,7 @@ func parsePlatforms(typedIn string) (platforms, error) {
 	}
 	p, err := image.ParsePlatform(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return platforms{image.FormatPlatform(p)}, nil
 }

@@ -10,41 +10,22 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// RemoveRequest asks to delete an image from this node.
-type RemoveRequest struct {
-	Image string // a name, digest or magnet link
-	// Yes confirms the removal of an image that the user published, shares or pinned.
-	Yes bool
-	// DryRun only returns the names that the image would lose and keep.
-	DryRun bool
-}
-
-// Removed is the result of a removal.
-type Removed struct {
-	Ref    string   `json:"ref"`             // its name, or its digest
-	Names  []string `json:"names,omitempty"` // other names that were removed with it
-	Digest string   `json:"digest"`          // digest of the manifest or index
-	Freed  int64    `json:"freed"`           // bytes of files that nothing else needs
-	Left   []string `json:"left,omitempty"`  // names that the image still has on this node
-	Notes  []string `json:"notes,omitempty"` // side effects that the user should know about
-}
-
 // Remove deletes an image and stops seeding it. Files that are still in use stay. After a crash, the same request or a
 // collection finishes the work.
-func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
+func (gc *Collector) Remove(ctx context.Context, req api.RemoveRequest) (api.RemovedImage, error) {
 	if req.Image == "" {
-		return Removed{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
+		return api.RemovedImage{}, fmt.Errorf("%w: no image is named", api.ErrBadRequest)
 	}
 	done, err := gc.disk.lock(ctx)
 	if err != nil {
-		return Removed{}, err
+		return api.RemovedImage{}, err
 	}
 	defer done()
 	c, err := gc.selectImage(ctx, req.Image)
@@ -52,17 +33,17 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 		return gc.removeAbsent(ctx, req)
 	}
 	if err != nil {
-		return Removed{}, err
+		return api.RemovedImage{}, err
 	}
 	r, err := gc.newRemoval(ctx, c)
 	if err != nil {
-		return Removed{}, err
+		return api.RemovedImage{}, err
 	}
 	if req.DryRun {
 		return r.describe(newLiveSet()), nil
 	}
 	if why := r.keepReason(); why != "" && !req.Yes {
-		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)
+		return api.RemovedImage{}, fmt.Errorf("%w: %s", api.ErrKept, why)
 	}
 	out, err := r.run(context.WithoutCancel(ctx)) // do not stop halfway
 	if err == nil {
@@ -74,11 +55,11 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	}
 	gc.disk.listed.invalidate()
 	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
-	return out, errdefs.SpaceError(err)
+	return out, api.SpaceError(err)
 }
 
 // run removes the image. It unshares and unpins the image first, so that nothing fetches it again meanwhile.
-func (r *removal) run(ctx context.Context) (out Removed, err error) {
+func (r *removal) run(ctx context.Context) (out api.RemovedImage, err error) {
 	before := r.gc.deps.Blobs.Cutoff(time.Now())
 	had, err := r.buildLiveSet(ctx)
 	if err != nil {
@@ -112,7 +93,7 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
 	s := newLiveSet()
 	s.brief = true
-	if err := r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+	if err := r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
 		return s, err
 	}
 	return s, r.gc.confirm(s)
@@ -120,7 +101,7 @@ func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
 
 func (r *removal) unshare(ctx context.Context) error {
 	for _, name := range compacted(r.shared) {
-		if err := r.gc.deps.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+		if err := r.gc.deps.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, api.ErrNotFound) {
 			return err
 		}
 	}
@@ -237,8 +218,8 @@ func (r *removal) free(before time.Time, had, has, leased map[digest.Digest]bool
 
 // describe builds the result that the user sees: the removed names, the remaining names, and notes on side effects.
 // has is the set of files still in use after the removal.
-func (r *removal) describe(has *liveSet) Removed {
-	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
+func (r *removal) describe(has *liveSet) api.RemovedImage {
+	out := api.RemovedImage{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
 	if slices.Contains(r.names, r.name) {
 		out.Ref = r.name
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
@@ -51,16 +51,16 @@ func (gc *Collector) endUses(all []transfers.RecentImage) {
 // removeAbsent handles the removal of an image that is not on the disk, because it was evicted or a client pulled it
 // without the node storing it. It only deletes the record that a client has pulled the name, and fails if there is no
 // such record either.
-func (gc *Collector) removeAbsent(ctx context.Context, req RemoveRequest) (Removed, error) {
+func (gc *Collector) removeAbsent(ctx context.Context, req api.RemoveRequest) (api.RemovedImage, error) {
 	uses, err := gc.usesOf(req.Image), gc.notFoundError(ctx, req.Image)
 	if len(uses) == 0 || !errors.Is(err, errNotOnDisk) {
-		return Removed{}, err
+		return api.RemovedImage{}, err
 	}
 	if !req.DryRun {
 		gc.endUses(uses)
 	}
 	note := "It was not on this disk. The node no longer counts it as used."
-	return Removed{Ref: uses[0].Name, Digest: uses[0].Digest.String(), Notes: []string{note}}, nil
+	return api.RemovedImage{Ref: uses[0].Name, Digest: uses[0].Digest.String(), Notes: []string{note}}, nil
 }
 
-var errNotOnDisk = fmt.Errorf("%w: no such image is on this disk", errdefs.ErrNotFound)
+var errNotOnDisk = fmt.Errorf("%w: no such image is on this disk", api.ErrNotFound)

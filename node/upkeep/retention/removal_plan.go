@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
@@ -52,7 +52,7 @@ func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, err
 	}
 	for _, root := range r.removedRoots() {
 		if gc.deps.Clients.IsPulling(root) || !gc.awaitPulls(ctx, root) {
-			return nil, fmt.Errorf("%w: a client is pulling it", errdefs.ErrInUse)
+			return nil, fmt.Errorf("%w: a client is pulling it", api.ErrInUse)
 		}
 	}
 	r.findPins()
@@ -119,7 +119,7 @@ func (r *removal) dropName(noted, others, shared []string) error {
 	}
 	if len(noted) == 0 && len(r.pulled) == 0 {
 		return fmt.Errorf("%w: it is here only as %s; remove that, or its digest",
-			errdefs.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
+			api.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
 	}
 	if len(noted) > 0 {
 		r.names, r.seederNames = append(r.names, r.name), append(r.seederNames, noted...)

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -121,7 +121,7 @@ func (gc *Collector) find(ctx context.Context, text string) (c selection, err er
 	if metainfo.IsMagnet(text) {
 		m, err := metainfo.ParseMagnet(text)
 		if err != nil {
-			return c, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+			return c, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
 		c.local, err = gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
 		return c, err
@@ -182,7 +182,7 @@ func (gc *Collector) byDigest(begins string) (c selection, err error) {
 	}
 	if len(roots) > 1 {
 		return c, fmt.Errorf("%w: several images have digests that begin with %s; add more digits",
-			errdefs.ErrBadRequest, begins)
+			api.ErrBadRequest, begins)
 	}
 	return c, nil
 }
@@ -331,7 +331,7 @@ func (gc *Collector) readReleases(ctx context.Context, infohash string) ([]autho
 // notFoundError explains why there is nothing to remove.
 func (gc *Collector) notFoundError(ctx context.Context, text string) error {
 	if key, err := gc.deps.Fetches.keyOf(text); err == nil && gc.deps.Fetches.hasPending(key) {
-		return fmt.Errorf("%w: it is being fetched", errdefs.ErrInUse)
+		return fmt.Errorf("%w: it is being fetched", api.ErrInUse)
 	}
 	if d, ok := image.MeantDigest(text[strings.LastIndex(text, "@")+1:]); ok {
 		whole, err := gc.parentImageName(ctx, d)
@@ -339,7 +339,7 @@ func (gc *Collector) notFoundError(ctx context.Context, text string) error {
 			return err
 		}
 		if whole != "" {
-			return fmt.Errorf("%w: it is part of %s; remove that image", errdefs.ErrNotFound, whole)
+			return fmt.Errorf("%w: it is part of %s; remove that image", api.ErrNotFound, whole)
 		}
 	}
 	return errNotOnDisk

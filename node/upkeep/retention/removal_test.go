@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // commands.md, "dockchain rm": the node deletes the files that no other image needs, and stops serving the image.
@@ -34,11 +34,11 @@ func TestRemove(t *testing.T) {
 			img := n.add(tt.image)
 			tt.is(n, img)
 			advance(time.Millisecond)
-			_, err := n.gc.Remove(t.Context(), RemoveRequest{Image: img.name})
+			_, err := n.gc.Remove(t.Context(), api.RemoveRequest{Image: img.name})
 			if tt.asks {
-				expectError(t, err, errdefs.ErrKept)
+				expectError(t, err, api.ErrKept)
 				expect(t, "layer stays without --yes", n.hasLayer(img), true)
-				_, err = n.gc.Remove(t.Context(), RemoveRequest{Image: img.name, Yes: true})
+				_, err = n.gc.Remove(t.Context(), api.RemoveRequest{Image: img.name, Yes: true})
 			}
 			n.check(err)
 			expect(t, "layer stays", n.hasLayer(img), tt.layerStays)
@@ -57,15 +57,15 @@ func TestRemoveFails(t *testing.T) {
 		image string
 		want  error
 	}{
-		"being pulled":  {"alice/app:1", errdefs.ErrInUse},
-		"being fetched": {"alice/app:2", errdefs.ErrInUse},
-		"absent":        {"alice/app:3", errdefs.ErrNotFound},
-		"no name":       {"", errdefs.ErrBadRequest},
+		"being pulled":  {"alice/app:1", api.ErrInUse},
+		"being fetched": {"alice/app:2", api.ErrInUse},
+		"absent":        {"alice/app:3", api.ErrNotFound},
+		"no name":       {"", api.ErrBadRequest},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.add("alice/app:1").pulling = true
 			n.askFetch("alice/app:2")
-			_, err := n.gc.Remove(t.Context(), RemoveRequest{Image: tt.image, Yes: true})
+			_, err := n.gc.Remove(t.Context(), api.RemoveRequest{Image: tt.image, Yes: true})
 			expectError(t, err, tt.want)
 			expect(t, "seeded images", n.which(n.isSeeded), []int{0})
 		})

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 func TestSeekableCopiesAreEvictable(t *testing.T) {
@@ -22,10 +24,10 @@ func TestSeekableCopiesAreEvictable(t *testing.T) {
 			}
 			n.seekableCopies = map[digest.Digest]digest.Digest{digest.FromBytes(img.layer): seekable}
 			advance(time.Hour)
-			n.collect(CollectRequest{To: new(n.blobs.Usage().Used() - 1)})
+			n.collect(api.CollectRequest{To: new(n.blobs.Usage().Used() - 1)})
 			_, err = n.blobs.Stat(seekable)
 			expect(t, "outlasts an older image", err == nil, name == "cached")
-			n.collect(CollectRequest{To: new(int64)})
+			n.collect(api.CollectRequest{To: new(int64)})
 			_, err = n.blobs.Stat(seekable)
 			expect(t, "stays", err == nil, false)
 		})

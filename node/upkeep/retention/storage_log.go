@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // fullLinger is how long the node must have had free space before SpaceLog reports that. Without this delay, a node
@@ -83,7 +83,7 @@ func (h spaceHandler) WithGroup(name string) slog.Handler {
 
 func blamesSpace(r slog.Record) bool {
 	for a := range r.Attrs {
-		if err, ok := a.Value.Any().(error); ok && errdefs.IsFull(err) {
+		if err, ok := a.Value.Any().(error); ok && api.IsFull(err) {
 			return true
 		}
 	}

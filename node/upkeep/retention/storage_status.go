@@ -8,15 +8,15 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/store/contentstore"
 )
 
 // Shelf lets the garbage collector clean up the local registry. The registry reports the files that it still needs,
 // and drops its references to the rest. See registry.Keeper.
 type Shelf interface {
-	Needs(ctx context.Context, s Sweep, need func(digest.Digest), gone func(CollectedItem)) error
+	Needs(ctx context.Context, s Sweep, need func(digest.Digest), gone func(api.CollectedItem)) error
 	// WasTagged reports whether a gateway's repository name got the manifest d with a tag, and not by digest alone.
 	WasTagged(name string, d digest.Digest) (bool, error)
 }
@@ -32,37 +32,6 @@ type Sweep struct {
 	// idle, and belongs to a release in that repository which the keeper has confirmed. The gateway then serves d from
 	// the release. It is also so if d belongs to an untagged push that is being evicted. IsCached may be nil.
 	IsCached func(name string, d digest.Digest) bool
-}
-
-// StorageStatus is the disk usage in bytes, and what was removed since the node started.
-type StorageStatus struct {
-	Used      int64     `json:"used"` // bytes that count against the quota
-	Quota     int64     `json:"quota,omitempty"`
-	Free      int64     `json:"free"` // bytes free on the disk
-	KeepFree  int64     `json:"keep_free,omitempty"`
-	Fault     string    `json:"fault,omitempty"` // why no files can be written to the disk
-	Pinned    int       `json:"pinned"`          // number of pinned images
-	Lent      int64     `json:"lent,omitempty"`
-	Spare     SpareRoom `json:"share_room,omitzero"`
-	Seeders   int       `json:"keep_seeders,omitempty"`
-	Pins      []Pin     `json:"pins,omitempty"`
-	Runs      int64     `json:"gc_runs"`
-	Collected int64     `json:"gc_bytes"`   // bytes of removed files
-	Evicted   int64     `json:"gc_evicted"` // number of evicted images
-	Refused   int64     `json:"refused"`    // number of writes refused for lack of space
-	Last      time.Time `json:"gc_last,omitzero"`
-
-	// Containerd is set if the node uses containerd's content store.
-	Containerd *contentstore.ContainerdStatus `json:"containerd,omitempty"`
-	// OnlyHere names your tags whose current release no other node is known to hold, newest first.
-	OnlyHere []string `json:"only_here,omitempty"`
-}
-
-// SpareRoom is the usage of the disk space donated to images that others share.
-type SpareRoom struct {
-	Images int   `json:"images"`
-	Bytes  int64 `json:"bytes"`
-	Size   int64 `json:"size"` // donated space in bytes
 }
 
 // diskState holds the Collector's lock, counters and caches.
@@ -91,7 +60,7 @@ func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 }
 
 // StorageStatus returns the disk usage, the pins and the garbage collection counters.
-func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
+func (gc *Collector) StorageStatus(ctx context.Context) (*api.StorageStatus, error) {
 	u := gc.deps.Blobs.Usage()
 	if err := gc.deps.Pinner.refreshWanted(ctx); err != nil {
 		return nil, err
@@ -101,7 +70,7 @@ func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) 
 		return nil, err
 	}
 	st := gc.disk
-	s := &StorageStatus{
+	s := &api.StorageStatus{
 		Used:      u.Used(),
 		Quota:     u.Quota,
 		Free:      u.Free,

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
 const (
@@ -64,7 +64,7 @@ func (gc *Collector) relieve(ctx context.Context) error {
 		return err
 	}
 	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, isUrgent: gc.deps.Layers.Forecast.SharesDisk()}
-	return errors.Join(err, c.runExclusive(ctx, func(transfers.Progress) {}))
+	return errors.Join(err, c.runExclusive(ctx, func(api.Progress) {}))
 }
 
 // IsFull reports whether a lack of space keeps images out of the cache. The blob store may refuse a layer although

@@ -22,7 +22,7 @@ import (
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 )
 
@@ -162,7 +162,7 @@ func (s *Scrubber) check(ctx context.Context, d digest.Digest, pace func(int)) b
 	if _, ok := errors.AsType[*contentstore.DamagedError](err); ok { // blobs.Store reports its own files
 		s.Damaged(d)
 	}
-	if _, err := s.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
+	if _, err := s.deps.Blobs.Stat(d); errors.Is(err, api.ErrNoBlob) {
 		return false
 	}
 	if ctx.Err() == nil {

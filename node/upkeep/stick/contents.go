@@ -13,7 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -175,7 +175,7 @@ func readFile(tree *transport.TreeReader, name string, limit int64) ([]byte, err
 
 func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
-var errNewerFormat = fmt.Errorf("%w: a newer version of dockchain has written %s", errdefs.ErrBadRequest, ContentsFile)
+var errNewerFormat = fmt.Errorf("%w: a newer version of dockchain has written %s", api.ErrBadRequest, ContentsFile)
 
 func (c Contents) validate() error {
 	switch {
@@ -220,7 +220,7 @@ func (img Image) validate() error {
 	} else {
 		ref, err := upstream.ParseRef(img.name())
 		if err == nil && (ref.Name() != img.Repo || ref.Tag != img.Tag) {
-			err = upstream.ErrBadReference
+			err = api.ErrBadRegistryReference
 		}
 		errs = append(errs, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -30,7 +30,7 @@ func parseContents(b []byte) (Contents, error) {
 		err = c.validate()
 	}
 	if err != nil {
-		return Contents{}, fmt.Errorf("%w: %s is damaged: %v", errdefs.ErrStickDamaged, ContentsFile, err)
+		return Contents{}, fmt.Errorf("%w: %s is damaged: %v", api.ErrStickDamaged, ContentsFile, err)
 	}
 	return c, nil
 }

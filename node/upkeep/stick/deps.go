@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/cache/mirror"
@@ -24,7 +25,6 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/traffic/access"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
@@ -85,9 +85,9 @@ func splitLocation(ctx context.Context, location string) (kind, path, name strin
 	return kind, path, name
 }
 
-func progressOf(step string, report func(transfers.Progress)) transport.Progress {
+func progressOf(step string, report func(api.Progress)) transport.Progress {
 	return func(item string, done, total int64) {
-		report(transfers.Progress{Step: step, Item: item, Done: done, Total: total})
+		report(api.Progress{Step: step, Item: item, Done: done, Total: total})
 	}
 }
 
@@ -101,8 +101,8 @@ func (s *Service) readDocument(ctx context.Context, d image.Descriptor) (*image.
 }
 
 // describe returns the result for img, which has succeeded if err is nil.
-func (s *Service) describe(ctx context.Context, img Image, err error) ImageResult {
-	r := ImageResult{Ref: img.line(), Digest: img.Root.Digest.String(), Failure: failureOf(err)}
+func (s *Service) describe(ctx context.Context, img Image, err error) api.StickImage {
+	r := api.StickImage{Ref: img.line(), Digest: img.Root.Digest.String(), StickFailure: failureOf(err)}
 	if img.isRelease() {
 		r.Ref = s.deps.Catalog.NameOf(img.Author) + strings.TrimPrefix(r.Ref, string(img.Author))
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -26,13 +26,13 @@ import (
 type export struct {
 	*Service
 	timeout time.Duration
-	report  func(transfers.Progress)
+	report  func(api.Progress)
 	lease   *blobs.Lease
 	folder  *transport.TreeReader // what the export writes into; nil for a tar or a new folder
 
 	logs   []ledger.AuthorID
 	claims tagClaims
-	result Result
+	result api.StickResult
 }
 
 // A bundle is a target with the releases that carry its attachments.
@@ -43,26 +43,26 @@ type bundle struct {
 
 // Export fetches the targets, and writes them to a stick. It goes on after an image that fails, and names it in the
 // result. The logs travel in any case, because they may revoke that image.
-func (s *Service) Export(ctx context.Context, req ExportRequest, report func(transfers.Progress)) (Result, error) {
+func (s *Service) Export(ctx context.Context, req api.StickExportRequest, report func(api.Progress)) (api.StickResult, error) {
 	kind, path, name := splitLocation(ctx, req.Export)
 	if (kind != "oci" && kind != "oci-archive") || name != "" || !filepath.IsAbs(path) || len(req.Targets) > maxImages {
-		return Result{}, fmt.Errorf("%w: a stick is oci:DIR or oci-archive:FILE, without a name, and has at most %d images",
-			errdefs.ErrBadRequest, maxImages)
+		return api.StickResult{}, fmt.Errorf("%w: a stick is oci:DIR or oci-archive:FILE, without a name, and has at most %d images",
+			api.ErrBadRequest, maxImages)
 	}
 	e := &export{Service: s, timeout: req.Timeout, report: transfers.Reporter(report), lease: s.deps.Blobs.NewLease()}
 	defer e.lease.Release()
 	e.claims = tagClaims{}
-	e.result = Result{Images: []ImageResult{}, Logs: []LogResult{}}
+	e.result = api.StickResult{Images: []api.StickImage{}, Logs: []api.StickLog{}}
 	var since, present Contents
 	var err error
 	if req.Since != "" {
 		if since, err = e.readEarlier(ctx, req.Since); err != nil {
-			return Result{}, fmt.Errorf("reading the earlier stick %s: %w", req.Since, err)
+			return api.StickResult{}, fmt.Errorf("reading the earlier stick %s: %w", req.Since, err)
 		}
 	}
 	if kind == "oci" {
 		if present, err = e.readPresent(ctx, path); err != nil {
-			return Result{}, err
+			return api.StickResult{}, err
 		}
 		if tree, err := transport.OpenTree(ctx, path, nil); err == nil { // only a tar needs a place for blobs
 			defer tree.Close()
@@ -78,13 +78,13 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 	for _, t := range req.Targets {
 		images, err := e.gather(ctx, t)
 		if ctx.Err() != nil {
-			return Result{}, context.Cause(ctx)
+			return api.StickResult{}, context.Cause(ctx)
 		}
-		if _, isRefused := errors.AsType[*errdefs.RejectedError](err); isRefused { // an endorser may have withdrawn
+		if _, isRefused := errors.AsType[*api.RejectedError](err); isRefused { // an endorser may have withdrawn
 			e.addTrustedLogs(ctx)
 		}
 		if err != nil {
-			e.result.Images = append(e.result.Images, ImageResult{Ref: t.Name, Failure: failureOf(err)})
+			e.result.Images = append(e.result.Images, api.StickImage{Ref: t.Name, StickFailure: failureOf(err)})
 			continue
 		}
 		carried.omitFrom(&images[0])
@@ -104,7 +104,7 @@ func (s *Service) Export(ctx context.Context, req ExportRequest, report func(tra
 		err = transport.WriteTreeTar(ctx, path, size, progressOf("export", e.report), write)
 	}
 	if err != nil {
-		return Result{}, fmt.Errorf("writing %s: %w", path, explainFull(err))
+		return api.StickResult{}, fmt.Errorf("writing %s: %w", path, explainFull(err))
 	}
 	return e.result, nil
 }
@@ -116,7 +116,7 @@ func (e *export) warn(format string, args ...any) {
 // explainFull hides ENOSPC, whose hint is about the node's own disk.
 func explainFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) {
-		return fmt.Errorf("%w: %v", errdefs.ErrStickFull, err)
+		return fmt.Errorf("%w: %v", api.ErrStickFull, err)
 	}
 	return err
 }
@@ -125,9 +125,9 @@ func explainFull(err error) error {
 func (e *export) readPresent(ctx context.Context, path string) (Contents, error) {
 	c, err := e.readEarlier(ctx, path)
 	switch {
-	case errors.Is(err, errdefs.ErrOtherNetworksStick), errors.Is(err, errNewerFormat):
+	case errors.Is(err, api.ErrOtherNetworksStick), errors.Is(err, errNewerFormat):
 		return Contents{}, err
-	case errors.Is(err, errdefs.ErrStickDamaged):
+	case errors.Is(err, api.ErrStickDamaged):
 		e.warn("the stick's %s was damaged, so it now has only the images and logs of this export. Repeat the earlier ones", ContentsFile)
 	}
 	return c, nil
@@ -172,14 +172,14 @@ func readContentsOf(ctx context.Context, path string) (Contents, error) {
 	defer tree.Close()
 	c, err := readContents(tree)
 	if isMissing(err) {
-		err = fmt.Errorf("%w: it has no %s, so it was not written with --with-signatures", errdefs.ErrBadRequest, ContentsFile)
+		err = fmt.Errorf("%w: it has no %s, so it was not written with --with-signatures", api.ErrBadRequest, ContentsFile)
 	}
 	return c, err
 }
 
 func (s *Service) checkNetwork(c Contents) error {
 	if len(c.Logs) > 0 && c.Network != s.deps.Ledger.Network() {
-		return fmt.Errorf("%w: %.60q, and this node is in %q", errdefs.ErrOtherNetworksStick, c.Network, s.deps.Ledger.Network())
+		return fmt.Errorf("%w: %.60q, and this node is in %q", api.ErrOtherNetworksStick, c.Network, s.deps.Ledger.Network())
 	}
 	return nil
 }
@@ -203,7 +203,7 @@ func (e *export) write(ctx context.Context, w transport.TreeWriter, isDir bool, 
 			return err
 		}
 		if err != nil {
-			e.result.Images[b.result].Failure = failureOf(explainFull(err))
+			e.result.Images[b.result].StickFailure = failureOf(explainFull(err))
 			continue
 		}
 		for _, img := range b.images {
@@ -213,7 +213,7 @@ func (e *export) write(ctx context.Context, w transport.TreeWriter, isDir bool, 
 	c.Images = list.withTags(e.claims)
 	e.addWarnings(ctx, c, since)
 	if err := c.validate(); err != nil {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	encoded, err := json.Marshal(c)
 	if err != nil {

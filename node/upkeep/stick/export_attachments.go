@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -104,5 +104,5 @@ func (e *export) refersTo(ctx context.Context, ref upstream.Ref, d image.Descrip
 
 // isAbsent reports whether a registry lacks what was asked for. Some answer that with a refusal.
 func isAbsent(err error) bool {
-	return errdefs.IsNotFound(err) || errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied)
+	return api.IsNotFound(err) || errors.Is(err, api.ErrRegistryNotFound) || errors.Is(err, api.ErrRegistryDenied)
 }

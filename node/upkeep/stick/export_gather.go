@@ -8,11 +8,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/release/documents"
-	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -20,7 +19,7 @@ import (
 var besideEndings = []string{"", ".sig", ".att", ".sbom"}
 
 // gather fetches a target with its attachments. The first image of the result is the target.
-func (e *export) gather(ctx context.Context, t Target) (all []Image, err error) {
+func (e *export) gather(ctx context.Context, t api.StickTarget) (all []Image, err error) {
 	if name := e.deps.Pinner.NormalizeName(t.Name); e.deps.Puller.IsThirdParty(name) {
 		all = make([]Image, 1)
 		all[0], err = e.gatherUpstream(ctx, name, t)
@@ -79,7 +78,7 @@ func (e *export) gatherRelease(ctx context.Context, name string) ([]Image, error
 				continue
 			}
 			img, more, err := e.fetchRelease(ctx, beside.name(), pull.Options{SkipRules: pull.StoreOnly})
-			if _, isRevoked := errors.AsType[*errdefs.RejectedError](err); isRevoked {
+			if _, isRevoked := errors.AsType[*api.RejectedError](err); isRevoked {
 				continue
 			}
 			if err != nil {
@@ -94,7 +93,7 @@ func (e *export) gatherRelease(ctx context.Context, name string) ([]Image, error
 // fetchRelease fetches all platforms of a release, and returns it with the digests of its manifests.
 func (e *export) fetchRelease(ctx context.Context, name string, opts pull.Options) (img Image, manifests []digest.Digest, _ error) {
 	opts.Progress = e.report
-	got, err := e.deps.Pulls.Fetch(ctx, fetch.FetchRequest{Target: name, Timeout: e.timeout}, opts)
+	got, err := e.deps.Pulls.Fetch(ctx, api.FetchRequest{Target: name, Timeout: e.timeout}, opts)
 	if err != nil {
 		return img, nil, err
 	}
@@ -105,7 +104,7 @@ func (e *export) fetchRelease(ctx context.Context, name string, opts pull.Option
 	held, isHeld := e.deps.Inventory.Complete(link.Infohash)
 	ref, err := image.ParseRef(got.Author + "/" + link.Name)
 	if !isHeld || err != nil {
-		return img, nil, fmt.Errorf("%w: name a release by its author and tag, or an image by its registry", errdefs.ErrBadRequest)
+		return img, nil, fmt.Errorf("%w: name a release by its author and tag, or an image by its registry", api.ErrBadRequest)
 	}
 	root := held.Record.Root
 	e.lease.AddImage(root.Digest)

@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -103,7 +103,7 @@ func (s *Service) isRefused(ctx context.Context, img Image) bool {
 		return false
 	}
 	_, err := s.findRelease(ctx, img)
-	_, isRejected := errors.AsType[*errdefs.RejectedError](err)
+	_, isRejected := errors.AsType[*api.RejectedError](err)
 	return isRejected
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
@@ -37,7 +38,7 @@ func (e *export) addTrustedLogs(ctx context.Context) {
 func (e *export) writeLog(ctx context.Context, w transport.TreeWriter, author ledger.AuthorID) (isWritten bool, _ error) {
 	if size := e.sizeOnStick(author); size > e.deps.Syncer.LocalSize(ctx, author) {
 		name := e.deps.Catalog.NameOf(author)
-		e.result.Logs = append(e.result.Logs, LogResult{Author: string(author), Name: name, Entries: size})
+		e.result.Logs = append(e.result.Logs, api.StickLog{Author: string(author), Name: name, Entries: size})
 		e.warn("the stick keeps its log of %s, which is newer than this node's, and was not checked. To replace it, "+
 			"delete %s%s there", name, logsDir, author)
 		return true, nil
@@ -48,7 +49,7 @@ func (e *export) writeLog(ctx context.Context, w transport.TreeWriter, author le
 	}
 	defer os.RemoveAll(dir)
 	exported, err := e.deps.Reader.ExportLog(ctx, string(author), dir)
-	r := LogResult{Author: string(author), Name: e.deps.Catalog.NameOf(author), Entries: exported.Size, Failure: failureOf(err)}
+	r := api.StickLog{Author: string(author), Name: e.deps.Catalog.NameOf(author), Entries: exported.Size, StickFailure: failureOf(err)}
 	if e.result.Logs = append(e.result.Logs, r); err != nil {
 		return false, nil
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/pull"
@@ -21,10 +21,10 @@ import (
 
 // gatherUpstream downloads one platform of another registry's image, with all that is attached to it. name is
 // the full form of t.Name.
-func (e *export) gatherUpstream(ctx context.Context, name string, t Target) (Image, error) {
+func (e *export) gatherUpstream(ctx context.Context, name string, t api.StickTarget) (Image, error) {
 	ref, tag, err := parseUpstream(name, t.Name)
 	if err != nil {
-		return Image{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return Image{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	img := Image{Repo: ref.Name(), Tag: tag}
 	if ref.Digest != "" {
@@ -166,7 +166,7 @@ func (e *export) addManifest(ctx context.Context, img *Image, manifest image.Des
 // download fetches a manifest of img's repository with its blobs, and lists them.
 func (e *export) download(ctx context.Context, img *Image, d image.Descriptor) error {
 	e.lease.AddImage(d.Digest)
-	if _, err := e.deps.Sharer.FetchUpstream(ctx, img.ref(), d.Digest, fetch.FetchRequest{}, fetch.ApproveAll, e.report); err != nil {
+	if _, err := e.deps.Sharer.FetchUpstream(ctx, img.ref(), d.Digest, api.FetchRequest{}, fetch.ApproveAll, e.report); err != nil {
 		return err
 	}
 	return e.addManifest(ctx, img, d)

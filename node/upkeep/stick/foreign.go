@@ -16,7 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -38,11 +38,11 @@ func (im *importing) importForeign(ctx context.Context, path, selected string) e
 	}
 	_, notSaved := im.tree.SavedNames() // Docker keeps our mark when it saves an image that it loaded from a stick
 	if notSaved != nil && slices.ContainsFunc(layout.Entries(), isOwnEntry) {
-		return fmt.Errorf("%w: it lacks %s", errdefs.ErrStickDamaged, ContentsFile)
+		return fmt.Errorf("%w: it lacks %s", api.ErrStickDamaged, ContentsFile)
 	}
 	roots := slices.DeleteFunc(layout.Images(), func(d image.Descriptor) bool { return selected != "" && !hasName(d, selected) })
 	if len(roots) == 0 {
-		return transport.ErrNoSuchImage
+		return api.ErrNoSuchImage
 	}
 	for _, root := range roots {
 		img, err := nameImage(root, im.req.As, len(roots))
@@ -51,7 +51,7 @@ func (im *importing) importForeign(ctx context.Context, path, selected string) e
 		}
 		if err != nil {
 			ref := cmp.Or(root.Annotations[containerdName], root.Annotations[ocispec.AnnotationRefName], root.Digest.String())
-			im.result.Images = append(im.result.Images, ImageResult{Ref: printable(ref), Failure: failureOf(err)})
+			im.result.Images = append(im.result.Images, api.StickImage{Ref: printable(ref), StickFailure: failureOf(err)})
 			continue
 		}
 		im.addUpstream(ctx, img)
@@ -65,7 +65,7 @@ func printable(name string) string { return strings.Trim(fmt.Sprintf("%.300q", n
 func (im *importing) importSaved(ctx context.Context, path, selected string) error {
 	names, err := im.tree.SavedNames()
 	if errors.Is(err, transport.ErrAmbiguous) {
-		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if err != nil { // the transport reads other formats, or explains why not
 		names = [][]string{nil}
@@ -95,14 +95,14 @@ func (im *importing) importSaved(ctx context.Context, path, selected string) err
 				err = im.listForeign(ctx, &img, &transport.Layout{}, root)
 			}
 			if err != nil {
-				im.result.Images = append(im.result.Images, ImageResult{Ref: printable(cmp.Or(tag, fmt.Sprint("image ", i+1))), Failure: failureOf(err)})
+				im.result.Images = append(im.result.Images, api.StickImage{Ref: printable(cmp.Or(tag, fmt.Sprint("image ", i+1))), StickFailure: failureOf(err)})
 				continue
 			}
 			im.addUpstream(ctx, img)
 		}
 	}
 	if len(im.result.Images) == 0 {
-		return transport.ErrNoSuchImage
+		return api.ErrNoSuchImage
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func attachmentsOf(layout *transport.Layout, root image.Descriptor, subject dige
 func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 	if as == "" && root.Annotations[image.AnnotationRelease] != "" {
 		return Image{}, fmt.Errorf("%w: it is an author's release, but the file lacks the author's log. Export it again with "+
-			"--with-signatures to keep it a release, or add --as HOST/REPO:TAG", errdefs.ErrBadRequest)
+			"--with-signatures to keep it a release, or add --as HOST/REPO:TAG", api.ErrBadRequest)
 	}
 	name, tag := root.Annotations[containerdName], root.Annotations[ocispec.AnnotationRefName]
 	if strings.ContainsAny(tag, "/:@") { // podman and hauler put the whole name there
@@ -158,19 +158,19 @@ func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 	}
 	name = cmp.Or(as, withoutLocalRegistry(name))
 	if name == "" {
-		return Image{}, fmt.Errorf("%w: the file does not say which repository it is from; add --as HOST/REPO:TAG", errdefs.ErrBadRequest)
+		return Image{}, fmt.Errorf("%w: the file does not say which repository it is from; add --as HOST/REPO:TAG", api.ErrBadRequest)
 	}
 	named, err := reference.ParseNormalizedNamed(name)
 	if err != nil {
-		return Image{}, fmt.Errorf("%w: %.200q is no name of an image: %v", errdefs.ErrBadRequest, name, err)
+		return Image{}, fmt.Errorf("%w: %.200q is no name of an image: %v", api.ErrBadRequest, name, err)
 	}
 	tagged, hasTag := named.(reference.Tagged)
 	digested, hasDigest := named.(reference.Digested)
 	switch {
 	case hasDigest && digested.Digest() != root.Digest:
-		return Image{}, fmt.Errorf("%w: the image in the file is %s", errdefs.ErrBadRequest, root.Digest)
+		return Image{}, fmt.Errorf("%w: the image in the file is %s", api.ErrBadRequest, root.Digest)
 	case as != "" && count > 1 && (hasTag || tag == ""):
-		return Image{}, fmt.Errorf("%w: the file has %d images; choose one as in oci:DIR:NAME", errdefs.ErrBadRequest, count)
+		return Image{}, fmt.Errorf("%w: the file has %d images; choose one as in oci:DIR:NAME", api.ErrBadRequest, count)
 	case hasTag:
 		tag = tagged.Tag()
 	case hasDigest:
@@ -180,7 +180,7 @@ func nameImage(root image.Descriptor, as string, count int) (Image, error) {
 	}
 	img := Image{Repo: named.Name(), Tag: tag, Root: plain(root)}
 	if err := img.validate(); err != nil {
-		return Image{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		return Image{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	return img, nil
 }
@@ -221,7 +221,7 @@ func (im *importing) listForeign(ctx context.Context, img *Image, layout *transp
 func (im *importing) listPlatforms(ctx context.Context, img *Image) (subjects []image.Descriptor, _ error) {
 	b, err := im.document(ctx, img.Root)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+		return nil, fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
 	}
 	doc, err := image.Parse(img.Root.MediaType, b)
 	if err != nil {
@@ -242,7 +242,7 @@ func (im *importing) listPlatforms(ctx context.Context, img *Image) (subjects []
 }
 
 // errAbsent marks a file that is missing, as opposed to damaged.
-var errAbsent = fmt.Errorf("%w: a file is missing", errdefs.ErrStickDamaged)
+var errAbsent = fmt.Errorf("%w: a file is missing", api.ErrStickDamaged)
 
 // listManifest adds the blobs of a manifest to img, if the layout has them all.
 func (im *importing) listManifest(ctx context.Context, img *Image, manifest image.Descriptor) error {
@@ -257,7 +257,7 @@ func (im *importing) listManifest(ctx context.Context, img *Image, manifest imag
 	case isMissing(err):
 		return fmt.Errorf("%w: %v", errAbsent, err)
 	case err != nil:
-		return fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+		return fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
 	}
 	img.addBlobs(walked.Blobs...)
 	return nil

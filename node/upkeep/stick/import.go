@@ -10,13 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -31,12 +30,12 @@ const copyJobs = 4
 // importing is the state of one call of Import.
 type importing struct {
 	*Service
-	req    ImportRequest
-	report func(transfers.Progress)
+	req    api.StickImportRequest
+	report func(api.Progress)
 	lease  *blobs.Lease
 	store  *seed.ImportStore
 	tree   *transport.TreeReader
-	result Result
+	result api.StickResult
 
 	isChecked map[digest.Digest]bool // the omitted layers that are intact here
 	isNamed   map[string]bool        // the stick's images, as NAME:TAG@DIGEST; of other registries only those named so
@@ -45,20 +44,20 @@ type importing struct {
 
 // Import takes in the logs of a stick, and then pins its images. It goes on after an image or log that fails, and names
 // it in the result. Repeating it completes the work.
-func (s *Service) Import(ctx context.Context, req ImportRequest, report func(transfers.Progress)) (Result, error) {
+func (s *Service) Import(ctx context.Context, req api.StickImportRequest, report func(api.Progress)) (api.StickResult, error) {
 	_, path, selected := splitLocation(ctx, req.Source)
 	if !filepath.IsAbs(path) {
-		return Result{}, fmt.Errorf("%w: %q is not oci:DIR or oci-archive:FILE, with an absolute path", errdefs.ErrBadRequest, req.Source)
+		return api.StickResult{}, fmt.Errorf("%w: %q is not oci:DIR or oci-archive:FILE, with an absolute path", api.ErrBadRequest, req.Source)
 	}
 	im := &importing{Service: s, req: req, report: transfers.Reporter(report), lease: s.deps.Blobs.NewLease()}
 	defer im.lease.Release()
 	defer s.deps.Pins.Recheck()
 	im.isChecked = map[digest.Digest]bool{}
 	im.store = seed.NewImportStore(s.deps.Blobs, s.deps.Gates, s.deps.Tars, im.lease)
-	im.result = Result{Images: []ImageResult{}, Logs: []LogResult{}}
+	im.result = api.StickResult{Images: []api.StickImage{}, Logs: []api.StickLog{}}
 	var err error
 	if im.tree, err = transport.OpenTree(ctx, path, im.store); err != nil {
-		return Result{}, fmt.Errorf("reading %s: %w", path, errdefs.SpaceError(err))
+		return api.StickResult{}, fmt.Errorf("reading %s: %w", path, api.SpaceError(err))
 	}
 	defer im.tree.Close()
 
@@ -68,12 +67,12 @@ func (s *Service) Import(ctx context.Context, req ImportRequest, report func(tra
 		err = im.importForeign(ctx, path, selected)
 	case err != nil:
 	case selected != "" || req.As != "":
-		err = fmt.Errorf("%w: a stick is imported whole, and its images keep their names", errdefs.ErrBadRequest)
+		err = fmt.Errorf("%w: a stick is imported whole, and its images keep their names", api.ErrBadRequest)
 	default:
 		err = im.importStick(ctx, c)
 	}
 	if err != nil {
-		return Result{}, fmt.Errorf("reading %s: %w", path, err)
+		return api.StickResult{}, fmt.Errorf("reading %s: %w", path, err)
 	}
 	return im.result, context.Cause(ctx)
 }
@@ -84,10 +83,10 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 	}
 	damaged := map[ledger.AuthorID]bool{}
 	for _, author := range c.Logs {
-		r := LogResult{Author: string(author), Name: im.deps.Catalog.NameOf(author)}
+		r := api.StickLog{Author: string(author), Name: im.deps.Catalog.NameOf(author)}
 		var err error
 		r.Entries, err = im.importLog(ctx, author, c.Written)
-		r.Failure, damaged[author] = failureOf(err), err != nil
+		r.StickFailure, damaged[author] = failureOf(err), err != nil
 		im.result.Logs = append(im.result.Logs, r)
 	}
 	im.isNamed = map[string]bool{}
@@ -109,7 +108,7 @@ func (im *importing) importStick(ctx context.Context, c Contents) error {
 		case !img.isRelease():
 			err = im.addUpstream(ctx, img)
 		case damaged[img.Author]:
-			err = fmt.Errorf("%w: its author's log could not be read, and may revoke it", errdefs.ErrStickDamaged)
+			err = fmt.Errorf("%w: its author's log could not be read, and may revoke it", api.ErrStickDamaged)
 		default:
 			err = im.importRelease(ctx, img)
 		}
@@ -135,7 +134,7 @@ func (im *importing) warn(format string, args ...any) {
 func (im *importing) addResult(ctx context.Context, img Image, err error) {
 	r := im.describe(ctx, img, err)
 	if errors.Is(err, errOlder) {
-		r.Failure, r.Older = Failure{}, true
+		r.StickFailure, r.Older = api.StickFailure{}, true
 	}
 	im.result.Images = append(im.result.Images, r)
 	if err != nil {
@@ -151,11 +150,11 @@ func (im *importing) importLog(ctx context.Context, author ledger.AuthorID, writ
 	dir := logsDir + string(author) + "/"
 	log, err := tiles.OpenAuthor(ctx, logFiles{im.tree, dir}, author)
 	if err != nil {
-		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+		return 0, fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
 	}
 	extras, err := readFile(im.tree, dir+extrasFile, authorlog.MaxExtras)
 	if err != nil {
-		return 0, fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+		return 0, fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
 	}
 	checkpoint, _ := log.Checkpoint()
 	return checkpoint.Size, im.deps.Syncer.Import(ctx, author, log, extras, written)
@@ -209,12 +208,12 @@ func (im *importing) copyBlobs(ctx context.Context, img Image, isOpen func(Blob)
 		size, err := im.store.Stat(b.Digest)
 		isHere := err == nil && size == b.Size
 		if b.Omitted && (!isHere || !isOpen(b)) {
-			return fmt.Errorf("%w: its layer %s is on an earlier stick; import that first", errdefs.ErrStickDamaged, b.Digest)
+			return fmt.Errorf("%w: its layer %s is on an earlier stick; import that first", api.ErrStickDamaged, b.Digest)
 		}
 		if b.Omitted && !im.isChecked[b.Digest] {
 			if err := im.deps.Blobs.Check(ctx, b.Digest); err != nil {
 				return fmt.Errorf("%w: its layer %s is damaged on this node; import the earlier stick again, and then this one: %v",
-					errdefs.ErrStickDamaged, b.Digest, err)
+					api.ErrStickDamaged, b.Digest, err)
 			}
 			im.isChecked[b.Digest] = true
 		}
@@ -223,7 +222,7 @@ func (im *importing) copyBlobs(ctx context.Context, img Image, isOpen func(Blob)
 		}
 	}
 	if err := im.store.Fits(ctx, missing); err != nil {
-		return errdefs.SpaceError(err)
+		return api.SpaceError(err)
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(copyJobs)
@@ -240,7 +239,7 @@ func (im *importing) copyBlob(ctx context.Context, b Blob) error {
 	f, err := im.tree.OpenBlob(b.descriptor())
 	if err == nil {
 		defer f.Close()
-		progress := transfers.Progress{Step: "import", Item: b.Digest.String(), Total: b.Size}
+		progress := api.Progress{Step: "import", Item: b.Digest.String(), Total: b.Size}
 		counted := io.TeeReader(f, transfers.ProgressWriter(func(n int64) {
 			progress.Done += n
 			im.report(progress)
@@ -250,10 +249,10 @@ func (im *importing) copyBlob(ctx context.Context, b Blob) error {
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return err
-	case errdefs.IsFull(err):
-		return errdefs.SpaceError(err)
+	case api.IsFull(err):
+		return api.SpaceError(err)
 	case errors.Is(err, blobs.ErrDigestMismatch):
-		err = transport.ErrCorrupt
+		err = api.ErrCorruptFile
 	}
-	return fmt.Errorf("%w: its file %s is missing or damaged: %v", errdefs.ErrStickDamaged, b.Digest, err)
+	return fmt.Errorf("%w: its file %s is missing or damaged: %v", api.ErrStickDamaged, b.Digest, err)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -35,7 +35,7 @@ func (im *importing) attach(ctx context.Context, img Image, origin access.Origin
 	referrers, tagged := map[digest.Digest][]image.Descriptor{}, map[string]image.Descriptor{}
 	for _, a := range img.Attachments {
 		if !slices.ContainsFunc(img.Blobs, func(b Blob) bool { return b.Digest == a.Root.Digest && !b.Omitted }) {
-			return fmt.Errorf("%w: it lacks %s", errdefs.ErrStickDamaged, a.Root.Digest)
+			return fmt.Errorf("%w: it lacks %s", api.ErrStickDamaged, a.Root.Digest)
 		}
 		doc, err := im.readDocument(ctx, a.Root)
 		if err == nil {
@@ -118,7 +118,7 @@ func (im *importing) attachTo(
 	})
 	read := func(d image.Descriptor, limit int64) ([]byte, error) {
 		if !im.deps.Puller.MayRead(ctx, local, at, d.Digest) {
-			return nil, fmt.Errorf("%w: it lacks %s", errdefs.ErrStickDamaged, d.Digest)
+			return nil, fmt.Errorf("%w: it lacks %s", api.ErrStickDamaged, d.Digest)
 		}
 		return im.deps.Content.ReadBlob(d.Digest, limit)
 	}

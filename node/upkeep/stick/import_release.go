@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
@@ -51,11 +51,11 @@ func (im *importing) seed(ctx context.Context, u *keeper.Uploads, c *fetch.Candi
 	signed := c.Release.Image
 	root := image.Descriptor{MediaType: signed.MediaType, Digest: signed.Digest, Size: signed.Size}
 	if err := im.deps.Receiver.Verify(ctx, u, c.Release.Repo, root); err != nil {
-		return fmt.Errorf("%w: %v", errdefs.ErrStickDamaged, err)
+		return fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
 	}
 	m, ok := u.Images[c.Release.Torrents.Digest]
 	if !ok || m.Infohash != c.Release.Infohash {
-		return fmt.Errorf("%w: the image does not match the torrents that its author signed", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the image does not match the torrents that its author signed", api.ErrMalformed)
 	}
 	if err := im.deps.Receiver.Adopt(ctx, u); err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/errdefs"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -97,7 +97,7 @@ func (im *importing) importUpstream(ctx context.Context, img Image) error {
 func (im *importing) keep(ctx context.Context, img Image, origin access.Origin) error {
 	manifests, platforms := im.platformsOf(ctx, img)
 	if len(manifests) == 0 {
-		return fmt.Errorf("%w: no platform has all its files", errdefs.ErrStickDamaged)
+		return fmt.Errorf("%w: no platform has all its files", api.ErrStickDamaged)
 	}
 	for _, d := range append([]image.Descriptor{img.Root}, manifests...) {
 		if err := im.deps.Pulled.Add(img.Repo, d); err != nil {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // text is a config.json with one login.
@@ -272,7 +274,7 @@ func TestUnreadableLoginIsReported(t *testing.T) {
 	w := newWorld(t, map[string]http.HandlerFunc{"https://registry.example": wants("Basic x", `Basic realm="x"`)})
 	why := errors.New("no such helper")
 	k := New(Config{Registry: "registry.example", Secrets: func(_, _ string) ([]Secret, error) { return nil, why }})
-	if _, err := w.do(t, k, "https://registry.example/v2/org/app/manifests/1.0"); !errors.Is(err, why) || !errors.Is(err, ErrDenied) {
+	if _, err := w.do(t, k, "https://registry.example/v2/org/app/manifests/1.0"); !errors.Is(err, why) || !errors.Is(err, api.ErrRegistryDenied) {
 		t.Errorf("%v", err)
 	}
 }

@@ -29,9 +29,6 @@ import (
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
-// ErrDenied means that a registry requires credentials that are unavailable, or that cannot be sent safely.
-var ErrDenied = errors.New("the registry denies access to this node")
-
 // TokenError holds an error response from a token server.
 type TokenError struct {
 	Response *http.Response // its body is already closed

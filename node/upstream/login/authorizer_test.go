@@ -15,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // world is an internet of hosts, all of them servers on loopback. It notes what they
@@ -155,7 +157,7 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 					AllowHTTP: func(host string) bool { return host == "registry.lan:5000" },
 				})
 				code, err := w.do(t, k, tt.url)
-				if denied := errors.Is(err, ErrDenied) || code == http.StatusUnauthorized; denied != tt.denied || !denied && code != http.StatusOK {
+				if denied := errors.Is(err, api.ErrRegistryDenied) || code == http.StatusUnauthorized; denied != tt.denied || !denied && code != http.StatusOK {
 					t.Errorf("%s: %d, %v", registry, code, err)
 				}
 				if !slices.Equal(w.shown, tt.shown) {

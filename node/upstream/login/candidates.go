@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
@@ -54,17 +55,19 @@ func (c *candidates) explain(res *http.Response, err error) error {
 	case needsLogin && len(c.logins) == 0 && errors.Is(c.err, errHelper):
 		return helperFailure{c.err}
 	case isUnauthorized && c.err != nil:
-		return fmt.Errorf("%w: %w", ErrDenied, c.err)
+		return fmt.Errorf("%w: %w", api.ErrRegistryDenied, c.err)
 	}
 	return nil
 }
 
 // ErrHelperFailed means that a registry requires a login, and the node has none because a credential helper failed.
-// Such an error also matches [ErrDenied], so that the request is not retried. But it is not the registry's decision
+// Such an error also matches [api.ErrRegistryDenied], so that the request is not retried. But it is not the registry's decision
 // about the node's login, and must not be remembered as one.
 var ErrHelperFailed = errors.New("the registry requires a login, which this node cannot get")
 
 type helperFailure struct{ cause error }
 
-func (e helperFailure) Error() string   { return fmt.Sprintf("%v: %v", ErrHelperFailed, e.cause) }
-func (e helperFailure) Unwrap() []error { return []error{ErrHelperFailed, ErrDenied, e.cause} }
+func (e helperFailure) Error() string { return fmt.Sprintf("%v: %v", ErrHelperFailed, e.cause) }
+func (e helperFailure) Unwrap() []error {
+	return []error{ErrHelperFailed, api.ErrRegistryDenied, e.cause}
+}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
@@ -27,7 +28,7 @@ const (
 func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[string]string, secret Secret, send Send) (token, error) {
 	realm, err := url.Parse(params["realm"])
 	if err != nil || realm.Hostname() == "" {
-		return token{}, fmt.Errorf("%w: the address of its token server is not a URL", ErrDenied)
+		return token{}, fmt.Errorf("%w: the address of its token server is not a URL", api.ErrRegistryDenied)
 	}
 	if Upgrade(realm, asked.URL) {
 		realm.Scheme, realm.Host = asked.URL.Scheme, asked.URL.Host
@@ -42,7 +43,7 @@ func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[stri
 	q["scope"] = scopes(u.scope, params["scope"], k.isPrimary(u.origin))
 	req, err := tokenRequest(asked, realm, q, secret)
 	if err != nil {
-		return token{}, fmt.Errorf("%w: %w", ErrDenied, err)
+		return token{}, fmt.Errorf("%w: %w", api.ErrRegistryDenied, err)
 	}
 	res, err := sendTokenRequest(req, send)
 	if err != nil {
@@ -150,11 +151,11 @@ func (k *Authorizer) checkCleartext(realm, by origin, secret Secret) error {
 	case realm.scheme == "https":
 		return nil
 	case realm.scheme != "http" || by.scheme != "http":
-		return fmt.Errorf("%w: %s uses HTTPS, but its token server %s does not", ErrDenied, by.host, realm.host)
+		return fmt.Errorf("%w: %s uses HTTPS, but its token server %s does not", api.ErrRegistryDenied, by.host, realm.host)
 	case secret == (Secret{}), k.allowsHTTP(realm.host), nameOf(realm) == nameOf(by):
 		return nil
 	}
-	return fmt.Errorf("%w: its token server %s would get the password over plain HTTP; to allow that, add it to the insecure registries", ErrDenied, realm.host)
+	return fmt.Errorf("%w: its token server %s would get the password over plain HTTP; to allow that, add it to the insecure registries", api.ErrRegistryDenied, realm.host)
 }
 
 func nameOf(p origin) string { return (&url.URL{Host: p.host}).Hostname() }

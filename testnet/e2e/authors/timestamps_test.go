@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -265,9 +266,9 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 	fixture.PullThrough(t, bob.Node, images[0])
 	bob.types("dockchain verify "+images[1], 12, "dave: expired")
 
-	trust, err := api.OpenDateTrust(l.Root(), "")
+	trust, err := authorlog.OpenDateTrust(l.Root(), "")
 	text, terr := os.ReadFile(filepath.Join(bob.Home(), "trust.toml"))
-	by := api.Checking{Now: l.now(), Dates: &trust}
+	by := authorlog.Checking{Now: l.now(), Dates: &trust}
 	if err != nil || terr != nil {
 		t.Fatal(err, terr)
 	}
@@ -275,7 +276,7 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, image := range images {
-		got, err := api.CheckSignatures([]byte(bob.types("dockchain ledger prove --signatures "+image, 0)), by)
+		got, err := authorlog.CheckSignatures([]byte(bob.types("dockchain ledger prove --signatures "+image, 0)), by)
 		if err != nil || got.Rule.OK != (i == 0) {
 			t.Errorf("the proof of image %d: %+v, %v", i, got.Rule, err)
 		}

@@ -25,7 +25,7 @@ func TestGuestLayers(t *testing.T) {
 		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:8080", Patience: time.Second}
 	}).Start().Node(0)
 	n.Publish("app:1", testnet.Image{Seed: 1, Layers: slices.Repeat([]int64{1e6}, 12)})
-	slow := api.LimitsRequest{Change: node.BandwidthChange{Classes: map[string]node.Rates{"guests": {Upload: 1e6}}}}
+	slow := api.LimitsRequest{LimitsChange: api.LimitsChange{Classes: map[string]node.Rates{"guests": {Upload: 1e6}}}}
 	if _, err := api.NewLocalClient(n.Handler()).SetLimits(t.Context(), slow); err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/journal"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -274,7 +275,7 @@ func (h *dockerHost) checkDays() {
 		if err != nil {
 			h.t.Fatal(err)
 		}
-		proofs, err := api.CheckStretch([]byte(res.Proof), nil)
+		proofs, err := journal.CheckStretch([]byte(res.Proof), nil)
 		if err != nil {
 			h.t.Fatal(err)
 		}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/lazypull"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -260,7 +261,7 @@ func TestDockerFalsePiece(t *testing.T) {
 
 // deliverBase writes the pieces of the base layer, as soon as the node has chosen their file.
 func (l *dockerLab) deliverBase(tar []byte) error {
-	ctx, id := l.t.Context(), api.Mount{Chain: l.base.DiffID.String()}.IDFor(l.base.DiffID)
+	ctx, id := l.t.Context(), lazypull.MountIDFor(api.Mount{Chain: l.base.DiffID.String()}, l.base.DiffID)
 	for ctx.Err() == nil {
 		if src, err := l.node.MountSource(ctx, id); err == nil {
 			return os.WriteFile(src.Partial, tar, 0o600)

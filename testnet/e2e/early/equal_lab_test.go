@@ -31,6 +31,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/lazypull"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 	"github.com/dockchains/dockchain/node/early/mounts"
 	"github.com/dockchains/dockchain/node/image/layerindex"
@@ -187,7 +188,7 @@ func (s *stack) startEarly(f layerFile) {
 	if index, err := layerindex.Build(s.ctx, blob, f.Size); err == nil {
 		o := offer{source: api.MountSource{Index: index, File: f.path, Blob: f.path + ".blob"}}
 		o.Chain, o.Digest, o.Size, o.Index = chain, f.Digest.String(), f.Size, digest.FromBytes(index).String()
-		o.ID, o.Whole, o.Offered = o.IDFor(f.Digest), true, 1
+		o.ID, o.Whole, o.Offered = lazypull.MountIDFor(o.Mount, f.Digest), true, 1
 		s.lab.offers.Store(chain, o)
 		s.lab.offers.Store(o.ID, o)
 		f.path = "/the/layer/did/not/start/early"

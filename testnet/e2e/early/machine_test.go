@@ -107,7 +107,7 @@ func command(t *testing.T, node *testnet.Process, args ...string) string {
 }
 
 func limitUpload(t *testing.T, node *testnet.Process, rate int64) {
-	_, err := node.SetLimits(t.Context(), api.LimitsRequest{Change: api.LimitsChange{Upload: &rate}})
+	_, err := node.SetLimits(t.Context(), api.LimitsRequest{LimitsChange: api.LimitsChange{Upload: &rate}})
 	must(t, err)
 }
 

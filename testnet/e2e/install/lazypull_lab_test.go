@@ -239,7 +239,7 @@ func (l *earlyLab) awaitWhole(n int) {
 // limit sets the upload of a node; 0: none.
 func (l *earlyLab) limit(n *testnet.Node, upload int64) {
 	l.t.Helper()
-	if _, err := api.NewLocalClient(n.Handler()).SetLimits(l.t.Context(), api.LimitsRequest{Change: api.LimitsChange{Upload: &upload}}); err != nil {
+	if _, err := api.NewLocalClient(n.Handler()).SetLimits(l.t.Context(), api.LimitsRequest{LimitsChange: api.LimitsChange{Upload: &upload}}); err != nil {
 		l.t.Fatal(err)
 	}
 }

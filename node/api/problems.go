@@ -1,4 +1,4 @@
-package errdefs
+package api
 
 import (
 	"context"
@@ -10,11 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/api/keyadvice"
-	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/traffic/bandwidth"
-	"github.com/dockchains/dockchain/node/transport"
-	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // A Problem describes how a sentinel error is presented by the API and the command line.
@@ -104,7 +101,7 @@ func problems(advice keyadvice.Advice) []Problem {
 				"oci:DIR and docker-archive:FILE work without Docker"},
 		{ErrNameTaken, "name_taken", http.StatusConflict, 1,
 			"nothing was loaded; choose another name with --load-as NAME"},
-		{transport.ErrArtifact, "artifact", http.StatusUnprocessableEntity, 1,
+		{ErrArtifact, "artifact", http.StatusUnprocessableEntity, 1,
 			"this is not a container image; save it with --export oci:DIR"},
 		{ErrNotLoaded, "not_loaded", http.StatusBadGateway, 1,
 			"check Docker with docker info, and its disk with docker system df; " +
@@ -166,28 +163,28 @@ func problems(advice keyadvice.Advice) []Problem {
 				"if the name had an owner here before, dockchain alias rm NAME forgets that owner"},
 		{ErrAliasTaken, "alias_taken", http.StatusConflict, 4,
 			"choose another name for the author, or force this one with dockchain alias add --force"},
-		{bandwidth.ErrBadLimit, "bad_limit", http.StatusBadRequest, 2,
+		{ErrBadLimit, "bad_limit", http.StatusBadRequest, 2,
 			"a rate is in bytes per second, such as 500kB, 5MB or 1MiB, or 0 for no limit; " +
 				"dockchain limits --help lists the classes of peers"},
-		{bandwidth.ErrNotKept, "not_kept", http.StatusInsufficientStorage, 1,
+		{ErrNotKept, "not_kept", http.StatusInsufficientStorage, 1,
 			"check with dockchain doctor whether the disk is full, and run the same command again"},
-		{ErrUnknownHash, "unknown_hash", http.StatusBadRequest, 2,
+		{metainfo.ErrUnknownHash, "unknown_hash", http.StatusBadRequest, 2,
 			"use a link with xt=urn:btih: (BitTorrent version 1), such as dockchain show prints; " +
 				"see dockchain help bittorrent"},
-		{people.ErrBadFile, "bad_trust_file", http.StatusConflict, 2,
+		{ErrBadTrustFile, "bad_trust_file", http.StatusConflict, 2,
 			"correct trust.toml as the message says, or replace it with a good copy; " +
 				"dockchain trust --help explains the file"},
-		{people.ErrUnfulfillable, "unfulfillable", http.StatusConflict, 2,
+		{ErrUnfulfillable, "unfulfillable", http.StatusConflict, 2,
 			"dockchain trust lists people and their keys; " +
 				"add a key with dockchain trust add NAME KEY, " +
 				"or require fewer signatures with dockchain trust require"},
-		{people.ErrTaken, "key_taken", http.StatusConflict, 2,
+		{ErrKeyTaken, "key_taken", http.StatusConflict, 2,
 			"dockchain trust shows whose key it is; remove it there with dockchain trust rm NAME KEY"},
-		{people.ErrBadKey, "bad_key", http.StatusBadRequest, 2,
+		{ErrBadKey, "bad_key", http.StatusBadRequest, 2,
 			"gpg --armor --export NAME prints a public key, cosign writes one to cosign.pub, " +
 				"and dockchain author show prints an author's id"},
-		{people.ErrUnknown, "not_trusted", http.StatusNotFound, 10, "dockchain trust lists people and rules"},
-		{people.ErrBadName, "bad_name", http.StatusBadRequest, 2, "dockchain trust --help has examples of names"},
+		{ErrNotTrusted, "not_trusted", http.StatusNotFound, 10, "dockchain trust lists people and rules"},
+		{ErrBadName, "bad_name", http.StatusBadRequest, 2, "dockchain trust --help has examples of names"},
 		{ErrBadRequest, "bad_request", http.StatusBadRequest, 2,
 			"correct the command as the message says; --help after the command explains it"},
 		{ErrUpstreamDenied, "upstream_denied", http.StatusForbidden, 1, loginHint},
@@ -213,22 +210,22 @@ func problems(advice keyadvice.Advice) []Problem {
 			"repeat the export onto the same stick, which replaces only what is missing or damaged, and import it again"},
 		{ErrOtherNetworksStick, "stick_of_other_network", http.StatusConflict, 4,
 			"choose that network with --network; dockchain network lists this node's networks"},
-		{transport.ErrSeveral, "several_images", http.StatusBadRequest, 1,
+		{ErrSeveralImages, "several_images", http.StatusBadRequest, 1,
 			"name the one that you mean, as the message shows"},
-		{transport.ErrNoSuchImage, "no_such_image", http.StatusNotFound, 1,
+		{ErrNoSuchImage, "no_such_image", http.StatusNotFound, 1,
 			"check its name and tag; docker-archive:FILE without a name lists the images in an archive"},
-		{transport.ErrIncomplete, "incomplete_image", http.StatusUnprocessableEntity, 1,
+		{ErrIncompleteImage, "incomplete_image", http.StatusUnprocessableEntity, 1,
 			"save it again where it is complete: docker pull it first, " +
 				"or save one platform with docker save --platform linux/amd64"},
-		{transport.ErrUnreadable, "unreadable_source", http.StatusForbidden, 4,
+		{ErrUnreadableFile, "unreadable_source", http.StatusForbidden, 4,
 			"check its permissions with ls -l: commands read it with your permissions, " +
 				"and the HTTP API with the node's"},
-		{transport.ErrBadArchive, "bad_archive", http.StatusUnprocessableEntity, 1,
+		{ErrBadArchive, "bad_archive", http.StatusUnprocessableEntity, 1,
 			"use an archive of docker save, podman save or skopeo copy: docker-archive:FILE, " +
 				"or oci:DIR for a directory"},
 		// Imports from a registry return these two, which may wrap one of the more specific errors above.
-		{upstream.ErrDenied, "upstream_denied", http.StatusForbidden, 1, loginHint},
-		{upstream.ErrUnreachable, "upstream", http.StatusBadGateway, 1, unreachableHint},
+		{ErrRegistryDenied, "upstream_denied", http.StatusForbidden, 1, loginHint},
+		{ErrRegistryUnreachable, "upstream", http.StatusBadGateway, 1, unreachableHint},
 		{ErrSiteSecret, "", 0, 2,
 			"create one with openssl rand -hex 32 > FILE, " +
 				"and use the same file for --site-secret on each node of the site. " +
@@ -267,8 +264,8 @@ func Lookup(err error) (Problem, bool) {
 	return Problem{}, false
 }
 
-// CIKeyHint returns the hint for err on a node that signs with a key for CI, or "" if that of [Lookup] applies there too.
-func CIKeyHint(err error) string {
+// CIKeyAdvice returns the hint for err on a node that signs with a key for CI, or "" if that of [Lookup] applies there too.
+func CIKeyAdvice(err error) string {
 	general := Problems()
 	for i, p := range problems(keyadvice.For(true)) {
 		if !errors.Is(err, p.Err) {

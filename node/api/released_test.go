@@ -1,4 +1,4 @@
-package errdefs
+package api
 
 import (
 	"flag"
@@ -19,5 +19,5 @@ func TestReleasedCodes(t *testing.T) {
 			current = append(current, fmt.Sprintf("%s, status %d, exit %d", p.Code, p.Status, p.Exit))
 		}
 	}
-	released.CompareLines(t, "../../../testnet/released/testdata/codes.txt", *update, current)
+	released.CompareLines(t, "../../testnet/released/testdata/codes.txt", *update, current)
 }

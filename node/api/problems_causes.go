@@ -1,4 +1,4 @@
-package errdefs
+package api
 
 import (
 	"errors"
@@ -8,8 +8,6 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/transport"
-	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -25,7 +23,8 @@ const NotCachedHint = "dockchain images lists the cached images; to add one, pul
 
 type notCachedError struct{}
 
-func (notCachedError) Error() string   { return "is not cached on this node" }
+func (notCachedError) Error() string { return "is not cached on this node" }
+
 func (notCachedError) Unwrap() []error { return []error{ErrNotFound, ErrNoAlias} }
 
 // ErrNoHolderAnswers is the ErrTimeout of an image that no reachable node has.
@@ -63,14 +62,14 @@ func causes() []cause {
 			"copy the whole link, as dockchain show prints it, and put it in quotes: 'magnet:?xt=urn:btih:…'"},
 		{ledger.ErrBadAuthor, "dockchain author show prints your own id, dockchain search -o json the ids of others"},
 		{sentinel.ErrBadAlias, "dockchain alias add alice AUTHOR-ID"},
-		{upstream.ErrBadReference, "an image of a registry is HOST/REPO[:TAG], such as quay.io/org/app:1.0"},
+		{ErrBadRegistryReference, "an image of a registry is HOST/REPO[:TAG], such as quay.io/org/app:1.0"},
 		{image.ErrNoPlatform, "a platform is OS/ARCH, such as linux/amd64"},
 		{typed.ErrBadWord, "write it as the message shows"},
-		{transport.ErrMissingBlobs,
+		{ErrMissingBlobs,
 			"give Docker the layers with dockchain fetch NAME --load, where NAME is the image's release or its " +
 				"HOST/REPO:TAG; docker pull skips them. If you built the image, do that for its base image. " +
 				"If it started early, wait until it is complete. For another platform, add --platform OS/ARCH"},
-		{transport.ErrSomePlatforms,
+		{ErrSomePlatforms,
 			"choose one with --platform OS/ARCH; to save it, use docker save --platform OS/ARCH"},
 	}
 }
@@ -104,7 +103,7 @@ func NotMetWithHint(hint string) error {
 
 // withCauseHint replaces the general hint of p if err has a specific cause.
 func withCauseHint(p Problem, err error) Problem {
-	if p.Hint == loginHint && errors.Is(err, upstream.ErrPrivateAddress) {
+	if p.Hint == loginHint && errors.Is(err, ErrPrivateAddress) {
 		p.Hint = privateAddressHint
 	}
 	for _, c := range timeoutCauses() {
@@ -112,7 +111,7 @@ func withCauseHint(p Problem, err error) Problem {
 			p.Hint = c.hint
 		}
 	}
-	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != transport.ErrIncomplete {
+	if p.Err != ErrBadRequest && p.Err != ErrNoAlias && p.Err != ErrIncompleteImage {
 		return p
 	}
 	for _, c := range causes() {

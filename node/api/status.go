@@ -1,23 +1,22 @@
-package views
+package api
 
 import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/api/podcheck"
-	"github.com/dockchains/dockchain/node/audit/news"
-	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/author/identity"
-	"github.com/dockchains/dockchain/node/author/talk"
-	"github.com/dockchains/dockchain/node/cache/site"
-	"github.com/dockchains/dockchain/node/cache/tags"
-	"github.com/dockchains/dockchain/node/private/members"
-	"github.com/dockchains/dockchain/node/traffic/transfers"
-	"github.com/dockchains/dockchain/node/trust/claims"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
+// UnreachableRegistry is a recently used registry that does not respond, or returns only errors.
+type UnreachableRegistry struct {
+	Host  string    `json:"host"`
+	Since time.Time `json:"since"`
+	Old   int       `json:"old_answers"` // number of pulls served from a stale tag during the outage
+}
+
 // Status is an overview of the node.
+//
+// See [Client.Status].
 type Status struct {
 	Version   string    `json:"version"`
 	Network   string    `json:"network"`
@@ -27,7 +26,7 @@ type Status struct {
 	Addresses Addresses `json:"addresses"`
 	Peers     int       `json:"peers"` // number of connected peers
 	// Private is the node's membership status in a private network; absent in an open network.
-	Private *members.Network `json:"private,omitempty"`
+	Private *Network `json:"private,omitempty"`
 	// FurtherNetworks lists the names of the node's secondary networks. Only the primary network reports them.
 	FurtherNetworks []string `json:"further_networks,omitempty"`
 	// DHTSearch is how the latest search for this network in BitTorrent's DHT ended: "answered", or "silent" if that DHT
@@ -47,11 +46,11 @@ type Status struct {
 	Releases int    `json:"releases"` // number of releases in the catalogue
 	// Indexing is the progress of the search index while it catches up with the logs. Search results are incomplete
 	// until it finishes.
-	Indexing  *authorlog.Lag       `json:"indexing,omitempty"`
-	Images    int                  `json:"images"` // number of images held and seeded
-	Blobs     int                  `json:"blobs"`
-	Bytes     int64                `json:"bytes"` // bytes of all blobs
-	Transfers []transfers.Transfer `json:"transfers,omitempty"`
+	Indexing  *LogLag    `json:"indexing,omitempty"`
+	Images    int        `json:"images"` // number of images held and seeded
+	Blobs     int        `json:"blobs"`
+	Bytes     int64      `json:"bytes"` // bytes of all blobs
+	Transfers []Transfer `json:"transfers,omitempty"`
 	// StoredImages is the number of all images on this disk, including those cached from other registries.
 	StoredImages int `json:"stored_images,omitempty"`
 	// MissingReleases describes your own releases that are not on this disk; absent if there are none.
@@ -59,13 +58,13 @@ type Status struct {
 	// Keeper describes what the node keeps for authors who sign through it; absent on other nodes.
 	Keeper *KeeperStatus `json:"keeper,omitempty"`
 	// Today is the pull statistics since midnight UTC; absent if there were no pulls.
-	Today *transfers.PullFigures `json:"today,omitempty"`
+	Today *PullFigures `json:"today,omitempty"`
 	// Site describes the nodes with which a running node exchanges cached registry images.
-	Site *site.Status `json:"site,omitempty"`
+	Site *SiteStatus `json:"site,omitempty"`
 	// Problems lists what needs attention on the node. Its page and dockchain doctor show the same.
-	Problems []CacheProblem `json:"problems,omitempty"`
+	Problems []health.CacheProblem `json:"problems,omitempty"`
 	// RegistriesAway lists the upstream registries that clients use and that are currently unreachable.
-	RegistriesAway []tags.UnreachableRegistry `json:"registries_away,omitempty"`
+	RegistriesAway []UnreachableRegistry `json:"registries_away,omitempty"`
 	// Pod describes how the machine's containerd uses the node; absent outside of Kubernetes.
 	Pod *podcheck.Report `json:"pod,omitempty"`
 	// RefusedUsers lists up to 20 accounts of this machine that the registry has refused since the node's start.
@@ -73,31 +72,31 @@ type Status struct {
 	// Proxy is the URL of the node's proxy for HTTPS, without credentials; absent if it has none.
 	Proxy string `json:"proxy,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.
-	RateLimits []site.RateLimit `json:"rate_limits,omitempty"`
+	RateLimits []RateLimit `json:"rate_limits,omitempty"`
 	// Members lists all nodes of this node's site, this node first, if the request was about the site.
-	Members []site.MemberStatus    `json:"members,omitempty"`
-	Missed  int                    `json:"missed,omitempty"` // how many of the members are silent
-	Limits  *authorlog.LimitStatus `json:"limits,omitempty"` // a running node's quotas for other authors' data
+	Members []MemberStatus `json:"members,omitempty"`
+	Missed  int            `json:"missed,omitempty"` // how many of the members are silent
+	Limits  *LimitStatus   `json:"limits,omitempty"` // a running node's quotas for other authors' data
 	// Saved is the number of bytes saved by compression between nodes since the start, in both directions.
 	Saved int64 `json:"saved,omitempty"`
 	// Found is the number of bytes that fetches copied from local layers instead of downloading, since the start.
-	Found   int64                    `json:"found,omitempty"`
-	Storage *retention.StorageStatus `json:"storage,omitempty"` // disk usage
+	Found   int64          `json:"found,omitempty"`
+	Storage *StorageStatus `json:"storage,omitempty"` // disk usage
 	// Revoked are images on this node that their authors revoked, 100 at most.
-	Revoked []retention.RevokedImage `json:"revoked,omitempty"`
+	Revoked []RevokedImage `json:"revoked,omitempty"`
 	// News counts alerts about local images, such as updates and revocations; absent if there are none.
-	News *news.Counts `json:"news,omitempty"`
+	News *NewsCounts `json:"news,omitempty"`
 	// ChangedNames lists up to 10 claimed names, such as domains, that now point to a different author.
-	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
+	ChangedNames []ChangedName `json:"changed_names,omitempty"`
 	// Talk counts your unread questions and answers; absent if there are none.
-	Talk *talk.Counts `json:"talk,omitempty"`
+	Talk *TalkCounts `json:"talk,omitempty"`
 	// MissingKeys describes missing encryption keys: yours, and those of the people who hold shares of your journal's
 	// key.
 	MissingKeys []string `json:"missing_keys,omitempty"`
 	// Timestamps lists the services that timestamp the node's log and journal.
 	Timestamps []TimestampService `json:"timestamps,omitempty"`
 	// Guests is the status of the listener for users without a node, if it is enabled.
-	Guests *Guests `json:"guests,omitempty"`
+	Guests *GuestsStatus `json:"guests,omitempty"`
 	// JournalEndpoints lists the endpoints that this machine's journal is forwarded to.
 	JournalEndpoints []JournalEndpoint `json:"journal_endpoints,omitempty"`
 	// JournalCopiedTo are nodes that keep a copy of this machine's journal.
@@ -121,23 +120,13 @@ type Status struct {
 	UsesCIKey bool `json:"uses_ci_key,omitempty"`
 	// Copies are other nodes that run with this node's keys, from a copy of its data
 	// directory.
-	Copies []identity.Copy `json:"copies,omitempty"`
+	Copies []Copy `json:"copies,omitempty"`
 }
 
 // A RefusedUser is an account of this machine that has tried to push, or asked for an image that is not public.
 type RefusedUser struct {
 	User string `json:"user"` // the name and number, such as "carol (1003)"
 	Fix  string `json:"fix"`  // how to admit the user
-}
-
-// KeeperStatus describes the releases that a keeper stores for others.
-type KeeperStatus struct {
-	Images  int `json:"images"`  // number of images that its follow rules want
-	Missing int `json:"missing"` // how many of them are not on the disk
-	// Unconfirmed lists the authors who cannot sign here, because a restore or repair may have shortened their logs.
-	Unconfirmed []string `json:"unconfirmed,omitempty"`
-	// Presumed is set if no signer has used the node since its upgrade, so it may be a mere follower.
-	Presumed bool `json:"presumed,omitempty"`
 }
 
 // Addresses holds the addresses that a node listens on. dockchain run --ready-file writes them as JSON.
@@ -153,8 +142,8 @@ type Addresses struct {
 	BitTorrent  string   `json:"bittorrent,omitempty"`   // host:port for BitTorrent connections
 }
 
-// Guests is the status of the listener for users who pull without running a node.
-type Guests struct {
+// GuestsStatus is the status of the listener for users who pull without running a node.
+type GuestsStatus struct {
 	Name             string    `json:"name"`                       // the host name that guests use
 	Listen           string    `json:"listen,omitempty"`           // the host:port on which the node listens for these users
 	BehindProxy      bool      `json:"behind_proxy,omitempty"`     // the listener speaks plain HTTP
@@ -164,15 +153,3 @@ type Guests struct {
 	CertificateUntil time.Time `json:"certificate_until,omitzero"` // when the certificate expires
 	Problem          string    `json:"problem,omitempty"`          // why guests cannot pull, and what to do
 }
-
-// TimestampService is the status of one timestamp service.
-type TimestampService struct {
-	Service      string    `json:"service"`           // a URL, or bitcoin
-	Dated        time.Time `json:"dated,omitzero"`    // when its last timestamp arrived
-	Pending      int       `json:"pending,omitempty"` // timestamps that are waiting for a Bitcoin block
-	FailingSince time.Time `json:"failing_since,omitzero"`
-	Problem      string    `json:"problem,omitempty"` // why the service is failing
-}
-
-// A CacheProblem is something that needs attention, with its fix.
-type CacheProblem = health.CacheProblem

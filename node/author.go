@@ -8,20 +8,6 @@ import (
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
-var (
-	// ErrProposed means that the first log entry of a multisig author still needs the signatures of other key holders.
-	ErrProposed = authorkeys.ErrProposed
-	// ErrBadKey means that a file holds no key, or the wrong kind of key.
-	ErrBadKey = ledger.ErrBadKey
-)
-
-type (
-	// SignedProposal describes a proposed log entry and its signatures so far.
-	SignedProposal = authorkeys.SignedProposal
-	// MadeHolder describes the new keys of one key holder of a multisig author.
-	MadeHolder = authorkeys.MadeHolder
-)
-
 // HasAuthor reports whether the data directory has an author. Opening the directory creates one.
 func (c Config) HasAuthor() bool { return c.authorDir().HasAuthor() }
 
@@ -47,22 +33,3 @@ func (c Config) ProposeAuthor(ctx context.Context, threshold int, lines []string
 func (c Config) BeginAuthor(proposal string) (ledger.AuthorID, error) {
 	return c.authorDir().Begin(proposal)
 }
-
-// LoadProposal reads a draft log entry, which several key holders must sign, from the named file. It returns the
-// draft's canonical encoding.
-func LoadProposal(name string) (string, error) { return authorkeys.LoadProposal(name) }
-
-// SignProposal signs the draft log entry in the named file with the keys in keyFiles, and writes it back. Without
-// keys, it only describes the draft.
-func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
-	return authorkeys.SignProposal(name, keyFiles)
-}
-
-// LoadHolder reads and validates the public keys of one signer of a multisig author, from a NAME.pub file that
-// [MakeHolder] wrote.
-func LoadHolder(name string) (string, error) { return authorkeys.LoadHolder(name) }
-
-// MakeHolder creates the key files for one of several people who sign for an author together. NAME.key is the signing
-// key, NAME.next.key replaces it at the next key rotation, and NAME.pub is for the other signers. If after is not
-// empty, it names earlier key files, and the signing key is copied from AFTER.next.key.
-func MakeHolder(name, after string) (MadeHolder, error) { return authorkeys.MakeHolder(name, after) }

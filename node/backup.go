@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"os"
 	"time"
@@ -98,20 +97,6 @@ func (n *Node) shareLog(ctx context.Context) error {
 		return err
 	}
 	return n.services.Witnesses.ExposeOwnLog(ctx)
-}
-
-// MayRestore returns [ErrHasData] if home holds anything but an interrupted restore.
-func MayRestore(home string) error { return datadir.MayRestore(home) }
-
-// Restore unpacks a backup into the data directory home. On failure it leaves nothing behind.
-//
-// The author's log may have grown since the backup, so the restored node signs nothing until it has learned the log's
-// current size. Set nobodyElse to skip that wait if no other node has a copy of the log. A keeper likewise waits for
-// a confirmation of the logs that it keeps.
-func Restore(
-	ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger,
-) (backup.Summary, error) {
-	return datadir.Restore(ctx, archive, home, nobodyElse, log)
 }
 
 // MarkRestored records that the keys in home come from a backup. Call it before moving them into place, so that a

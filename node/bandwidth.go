@@ -15,30 +15,20 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
-
-// These aliases let callers fill in the bandwidth settings of [Config] without importing other packages.
-type (
-	Bandwidth       = bandwidth.Config
-	BandwidthWindow = bandwidth.Window
-	Limits          = swarm.Limits
-	Rates           = swarm.Rates
-)
-
-// GuestClass is the traffic class of guests, who pull without running a node. Bandwidth.Guests limits their rate.
-const GuestClass = bandwidth.Guests
 
 // ClassNames returns the names of the peers' traffic classes, in the order of Limits.Classes.
 func ClassNames() []string {
 	var out []string
-	for _, c := range swarm.Classes() {
+	for _, c := range swarmdefs.Classes() {
 		out = append(out, c.String())
 	}
 	return out
 }
 
 // ParseWindow parses the start, end and weekdays of a bandwidth window, such as "08:00", "18:00" and "mon-fri".
-func ParseWindow(from, to, days string) (w BandwidthWindow, err error) {
+func ParseWindow(from, to, days string) (w bandwidth.Window, err error) {
 	if w.From, err = bandwidth.ParseClock(from); err != nil {
 		return w, err
 	}
@@ -50,7 +40,7 @@ func ParseWindow(from, to, days string) (w BandwidthWindow, err error) {
 }
 
 // limits returns the rate limits at startup. UploadLimit applies if Bandwidth sets no upload limit.
-func (c Config) limits() swarm.Limits {
+func (c Config) limits() swarmdefs.Limits {
 	l := c.Bandwidth.Limits
 	if l.Upload == 0 {
 		l.Upload = c.UploadLimit
@@ -106,7 +96,7 @@ func (n *Node) openBandwidth() (err error) {
 }
 
 // classOf returns the class of a connected peer, such as LAN or relayed, which selects the rate limits for that peer.
-func (n *Node) classOf(id peer.ID) swarm.Class { return n.swarm.ClassOf(n.host.Via(id)) }
+func (n *Node) classOf(id peer.ID) swarmdefs.Class { return n.swarm.ClassOf(n.host.Via(id)) }
 
 // awaitUpload blocks until the upload rate limit allows sending a response of the given size to a peer.
 func (n *Node) awaitUpload(ctx context.Context, to peer.ID, bytes int) {

@@ -18,8 +18,4 @@ func (c Config) peerKey() string           { return filepath.Join(c.Home, "peer.
 func (c Config) linksFile() string         { return filepath.Join(c.Home, "links.json") }
 func (c Config) dhtNodes() string          { return filepath.Join(c.Home, "mainline.nodes") }
 func (c Config) tokenPath() string         { return filepath.Join(c.Home, "api.token") }
-func (c Config) socketPath() string        { return SocketPath(c.Home) }
-
-// SocketPath returns the path of the API socket of the data directory home. The socket is in home, unless a node runs
-// there on a file system without sockets.
-func SocketPath(home string) string { return datadir.SocketPath(home) }
+func (c Config) socketPath() string        { return datadir.SocketPath(c.Home) }

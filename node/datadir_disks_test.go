@@ -69,7 +69,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 		}
 	}
 	restore := func(b []byte) error {
-		_, err := Restore(t.Context(), bytes.NewReader(b), home, true, slog.New(slog.DiscardHandler))
+		_, err := datadir.Restore(t.Context(), bytes.NewReader(b), home, true, slog.New(slog.DiscardHandler))
 		return err
 	}
 	if err := restore(archive.Bytes()[:archive.Len()-2048]); err == nil || !IsNew(home) || !filesys.IsEmpty(home) {
@@ -78,7 +78,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 	if err := restore(archive.Bytes()); err != nil {
 		t.Fatal(err)
 	}
-	if err := restore(archive.Bytes()); !errors.Is(err, ErrHasData) {
+	if err := restore(archive.Bytes()); !errors.Is(err, datadir.ErrHasData) {
 		t.Errorf("restoring twice: %v", err)
 	}
 	withDataDir(t, home, func(n *Node) error { return n.blobs.Verify(t.Context(), blob) })

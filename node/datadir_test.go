@@ -33,7 +33,7 @@ func TestNetworkIsRemembered(t *testing.T) {
 		t.Errorf("author %s became %s", first, later)
 	}
 	_, err := OpenOffline(Config{Home: home, Network: "green"}, slog.New(slog.DiscardHandler))
-	if !errors.Is(err, ErrOtherNetwork) {
+	if !errors.Is(err, datadir.ErrOtherNetwork) {
 		t.Errorf("another network: %v, want ErrOtherNetwork", err)
 	}
 }

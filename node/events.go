@@ -12,14 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/serve/notify"
 )
 
-// These aliases let callers fill in [Config.Notify] without importing package notify.
-type (
-	NotifyConfig   = notify.Config
-	NotifyEndpoint = notify.Endpoint
-)
-
 // notify returns c.Notify, with c.Now as its default clock.
-func (c Config) notify() NotifyConfig {
+func (c Config) notify() notify.Config {
 	if c.Notify.Now == nil {
 		c.Notify.Now = c.Now
 	}

@@ -92,7 +92,7 @@ func BeginPrivate(
 
 func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met bool, err error) {
 	if !IsNew(cfg.Home) {
-		return false, fmt.Errorf("%w: %s", ErrHasData, cfg.Home)
+		return false, fmt.Errorf("%w: %s", datadir.ErrHasData, cfg.Home)
 	}
 	i, localName, err := invitationOf(req)
 	if err != nil {

@@ -10,9 +10,6 @@ import (
 	"github.com/dockchains/dockchain/node/audit/journal"
 )
 
-// JournalConfig holds the retention limits of this machine's event journal.
-type JournalConfig = journal.Limits
-
 // openJournal opens this machine's event journal. Its files are created with the first event.
 func (n *Node) openJournal() (err error) {
 	n.keyring = n.cfg.authorDir().Keyring(n.ledger, n.me.ID)

@@ -8,9 +8,6 @@ import (
 	"github.com/dockchains/dockchain/node/audit/forward"
 )
 
-// JournalEndpoint is a destination that this machine's journal entries are forwarded to.
-type JournalEndpoint = forward.Endpoint
-
 // openForwarding sets up journal forwarding, resuming each endpoint at its saved position.
 func (n *Node) openForwarding() (err error) {
 	if !n.online {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/audit/forward"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -33,7 +34,7 @@ func TestJournalIsForwarded(t *testing.T) {
 	defer srv.Close()
 	cfg := node.Loopback(t.TempDir())
 	cfg.WorkBits = -1
-	cfg.JournalEndpoints = []node.JournalEndpoint{{Name: "siem", URL: srv.URL, Backoff: time.Millisecond}}
+	cfg.JournalEndpoints = []forward.Endpoint{{Name: "siem", URL: srv.URL, Backoff: time.Millisecond}}
 	n, err := node.New(cfg, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	if err != nil {
 		t.Fatal(err)

@@ -13,9 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
-// EarlyConfig configures lazy pulls, in which a container starts before its layers are downloaded.
-type EarlyConfig = lazypull.Config
-
 type backgroundFetches = retention.Fetches
 
 // allFetches implements [api.Fetches]. It lists the lazy pulls together with the background fetches.

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/ledger/quota"
 )
 
 const (
@@ -23,7 +24,7 @@ func (n *Node) enableDefaultBudget() error {
 
 // logBudget returns the disk space for strangers' logs, or 0 if there is no budget.
 func (n *Node) logBudget() (int64, error) {
-	if n.cfg.LogBudget > 0 || n.cfg.FullIndex || n.cfg.Quota.Total != (QuotaTotal{}) {
+	if n.cfg.LogBudget > 0 || n.cfg.FullIndex || n.cfg.Quota.Total != (quota.Total{}) {
 		return n.cfg.LogBudget, nil
 	}
 	err := n.store.Storage().View(func(tx kv.Txn) error {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/ledger/quota"
 )
 
 func TestWhichLogBudgetApplies(t *testing.T) {
@@ -30,7 +31,7 @@ func TestWhichLogBudgetApplies(t *testing.T) {
 		}
 	}
 	check("full index", Config{FullIndex: true}, 0, nil)
-	check("explicit total", Config{Quota: Quota{}.WithDefaults()}, 0, nil)
+	check("explicit total", Config{Quota: quota.Config{}.WithDefaults()}, 0, nil)
 	check("new directory", Config{}, 256e6, func(tx kv.Txn) error { return tx.Delete(defaultBudgetKey) })
 	check("earlier release, on request", Config{LogBudget: 1000}, 1000, nil)
 	check("earlier release", Config{}, 0, nil)

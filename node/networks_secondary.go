@@ -17,7 +17,9 @@ import (
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/news"
+	"github.com/dockchains/dockchain/node/serve/guests"
 	"github.com/dockchains/dockchain/node/serve/listeners"
+	"github.com/dockchains/dockchain/node/serve/notify"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
 
@@ -177,9 +179,9 @@ func (c Config) forSecondary(name string) Config {
 	c.Serve, c.Announce, c.Bootstrap, c.Trackers, c.WebSeeds = nil, nil, nil, nil, nil
 	c.MainlineDHT, c.LocalDiscovery, c.MainlineListen = false, false, ""
 	c.JournalTrustees, c.JournalNeed = nil, 0
-	c.WatchDocker, c.JournalEndpoints, c.JournalCopy, c.JournalCopiesOf, c.Notify = false, nil, nil, nil, NotifyConfig{}
+	c.WatchDocker, c.JournalEndpoints, c.JournalCopy, c.JournalCopiesOf, c.Notify = false, nil, nil, nil, notify.Config{}
 	c.Policy, c.RequireWitnesses, c.WitnessMaxAge = "", false, 0
-	c.Site.SecretFile, c.News.Endpoints, c.Guests = "", nil, GuestsConfig{}
+	c.Site.SecretFile, c.News.Endpoints, c.Guests = "", nil, guests.Config{}
 	c.Storage.ContainerdContent, c.Early.Site = "", false
 	if c.News.From == news.FromAll {
 		c.News.From = news.FromLocal

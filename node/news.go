@@ -10,9 +10,6 @@ import (
 	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
-// NewsConfig selects the images to check for updates and revocations, and the endpoints to notify.
-type NewsConfig = news.Config
-
 // dockerImages lists the images of the local Docker Engine. It caches whether each was pulled from a registry.
 type dockerImages struct {
 	find   func() (engine.Place, error) // nil: use the docker command's engine

@@ -93,7 +93,7 @@ func (n *Node) openPrivate() (err error) {
 	}
 	p, c := n.private, &n.cfg
 	if c.Network != "" && c.Network != p.Network && c.Network != p.localName {
-		return fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, c.Home, p.localName, c.Network)
+		return fmt.Errorf("%w: %s belongs to %q, not to %q", datadir.ErrOtherNetwork, c.Home, p.localName, c.Network)
 	}
 	if err := c.checkPrivateOptions(); err != nil {
 		return err

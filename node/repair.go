@@ -19,22 +19,19 @@ import (
 
 // A RepairReport describes the database of one network after [Repair].
 type RepairReport struct {
-	Home     string       `json:"home"`
-	Repaired bool         `json:"repaired"`            // by this call; otherwise the rest is about any earlier repair
-	Records  int          `json:"records"`             // how many the repair has kept
-	SetAside string       `json:"set_aside,omitempty"` // the folder with the damaged files
-	Lost     []RepairLine `json:"lost"`                // what may be lost
-	Fillable bool         `json:"fillable"`            // records are lost, and [Refill] has not been tried
-	Doubts   []string     `json:"doubts"`              // why the node stays offline, unless they were accepted
-	Returned []RepairLine `json:"returned,omitempty"`  // set by Refill
-	HasMore  bool         `json:"-"`                   // another Refill from the same backup brings more blobs
+	Home     string         `json:"home"`
+	Repaired bool           `json:"repaired"`            // by this call; otherwise the rest is about any earlier repair
+	Records  int            `json:"records"`             // how many the repair has kept
+	SetAside string         `json:"set_aside,omitempty"` // the folder with the damaged files
+	Lost     []healing.Line `json:"lost"`                // what may be lost
+	Fillable bool           `json:"fillable"`            // records are lost, and [Refill] has not been tried
+	Doubts   []string       `json:"doubts"`              // why the node stays offline, unless they were accepted
+	Returned []healing.Line `json:"returned,omitempty"`  // set by Refill
+	HasMore  bool           `json:"-"`                   // another Refill from the same backup brings more blobs
 
 	// EmptyBlobs is the folder of the blobs, if this call has accepted that it lacks all kept images.
 	EmptyBlobs string `json:"empty_blobs,omitempty"`
 }
-
-// A RepairLine names records of one kind, such as a range of pushed tags.
-type RepairLine = healing.Line
 
 // Repair repairs the damaged databases in cfg.Home and its secondary networks, in place. The node must be stopped.
 //
@@ -99,7 +96,7 @@ func (n *Node) repairReport() (RepairReport, error) {
 	r := RepairReport{
 		Home:     n.cfg.Home,
 		Records:  lost.Records,
-		Lost:     append([]RepairLine{}, lines...),
+		Lost:     append([]healing.Line{}, lines...),
 		Fillable: lost.NeedsBackup(),
 		Doubts:   append([]string{}, lost.Doubts...),
 	}

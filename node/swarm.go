@@ -13,6 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 	"github.com/dockchains/dockchain/p2p/meeting"
 	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // bitTorrent is the part of swarm.Swarm that a Node uses. With the concrete type, every package that uses Node would
@@ -25,23 +27,23 @@ type bitTorrent interface {
 	Run(ctx context.Context) error
 	Addr() string
 	Accept(from string, c net.Conn)
-	OpenLayer(ctx context.Context, peer string, ih swarm.Infohash, d digest.Digest, size int64) (*swarm.LayerReader, error)
+	OpenLayer(ctx context.Context, peer string, ih metainfo.Infohash, d digest.Digest, size int64) (*swarm.LayerReader, error)
 	AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error
 	AnnounceMainline(ctx context.Context, key [20]byte, port4, port6 uint16) error
 	MeetingDHT(ctx context.Context, conn net.PacketConn) (meeting.DHT, error)
 
 	Paused() bool
 	Meter(peer string, c net.Conn) (_ net.Conn, release func())
-	ClassOf(addr netip.Addr, relayed bool) swarm.Class
-	ClientAt(addr netip.Addr) swarm.Class
-	AwaitTurn(ctx context.Context, class swarm.Class, n int) error
-	AwaitUpload(ctx context.Context, class swarm.Class, n int)
-	Downloaded(class swarm.Class, n int)
+	ClassOf(addr netip.Addr, relayed bool) swarmdefs.Class
+	ClientAt(addr netip.Addr) swarmdefs.Class
+	AwaitTurn(ctx context.Context, class swarmdefs.Class, n int) error
+	AwaitUpload(ctx context.Context, class swarmdefs.Class, n int)
+	Downloaded(class swarmdefs.Class, n int)
 }
 
 // streamLayer implements [fetch.LayerOpener] with the node's swarm.
 func (n *Node) streamLayer(
-	ctx context.Context, peer string, ih swarm.Infohash, d digest.Digest, size int64,
+	ctx context.Context, peer string, ih metainfo.Infohash, d digest.Digest, size int64,
 ) (fetch.LayerStream, error) {
 	r, err := n.swarm.OpenLayer(ctx, peer, ih, d, size)
 	if err != nil {

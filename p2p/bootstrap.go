@@ -11,6 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/sec"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 const (
@@ -70,7 +71,7 @@ func (h *Host) bootstrap(ctx context.Context) error {
 // permitBootstrap exempts the configured bootstrap peers from the restrictions on dialling private addresses.
 func (h *Host) permitBootstrap() {
 	for _, s := range h.cfg.Bootstrap {
-		if info, err := ParseAddr(s); err == nil {
+		if info, err := peeraddr.Parse(s); err == nil {
 			h.gate.permit(info, bootstrapPermit)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
+
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // ConnectAt connects to the node of this network at an address such as those in Config.Bootstrap, and returns its ID.
@@ -18,7 +20,7 @@ import (
 func (h *Host) ConnectAt(ctx context.Context, addr string) (peer.ID, error) {
 	a, err := ma.NewMultiaddr(addr)
 	if err != nil {
-		return "", fmt.Errorf("%w %q: %w", ErrBadAddress, addr, err)
+		return "", fmt.Errorf("%w %q: %w", peeraddr.ErrInvalid, addr, err)
 	}
 	if _, id := peer.SplitAddr(a); h.base.Network().Connectedness(id) == network.Connected && h.isMember(id) {
 		return id, nil
@@ -75,7 +77,7 @@ func (h *Host) connectAt(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {
 	for _, one := range resolved {
 		transport, id := peer.SplitAddr(one)
 		if info.ID = cmp.Or(info.ID, id); id != "" && id != info.ID {
-			return "", fmt.Errorf("%w: %s names several nodes", ErrBadAddress, a)
+			return "", fmt.Errorf("%w: %s names several nodes", peeraddr.ErrInvalid, a)
 		}
 		if len(transport) > 0 {
 			info.Addrs = append(info.Addrs, transport)

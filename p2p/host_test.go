@@ -19,6 +19,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/security/noise"
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 var tcpAndQUIC = []string{"/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1"}
@@ -83,7 +85,7 @@ func TestTCPIsPreferred(t *testing.T) {
 func TestAddressesOfOnePeer(t *testing.T) {
 	t.Parallel()
 	a, b, c := openHost(t, nil), openHost(t, nil), openHost(t, nil)
-	if err := a.Connect(t.Context(), append(b.Addrs(), c.Addrs()...)...); !errors.Is(err, ErrBadAddress) {
+	if err := a.Connect(t.Context(), append(b.Addrs(), c.Addrs()...)...); !errors.Is(err, peeraddr.ErrInvalid) {
 		t.Errorf("connecting to two peers as one: %v", err)
 	}
 	if err := a.Connect(t.Context()); err == nil {
@@ -179,7 +181,7 @@ func TestConnectRefusesBadAddresses(t *testing.T) {
 	t.Parallel()
 	h := openHost(t, nil)
 	for _, a := range []string{"", "x", "/ip4/127.0.0.1/tcp/1", "/p2p/x", "/ip4/127.0.0.1/tcp/1/p2p/Qm"} {
-		if err := h.Connect(t.Context(), a); !errors.Is(err, ErrBadAddress) {
+		if err := h.Connect(t.Context(), a); !errors.Is(err, peeraddr.ErrInvalid) {
 			t.Errorf("Connect(%q) = %v", a, err)
 		}
 	}
@@ -195,7 +197,7 @@ func FuzzParseAddr(f *testing.F) {
 	f.Add("/ip4/192.0.2.7/tcp/4747/p2p/12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo")
 	f.Add("/ip4/127.0.0.1/tcp/1")
 	f.Fuzz(func(t *testing.T, s string) {
-		if info, err := ParseAddr(s); err == nil && info.ID == "" {
+		if info, err := peeraddr.Parse(s); err == nil && info.ID == "" {
 			t.Errorf("ParseAddr(%q) has no peer id", s)
 		}
 	})
@@ -316,7 +318,7 @@ func TestBootstrap(t *testing.T) {
 	defer mu.Unlock()
 	for id, addrs := range seen {
 		for _, a := range addrs {
-			if info, err := ParseAddr(a); err != nil || info.ID != id {
+			if info, err := peeraddr.Parse(a); err != nil || info.ID != id {
 				t.Errorf("address of %s to remember: %s, %v", id, a, err)
 			}
 		}

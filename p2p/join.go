@@ -45,7 +45,7 @@ type joinState struct {
 func newJoinState(bootstrap []string) *joinState {
 	j := &joinState{named: map[peer.ID]bool{}}
 	for _, s := range bootstrap {
-		if info, err := ParseAddr(s); err == nil {
+		if info, err := peeraddr.Parse(s); err == nil {
 			j.named[info.ID] = true
 		} else if a, err := peeraddr.ParseWithoutID(s); err == nil {
 			j.addrs = append(j.addrs, a)
@@ -139,7 +139,7 @@ func (h *Host) needsJoin(c census) bool {
 func (h *Host) joinAddrs() []ma.Multiaddr {
 	addrs := slices.Clone(h.joinState.addrs)
 	for _, s := range h.cfg.Bootstrap {
-		if info, err := ParseAddr(s); err == nil && info.ID == h.ID() {
+		if info, err := peeraddr.Parse(s); err == nil && info.ID == h.ID() {
 			own, _ := peer.AddrInfoToP2pAddrs(&info) // the ID is valid
 			addrs = append(addrs, own...)
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/mdns"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 const (
@@ -104,7 +105,7 @@ func parseNeighbour(text []string) (info peer.AddrInfo, ok bool) {
 		if !is {
 			continue
 		}
-		one, err := ParseAddr(s)
+		one, err := peeraddr.Parse(s)
 		if err != nil || (info.ID != "" && one.ID != info.ID) {
 			continue
 		}

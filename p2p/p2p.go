@@ -140,7 +140,6 @@ import (
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/sentinel"
-	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // Message size limits, in bytes.
@@ -166,7 +165,6 @@ var (
 	ErrBadFrame    = errors.New("malformed frame")         // a peer's request or response cannot be parsed
 	ErrNoPeers     = errors.New("no peers to ask")         // the routing table is empty
 	ErrBlocked     = errors.New("peer is blocked")         // the peer was banned with Host.Block
-	ErrBadAddress  = peeraddr.ErrInvalid                   // not a multiaddr that ends in /p2p/ID
 	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program uses the listen address
 	ErrBadRecord   = errors.New("bad record")              // key or value of a DHT record out of bounds
 	ErrStale       = errors.New("a newer record is known") // PutValue was given an outdated DHT record

@@ -8,6 +8,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 const (
@@ -81,7 +83,7 @@ func (h *Host) candidates(which selection) map[peer.ID]candidate {
 // unconnected parses addrs, and returns those that are worth dialling.
 func (h *Host) unconnected(addrs []string, which selection) (out []peer.AddrInfo) {
 	for _, s := range addrs {
-		info, err := ParseAddr(s)
+		info, err := peeraddr.Parse(s)
 		if err != nil || info.ID == h.ID() || h.bans.has(info.ID) || h.isConnected(info.ID) {
 			continue
 		}

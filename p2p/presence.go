@@ -11,6 +11,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
+
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // presence turns libp2p events into serial OnConnect and OnDisconnect callbacks, strictly alternating for each peer.
@@ -236,7 +238,7 @@ func (h *Host) knowsFew() bool {
 	}
 	known := map[peer.ID]bool{}
 	for _, s := range h.cfg.Known() {
-		if info, err := ParseAddr(s); err == nil {
+		if info, err := peeraddr.Parse(s); err == nil {
 			known[info.ID] = true
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 )
 
 // Few nodes of an isolated group search (see census.stride). So a node that gains an outside peer refers its neighbours
@@ -113,7 +114,7 @@ func (h *Host) handleReferral(_ context.Context, from network.Conn, req []byte) 
 	if h.rejoin.hasOutside() || h.IsOutside(from.RemotePeer()) {
 		return nil, nil
 	}
-	info, err := ParseAddr(string(req))
+	info, err := peeraddr.Parse(string(req))
 	if err != nil {
 		return nil, ErrBadRequest
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/trust/claims"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -62,7 +63,7 @@ func TestClaimWaitsBesideGateway(t *testing.T) {
 	var keeperAddresses []string
 	var ciKey string
 	nodes := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.Names = node.NamesConfig{Check: true, Pause: time.Hour, Roots: web.Roots(), Dial: dial}
+		cfg.Names = claims.Config{Check: true, Pause: time.Hour, Roots: web.Roots(), Dial: dial}
 		cfg.Keeper, cfg.CIKey = keeperAddresses, ciKey
 	}).Start()
 	keeper := nodes.Node(0)

@@ -19,6 +19,8 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/guests"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -26,7 +28,7 @@ import (
 
 // forGuests has a node wait for a proxy.
 func forGuests(cfg *node.Config, show ...string) {
-	cfg.Guests = node.GuestsConfig{Name: fixture.GuestHost, Listen: "127.0.0.1:0", Show: show, Contact: "abuse@alice.example"}
+	cfg.Guests = guests.Config{Name: fixture.GuestHost, Listen: "127.0.0.1:0", Show: show, Contact: "abuse@alice.example"}
 }
 
 func guestsOf(t testing.TB, n *testnet.Node) *api.GuestsStatus {
@@ -219,7 +221,7 @@ func TestGuestsAreCounted(t *testing.T) {
 			t.Errorf("one pull is %+v, and %+v, %v", g, stats, err)
 		}
 
-		limits, err := c.SetLimits(t.Context(), api.LimitsRequest{LimitsChange: api.LimitsChange{Classes: map[string]node.Rates{"guests": {Upload: 2e6}}}, Pause: true})
+		limits, err := c.SetLimits(t.Context(), api.LimitsRequest{LimitsChange: api.LimitsChange{Classes: map[string]swarmdefs.Rates{"guests": {Upload: 2e6}}}, Pause: true})
 		if last := limits.Classes[len(limits.Classes)-1]; err != nil || last.Name != "guests" || last.Upload != 2e6 {
 			t.Errorf("the limits are %+v, %v", limits, err)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
@@ -75,7 +75,7 @@ func TestWrongBytesInPieces(t *testing.T) {
 		if n := got.Sources[b.hostile.ID().String()]; n > 64<<10 {
 			t.Errorf("%d bytes of wrong pieces count as delivered", n)
 		}
-		if n := b.hostile.Sent(); n == 0 || n > swarm.PieceLength(0) {
+		if n := b.hostile.Sent(); n == 0 || n > metainfo.PieceLength(0) {
 			t.Errorf("the hostile peer got rid of %d bytes, which are more than a piece, or none", n)
 		}
 	})
@@ -104,12 +104,12 @@ func TestInfoDictOfAnotherTorrent(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		b := newBetween(t, testnet.Image{Seed: 12, Layers: []int64{2 << 20}})
 		other := bytes.Repeat([]byte("other"), 1<<20)[:2<<20]
-		info, _, err := swarm.BuildLayer(t.Context(), digest.FromBytes(other).Encoded(), int64(len(other)), bytes.NewReader(other), nil)
+		info, _, err := metainfo.BuildLayer(t.Context(), digest.FromBytes(other).Encoded(), int64(len(other)), bytes.NewReader(other), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for ih := range b.publisher.Torrents("me/app:1.0") {
-			b.hostile.Share(ih, testnet.Torrent{Info: info, Files: []swarm.Source{{Size: int64(len(other)), Data: other}}})
+			b.hostile.Share(ih, testnet.Torrent{Info: info, Files: []metainfo.Source{{Size: int64(len(other)), Data: other}}})
 		}
 		out := filepath.Join(t.TempDir(), "out")
 		wait := b.victim.FetchLater(testnet.BareMagnet(t, b.published.Magnet), "oci:"+out)
@@ -160,7 +160,7 @@ func TestImageInfoIsServed(t *testing.T) {
 		ask := func(ih string) ([]byte, error) {
 			return net.Node(1).Host().Request(t.Context(), net.Node(0).ID(), peers.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
 		}
-		if info, err := ask(ih.String()); err != nil || swarm.InfohashOf(info) != ih {
+		if info, err := ask(ih.String()); err != nil || metainfo.InfohashOf(info) != ih {
 			t.Errorf("the info dict: %d bytes, %v", len(info), err)
 		}
 		for _, other := range []string{strings.Repeat("ab", 20), "x", ""} {

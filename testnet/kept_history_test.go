@@ -18,6 +18,8 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -68,7 +70,7 @@ func newKeptHistory(t *sim.T, seed uint64) *keptHistory {
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		cfg.Pull.Fresh = -1
 		if i == 1 {
-			cfg.Storage = node.Storage{Quota: keptQuota, Settle: time.Nanosecond, FollowEvery: 10 * time.Second}
+			cfg.Storage = retention.StorageConfig{Quota: keptQuota, Settle: time.Nanosecond, FollowEvery: 10 * time.Second}
 		}
 	}).Start().Connect().AwaitPeers(1)
 	h := &keptHistory{
@@ -292,7 +294,7 @@ func (h *keptHistory) checkRestore() {
 	h.alice.Stop()
 	h.origin.GoOffline()
 	h.must(nil, os.RemoveAll(h.node.Home()))
-	h.must(node.Restore(h.t.Context(), &archive, h.node.Home(), true, slog.New(slog.DiscardHandler)))
+	h.must(datadir.Restore(h.t.Context(), &archive, h.node.Home(), true, slog.New(slog.DiscardHandler)))
 	h.node.Start()
 	fixture.Collect(h.t, h.node, 0)
 	for image, l := range h.images {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -134,6 +135,6 @@ Now, for example:
   curl --unix-socket %[7]s http://localhost/api/v1/status
 
 (without an installed dockchain: go run ./cmd/dockchain --home …)
-`, pub.Ref, pub.Size, pub.Magnet, last, pub.Author, sample.Dir, node.SocketPath(last))
+`, pub.Ref, pub.Size, pub.Magnet, last, pub.Author, sample.Dir, datadir.SocketPath(last))
 	return err
 }

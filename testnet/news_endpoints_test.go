@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/forward"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -56,7 +57,7 @@ func TestNewsReachesEndpoints(t *testing.T) {
 		events.down = true
 		net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 			if i == 1 {
-				cfg.News.Endpoints = []node.JournalEndpoint{
+				cfg.News.Endpoints = []forward.Endpoint{
 					{Name: "phone", URL: plain.URL, Format: "text"},
 					{Name: "siem", URL: events.URL},
 				}

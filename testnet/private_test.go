@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -222,7 +223,7 @@ func TestPrivateBackupAndFormat(t *testing.T) {
 		if err := os.RemoveAll(c.alice.Home()); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := node.Restore(t.Context(), &archive, c.alice.Home(), true, slog.New(slog.DiscardHandler)); err != nil || s.Data != 2 {
+		if s, err := datadir.Restore(t.Context(), &archive, c.alice.Home(), true, slog.New(slog.DiscardHandler)); err != nil || s.Data != 2 {
 			t.Fatalf("restoring data of format %d: %v", s.Data, err)
 		}
 		c.alice.Start().Connect(bob)

@@ -15,6 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/store/damage/damagetest"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/healing"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -53,7 +55,7 @@ func compareWithTwin(h *twinHistory) {
 	wentBack := h.r.IntN(6) == 0
 	if wentBack {
 		m.Config.Home, kept = t.TempDir(), nil
-		wantNoError(t, onlyError(node.Restore(t.Context(), &h.backup, m.Config.Home, false, quietLog)))
+		wantNoError(t, onlyError(datadir.Restore(t.Context(), &h.backup, m.Config.Home, false, quietLog)))
 		m.Start()
 	} else {
 		m.Config.Home = damagetest.Copy(t, intact)
@@ -92,7 +94,7 @@ func compareWithTwin(h *twinHistory) {
 	h.peers[0].Start()
 	time.Sleep(3 * time.Minute)
 	if !wentBack && h.role != "cache" { // a cache would fetch what it has just collected
-		report.Lost = slices.DeleteFunc(report.Lost, func(l node.RepairLine) bool { return l.Kind == "entries of logs" })
+		report.Lost = slices.DeleteFunc(report.Lost, func(l healing.Line) bool { return l.Kind == "entries of logs" })
 		maps.DeleteFunc(h.questions, func(name string, _ twinExcuses) bool { return strings.Contains(name, "@") })
 		compare("with a peer")
 	}
@@ -136,17 +138,17 @@ func (h *twinHistory) followMessages() (report node.RepairReport) {
 
 // isExcused reports whether a report explains another answer than the twin's. A mere loss explains only a refusal.
 func isExcused(r node.RepairReport, excuses twinExcuses, isServed bool) bool {
-	covers := func(l node.RepairLine) bool {
+	covers := func(l healing.Line) bool {
 		name, ok := excuses[l.Kind]
 		return ok && (name == "" || l.From <= name && (l.To == "" || name <= l.To))
 	}
 	isDoubt := func(doubt string) bool {
 		return strings.Contains(doubt, "block") || strings.Contains(doubt, "earlier value")
 	}
-	isBehind := slices.Contains(r.Lost, node.RepairLine{Kind: "the newest changes"})
+	isBehind := slices.Contains(r.Lost, healing.Line{Kind: "the newest changes"})
 	if isServed {
-		isBehind = isBehind || slices.Contains(r.Lost, node.RepairLine{Kind: "cached images"}) && maps.Equal(excuses, cacheExcuses)
-		hasReturned := func(l node.RepairLine) bool { return covers(l) && l.Kind != "entries of logs" }
+		isBehind = isBehind || slices.Contains(r.Lost, healing.Line{Kind: "cached images"}) && maps.Equal(excuses, cacheExcuses)
+		hasReturned := func(l healing.Line) bool { return covers(l) && l.Kind != "entries of logs" }
 		return isBehind || slices.ContainsFunc(r.Doubts, isDoubt) || slices.ContainsFunc(r.Returned, hasReturned)
 	}
 	return isBehind || slices.ContainsFunc(r.Lost, covers)

@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 // DHT keys, as package exchange specifies them.
-func imageKey(ih swarm.Infohash) []byte { return []byte("/image/" + ih.String()) }
+func imageKey(ih metainfo.Infohash) []byte { return []byte("/image/" + ih.String()) }
 
-func recordKey(ih swarm.Infohash, a ledger.AuthorID) string {
+func recordKey(ih metainfo.Infohash, a ledger.AuthorID) string {
 	return "/release/" + ih.String() + "/" + string(a)
 }
 

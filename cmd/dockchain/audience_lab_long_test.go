@@ -26,8 +26,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // An audienceLab has the nodes around the jobs of TestAudienceTable. All are processes on loopback.
@@ -59,7 +59,7 @@ func newMachine(t *testing.T) *machine {
 }
 
 func (m *machine) client() *api.Client {
-	c := api.NewSocketClient(node.SocketPath(filepath.Join(m.dir, "home")))
+	c := api.NewSocketClient(datadir.SocketPath(filepath.Join(m.dir, "home")))
 	m.t.Cleanup(func() { _ = c.Close() })
 	return c
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // socket returns the path of the node's API socket.
@@ -24,7 +26,7 @@ func (g *global) socket() string {
 	if g.useService {
 		return g.service.socket
 	}
-	return node.SocketPath(g.home)
+	return datadir.SocketPath(g.home)
 }
 
 // withNode calls do with a client of the running node, unless checkRevision refuses that node.
@@ -148,7 +150,7 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 			return err
 		}
 		err = g.offline(network, work, do)
-		if !errors.Is(err, node.ErrLocked) || time.Now().After(deadline) {
+		if !errors.Is(err, store.ErrLocked) || time.Now().After(deadline) {
 			return err
 		}
 		if !retry.Sleep(ctx, 50*time.Millisecond) {
@@ -169,7 +171,7 @@ func (g *global) newNode(ctx context.Context, cfg node.Config, log *slog.Logger)
 				return nil, errors.Join(err, n.Close())
 			}
 		}
-		if !errors.Is(err, node.ErrLocked) {
+		if !errors.Is(err, store.ErrLocked) {
 			return n, err
 		}
 		if g.isNodeRunning(ctx) {

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/api/revision"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // A revisionNode is a fake node that fails every request to change something.
@@ -32,7 +32,7 @@ func serveRevision(t *testing.T, has int) *revisionNode {
 		n.changes.Add(1)
 		w.WriteHeader(http.StatusBadRequest)
 	})
-	l, err := net.Listen("unix", node.SocketPath(n.home))
+	l, err := net.Listen("unix", datadir.SocketPath(n.home))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // createdAuthor is the JSON output of "author create".
@@ -50,9 +52,9 @@ func (o *workOptions) workBits() (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("--quota: %w", err)
 	}
-	bits, ok := node.Quota{}.WorkFor(bytes)
+	bits, ok := quota.Config{}.WorkFor(bytes)
 	if !ok {
-		return 0, fmt.Errorf("--quota %s: %w: at most %s", o.quota, errQuotaUnreachable, units.Bytes(node.Quota{}.WithDefaults().Max.Bytes))
+		return 0, fmt.Errorf("--quota %s: %w: at most %s", o.quota, errQuotaUnreachable, units.Bytes(quota.Config{}.WithDefaults().Max.Bytes))
 	}
 	return bits, nil
 }
@@ -139,7 +141,7 @@ func runAuthorCreate(ctx context.Context, g *global, network string, work workOp
 	return g.withDataOf(ctx, network, cfg.WorkBits, func(c *api.Client) error {
 		s, err := c.Status(ctx)
 		if err == nil && network != "" && network != s.Network {
-			err = fmt.Errorf("%w: %s belongs to the network %q, not %q", node.ErrOtherNetwork, s.Home, s.Network, network)
+			err = fmt.Errorf("%w: %s belongs to the network %q, not %q", datadir.ErrOtherNetwork, s.Home, s.Network, network)
 		}
 		if err != nil {
 			return fmt.Errorf("creating the author: %w", err)

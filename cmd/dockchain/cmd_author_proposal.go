@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 )
 
 // proposeFlag is the --propose flag, which writes a log entry to a file for several people to sign.
@@ -92,7 +93,7 @@ previous ones.`,
   dockchain author key bob2 --after bob`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			value, err := node.MakeHolder(args[0], after)
+			value, err := authorkeys.MakeHolder(args[0], after)
 			if err != nil {
 				return fmt.Errorf("creating keys: %w", err)
 			}
@@ -120,7 +121,7 @@ so far. Read the proposal before you sign it.`,
   dockchain author sign release.proposal --key bob.key`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			res, err := node.SignProposal(args[0], keys)
+			res, err := authorkeys.SignProposal(args[0], keys)
 			if err != nil {
 				return fmt.Errorf("signing %s: %w", args[0], err)
 			}
@@ -136,7 +137,7 @@ so far. Read the proposal before you sign it.`,
 	})
 }
 
-func signedView(s node.SignedProposal) view {
+func signedView(s authorkeys.SignedProposal) view {
 	v := view{value: s, names: []string{fmt.Sprint(s.Entry)}}
 	v.rows = [][]string{
 		{"author", orDash(s.Author)}, {"entry", fmt.Sprint(s.Entry)}, {"type", s.Type}, {"about", oneLine(s.What)},
@@ -158,7 +159,7 @@ func signedView(s node.SignedProposal) view {
 
 // nextSignature returns a message that tells the user what to do next with s, a log entry that several people must
 // sign: collect more signatures, or append it.
-func nextSignature(s node.SignedProposal) string {
+func nextSignature(s authorkeys.SignedProposal) string {
 	lacks := s.Must - len(s.Confirmed)
 	switch {
 	case s.Complete:
@@ -202,7 +203,7 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 	if g.homeErr != nil {
 		return g.homeErr
 	}
-	proposal, err := node.LoadProposal(name)
+	proposal, err := authorkeys.LoadProposal(name)
 	if err != nil {
 		return err
 	}
@@ -263,7 +264,7 @@ func (s *multisigFlags) enabled(cmd *cobra.Command) (bool, error) {
 func (s *multisigFlags) holders() ([]string, error) {
 	var lines []string
 	for _, name := range s.pubs {
-		line, err := node.LoadHolder(name)
+		line, err := authorkeys.LoadHolder(name)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", name, err)
 		}

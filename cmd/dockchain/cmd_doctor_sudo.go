@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // useSudoUser switches to the data and settings of the user who ran sudo, unless root's node or the service is the
@@ -22,7 +22,7 @@ func (g *global) useSudoUser(cmd *cobra.Command) error {
 		return nil
 	}
 	theirs := filepath.Join(u.HomeDir, ".local", "share", "dockchain")
-	if (g.useService || pathExists(g.home)) && !pathExists(node.SocketPath(theirs)) {
+	if (g.useService || pathExists(g.home)) && !pathExists(datadir.SocketPath(theirs)) {
 		return nil
 	}
 	env := g.env

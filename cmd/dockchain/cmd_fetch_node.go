@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/news"
 )
 
 // withNodeOrTemp calls do with a client of the running node. If no node is running, and wantTemp is set or the session
@@ -102,7 +103,7 @@ func (g *global) newTempNode(ctx context.Context, adjust func(*node.Config)) (*n
 		return nil, err
 	}
 	cfg := o.node
-	cfg.News = node.NewsConfig{From: "off"}
+	cfg.News = news.Config{From: "off"}
 	cfg.Registry, cfg.Mirror, cfg.API, cfg.Events, cfg.GroupSocket, cfg.WatchDocker = "", "", "", "", "", false
 	cfg.Serve, cfg.PublishPushes, cfg.Metrics = nil, nil, ""
 	cfg.EmptySetting = g.emptySetting(cfg)

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/people"
-	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // errBadProof means that a proof failed verification.
@@ -136,7 +136,7 @@ func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by authorl
 
 // classifyProofError wraps err in errBadProof, unless it has a more specific cause.
 func classifyProofError(err error) error {
-	if errors.Is(err, api.ErrNoProof) || errors.Is(err, policy.ErrMalformed) || errors.Is(err, archive.ErrOtherImage) {
+	if errors.Is(err, api.ErrNoProof) || errors.Is(err, policy.ErrMalformed) || errors.Is(err, trustpolicy.ErrOtherImage) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errBadProof, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
 // errNoAttachedProof means that a layout or archive contains no proof for its image.
@@ -91,7 +92,7 @@ func verifyAttached(ctx context.Context, g *global, by authorlog.Checking, sourc
 	return verifyImage(ctx, g, by, source, proofs...)
 }
 
-// classifyImageError wraps err in archive.ErrOtherImage if it indicates altered content. Errors for missing, unreadable or
+// classifyImageError wraps err in trustpolicy.ErrOtherImage if it indicates altered content. Errors for missing, unreadable or
 // incomplete images are returned unchanged.
 func classifyImageError(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
@@ -105,5 +106,5 @@ func classifyImageError(ctx context.Context, err error) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: %w", archive.ErrOtherImage, err)
+	return fmt.Errorf("%w: %w", trustpolicy.ErrOtherImage, err)
 }

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/internal/units"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 )
 
 type limitsOptions struct {
@@ -163,7 +163,7 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	for _, c := range s.Classes {
 		v.names = append(v.names, c.Name)
 		v.rows = append(v.rows, trafficRow(c))
-		if c.Name != node.GuestClass && (c.Name != "lan" || s.LimitLAN) {
+		if c.Name != bandwidth.Guests && (c.Name != "lan" || s.LimitLAN) {
 			all.UploadRate += c.UploadRate
 			all.DownloadRate += c.DownloadRate
 			all.Uploaded += c.Uploaded

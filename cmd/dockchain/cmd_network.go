@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 func newNetworkCommand(g *global) command {
@@ -81,7 +81,7 @@ func networksView(u *ui, all []listedNetwork, removedToo bool) view {
 		if !n.Private {
 			v.rows = append(v.rows, []string{n.Name, "anybody", "publish", "-", strconv.Itoa(n.Peers), "-"})
 		} else if n.State != "member" {
-			v.lines = append(v.lines, n.Name+": "+doctor.Membership(n.Network))
+			v.lines = append(v.lines, n.Name+": "+diagnosis.Membership(n.Network))
 		}
 		for _, m := range n.List {
 			if m.State != "removed" || removedToo {
@@ -115,7 +115,7 @@ func memberCells(u *ui, m api.NetworkMember) []string {
 func accessText(s api.Status) string {
 	switch {
 	case s.Private != nil:
-		return "private; " + doctor.Membership(*s.Private)
+		return "private; " + diagnosis.Membership(*s.Private)
 	case s.Network != publicNetwork && s.Network != "":
 		return "open: anybody who knows the network's name can join"
 	}

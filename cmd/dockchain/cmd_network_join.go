@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 func newNetworkCreateCommand(g *global) command {
@@ -113,7 +113,7 @@ func (g *global) printJoined(ctx context.Context, n api.Joined) error {
 	if !n.Met {
 		g.ui.note("No member has answered yet. A running node keeps trying; to see the status: %s", g.commandLine("network"))
 	} else if len(n.Listens) > 0 && n.State != "member" {
-		g.ui.note("%s", doctor.Membership(n.Network))
+		g.ui.note("%s", diagnosis.Membership(n.Network))
 	}
 	g.noteDefaultNetwork(ctx, n)
 	g.printRunHint(n)

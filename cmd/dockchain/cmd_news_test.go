@@ -7,8 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/forward"
+	"github.com/dockchains/dockchain/node/audit/news"
 )
 
 func TestNewsConfig(t *testing.T) {
@@ -16,11 +17,11 @@ func TestNewsConfig(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "c.toml")
 	phone := "[[news.endpoints]]\nname = \"phone\"\nurl = \"http://127.0.0.1:9/x\"\nformat = \"text\"\n"
-	for text, want := range map[string]node.NewsConfig{
+	for text, want := range map[string]news.Config{
 		"":                                 {},
 		`news = "off"`:                     {From: "off"},
 		"[news]\nfrom = \"local\"\n":       {From: "local"},
-		"[news]\nfrom = \"all\"\n" + phone: {From: "all", Endpoints: []node.JournalEndpoint{{Name: "phone", URL: "http://127.0.0.1:9/x", Format: "text"}}},
+		"[news]\nfrom = \"all\"\n" + phone: {From: "all", Endpoints: []forward.Endpoint{{Name: "phone", URL: "http://127.0.0.1:9/x", Format: "text"}}},
 	} {
 		writeFile(t, file, text)
 		g, o, err := resolved(t, nil, "--config", file, "--home", filepath.Join(dir, "home"))

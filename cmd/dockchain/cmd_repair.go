@@ -15,8 +15,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/healing"
 )
 
 // errMustStop means that a command needs the database for itself.
@@ -82,7 +84,7 @@ func (g *global) repairConfig() (node.Config, error) {
 
 func (g *global) explainRepairError(err error) error {
 	switch {
-	case errors.Is(err, node.ErrLocked):
+	case errors.Is(err, store.ErrLocked):
 		return fmt.Errorf("%w: %v", errMustStop, err)
 	case errors.Is(err, syscall.ENOSPC):
 		return &damage.Error{
@@ -127,7 +129,7 @@ func repairLines(r node.RepairReport, areDoubtsAccepted bool) (lines []string) {
 	return lines
 }
 
-func lossLines(heading string, all []node.RepairLine) []string {
+func lossLines(heading string, all []healing.Line) []string {
 	lines, count := []string{heading}, map[string]int{}
 	for _, l := range all {
 		switch count[l.Kind]++; {
@@ -156,7 +158,7 @@ func doubtLines(r node.RepairReport, areAccepted bool) []string {
 // refillResult is the JSON output of the restore command in a directory that has data.
 type refillResult struct {
 	restoreResult
-	Returned []node.RepairLine `json:"returned"`
+	Returned []healing.Line `json:"returned"`
 }
 
 // runRefill restores a backup into a data directory that is in use. If nothing returns, it fails with refusal,
@@ -176,7 +178,7 @@ func runRefill(ctx context.Context, g *global, o *restoreOptions, from io.Reader
 			return err
 		}
 	}
-	result := refillResult{restoreResult{Home: g.home, Asks: refusal == nil, Summary: summary}, []node.RepairLine{}}
+	result := refillResult{restoreResult{Home: g.home, Asks: refusal == nil, Summary: summary}, []healing.Line{}}
 	result.Returned = append(result.Returned, r.Returned...)
 	return errors.Join(g.ui.print(refillView(result, r)), err)
 }
@@ -202,7 +204,7 @@ func (g *global) refill(
 		before := r.Returned
 		r, s, err = node.Refill(cfg, archive, slog.New(slog.DiscardHandler))
 		isDone := !r.HasMore || len(r.Returned) == 0
-		isListed := func(l node.RepairLine) bool { return slices.Contains(before, l) }
+		isListed := func(l healing.Line) bool { return slices.Contains(before, l) }
 		r.Returned = append(before, slices.DeleteFunc(r.Returned, isListed)...)
 		if err != nil || isDone {
 			return r, s, g.explainRepairError(err)
@@ -233,7 +235,7 @@ func refillView(result refillResult, r node.RepairReport) view {
 	for _, l := range r.Returned {
 		v.lines = append(v.lines, "  "+l.Kind+": "+l.Names())
 	}
-	if logs := slices.DeleteFunc(r.Lost, func(l node.RepairLine) bool { return l.Note == "" }); len(logs) > 0 {
+	if logs := slices.DeleteFunc(r.Lost, func(l healing.Line) bool { return l.Note == "" }); len(logs) > 0 {
 		v.lines = append(v.lines, lossLines("These are still incomplete:", logs)...)
 	}
 	v.lines = append(v.lines, "All else is unchanged. To go back to the whole backup, restore it into an empty directory.")

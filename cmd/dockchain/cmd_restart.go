@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // errCannotRestart means that the running node has no control socket, so its flags are unknown.
@@ -193,7 +194,7 @@ func restartService(ctx context.Context, s configSources) error {
 
 // callProcess sends req to the process that runs the node of home. It returns a failure of that process as an error.
 func callProcess(ctx context.Context, home string, req nodectl.Request) (nodectl.Response, error) {
-	res, err := nodectl.Call(ctx, nodectl.Path(node.SocketPath(home)), req)
+	res, err := nodectl.Call(ctx, nodectl.Path(datadir.SocketPath(home)), req)
 	if f := res.Failure; f != nil {
 		err = &nodeExitError{message: f.Message, hint: f.Hint, code: f.Code}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 func newRestoreCommand(g *global) command {
@@ -84,11 +85,11 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	if node.WasRepaired(g.home) {
 		return runRefill(cmd.Context(), g, o, from, nil)
 	}
-	if err := node.MayRestore(g.home); err != nil {
-		if errors.Is(err, node.ErrHasData) && hasRecords(g.home) && !o.nobodyElse {
+	if err := datadir.MayRestore(g.home); err != nil {
+		if errors.Is(err, datadir.ErrHasData) && hasRecords(g.home) && !o.nobodyElse {
 			return runRefill(cmd.Context(), g, o, from, err)
 		}
-		if errors.Is(err, node.ErrHasData) {
+		if errors.Is(err, datadir.ErrHasData) {
 			g.warnBeforeMove(g.contentsOfHome(cmd.Context()))
 		}
 		return fmt.Errorf("restoring a backup: %w", err)
@@ -135,7 +136,7 @@ func restoreBackup(ctx context.Context, from io.Reader, passphrase, home string,
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	return node.Restore(ctx, archive, home, nobodyElse, slog.New(slog.DiscardHandler))
+	return datadir.Restore(ctx, archive, home, nobodyElse, slog.New(slog.DiscardHandler))
 }
 
 // installConfig moves the restored config.toml to the user's default configuration path, unless a file exists there.

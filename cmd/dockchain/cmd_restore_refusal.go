@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/internal/filesys"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 )
 
@@ -52,7 +52,7 @@ func (g *global) contentsOfHome(ctx context.Context) (own homeContents) {
 		own.hasImages = s.Images > 0 || s.StoredImages > 0
 		return errors.Join(err, statusErr)
 	}
-	if err := g.offline("", 0, read); errors.Is(err, node.ErrLocked) {
+	if err := g.offline("", 0, read); errors.Is(err, store.ErrLocked) {
 		_ = g.withData(ctx, read) // the result only adds to an error message
 	}
 	return own

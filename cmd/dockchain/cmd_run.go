@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/trust/claims"
 )
 
 type runOptions struct {
@@ -236,7 +237,7 @@ func (v findPeersValue) Type() string   { return "bool" }
 
 // checkNamesValue is the pflag.Value of --check-names, which controls whether the node verifies the domains and
 // accounts that authors claim to own. If the flag is unset, it does so only in the public network.
-type checkNamesValue struct{ c *node.NamesConfig }
+type checkNamesValue struct{ c *claims.Config }
 
 func (v checkNamesValue) Set(s string) (err error) {
 	v.c.Check, err = strconv.ParseBool(s)

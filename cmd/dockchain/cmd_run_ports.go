@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/serve/ports"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // maxPortRaces limits how often a node chooses its ports again, because one that starts at the same time took them.
@@ -144,7 +145,7 @@ func (e *busyPortError) Unwrap() error { return e.error }
 
 // withBusyPorts returns err as a busyPortError if a port was in use.
 func withBusyPorts(err error, cfg node.Config) error {
-	if !errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, node.ErrLocked) {
+	if !errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, store.ErrLocked) {
 		return err
 	}
 	busy := &busyPortError{error: err}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node/transport/engine"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 type setupOptions struct {
@@ -24,7 +25,7 @@ type setupOptions struct {
 }
 
 func newSetupCommand(g *global) command {
-	o := &setupOptions{Options: setup.Options{Registry: "127.0.0.1:5000", Mirror: "127.0.0.1:5005", Hosts: setup.DefaultHosts()}}
+	o := &setupOptions{Options: setup.Options{Registry: "127.0.0.1:5000", Mirror: "127.0.0.1:5005", Hosts: hoststoml.PublicRegistries()}}
 	cmd := &cobra.Command{
 		Use:   "setup docker|containerd|podman|buildkit",
 		Short: "Configure docker, podman and others to use the node",

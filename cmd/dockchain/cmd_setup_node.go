@@ -15,9 +15,9 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/cmd/internal/probe"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/revision"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // nodeStatusTimeout limits the status request with which setup learns the node's addresses.
@@ -140,7 +140,7 @@ func (g *global) withSetupNode(ctx context.Context, do func(*api.Client) error) 
 	if err != nil {
 		return err
 	}
-	c := api.NewSocketClient(node.SocketPath(filepath.Join(u.HomeDir, ".local", "share", "dockchain")))
+	c := api.NewSocketClient(datadir.SocketPath(filepath.Join(u.HomeDir, ".local", "share", "dockchain")))
 	defer c.Close()
 	return do(c)
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/forward"
 )
 
 // journalConfig is the table [journal] of the configuration file.
@@ -32,11 +32,11 @@ type journalEndpointConfig struct {
 }
 
 // endpoints converts the configured endpoints for the node, reading their token and CA files.
-func (c journalConfig) endpoints() ([]node.JournalEndpoint, error) {
-	var out []node.JournalEndpoint
+func (c journalConfig) endpoints() ([]forward.Endpoint, error) {
+	var out []forward.Endpoint
 	var errs []error
 	for _, e := range c.Endpoints {
-		endpoint := node.JournalEndpoint{
+		endpoint := forward.Endpoint{
 			Name: e.Name, URL: e.URL, Format: e.Format, FromStart: e.FromStart, Disabled: e.Disabled, Headers: e.Headers,
 			Timeout: e.Timeout.Duration, Backoff: e.Backoff.Duration, Threshold: e.Threshold,
 		}

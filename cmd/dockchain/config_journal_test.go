@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/forward"
 )
 
 func TestJournalEndpointsConfig(t *testing.T) {
@@ -38,7 +38,7 @@ disabled = true
 	if err := o.configure(g); err != nil {
 		t.Fatal(err)
 	}
-	want := []node.JournalEndpoint{
+	want := []forward.Endpoint{
 		{Name: "siem", URL: "https://siem.example/hook", Token: "secret", Headers: map[string][]string{"X-A": {"1", "2"}}, FromStart: true, Timeout: 3 * time.Second},
 		{Name: "logs", URL: "http://127.0.0.1:4318", Format: "otlp", Disabled: true},
 	}

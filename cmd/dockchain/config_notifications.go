@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/serve/notify"
 )
 
 // notificationsConfig is the table [notifications] of the configuration file.
@@ -47,15 +47,15 @@ type endpointsConfig struct {
 	} `toml:"ignore" example:"{ actions = [\"pull\"] }" about:"events to skip, by actions and media_types"`
 }
 
-// config converts the table to a node.NotifyConfig, reading the endpoints' token and CA files.
-func (c notificationsConfig) config() (node.NotifyConfig, error) {
-	out := node.NotifyConfig{
+// config converts the table to a notify.Config, reading the endpoints' token and CA files.
+func (c notificationsConfig) config() (notify.Config, error) {
+	out := notify.Config{
 		IDs: c.IDs, IDAge: c.IDAge.Duration, Repositories: c.Repositories, Days: c.Days, Tags: c.Tags, Actors: c.Actors,
 		Windows: c.Clients, Quarantine: c.Quarantine, Outbox: c.Outbox, DeadLetters: c.DeadLetters,
 	}
 	var errs []error
 	for _, e := range c.Endpoints {
-		endpoint := node.NotifyEndpoint{
+		endpoint := notify.Endpoint{
 			Name: e.Name, URL: e.URL, Disabled: e.Disabled, Headers: e.Headers, Version: e.Version,
 			Timeout: e.Timeout.Duration, Threshold: e.Threshold, Backoff: e.Backoff.Duration,
 			Attempts: e.Attempts, MaxAge: e.MaxAge.Duration, References: e.IncludeReferences,

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/serve/notify"
 )
 
 func TestNotificationsConfig(t *testing.T) {
@@ -46,9 +46,9 @@ disabled = true
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := node.NotifyConfig{
+	want := notify.Config{
 		IDs: 7, IDAge: time.Hour, Windows: 9,
-		Endpoints: []node.NotifyEndpoint{{
+		Endpoints: []notify.Endpoint{{
 			Name: "ci", URL: "https://ci.example/hook", Token: "secret", Headers: map[string][]string{"X-A": {"1", "2"}}, Version: "v1",
 			Timeout: 3 * time.Second, Threshold: 4, Backoff: 50 * time.Millisecond,
 			IgnoredActions: []string{"pull"}, IgnoredMediaTypes: []string{"a/b"},

@@ -25,6 +25,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
@@ -59,7 +60,7 @@ func TestFileEncodings(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := certificateOf(t)
 	signer := filepath.Join(dir, "signer")
-	if _, err := node.MakeHolder(signer, ""); err != nil {
+	if _, err := authorkeys.MakeHolder(signer, ""); err != nil {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(dir, "cert"), cert)
@@ -72,9 +73,9 @@ func TestFileEncodings(t *testing.T) {
 	}{
 		{"configuration", "# für uns\nupload_limit = \"5MB\"\n\n[storage]\nquota = \"50GB\"\n", configurationIn(t)},
 		{"witness policy", "# für uns\nquorum none\n", func(f string) (any, error) { return loadPolicy(nil, f) }},
-		{"NAME.pub of a signer", textOf(t, signer+".pub"), func(f string) (any, error) { return node.LoadHolder(f) }},
+		{"NAME.pub of a signer", textOf(t, signer+".pub"), func(f string) (any, error) { return authorkeys.LoadHolder(f) }},
 		{"NAME.key of a signer", textOf(t, signer+".next.key"), keyIn(t)},
-		{"proposal", proposalOf(t), func(f string) (any, error) { return node.LoadProposal(f) }},
+		{"proposal", proposalOf(t), func(f string) (any, error) { return authorkeys.LoadProposal(f) }},
 		{"proof", textOf(t, "../../ledger/testdata/golden/proved.json"), proofIn},
 		{"predicate", "{\n  \"builder\": \"Büro\"\n}\n", func(f string) (any, error) {
 			req, err := attestOptions{file: f}.request(nil, "me/app:1")
@@ -144,7 +145,7 @@ func keyIn(t *testing.T) func(string) (any, error) {
 		if err := os.Rename(file, filepath.Join(dir, "old.next.key")); err != nil {
 			return nil, err
 		}
-		made, err := node.MakeHolder(filepath.Join(dir, "new"), filepath.Join(dir, "old"))
+		made, err := authorkeys.MakeHolder(filepath.Join(dir, "new"), filepath.Join(dir, "old"))
 		return made.Key, err
 	}
 }

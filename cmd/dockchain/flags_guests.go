@@ -7,12 +7,12 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/internal/typed"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/guests"
 )
 
 // addGuestFlags registers the --guests flags, which configure a public registry for people without a node.
-func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
+func addGuestFlags(cmd *cobra.Command, c *guests.Config) {
 	f := cmd.Flags()
 	f.StringVar(&c.Name, "guests", "", "`host`: name at which everybody can pull your releases and see their pages, such as images.example.org")
 	f.StringArrayVar(&c.Show, "guests-show", nil, "`repository`: images of others on this disk that guests get too, such as 'bob/*'; repeatable")

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 )
 
@@ -21,7 +22,7 @@ type quotaFlag struct {
 	usage string
 }
 
-func quotaFlags(q *node.Quota) []quotaFlag {
+func quotaFlags(q *quota.Config) []quotaFlag {
 	return []quotaFlag{
 		{"limit-peer-entries", rateValue{&q.PeerEntries}, "`RATE:BURST`: log entries from one peer"},
 		{"limit-peer-bytes", rateValue{&q.PeerBytes}, "`RATE:BURST`: log bytes from one peer"},
@@ -48,7 +49,7 @@ func addQuotaFlags(cmd *cobra.Command, c *node.Config) {
 	for _, l := range quotaFlags(q) {
 		f.Var(l.value, l.flag, l.usage)
 	}
-	q.Total = node.QuotaTotal{} // help has its default by now, and the node must see whether the user sets it
+	q.Total = quota.Total{} // help has its default by now, and the node must see whether the user sets it
 	f.Var((*positiveSize)(&c.LogBudget), "log-budget",
 		"`size`: disk space for strangers' logs and their index (default 256MB in new data directories)")
 	f.BoolVar(&c.FullIndex, "full-index", false, "keep all logs up to --limit-total, and answer other nodes' searches")
@@ -122,12 +123,12 @@ func splitPair(s, form string) (first, second string, err error) {
 }
 
 // rateValue is a RATE:BURST flag such as 2:1000, with the rate per second.
-type rateValue struct{ *node.QuotaRate }
+type rateValue struct{ *quota.Rate }
 
 func (v rateValue) Type() string { return "rate" }
 
 func (v rateValue) String() string {
-	if v.QuotaRate == nil {
+	if v.Rate == nil {
 		return ""
 	}
 	perSecond := strconv.FormatFloat(v.PerSecond, 'g', -1, 64)
@@ -153,7 +154,7 @@ func (v rateValue) Set(s string) error {
 	if perSecond <= 0 || n < 1 {
 		return fmt.Errorf("%w: %q: both numbers must be more than 0", errBadLimit, s)
 	}
-	*v.QuotaRate = node.QuotaRate{PerSecond: perSecond, Burst: n}
+	*v.Rate = quota.Rate{PerSecond: perSecond, Burst: n}
 	return nil
 }
 
@@ -265,7 +266,7 @@ func (v *durationOrNever) Set(s string) error {
 func newQuotasTopic() *cobra.Command {
 	flags := newRunFlagSet()
 	limits := helpSection{title: "Limits"}
-	for _, l := range quotaFlags(&node.Quota{}) {
+	for _, l := range quotaFlags(&quota.Config{}) {
 		limits.rows = append(limits.rows, flagRow(flags.Lookup(l.flag)))
 	}
 	limits.rows = append(limits.rows, flagRow(flags.Lookup("log-budget")), flagRow(flags.Lookup("full-index")))

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/ledger/quota"
 )
 
 func TestLimitsAreResolved(t *testing.T) {
@@ -24,9 +24,9 @@ limit_unused = "1h30m"
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := node.Quota{
-		WorkBits: 22, Total: node.QuotaTotal{Authors: 1000, Bytes: 64 << 20}, PeerBytes: node.QuotaRate{PerSecond: 1 << 10, Burst: 1 << 20},
-		Base: node.QuotaRoom{Entries: 7, Bytes: 1000}, AuthorEntries: node.QuotaRate{PerSecond: 0.5, Burst: 10}, Unused: 90 * time.Minute,
+	want := quota.Config{
+		WorkBits: 22, Total: quota.Total{Authors: 1000, Bytes: 64 << 20}, PeerBytes: quota.Rate{PerSecond: 1 << 10, Burst: 1 << 20},
+		Base: quota.Room{Entries: 7, Bytes: 1000}, AuthorEntries: quota.Rate{PerSecond: 0.5, Burst: 10}, Unused: 90 * time.Minute,
 	}.Limits()
 	for i, got := range o.node.Quota.Limits() {
 		if got != want[i] {
@@ -58,7 +58,7 @@ func TestTotalIsZeroUnlessSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := o.node.Quota.Total; (got != node.QuotaTotal{}) != c.set {
+		if got := o.node.Quota.Total; (got != quota.Total{}) != c.set {
 			t.Errorf("%+v: the total is %v", c, got)
 		}
 	}
@@ -94,7 +94,7 @@ func FuzzLimit(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		var r, again node.QuotaRate
+		var r, again quota.Rate
 		if (rateValue{&r}).Set(s) == nil {
 			if err := (rateValue{&again}).Set(rateValue{&r}.String()); err != nil || r != again {
 				t.Errorf("%q is %+v, written %s, read %+v (%v)", s, r, rateValue{&r}, again, err)

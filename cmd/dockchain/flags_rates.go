@@ -11,6 +11,8 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/traffic/bandwidth"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // addRateFlags registers the flags of "dockchain run" that limit the bandwidth used for peers.
@@ -52,7 +54,7 @@ func formatRate(n int64) string {
 
 // parseClassRate parses the bandwidth limits of a class of peers, written CLASS=UPLOAD:DOWNLOAD, such as
 // "client=1MB:2MB". A single rate, as in "lan=0", applies to both directions.
-func parseClassRate(s string) (class string, r node.Rates, err error) {
+func parseClassRate(s string) (class string, r swarmdefs.Rates, err error) {
 	class, rates, ok := typed.Pair(s)
 	class = strings.ToLower(class)
 	if !ok || !slices.Contains(classNames(), class) {
@@ -69,14 +71,14 @@ func parseClassRate(s string) (class string, r node.Rates, err error) {
 	return class, r, err
 }
 
-func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
+func classNames() []string { return append(node.ClassNames(), bandwidth.Guests) }
 
 // classRates is a repeatable CLASS=UP[:DOWN] flag. It sets the upload and download limits for one class of peers, such
 // as those on the LAN.
 type classRates struct {
-	limits    *node.Limits          // receives the bandwidth limits parsed from --class-limit; may be nil
-	guests    *int64                // receives the limit, in bytes/s, on uploads to people who run no node
-	overrides map[string]node.Rates // if limits is nil, receives the bandwidth limits by peer class, such as "lan"
+	limits    *swarmdefs.Limits          // receives the bandwidth limits parsed from --class-limit; may be nil
+	guests    *int64                     // receives the limit, in bytes/s, on uploads to people who run no node
+	overrides map[string]swarmdefs.Rates // if limits is nil, receives the bandwidth limits by peer class, such as "lan"
 }
 
 func (v *classRates) Type() string   { return "class" }
@@ -87,7 +89,7 @@ func (v *classRates) Set(s string) error {
 	if err != nil {
 		return err
 	}
-	if v.limits != nil && class == node.GuestClass {
+	if v.limits != nil && class == bandwidth.Guests {
 		*v.guests = r.Upload
 		return nil
 	}
@@ -96,7 +98,7 @@ func (v *classRates) Set(s string) error {
 		return nil
 	}
 	if v.overrides == nil {
-		v.overrides = map[string]node.Rates{}
+		v.overrides = map[string]swarmdefs.Rates{}
 	}
 	v.overrides[class] = r
 	return nil
@@ -156,7 +158,7 @@ func (c limitsConfig) apply(n *node.Config) error {
 	return errors.Join(errs...)
 }
 
-func (c windowConfig) window() (node.BandwidthWindow, error) {
+func (c windowConfig) window() (bandwidth.Window, error) {
 	w, err := node.ParseWindow(c.From, c.To, c.Days)
 	if err != nil {
 		return w, err

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func TestRatesAreResolved(t *testing.T) {
@@ -47,8 +48,8 @@ pause = true
 	if err := o.node.Validate(); err != nil && !strings.Contains(err.Error(), "home") {
 		t.Error(err)
 	}
-	want := node.Limits{Rates: node.Rates{Upload: 5_000_000, Download: 2_000_000}, LimitLAN: true}
-	want.Classes[3] = node.Rates{Upload: 64 << 10, Download: 64 << 10} // a flag goes before the file
+	want := swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 5_000_000, Download: 2_000_000}, LimitLAN: true}
+	want.Classes[3] = swarmdefs.Rates{Upload: 64 << 10, Download: 64 << 10} // a flag goes before the file
 	if diff := cmp.Diff(want, o.node.Bandwidth.Limits); diff != "" {
 		t.Errorf("limits (-want +got):\n%s", diff)
 	}
@@ -130,7 +131,7 @@ func TestLimitsRequest(t *testing.T) {
 	up, limited := int64(5_000_000), true
 	for line, want := range map[string]api.LimitsRequest{
 		"--upload 5MB --lan limited":         {LimitsChange: api.LimitsChange{Upload: &up, LimitLAN: &limited}},
-		"--class lan=0 --class node=1MB:2MB": {LimitsChange: api.LimitsChange{Classes: map[string]node.Rates{"lan": {}, "node": {Upload: 1_000_000, Download: 2_000_000}}}},
+		"--class lan=0 --class node=1MB:2MB": {LimitsChange: api.LimitsChange{Classes: map[string]swarmdefs.Rates{"lan": {}, "node": {Upload: 1_000_000, Download: 2_000_000}}}},
 		"--pause":                            {Pause: true},
 		"--pause=30m":                        {Pause: true, For: 1800e9},
 		"--resume --reset":                   {Resume: true, Reset: true},

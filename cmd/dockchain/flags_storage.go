@@ -11,8 +11,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/internal/units"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // storageConfig is the table [storage] of the configuration file. Sizes are numbers, or strings such as "10GB".
@@ -86,7 +86,7 @@ func storageKey(key string) string {
 	return key
 }
 
-func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
+func addStorageFlags(cmd *cobra.Command, s *retention.StorageConfig) {
 	f := cmd.Flags()
 	f.Var((*spaceLimit)(&s.Quota), "storage-quota", "`size`: maximum disk space for images, such as 50GB (default no limit)")
 	f.Var((*keepFree)(s), "keep-free",
@@ -140,8 +140,8 @@ func (v *spaceLimit) Set(s string) error {
 }
 
 // keepFree is the value of --keep-free: a size, or a percentage of the disk. It stores 0 as -1, because 0 in
-// node.Storage selects the default.
-type keepFree node.Storage
+// retention.StorageConfig selects the default.
+type keepFree retention.StorageConfig
 
 func (v *keepFree) Type() string { return "size" }
 

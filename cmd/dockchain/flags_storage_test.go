@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
 
 // Storage settings are read from flags, the environment and the configuration file.
@@ -29,14 +29,14 @@ lend = 1000
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := node.Storage{
+	want := retention.StorageConfig{
 		Quota: 50_000_000_000, KeepFree: -1, Every: -1, Grace: 2 * time.Hour, Untagged: true, Settle: 5 * time.Second, KeepSeeders: 4, CheckEvery: time.Minute, Lend: 20 << 30,
 	}
 	if d := cmp.Diff(want, o.node.Storage); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}
 	_, o, err = resolved(t, nil)
-	if err != nil || o.node.Storage != (node.Storage{}) {
+	if err != nil || o.node.Storage != (retention.StorageConfig{}) {
 		t.Errorf("by default: %+v (%v)", o.node.Storage, err)
 	}
 	for _, args := range [][]string{

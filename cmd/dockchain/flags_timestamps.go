@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/timestamps"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // addDateFlags registers the flags that configure timestamping of the log and the journal.
-func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
+func addDateFlags(cmd *cobra.Command, c *timestamps.Config) {
 	f := cmd.Flags()
 	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; "+
 		"it proves that your entries were made not later than some time; repeatable")
@@ -47,7 +47,7 @@ func (c datesConfig) settings(text func(*string) []string) []setting {
 // addTimestamps adds a status row for each failing timestamp service, or for every service if all is true.
 func addTimestamps(add func(name, value string), s api.Status, now time.Time, all bool) {
 	for _, service := range s.Timestamps {
-		if text, isBad := doctor.OfTimestamps(service, now); isBad || all {
+		if text, isBad := diagnosis.OfTimestamps(service, now); isBad || all {
 			add("dates", text)
 		}
 	}

@@ -17,10 +17,11 @@ import (
 
 	_ "github.com/dockchains/dockchain/cmd/dockchain/internal/start" // delays the first GC
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 func main() {
@@ -97,14 +98,14 @@ func exitCode(err error) int {
 		return 2
 	case is(errPartial), is(errAtRisk), is(errUnwitnessedJournal), is(errOnlyLogs):
 		return 3
-	case is(errBadProof), is(archive.ErrOtherImage), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum),
+	case is(errBadProof), is(trustpolicy.ErrOtherImage), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum),
 		is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
 		return 12
 	case is(archive.ErrTooFew), is(backup.ErrDamaged), is(errDifferent):
 		return 12
 	case is(setup.ErrNothing):
 		return 10
-	case is(errUnknownAuthor), is(errStopService), is(setup.ErrNotAllowed), is(backup.ErrPassphrase), is(node.ErrHasData):
+	case is(errUnknownAuthor), is(errStopService), is(setup.ErrNotAllowed), is(backup.ErrPassphrase), is(datadir.ErrHasData):
 		return 4
 	}
 	if code, _, known := api.Advice(err); known {

@@ -20,9 +20,12 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
-	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -30,13 +33,13 @@ func TestExitCodes(t *testing.T) {
 	t.Parallel()
 	for want, errs := range map[int][]error{
 		0:   {nil},
-		1:   {errors.New("x"), api.ErrDamaged, api.ErrNoEngine, api.ErrNoSpace, api.ErrStorageQuota, api.ErrBroken, node.ErrLocked, node.ErrNewerData, syscall.EADDRINUSE},
+		1:   {errors.New("x"), api.ErrDamaged, api.ErrNoEngine, api.ErrNoSpace, api.ErrStorageQuota, api.ErrBroken, store.ErrLocked, store.ErrVersion, syscall.EADDRINUSE},
 		2:   {&usageError{err: errors.New("x")}, api.ErrBadRequest, metainfo.ErrUnknownHash, api.ErrBadLimit},
 		3:   {fmt.Errorf("%w: %w", errPartial, api.ErrNotFound)},
 		4:   {api.ErrNotYours, api.ErrAliasTaken, api.ErrUnauthorized, api.ErrRefused, api.ErrOverQuota, api.ErrPaused, errServiceNeedsRoot, errDataDirOwner, fs.ErrPermission, syscall.EACCES},
 		10:  {api.ErrNotFound, api.ErrNotGiven, api.ErrTimeout, api.ErrNoAlias, fs.ErrNotExist},
 		11:  {api.ErrNotRunning, api.ErrOffline},
-		12:  {api.ErrRejected, &api.RejectedError{}, errBadProof, archive.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum},
+		12:  {api.ErrRejected, &api.RejectedError{}, errBadProof, trustpolicy.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum},
 		130: {errInterrupted},
 	} {
 		for _, err := range errs {
@@ -89,7 +92,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 			}
 		}
 	}
-	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, node.ErrLocked, node.ErrNewerData, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, archive.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, node.ErrHasData, node.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, node.ErrProposed, node.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
+	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, store.ErrLocked, store.ErrVersion, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, trustpolicy.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, datadir.ErrHasData, datadir.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, authorkeys.ErrProposed, ledger.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
 		if hint(err) == "" {
 			t.Errorf("%v has no hint", err)
 		}

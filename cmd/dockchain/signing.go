@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/serve/guests"
 	"github.com/dockchains/dockchain/p2p/peeraddr"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -134,7 +135,7 @@ func (g *global) ensureNode(ctx context.Context) error {
 		}
 		if g.ciKey != "" {
 			*cfg = withFreePorts(*cfg)
-			cfg.BitTorrent, cfg.Invitation, cfg.Guests = "", "", node.GuestsConfig{}
+			cfg.BitTorrent, cfg.Invitation, cfg.Guests = "", "", guests.Config{}
 			if g.mayOmitLog() {
 				cfg.PublishOnly = &keeper.PublishOnly{MaxLog: keeper.ShortLog}
 			}

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // Commands use the system service if the user has no data directory and names none.
@@ -91,7 +91,7 @@ func TestSystemdNotify(t *testing.T) {
 		if got := told(); got != "READY=1" {
 			t.Errorf("told %q first", got)
 		}
-		c := api.NewSocketClient(node.SocketPath(home))
+		c := api.NewSocketClient(datadir.SocketPath(home))
 		if _, err := c.Version(t.Context()); err != nil {
 			t.Errorf("told that it runs, and it does not answer: %v", err)
 		}
@@ -146,7 +146,7 @@ func TestBesideTheService(t *testing.T) {
 		defer close(served)
 		_ = execute(ctx, []string{"run"}, newUI(t.Output(), t.Output()), loopbackEnv(theirs)) // it is asked below
 	}()
-	s := systemService{socket: node.SocketPath(theirs), home: theirs}
+	s := systemService{socket: datadir.SocketPath(theirs), home: theirs}
 	for !s.running(t.Context()) {
 		select {
 		case <-served:

@@ -11,6 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // notifySocketEnv is the variable in which systemd passes the readiness socket to Type=notify services. See
@@ -53,7 +55,7 @@ func (e permanentError) Unwrap() error { return e.error }
 // disk.
 func isPermanent(err error) bool {
 	return slices.ContainsFunc([]error{
-		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, policy.ErrMalformed, api.ErrSiteSecret,
+		store.ErrVersion, datadir.ErrOtherNetwork, node.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, policy.ErrMalformed, api.ErrSiteSecret,
 		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, api.ErrBadTrustFile, fs.ErrPermission, fs.ErrNotExist,
 		sentinel.ErrGateway,
 	}, func(lasting error) bool { return errors.Is(err, lasting) })

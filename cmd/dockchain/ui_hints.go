@@ -8,14 +8,20 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/internal/typed"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/gpg"
 	"github.com/dockchains/dockchain/node/early/mounts"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/trust/archive"
+	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // hint returns the suggested next step for err, or "" if there is none.
@@ -68,7 +74,7 @@ func hint(err error) string {
 	if errors.As(err, &ended) {
 		return ended.hint
 	}
-	var newer *node.NewerDataError
+	var newer *store.VersionError
 	if errors.As(err, &newer) && newer.Copy != "" {
 		return fmt.Sprintf("run the newer program that wrote it, "+
 			"or go back to the copy of the data from before the update: mv %[1]s %[1]s-newer && mv %[2]s %[1]s; "+
@@ -160,11 +166,11 @@ func hints() []errorHint {
 		{archive.ErrNotCounted, "remove digest-algo and textmode from gpg.conf, or use a valid key; the file is saved, and the same command signs it"},
 		{archive.ErrNotOne, "unpack it, and load its images one by one"},
 		{archive.ErrSigned, "save it to another file, or remove the signatures if nobody needs them"},
-		{archive.ErrNoSignature, "create one with gpg --detach-sign FILE, which writes FILE.sig"},
+		{openpgp.ErrNoSignature, "create one with gpg --detach-sign FILE, which writes FILE.sig"},
 		{errReadmeTooLarge, "shorten it, and link to the rest; pictures are left out anyway. Nothing was signed"},
 		{errPredicateTooLarge, "refer to the file by its digest with --by-digest"},
 		{api.ErrNoProof, "use the complete output of dockchain ledger prove TARGET; send it as an attachment, not in the text of a mail"},
-		{archive.ErrOtherImage, "do not use this image. If the proof has no manifests, or is of another tag, " +
+		{trustpolicy.ErrOtherImage, "do not use this image. If the proof has no manifests, or is of another tag, " +
 			"ask for a new one: dockchain ledger prove TARGET --signatures"},
 		{errNoAttachedProof, "name the file with the proof first: dockchain ledger verify FILE IMAGE; oras cp -r copies proofs together with an image"},
 		{errBadProof, "do not rely on it; anyone who runs a node can create a new one with dockchain ledger prove TARGET"},
@@ -176,15 +182,15 @@ func hints() []errorHint {
 		{api.ErrBadJournalProof, "use the complete output of dockchain journal prove"},
 		{errNoQuorum, "check that its witnesses can be reached (dockchain witness policy), and try again; " +
 			"until they have seen it, others may be shown a different log"},
-		{node.ErrBadKey, "--key takes the NAME.key of dockchain author key, --key-of the NAME.pub"},
-		{node.ErrProposed, "have the others run dockchain author sign FILE, then run dockchain ledger append FILE"},
+		{ledger.ErrBadKey, "--key takes the NAME.key of dockchain author key, --key-of the NAME.pub"},
+		{authorkeys.ErrProposed, "have the others run dockchain author sign FILE, then run dockchain ledger append FILE"},
 		{httpapi.ErrBadCertificate, "give --registry-cert the certificate with its chain, and --registry-key its key, both PEM"},
 		{httpapi.ErrBadUsers, "each line is NAME:HASH; htpasswd -B users NAME writes one"},
-		{node.ErrOtherNetwork, "leave out --network, or choose another directory with --home DIR"},
-		{node.ErrNewerData, "run the newer program that wrote it, or restore an older copy of the directory; nothing was changed"},
-		{node.ErrHasData, "move it away (mv DIR DIR-old) if nothing uses it, or restore to another directory with --home DIR. " +
+		{datadir.ErrOtherNetwork, "leave out --network, or choose another directory with --home DIR"},
+		{store.ErrVersion, "run the newer program that wrote it, or restore an older copy of the directory; nothing was changed"},
+		{datadir.ErrHasData, "move it away (mv DIR DIR-old) if nothing uses it, or restore to another directory with --home DIR. " +
 			"If its database is damaged, run dockchain repair first. The backup of a further network needs --network NAME"},
-		{node.ErrHalfRestored, "dockchain restore FILE removes the incomplete data and starts again"},
+		{datadir.ErrHalfRestored, "dockchain restore FILE removes the incomplete data and starts again"},
 		{backup.ErrPassphrase, "check capital letters; without the right passphrase, nobody can open the file. Nothing was changed"},
 		{backup.ErrDamaged, "use another copy of the file, or an older backup; nothing was changed"},
 		{backup.ErrNoBackup, "use an unchanged file of dockchain backup; nothing was changed"},
@@ -197,7 +203,7 @@ func hints() []errorHint {
 			"A second node needs --home DIR"},
 		{errStopService, "stop it with sudo systemctl stop dockchain; for another node, use --home DIR"},
 		{errUserNodeStopped, "start yours with dockchain run, or move its data directory away to use the service's node"},
-		{node.ErrLocked, "a node runs there already, or a command: dockchain status shows it. A second node needs --home DIR. " +
+		{store.ErrLocked, "a node runs there already, or a command: dockchain status shows it. A second node needs --home DIR. " +
 			"To change a setting, use dockchain config set, then dockchain restart"},
 		{errChecksFailed, "the lines marked fail say why, and suggest a fix"},
 		{errBadImages, "dockchain verify docker-daemon:IMAGE lists the reasons; replace the image with docker pull or dockchain fetch --load"},

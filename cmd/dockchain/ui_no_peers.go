@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
 // noPeersHint returns messages saying that the node has no peers, and how to connect to some. It returns nil if the
@@ -18,7 +18,7 @@ func noPeersHint(u *ui, s api.Status) []string {
 		return nil
 	}
 	if s.Private != nil && s.Private.State != "member" && s.Private.State != "waiting" {
-		return []string{"no peers: " + doctor.Membership(*s.Private)}
+		return []string{"no peers: " + diagnosis.Membership(*s.Private)}
 	}
 	return []string{
 		"no peers: the node started " + u.elapsedAgo(s.Started) + " and has not found any yet",

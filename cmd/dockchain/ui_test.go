@@ -19,10 +19,11 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -71,11 +72,11 @@ func goldenViews(u *ui) map[string]view {
 	withStatement := released
 	withStatement.Statement = json.RawMessage(`{"_type":"https://in-toto.io/Statement/v1"}`)
 	limits := api.LimitsStatus{
-		Rates: node.Rates{Upload: 5_000_000}, UploadRate: 1_500_000, DownloadRate: 10,
+		Rates: swarmdefs.Rates{Upload: 5_000_000}, UploadRate: 1_500_000, DownloadRate: 10,
 		Classes: []api.LimitsClass{
 			{Name: "lan", UploadRate: 1_000_000, Uploaded: 2_000_000_000, Connections: 2},
 			{Name: "node", UploadRate: 500_000, DownloadRate: 10, Uploaded: 1000, Downloaded: 2000, Connections: 7},
-			{Name: "client", Rates: node.Rates{Upload: 100_000, Download: 1 << 20}},
+			{Name: "client", Rates: swarmdefs.Rates{Upload: 100_000, Download: 1 << 20}},
 			{Name: "relay"},
 		},
 		Paused: true, PausedBy: "schedule", PausedUntil: created.Add(time.Hour), Changed: true, Window: "mon-fri 11:00-13:00", Next: created.Add(time.Hour),
@@ -87,7 +88,7 @@ func goldenViews(u *ui) map[string]view {
 		Added: created, Follows: "alice/debian" + hostile, Whole: true, Holders: &two, Counted: created}
 	kept := backup.Summary{
 		About: backup.About{Format: 1, Program: "v1.0.0" + hostile, Made: created, Network: "public", Author: author, Data: 1, Images: true},
-		Total: backup.Total{Contents: backup.Contents{Logs: 3, Entries: 40, Names: 1, Pins: 2, Records: 400}, Files: 12, Bytes: 124_000_000},
+		Total: backup.Total{Contents: store.Contents{Logs: 3, Entries: 40, Names: 1, Pins: 2, Records: 400}, Files: 12, Bytes: 124_000_000},
 	}
 	return map[string]view{
 		"backup":  backupView(backupResult{"/mnt/dockchain.age", 124_500_000, kept}),

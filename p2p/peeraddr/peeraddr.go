@@ -9,7 +9,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// ErrInvalid means that an address is malformed. It is p2p.ErrBadAddress.
+// ErrInvalid means that an address is malformed. It is ErrInvalid.
 var ErrInvalid = errors.New("bad peer address")
 
 // Check returns an error unless [Parse] or [ParseWithoutID] accepts addr.

@@ -10,6 +10,9 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // maxPerPeer limits the inbound streams of one dockchain peer. An IP address, which a whole site may share, may use
@@ -131,7 +134,7 @@ var errUnknownTorrent = errors.New("unknown torrent")
 // handlePreamble reads the header that names a stream's torrent, loads that torrent, and returns v wrapped for the
 // torrent library. from is the peer's ID. magic and err are the result of reading the header's first bytes.
 func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err error) (net.Conn, error) {
-	var ih Infohash
+	var ih metainfo.Infohash
 	var reader bool
 	if err != nil {
 		err = fmt.Errorf("reading preamble: %w", eofIsUnexpected(err))
@@ -139,7 +142,7 @@ func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err er
 		ih, reader, err = readPreamble(io.MultiReader(bytes.NewReader(magic), v))
 	}
 	if err != nil {
-		s.reportPeer(v, from, Event{Kind: failureKind(err)})
+		s.reportPeer(v, from, swarmdefs.Event{Kind: failureKind(err)})
 		return nil, err
 	}
 	if s.banned(ih, from) {
@@ -156,17 +159,17 @@ func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err er
 }
 
 // failureKind classifies a read error as Timeout or Garbage.
-func failureKind(err error) Kind {
+func failureKind(err error) swarmdefs.Kind {
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
-		return Timeout
+		return swarmdefs.Timeout
 	}
-	return Garbage
+	return swarmdefs.Garbage
 }
 
 // guard wraps the input from a dockchain peer in a frameGuard that reports protocol violations and activity.
 func (s *Swarm) guard(r io.Reader, c net.Conn, addr peerAddr) *frameGuard {
 	return newFrameGuard(r, addr.ih,
-		func(k Kind) { s.reportPeer(c, addr.peer, Event{Kind: k, Infohash: addr.ih}) },
+		func(k swarmdefs.Kind) { s.reportPeer(c, addr.peer, swarmdefs.Event{Kind: k, Infohash: addr.ih}) },
 		func() {
 			if f := s.fetchOf(addr.ih); f != nil {
 				f.peers.markActive(addr.peer)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // errNoResponse means that the tracker or DHT is unreachable, as opposed to rejecting one torrent.
@@ -32,7 +33,7 @@ type announceQueue struct {
 	wake chan struct{}
 
 	mu           sync.Mutex
-	tasks        map[Infohash]*announceTask
+	tasks        map[metainfo.Infohash]*announceTask
 	lastResponse time.Time
 	backoff      time.Duration // pause of the whole queue; 0 while the target responds
 	until        time.Time
@@ -50,11 +51,11 @@ type announceTask struct {
 }
 
 func newAnnounceQueue() *announceQueue {
-	return &announceQueue{wake: make(chan struct{}, 1), tasks: map[Infohash]*announceTask{}}
+	return &announceQueue{wake: make(chan struct{}, 1), tasks: map[metainfo.Infohash]*announceTask{}}
 }
 
 // add schedules a torrent for immediate announcement, unless it is already queued.
-func (t *announceQueue) add(ih Infohash) {
+func (t *announceQueue) add(ih metainfo.Infohash) {
 	t.mu.Lock()
 	if one := t.tasks[ih]; one == nil {
 		t.tasks[ih] = &announceTask{}
@@ -73,7 +74,7 @@ func (t *announceQueue) notify() {
 }
 
 // remove stops announcing a torrent and, if it was announced, schedules a "stopped" announcement.
-func (t *announceQueue) remove(ih Infohash) {
+func (t *announceQueue) remove(ih metainfo.Infohash) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	one := t.tasks[ih]
@@ -90,7 +91,7 @@ func (t *announceQueue) remove(ih Infohash) {
 
 // prefer gives a torrent's announcements priority over those of well-seeded torrents if scarce is true, meaning that
 // too few nodes have it.
-func (t *announceQueue) prefer(ih Infohash, scarce bool) {
+func (t *announceQueue) prefer(ih metainfo.Infohash, scarce bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if one := t.tasks[ih]; one != nil {
@@ -100,7 +101,7 @@ func (t *announceQueue) prefer(ih Infohash, scarce bool) {
 
 // expedite moves an announced torrent to the front of the queue. It returns false if the torrent is unknown or not yet
 // announced.
-func (t *announceQueue) expedite(ih Infohash) bool {
+func (t *announceQueue) expedite(ih metainfo.Infohash) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	one := t.tasks[ih]
@@ -137,7 +138,7 @@ func isRare(peers int) bool { return peers < 3 }
 
 // next returns the most urgent torrent that is due for announcement. removed is true if it needs a "stopped"
 // announcement. If no torrent is due, wait is positive and says when to call next again.
-func (t *announceQueue) next(now time.Time) (ih Infohash, removed bool, wait time.Duration) {
+func (t *announceQueue) next(now time.Time) (ih metainfo.Infohash, removed bool, wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if pause := t.until.Sub(now); pause > 0 {
@@ -169,7 +170,7 @@ type announceResult struct {
 
 // done records the result of announcing a torrent, and reschedules the torrent or deletes it from the queue. removed
 // is true if the announcement was "stopped".
-func (t *announceQueue) done(ih Infohash, removed bool, a announceResult, err error, now time.Time) {
+func (t *announceQueue) done(ih metainfo.Infohash, removed bool, a announceResult, err error, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	one := t.tasks[ih]
@@ -202,7 +203,7 @@ func (t *announceQueue) done(ih Infohash, removed bool, a announceResult, err er
 
 // run calls announce for each due torrent, with limited concurrency, until ctx is done. The callback's argument
 // removed is true if it must announce "stopped".
-func (t *announceQueue) run(ctx context.Context, concurrency int, announce func(ctx context.Context, ih Infohash, removed bool) (announceResult, error)) error {
+func (t *announceQueue) run(ctx context.Context, concurrency int, announce func(ctx context.Context, ih metainfo.Infohash, removed bool) (announceResult, error)) error {
 	slots := make(chan struct{}, concurrency)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -232,7 +233,7 @@ func (t *announceQueue) run(ctx context.Context, concurrency int, announce func(
 }
 
 // isAnnounced reports whether a torrent was announced successfully.
-func (t *announceQueue) isAnnounced(ih Infohash) bool {
+func (t *announceQueue) isAnnounced(ih metainfo.Infohash) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	one := t.tasks[ih]
@@ -240,16 +241,16 @@ func (t *announceQueue) isAnnounced(ih Infohash) bool {
 }
 
 // announced returns the announced torrents, largest swarm first.
-func (t *announceQueue) announced() []Infohash {
+func (t *announceQueue) announced() []metainfo.Infohash {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var out []Infohash
+	var out []metainfo.Infohash
 	for ih, one := range t.tasks {
 		if one.announced {
 			out = append(out, ih)
 		}
 	}
-	slices.SortFunc(out, func(a, b Infohash) int { return t.tasks[b].peers - t.tasks[a].peers })
+	slices.SortFunc(out, func(a, b metainfo.Infohash) int { return t.tasks[b].peers - t.tasks[a].peers })
 	return out
 }
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 func TestAnnounceQueue(t *testing.T) {
@@ -20,21 +22,21 @@ func TestAnnounceQueue(t *testing.T) {
 		return ih[0]
 	}
 	for i := byte(1); i <= 4; i++ {
-		turns.add(Infohash{i})
+		turns.add(metainfo.Infohash{i})
 	}
-	turns.prefer(Infohash{3}, true)
+	turns.prefer(metainfo.Infohash{3}, true)
 	if got := next(); got != 3 {
 		t.Errorf("%d is told before what too few have", got)
 	}
-	turns.done(Infohash{3}, false, announceResult{interval: time.Hour}, nil, now)
+	turns.done(metainfo.Infohash{3}, false, announceResult{interval: time.Hour}, nil, now)
 	for _, peers := range []int{9, 0, 7} {
-		turns.done(Infohash{next()}, false, announceResult{interval: time.Hour, peers: peers}, nil, now)
+		turns.done(metainfo.Infohash{next()}, false, announceResult{interval: time.Hour, peers: peers}, nil, now)
 	}
 	if got := next(); got != 0 {
 		t.Errorf("%d is told again at once", got)
 	}
 	now = now.Add(2 * time.Hour)
-	turns.add(Infohash{5})
+	turns.add(metainfo.Infohash{5})
 	var order []int
 	for range 5 {
 		ih, _, _ := turns.next(now)
@@ -55,11 +57,11 @@ func TestAnnounceQueueBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		turns := newAnnounceQueue()
 		for i := range 1000 {
-			turns.add(Infohash{byte(i), byte(i >> 8)})
+			turns.add(metainfo.Infohash{byte(i), byte(i >> 8)})
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		began, tries, told := time.Now(), 0, 0
-		err := turns.run(ctx, 1, func(context.Context, Infohash, bool) (announceResult, error) {
+		err := turns.run(ctx, 1, func(context.Context, metainfo.Infohash, bool) (announceResult, error) {
 			if time.Since(began) < time.Hour {
 				tries++
 				return announceResult{}, errNoResponse
@@ -79,7 +81,7 @@ func TestAnnounceQueueBacksOff(t *testing.T) {
 func TestAnnounceQueueRemove(t *testing.T) {
 	t.Parallel()
 	turns, now := newAnnounceQueue(), time.Now()
-	ih := Infohash{1}
+	ih := metainfo.Infohash{1}
 	turns.add(ih)
 	turns.remove(ih)
 	if len(turns.tasks) != 0 {

@@ -17,6 +17,7 @@ import (
 	trackerhttp "github.com/anacrolix/torrent/tracker/http"
 
 	"github.com/dockchains/dockchain/internal/sockets"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 const (
@@ -45,7 +46,7 @@ func newAnnouncers(s *Swarm) []*announcer {
 }
 
 func (h *announcer) run(ctx context.Context) error {
-	return h.announceQueue.run(ctx, announceConcurrency, func(ctx context.Context, ih Infohash, gone bool) (announceResult, error) {
+	return h.announceQueue.run(ctx, announceConcurrency, func(ctx context.Context, ih metainfo.Infohash, gone bool) (announceResult, error) {
 		event := tracker.None
 		if gone {
 			event = tracker.Stopped
@@ -68,7 +69,7 @@ func (h *announcer) run(ctx context.Context) error {
 }
 
 // announce announces this node as a seeder of a torrent.
-func (h *announcer) announce(ctx context.Context, ih Infohash, event tracker.AnnounceEvent) (tracker.AnnounceResponse, error) {
+func (h *announcer) announce(ctx context.Context, ih metainfo.Infohash, event tracker.AnnounceEvent) (tracker.AnnounceResponse, error) {
 	res, err := h.s.announceToTracker(ctx, h.url, false, tracker.AnnounceRequest{Event: event, InfoHash: [20]byte(ih), NumWant: trackerPeers})
 	if err != nil && isUnreachable(err) {
 		err = fmt.Errorf("%w: %w", errNoResponse, err)
@@ -115,7 +116,7 @@ func (s *Swarm) announceStopped() {
 }
 
 // dialLeechers connects to possible downloaders of a seeded torrent, because they cannot dial a seeder behind NAT.
-func (s *Swarm) dialLeechers(ih Infohash, who []netip.AddrPort) {
+func (s *Swarm) dialLeechers(ih metainfo.Infohash, who []netip.AddrPort) {
 	if len(who) == 0 || !s.load(ih) {
 		return
 	}

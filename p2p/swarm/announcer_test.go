@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/anacrolix/torrent/bencode"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // A ledger of what a tracker was told: the last event of each torrent.
@@ -42,7 +44,7 @@ func TestTrackersHearOfAll(t *testing.T) {
 	const images = 40
 	t.Run("while it runs", func(t *testing.T) { // and is closed at the end
 		alice := newTown(t).node("alice", ordinary, func(c *Config) { c.Trackers, c.MaxOpen = []string{srv.URL + "/announce"}, 2 })
-		var last Infohash
+		var last metainfo.Infohash
 		for i := range images {
 			al := newAlbum(t, uint64(2000+10*i))
 			if err := alice.Seed(t.Context(), al.info, al.files); err != nil {

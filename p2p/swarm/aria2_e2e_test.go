@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // aria2c, a standard client, downloads the image directory from a magnet link.
@@ -38,7 +40,7 @@ func TestOrdinaryClient(t *testing.T) {
 			return path
 		},
 		"magnet link": func(string) string {
-			return Magnet{Infohash: al.ih, Name: "me/app:1.0", Peers: []string{alice.Addr()}}.String()
+			return metainfo.Magnet{Infohash: al.ih, Name: "me/app:1.0", Peers: []string{alice.Addr()}}.String()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -105,7 +107,7 @@ func TestFetchFromOrdinaryClient(t *testing.T) {
 	})
 	port := awaitPort(t, said)
 	bob := newTown(t).node("bob")
-	job := Job{
+	job := swarmdefs.Job{
 		Infohash: al.ih, Name: al.name, Addrs: []string{"127.0.0.1:" + port},
 		Partial: filepath.Join(t.TempDir(), "partial"),
 	}

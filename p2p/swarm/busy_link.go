@@ -4,6 +4,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // On a thin link, a block waits for many seconds behind other streams, and the multiplexer hides a frame until it is
@@ -89,7 +91,7 @@ func (w *wireConn) isDuplicate(r requestKey) bool {
 }
 
 // wiresOf returns the streams of a torrent, to all dockchain peers.
-func (s *Swarm) wiresOf(ih Infohash) []*wireConn {
+func (s *Swarm) wiresOf(ih metainfo.Infohash) []*wireConn {
 	return s.wires.filter(func(a peerAddr) bool { return a.ih == ih })
 }
 

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/anacrolix/torrent"
-	"github.com/anacrolix/torrent/metainfo"
+	torrentmeta "github.com/anacrolix/torrent/metainfo"
 	pp "github.com/anacrolix/torrent/peer_protocol"
 	"github.com/anacrolix/torrent/storage"
 	"golang.org/x/time/rate"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // stealGrace is how long a request stays with one peer before it may be reassigned. Shorter values cause duplicate
@@ -63,7 +65,7 @@ type noStorage struct{}
 
 var errNoStorage = errors.New("torrent was added without storage")
 
-func (noStorage) OpenTorrent(context.Context, *metainfo.Info, metainfo.Hash) (storage.TorrentImpl, error) {
+func (noStorage) OpenTorrent(context.Context, *torrentmeta.Info, torrentmeta.Hash) (storage.TorrentImpl, error) {
 	return storage.TorrentImpl{}, errNoStorage
 }
 
@@ -72,7 +74,7 @@ func (noStorage) OpenTorrent(context.Context, *metainfo.Info, metainfo.Hash) (st
 func (s *Swarm) callbacks() torrent.Callbacks {
 	find := func(pc *torrent.PeerConn) *fetch {
 		if t := pc.Torrent(); t != nil {
-			return s.fetchOf(Infohash(t.InfoHash()))
+			return s.fetchOf(metainfo.Infohash(t.InfoHash()))
 		}
 		return nil
 	}
@@ -97,7 +99,7 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 			case m.Keepalive:
 				return
 			case m.Type == pp.Request && s.cfg.Uploading != nil: // those of nodes do not get here
-				s.cfg.Uploading("", Infohash(pc.Torrent().InfoHash()))
+				s.cfg.Uploading("", metainfo.Infohash(pc.Torrent().InfoHash()))
 				return
 			case m.Type == pp.Bitfield, m.Type == pp.HaveAll:
 				in = s.clientConns.newest(pc.RemoteAddr.String())
@@ -130,7 +132,7 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 		},
 		ReceivedUsefulData: []func(torrent.ReceivedUsefulDataEvent){func(e torrent.ReceivedUsefulDataEvent) {
 			if t := e.Peer.Torrent(); t != nil {
-				if f := s.fetchOf(Infohash(t.InfoHash())); f != nil {
+				if f := s.fetchOf(metainfo.Infohash(t.InfoHash())); f != nil {
 					f.received(e.Peer, e.Message)
 				}
 			}

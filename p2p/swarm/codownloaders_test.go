@@ -19,6 +19,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/dockchains/dockchain/internal/sockets"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A stranger is a BitTorrent client that knows nothing of ours: anacrolix's library as
@@ -80,7 +81,7 @@ func newStranger(t testing.TB, bl blob, limit int, change ...func(*torrent.Clien
 }
 
 // plainHerd has nodes, which know each other, fetch from a stranger at once.
-func (tn *town) plainHerd(bl blob, st stranger, n, limit int, change func(i int, job *Job)) (took time.Duration, wasted int64) {
+func (tn *town) plainHerd(bl blob, st stranger, n, limit int, change func(i int, job *swarmdefs.Job)) (took time.Duration, wasted int64) {
 	t := tn.t
 	t.Helper()
 	nodes := make([]*resident, n)

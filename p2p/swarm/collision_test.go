@@ -7,6 +7,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"testing"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // The first 320 bytes of the two files of https://shattered.io, whose SHA-1 is the
@@ -40,8 +42,8 @@ func TestCollidingPieces(t *testing.T) {
 	mallory, alice, bob := tn.node("mallory"), tn.node("alice"), tn.node("bob")
 	mallory.shelf.put(right.info, wrong.source())
 	job := right.job(t, "mallory")
-	if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, ErrNoPeers) || bob.seen.count("mallory", BadPiece) != 1 {
-		t.Fatalf("got %v, and mallory was blamed %d times", err, bob.seen.count("mallory", BadPiece))
+	if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, swarmdefs.ErrNoPeers) || bob.seen.count("mallory", swarmdefs.BadPiece) != 1 {
+		t.Fatalf("got %v, and mallory was blamed %d times", err, bob.seen.count("mallory", swarmdefs.BadPiece))
 	}
 
 	alice.shelf.put(right.info, right.source())

@@ -8,7 +8,9 @@ import (
 
 	pp "github.com/anacrolix/torrent/peer_protocol"
 
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // Delta downloads. For an update, the caller copies the reusable data into the partial download and lists the rest in
@@ -32,7 +34,7 @@ const (
 // gaps tracks the byte ranges that must still be downloaded into a file.
 type gaps struct {
 	mu      sync.Mutex
-	missing []Extent
+	missing []swarmdefs.Extent
 	refetch map[int]bool                   // pieces to fetch in full, ignoring local data
 	sent    map[blockSender][]blockRequest // the ranges that peers sent for reassembled blocks
 	used    map[int][]fragment             // the fragments in each unverified piece
@@ -42,7 +44,7 @@ type gaps struct {
 
 func newGaps(size int64) *gaps {
 	return &gaps{
-		missing: []Extent{{To: size}},
+		missing: []swarmdefs.Extent{{To: size}},
 		refetch: map[int]bool{},
 		sent:    map[blockSender][]blockRequest{},
 		used:    map[int][]fragment{},
@@ -57,7 +59,7 @@ type blockSender struct {
 
 // setMissing sets the ranges that a prefilled download lacks. It marks their pieces as missing, so that they are not
 // hashed until complete.
-func (p *partialStorage) setMissing(missing []Extent) {
+func (p *partialStorage) setMissing(missing []swarmdefs.Extent) {
 	if len(missing) == 0 {
 		return
 	}
@@ -73,7 +75,7 @@ func (p *partialStorage) setMissing(missing []Extent) {
 }
 
 // hasArrived reports whether an earlier fetch has completed a piece. It hashes the piece only if gap holds data.
-func (p *partialStorage) hasArrived(piece int, gap Extent) bool {
+func (p *partialStorage) hasArrived(piece int, gap swarmdefs.Extent) bool {
 	sample := make([]byte, min(gap.To-gap.From, 4<<10))
 	if _, err := p.f.ReadAt(sample, gap.From); err != nil || slices.Max(sample) == 0 {
 		return false
@@ -84,28 +86,28 @@ func (p *partialStorage) hasArrived(piece int, gap Extent) bool {
 }
 
 // without returns all, less the bytes of cut.
-func without(all []Extent, cut Extent) (rest []Extent) {
+func without(all []swarmdefs.Extent, cut swarmdefs.Extent) (rest []swarmdefs.Extent) {
 	for _, e := range all {
 		if e.From < cut.From {
-			rest = append(rest, Extent{From: e.From, To: min(e.To, cut.From)})
+			rest = append(rest, swarmdefs.Extent{From: e.From, To: min(e.To, cut.From)})
 		}
 		if e.To > cut.To {
-			rest = append(rest, Extent{From: max(e.From, cut.To), To: e.To})
+			rest = append(rest, swarmdefs.Extent{From: max(e.From, cut.To), To: e.To})
 		}
 	}
 	return rest
 }
 
 // within returns the missing ranges, clipped to [off, off+n).
-func (g *gaps) within(off, n int64) (all []Extent) {
-	at, _ := slices.BinarySearchFunc(g.missing, off, func(e Extent, off int64) int {
+func (g *gaps) within(off, n int64) (all []swarmdefs.Extent) {
+	at, _ := slices.BinarySearchFunc(g.missing, off, func(e swarmdefs.Extent, off int64) int {
 		if e.To <= off {
 			return -1
 		}
 		return 1
 	})
 	for ; at < len(g.missing) && g.missing[at].From < off+n; at++ {
-		all = append(all, Extent{From: max(g.missing[at].From, off), To: min(g.missing[at].To, off+n)})
+		all = append(all, swarmdefs.Extent{From: max(g.missing[at].From, off), To: min(g.missing[at].To, off+n)})
 	}
 	return all
 }
@@ -126,10 +128,10 @@ func (g *gaps) missingRanges(a blockRequest, off int64, fragments []fragment) (p
 	all := g.within(off, int64(a.n))
 	for _, f := range used {
 		from := off + int64(f.begin-a.begin)
-		all = without(all, Extent{From: from, To: from + int64(len(f.data))})
+		all = without(all, swarmdefs.Extent{From: from, To: from + int64(len(f.data))})
 	}
 	if len(all) == 0 {
-		all = []Extent{{From: off, To: off + 1}}
+		all = []swarmdefs.Extent{{From: off, To: off + 1}}
 	}
 	for gap := int64(minGap); ; gap *= 2 {
 		joined := all[:1:1]
@@ -181,7 +183,7 @@ func (g *gaps) takeSent(from blockSender) []blockRequest {
 }
 
 // gapsOf returns the missing byte ranges and the storage of the torrent's running download. Both are nil without one.
-func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partialStorage) {
+func (s *Swarm) gapsOf(ih metainfo.Infohash) (*gaps, *partialStorage) {
 	f := s.fetchOf(ih)
 	if f == nil {
 		return nil, nil

@@ -5,11 +5,13 @@ import (
 	"os"
 	"testing"
 	"testing/iotest"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // some is a blob of which most is here: all but a few bytes of each piece, but for one piece
 // that is missing and one that is here.
-func (b blob) some(t testing.TB, job *Job) (missing int64) {
+func (b blob) some(t testing.TB, job *swarmdefs.Job) (missing int64) {
 	t.Helper()
 	const piece = 256 << 10
 	have := append([]byte(nil), b.data...)
@@ -17,11 +19,11 @@ func (b blob) some(t testing.TB, job *Job) (missing int64) {
 		end := min(off+piece, int64(len(b.data)))
 		switch off / piece {
 		case 3:
-			job.Missing = append(job.Missing, Extent{From: off, To: end})
+			job.Missing = append(job.Missing, swarmdefs.Extent{From: off, To: end})
 		case 5:
 		default:
 			for at := off + 100; at+3000 < end; at += 50_000 {
-				job.Missing = append(job.Missing, Extent{From: at, To: at + 3000})
+				job.Missing = append(job.Missing, swarmdefs.Extent{From: at, To: at + 3000})
 			}
 		}
 	}
@@ -69,7 +71,7 @@ func TestMissingPacked(t *testing.T) {
 	have := append([]byte(nil), bl.data...)
 	missing := int64(0)
 	for off := int64(0); off < 8<<20; off += 256 << 10 {
-		for _, e := range []Extent{{From: off, To: off + 100_000}, {From: off + 150_000, To: off + 200_000}} {
+		for _, e := range []swarmdefs.Extent{{From: off, To: off + 100_000}, {From: off + 150_000, To: off + 200_000}} {
 			job.Missing = append(job.Missing, e)
 			clear(have[e.From:e.To])
 			missing += e.To - e.From
@@ -83,8 +85,8 @@ func TestMissingPacked(t *testing.T) {
 		t.Fatal(err)
 	}
 	bl.check(t, job.Partial)
-	if res.FromPeers["alice"] != missing || res.Saved == 0 || bob.seen.count("alice", BadPiece) != 0 {
-		t.Errorf("%d of %d missing bytes came, compressing saved %d, alice is blamed %d times", res.FromPeers["alice"], missing, res.Saved, bob.seen.count("alice", BadPiece))
+	if res.FromPeers["alice"] != missing || res.Saved == 0 || bob.seen.count("alice", swarmdefs.BadPiece) != 0 {
+		t.Errorf("%d of %d missing bytes came, compressing saved %d, alice is blamed %d times", res.FromPeers["alice"], missing, res.Saved, bob.seen.count("alice", swarmdefs.BadPiece))
 	}
 }
 
@@ -113,7 +115,7 @@ func TestMissingBesideDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	bl.check(t, job.Partial)
-	if n := bob.seen.count("alice", BadPiece); n != 0 {
+	if n := bob.seen.count("alice", swarmdefs.BadPiece); n != 0 {
 		t.Errorf("alice is blamed %d times", n)
 	}
 }
@@ -138,11 +140,11 @@ func TestMissingFromLiar(t *testing.T) {
 		t.Fatal(err)
 	}
 	bl.check(t, job.Partial)
-	if n := bob.seen.count("alice", BadPiece); n != 0 {
+	if n := bob.seen.count("alice", swarmdefs.BadPiece); n != 0 {
 		t.Errorf("alice is blamed %d times", n)
 	}
-	if liar.requests.Load() > 0 && bob.seen.count("mallory", BadPiece) != 1 {
-		t.Errorf("mallory is blamed %d times", bob.seen.count("mallory", BadPiece))
+	if liar.requests.Load() > 0 && bob.seen.count("mallory", swarmdefs.BadPiece) != 1 {
+		t.Errorf("mallory is blamed %d times", bob.seen.count("mallory", swarmdefs.BadPiece))
 	}
 }
 

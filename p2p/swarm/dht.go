@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/sockets"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 const (
@@ -98,7 +99,7 @@ func (m *mainline) maintain(ctx context.Context) error {
 
 // run periodically announces all seeded torrents, whether loaded or not.
 func (m *mainline) run(ctx context.Context) error {
-	return m.announceQueue.run(ctx, mainlineConcurrency, func(ctx context.Context, ih Infohash, gone bool) (announceResult, error) {
+	return m.announceQueue.run(ctx, mainlineConcurrency, func(ctx context.Context, ih metainfo.Infohash, gone bool) (announceResult, error) {
 		if gone || m.port() == 0 { // removed, or no listener to announce
 			return announceResult{interval: announceInterval}, nil
 		}
@@ -136,7 +137,7 @@ func (s *Swarm) AskMainline(ctx context.Context, key [20]byte, port uint16, hear
 }
 
 // lookup calls heard for each peer that the DHT lists for ih and, unless port is 0, announces this node.
-func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func(netip.AddrPort)) error {
+func (m *mainline) lookup(ctx context.Context, ih metainfo.Infohash, port int, heard func(netip.AddrPort)) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
 	var opts []dht.AnnounceOpt
@@ -168,7 +169,7 @@ func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func
 }
 
 // begin starts a DHT traversal. It returns when ctx is done even if the DHT library is blocked resolving router names.
-func (m *mainline) begin(ctx context.Context, ih Infohash, opts []dht.AnnounceOpt) (*dht.Announce, error) {
+func (m *mainline) begin(ctx context.Context, ih metainfo.Infohash, opts []dht.AnnounceOpt) (*dht.Announce, error) {
 	type begun struct {
 		a   *dht.Announce
 		err error
@@ -203,7 +204,7 @@ func (m *mainline) search(ctx context.Context, f *fetch) {
 	}
 }
 
-func (s *Swarm) isSeeded(ih Infohash) bool {
+func (s *Swarm) isSeeded(ih metainfo.Infohash) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, ok := s.seeds[ih]

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/anacrolix/dht/v2/krpc"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func onMainline(bootstrap ...string) func(*Config) {
@@ -29,7 +31,7 @@ func TestMainlineDHT(t *testing.T) {
 	if err := alice.Seed(t.Context(), al.info, al.files); err != nil {
 		t.Fatal(err)
 	}
-	job := Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
+	job := swarmdefs.Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +123,7 @@ func TestTrackers(t *testing.T) {
 	}
 	url := trackerFor(t, al.ih, alice.Addr())
 	bob := tn.node("bob", ordinary, func(c *Config) { c.Trackers = []string{url} })
-	job := Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
+	job := swarmdefs.Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@
 //
 // SHA-1 piece hashes protect image torrents and transfers to standard BitTorrent clients. Dockchain nodes verify a
 // layer's pieces, in any order, against the hash states, which verifies the digest once all pieces pass. The caller
-// must not expose content unless [Result].Digest matches its name. A layer's SHA-1 hashes are not checked on download;
+// must not expose content unless [swarmdefs.Result].Digest matches its name. A layer's SHA-1 hashes are not checked on download;
 // if they are wrong, standard clients cannot download the torrent.
 //
 // # Peers
@@ -56,7 +56,7 @@
 //
 // # Limits
 //
-// In each direction, traffic passes through a global token bucket and one per [Class] of peers ([Limits]). Waiting
+// In each direction, traffic passes through a global token bucket and one per [swarmdefs.Class] of peers ([swarmdefs.Limits]). Waiting
 // connections are served in turn and get equal shares. Short messages overtake blocks, up to an eighth of the rate.
 // Changes apply immediately. LAN traffic is exempt from the global rates unless Limits.LimitLAN is set. An idle bucket
 // saves up only 20 ms, so a rate holds to a few per cent over any second. Without limits, a message costs a few atomic

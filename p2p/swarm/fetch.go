@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 // A fetch is the state of a running Job.
 type fetch struct {
 	s     *Swarm
-	job   Job
+	job   swarmdefs.Job
 	t     *torrent.Torrent
 	blame *blame
 	peers *peerSet
@@ -58,13 +59,13 @@ type fetch struct {
 // syscall.ENOSPC or one of this package's errors, except that ErrWrongContent removes it.
 //
 // A fetched layer stays loaded and is served from the file, even after a rename, until it is idle or Unseed is called.
-func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
+func (s *Swarm) Fetch(ctx context.Context, job swarmdefs.Job) (swarmdefs.Result, error) {
 	if err := validateJob(job); err != nil {
-		return Result{}, err
+		return swarmdefs.Result{}, err
 	}
 	f, err := s.beginFetch(job)
 	if err != nil {
-		return Result{}, fmt.Errorf("fetching %s: %w", job.Infohash, err)
+		return swarmdefs.Result{}, fmt.Errorf("fetching %s: %w", job.Infohash, err)
 	}
 	res, err := f.run(ctx)
 	f.peers.reportUnresponsive(time.Now())
@@ -78,10 +79,10 @@ func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
 }
 
 // beginFetch adds the torrent without storage, so that no data is requested before the info dict is checked.
-func (s *Swarm) beginFetch(job Job) (*fetch, error) {
+func (s *Swarm) beginFetch(job swarmdefs.Job) (*fetch, error) {
 	if job.Info != nil {
-		if InfohashOf(job.Info) != job.Infohash {
-			return nil, fmt.Errorf("%w: it has infohash %s", ErrBadInfo, InfohashOf(job.Info))
+		if metainfo.InfohashOf(job.Info) != job.Infohash {
+			return nil, fmt.Errorf("%w: it has infohash %s", metainfo.ErrBadInfo, metainfo.InfohashOf(job.Info))
 		}
 		if _, err := checkJobInfo(job, job.Info); err != nil {
 			return nil, err
@@ -133,7 +134,7 @@ func (s *Swarm) endFetch(f *fetch, ok bool) {
 	e.lastUsed = time.Now()
 }
 
-func newFetch(s *Swarm, job Job) *fetch {
+func newFetch(s *Swarm, job swarmdefs.Job) *fetch {
 	f := &fetch{
 		s:             s,
 		job:           job,
@@ -152,7 +153,7 @@ func newFetch(s *Swarm, job Job) *fetch {
 	f.activeWebSeeds.Store(int32(len(f.webSeeds())))
 	f.peers = newPeerSet(f)
 	f.blame.onVerified = func(peer string, n int64) {
-		s.cfg.Observe(peer, Event{Kind: Verified, Infohash: job.Infohash, Bytes: n})
+		s.cfg.Observe(peer, swarmdefs.Event{Kind: swarmdefs.Verified, Infohash: job.Infohash, Bytes: n})
 		f.peers.markUseful(peer)
 		s.trusted.account(peer).addVerified(n)
 		s.trust(peer)
@@ -165,7 +166,7 @@ func newFetch(s *Swarm, job Job) *fetch {
 		}
 		s.ban(peer)
 		f.reportError(peer, metainfo.ErrWrongPiece)
-		s.cfg.Observe(peer, Event{Kind: BadPiece, Infohash: job.Infohash})
+		s.cfg.Observe(peer, swarmdefs.Event{Kind: swarmdefs.BadPiece, Infohash: job.Infohash})
 		f.peers.expel(peer)
 	}
 	f.blame.onPending = func(peer string, n int64) { s.trusted.account(peer).addUnverified(n) }
@@ -185,30 +186,30 @@ func (f *fetch) fail(err error) {
 func (f *fetch) cannotWrite(err error) { f.fail(fmt.Errorf("writing download: %w", err)) }
 
 // checkJobInfo verifies that an info dict matches the job and returns its layout.
-func checkJobInfo(j Job, info []byte) (*metainfo.Layout, error) {
+func checkJobInfo(j swarmdefs.Job, info []byte) (*metainfo.Layout, error) {
 	l, err := metainfo.Parse(info)
 	if err != nil {
 		return nil, err
 	}
 	if l.Name != j.Name {
-		return nil, fmt.Errorf("%w: its name is %.140q", ErrBadInfo, l.Name)
+		return nil, fmt.Errorf("%w: its name is %.140q", metainfo.ErrBadInfo, l.Name)
 	}
 	if j.Size > 0 && l.Size != j.Size {
-		return nil, fmt.Errorf("%w: its size is %d instead of %d", ErrBadInfo, l.Size, j.Size)
+		return nil, fmt.Errorf("%w: its size is %d instead of %d", metainfo.ErrBadInfo, l.Size, j.Size)
 	}
 	if _, layer := metainfo.AlgorithmOf(j.Name); layer && len(l.Files[0].Path) > 0 {
-		return nil, fmt.Errorf("%w: it is not a single file", ErrBadInfo)
+		return nil, fmt.Errorf("%w: it is not a single file", metainfo.ErrBadInfo)
 	}
 	if j.Check != nil {
 		if err := j.Check(info); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrBadInfo, err)
+			return nil, fmt.Errorf("%w: %w", metainfo.ErrBadInfo, err)
 		}
 	}
 	return l, nil
 }
 
 // run obtains the info dict, downloads the pieces and checks the digest.
-func (f *fetch) run(ctx context.Context) (Result, error) {
+func (f *fetch) run(ctx context.Context) (swarmdefs.Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer f.coDownloaders.end()
@@ -225,11 +226,11 @@ func (f *fetch) run(ctx context.Context) (Result, error) {
 
 	info, l, err := f.awaitInfo(ctx)
 	if err != nil {
-		return Result{}, err
+		return swarmdefs.Result{}, err
 	}
 	p, err := f.start(ctx, l)
 	if err != nil {
-		return Result{}, err
+		return swarmdefs.Result{}, err
 	}
 	f.runWebSeeds(ctx, p, background.Go)
 	alg, layer := metainfo.AlgorithmOf(f.job.Name)
@@ -260,8 +261,8 @@ func (f *fetch) awaitInfo(ctx context.Context) ([]byte, *metainfo.Layout, error)
 		return nil, nil, err
 	}
 	info := f.t.Metainfo().InfoBytes
-	if InfohashOf(info) != f.job.Infohash {
-		return nil, nil, fmt.Errorf("%w: it is not version 1", ErrBadInfo)
+	if metainfo.InfohashOf(info) != f.job.Infohash {
+		return nil, nil, fmt.Errorf("%w: it is not version 1", metainfo.ErrBadInfo)
 	}
 	l, err := checkJobInfo(f.job, info)
 	return info, l, err
@@ -357,14 +358,14 @@ func (f *fetch) stallError() error {
 	f.mu.Unlock()
 	switch {
 	case f.peers.size() == 0 || nothing:
-		return ErrNoPeers
+		return swarmdefs.ErrNoPeers
 	case quiet:
-		return ErrStalled
+		return swarmdefs.ErrStalled
 	}
 	return nil
 }
 
-func (f *fetch) wrongContent(want digest.Digest, res Result) error {
+func (f *fetch) wrongContent(want digest.Digest, res swarmdefs.Result) error {
 	err := error(&ContentError{Want: want, Got: res.Digest, From: res.FromPeers})
 	if rerr := os.Remove(f.job.Partial); rerr != nil {
 		err = errors.Join(err, fmt.Errorf("removing it: %w", rerr))
@@ -372,9 +373,9 @@ func (f *fetch) wrongContent(want digest.Digest, res Result) error {
 	return err
 }
 
-func (f *fetch) result(info []byte, p *partialStorage) Result {
+func (f *fetch) result(info []byte, p *partialStorage) swarmdefs.Result {
 	_, resumed := p.progress()
-	return Result{
+	return swarmdefs.Result{
 		Info:      info,
 		Digest:    p.wholeDigest(),
 		Size:      p.layout.Size,
@@ -387,7 +388,7 @@ func (f *fetch) result(info []byte, p *partialStorage) Result {
 }
 
 // fetchOf returns a torrent's fetch, or nil. A finished fetch remains while its torrent is loaded.
-func (s *Swarm) fetchOf(ih Infohash) *fetch {
+func (s *Swarm) fetchOf(ih metainfo.Infohash) *fetch {
 	s.fetchMu.RLock()
 	defer s.fetchMu.RUnlock()
 	return s.fetches[ih]

@@ -1,6 +1,10 @@
 package swarm
 
-import "time"
+import (
+	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
+)
 
 // recordProgress records n received bytes and resets the idle timeout if the rate is at least Job.LeastRate. A slow
 // link thus keeps the fetch alive, but a trickle does not.
@@ -30,10 +34,10 @@ func (f *fetch) checkIdleTimeout() {
 		return
 	}
 	if f.peers.size() == 0 {
-		f.fail(ErrNoPeers)
+		f.fail(swarmdefs.ErrNoPeers)
 		return
 	}
-	f.fail(ErrStalled)
+	f.fail(swarmdefs.ErrStalled)
 }
 
 // takeNewBytes returns the bytes received from all peers since the last call, including partial messages.

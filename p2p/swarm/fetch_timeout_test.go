@@ -5,6 +5,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A slowLink takes so many bytes a second.
@@ -37,14 +39,14 @@ func TestSlowLinks(t *testing.T) {
 			job := bl.job(t, "alice")
 			job.Patience, job.LeastRate = 4*time.Second, least
 			var moved time.Time
-			job.Progress = func(p Progress) { moved = p.Moved }
+			job.Progress = func(p swarmdefs.Progress) { moved = p.Moved }
 			_, err := bob.Fetch(within(t, patience), job)
 			if least == 1<<10 {
 				if err != nil || moved.IsZero() {
 					t.Errorf("got %v, moved at %s", err, moved)
 				}
 				bl.check(t, job.Partial)
-			} else if !errors.Is(err, ErrStalled) || !moved.IsZero() {
+			} else if !errors.Is(err, swarmdefs.ErrStalled) || !moved.IsZero() {
 				t.Errorf("got %v, moved at %s", err, moved)
 			}
 		})

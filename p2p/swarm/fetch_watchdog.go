@@ -11,6 +11,7 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // wakeWatchdog makes the fetch's periodic loop, which dials peers and checks for stalls, run now.
@@ -133,7 +134,7 @@ func (f *fetch) announce(ctx context.Context) {
 // nothing unless noMore is true, which means that Job.MorePeers will supply no further peers.
 func (f *fetch) failIfAllBanned(noMore bool) {
 	if noMore && !f.job.Public && len(f.job.Trackers) == 0 && f.activeWebSeeds.Load() == 0 && f.peers.allBanned() {
-		f.fail(ErrNoPeers)
+		f.fail(swarmdefs.ErrNoPeers)
 	}
 }
 
@@ -143,7 +144,7 @@ func (f *fetch) reportRate(rate float64) {
 	}
 	f.mu.Lock()
 	p := f.partial
-	pr := Progress{Total: f.job.Size, Rate: rate, Moved: f.lastProgress}
+	pr := swarmdefs.Progress{Total: f.job.Size, Rate: rate, Moved: f.lastProgress}
 	f.mu.Unlock()
 	pr.Peers = f.peers.size()
 	if p != nil {
@@ -263,7 +264,7 @@ func (f *fetch) badInfo(peer string) {
 	}
 	f.s.log.Info("peer sent a wrong info dict", "peer", peer, "infohash", f.job.Infohash)
 	f.blame.banQuietly(peer)
-	go f.s.cfg.Observe(peer, Event{Kind: BadInfo, Infohash: f.job.Infohash})
+	go f.s.cfg.Observe(peer, swarmdefs.Event{Kind: swarmdefs.BadInfo, Infohash: f.job.Infohash})
 	f.peers.expel(peer)
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // maxFragments and maxFragmentBytes limit a fragmentCache.
@@ -46,7 +48,7 @@ func (c *fragmentCache) add(from peerAddr, at requestKey, data []byte) {
 }
 
 // within returns the fragments of block a, clipped to it.
-func (c *fragmentCache) within(ih Infohash, a blockRequest) (found []fragment) {
+func (c *fragmentCache) within(ih metainfo.Infohash, a blockRequest) (found []fragment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, f := range c.all {
@@ -58,7 +60,7 @@ func (c *fragmentCache) within(ih Infohash, a blockRequest) (found []fragment) {
 	return found
 }
 
-func (c *fragmentCache) forget(ih Infohash, piece int) {
+func (c *fragmentCache) forget(ih metainfo.Infohash, piece int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all = slices.DeleteFunc(c.all, func(f fragment) bool { return int(f.piece) == piece && f.from.ih == ih })

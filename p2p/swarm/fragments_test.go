@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A thinLink is shared by all streams that a test dials.
@@ -103,7 +105,7 @@ func TestRepeatedDeltaFetchContinues(t *testing.T) {
 		job.Patience = 15 * time.Second
 		missing := bl.some(t, &job)
 		time.AfterFunc(5*time.Second, func() { link.isDown.Store(true) })
-		if _, err := bob.Fetch(t.Context(), job); !errors.Is(err, ErrNoPeers) {
+		if _, err := bob.Fetch(t.Context(), job); !errors.Is(err, swarmdefs.ErrNoPeers) {
 			t.Fatal(err)
 		}
 		link.isDown.Store(false)
@@ -149,7 +151,7 @@ func TestWrongFragmentBlamesNoOtherPeer(t *testing.T) {
 		tn.node("alice").shelf.put(bl.info, bl.source())
 		bob.fragments.add(peerAddr{bl.ih, "mallory"}, requestKey{}, make([]byte, 5000))
 		job := bl.job(t, "alice")
-		if _, err := bob.Fetch(within(t, patience), job); err != nil || bob.seen.count("alice", BadPiece) > 0 {
+		if _, err := bob.Fetch(within(t, patience), job); err != nil || bob.seen.count("alice", swarmdefs.BadPiece) > 0 {
 			t.Fatalf("alice is blamed, or the fetch fails: %v", err)
 		}
 		bl.check(t, job.Partial)

@@ -6,6 +6,9 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // errProtocol ends a connection whose peer breaks the wire protocol.
@@ -21,7 +24,7 @@ var frameLimits = [...]struct {
 }{
 	0: {1, 1}, 1: {1, 1}, 2: {1, 1}, 3: {1, 1}, // choke, unchoke, interested, not interested
 	4:  {5, 5},                         // have
-	5:  {1, 1 + MaxInfo/20/8},          // bitfield
+	5:  {1, 1 + metainfo.MaxInfo/20/8}, // bitfield
 	6:  {13, 13},                       // request
 	7:  {10, 9 + maxChunk},             // piece
 	8:  {13, 13},                       // cancel
@@ -37,8 +40,8 @@ var frameLimits = [...]struct {
 type frameGuard struct {
 	frameScanner
 	r          io.Reader
-	ih         Infohash
-	report     func(Kind)
+	ih         metainfo.Infohash
+	report     func(swarmdefs.Kind)
 	onActivity func() // called periodically while block data arrives
 
 	handshake []byte // handshake so far
@@ -46,7 +49,7 @@ type frameGuard struct {
 	err       error
 }
 
-func newFrameGuard(r io.Reader, ih Infohash, report func(Kind), onActivity func()) *frameGuard {
+func newFrameGuard(r io.Reader, ih metainfo.Infohash, report func(swarmdefs.Kind), onActivity func()) *frameGuard {
 	g := &frameGuard{r: r, ih: ih, report: report, onActivity: onActivity}
 	g.onHandshake, g.allow = g.checkHandshake, allowedFrame
 	return g
@@ -59,7 +62,7 @@ func (g *frameGuard) Read(b []byte) (int, error) {
 	n, err := g.r.Read(b)
 	if !g.scan(b[:n]) {
 		g.err = errProtocol
-		g.report(Garbage)
+		g.report(swarmdefs.Garbage)
 		return 0, g.err
 	}
 	if g.skip > 0 && g.kind == framePiece {
@@ -70,7 +73,7 @@ func (g *frameGuard) Read(b []byte) (int, error) {
 	}
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() && g.handshakeLen < handshakeSize {
 		g.err = err
-		g.report(Timeout)
+		g.report(swarmdefs.Timeout)
 	}
 	return n, err
 }

@@ -9,9 +9,12 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
-func hello(ih Infohash) []byte {
+func hello(ih metainfo.Infohash) []byte {
 	return slices.Concat([]byte(protocolHeader), make([]byte, 8), ih[:], []byte("-XX0000-aaaaaaaaaaaa"))
 }
 
@@ -22,7 +25,7 @@ func frame(kind byte, payload ...byte) []byte {
 
 func TestFrameGuard(t *testing.T) {
 	t.Parallel()
-	ih := InfohashOf([]byte("x"))
+	ih := metainfo.InfohashOf([]byte("x"))
 	piece := frame(7, make([]byte, 8+maxChunk)...)
 	for name, test := range map[string]struct {
 		stream []byte
@@ -30,7 +33,7 @@ func TestFrameGuard(t *testing.T) {
 	}{
 		"nothing":            {nil, true},
 		"handshake":          {hello(ih), true},
-		"other torrent":      {hello(InfohashOf([]byte("y"))), false},
+		"other torrent":      {hello(metainfo.InfohashOf([]byte("y"))), false},
 		"other protocol":     {[]byte("GET / HTTP/1.1"), false},
 		"keep-alive":         {slices.Concat(hello(ih), make([]byte, 8)), true},
 		"messages":           {slices.Concat(hello(ih), frame(1), frame(4, 0, 0, 0, 1), frame(15), piece, frame(20, 0, 'd', 'e'), frame(2)), true},
@@ -54,13 +57,13 @@ func TestFrameGuard(t *testing.T) {
 			"halfwise":  iotest.HalfReader,
 			"eof early": iotest.DataErrReader,
 		} {
-			var complaints []Kind
-			g := newFrameGuard(wrap(bytes.NewReader(test.stream)), ih, func(k Kind) { complaints = append(complaints, k) }, func() {})
+			var complaints []swarmdefs.Kind
+			g := newFrameGuard(wrap(bytes.NewReader(test.stream)), ih, func(k swarmdefs.Kind) { complaints = append(complaints, k) }, func() {})
 			got, err := io.ReadAll(g)
 			switch {
 			case test.ok && (err != nil || !bytes.Equal(got, test.stream) || len(complaints) != 0):
 				t.Errorf("%s, %s: %d of %d bytes, %v, %v", name, how, len(got), len(test.stream), err, complaints)
-			case !test.ok && (!errors.Is(err, errProtocol) || !slices.Equal(complaints, []Kind{Garbage})):
+			case !test.ok && (!errors.Is(err, errProtocol) || !slices.Equal(complaints, []swarmdefs.Kind{swarmdefs.Garbage})):
 				t.Errorf("%s, %s: %v, %v", name, how, err, complaints)
 			}
 		}
@@ -71,7 +74,7 @@ func TestFrameGuard(t *testing.T) {
 func TestFrameScannerWithHugeLength(t *testing.T) {
 	t.Parallel()
 	var s frameScanner
-	s.scan(append(hello(InfohashOf([]byte("x"))), 255, 255, 255, 255, frameExtended))
+	s.scan(append(hello(metainfo.InfohashOf([]byte("x"))), 255, 255, 255, 255, frameExtended))
 	if left := s.left(); int32(left) <= 0 {
 		t.Errorf("left() = %d, want a positive 32-bit number", left)
 	}
@@ -79,13 +82,13 @@ func TestFrameScannerWithHugeLength(t *testing.T) {
 
 // The guard's verdict does not depend on how the input is split.
 func FuzzFrameGuard(f *testing.F) {
-	ih := InfohashOf([]byte("x"))
+	ih := metainfo.InfohashOf([]byte("x"))
 	f.Add(slices.Concat(hello(ih), frame(1), frame(4, 0, 0, 0, 1)), uint16(3))
 	f.Add(slices.Concat(hello(ih), []byte{255, 255, 255, 255}), uint16(1))
 	f.Add(hello(ih)[:30], uint16(7))
 	f.Fuzz(func(t *testing.T, stream []byte, cut uint16) {
 		read := func(r io.Reader) error {
-			_, err := io.Copy(io.Discard, struct{ io.Reader }{newFrameGuard(r, ih, func(Kind) {}, func() {})})
+			_, err := io.Copy(io.Discard, struct{ io.Reader }{newFrameGuard(r, ih, func(swarmdefs.Kind) {}, func() {})})
 			return err
 		}
 		at := min(int(cut), len(stream))
@@ -112,7 +115,7 @@ func FuzzPreamble(f *testing.F) {
 }
 
 func FuzzMetadata(f *testing.F) {
-	info, _, err := BuildLayer(f.Context(), "abc", 300_000, bytes.NewReader(make([]byte, 300_000)), nil)
+	info, _, err := metainfo.BuildLayer(f.Context(), "abc", 300_000, bytes.NewReader(make([]byte, 300_000)), nil)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -120,7 +123,7 @@ func FuzzMetadata(f *testing.F) {
 	f.Add(msg.ExtendedPayload, 0)
 	f.Add([]byte("d8:msg_typei1e5:piecei-1ee"), 5)
 	f.Fuzz(func(t *testing.T, payload []byte, size int) {
-		m := newMetadata(Job{Infohash: InfohashOf(info), Name: "abc"}, time.Now())
+		m := newMetadata(swarmdefs.Job{Infohash: metainfo.InfohashOf(info), Name: "abc"}, time.Now())
 		m.claimed("a", int64(size))
 		m.add("a", payload)
 		m.claimed("b", int64(len(info)))
@@ -129,7 +132,7 @@ func FuzzMetadata(f *testing.F) {
 		for _, p := range m.parts {
 			held += len(p.data)
 		}
-		if held > MaxInfo {
+		if held > metainfo.MaxInfo {
 			t.Fatalf("holds %d bytes", held)
 		}
 	})

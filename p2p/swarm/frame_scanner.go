@@ -3,9 +3,11 @@ package swarm
 import (
 	"encoding/binary"
 	"math"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-const handshakeSize = len(protocolHeader) + 8 + 2*len(Infohash{})
+const handshakeSize = len(protocolHeader) + 8 + 2*len(metainfo.Infohash{})
 
 // Message types of the peer wire protocol (BEP 3, 6 and 10).
 const (
@@ -29,7 +31,7 @@ const (
 // messages that is the index and offset, without the data.
 var frameBody = [...]int{
 	frameHave:     4,
-	frameBitfield: 1 + MaxInfo/20/8,
+	frameBitfield: 1 + metainfo.MaxInfo/20/8,
 	frameRequest:  12,
 	framePiece:    8,
 	frameCancel:   12,

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func TestDiskFull(t *testing.T) {
@@ -40,7 +41,7 @@ func TestDiskFull(t *testing.T) {
 	if len(res.FromPeers) == 0 {
 		t.Error("nothing was kept of what fitted")
 	}
-	if bob.seen.count("alice", BadPiece) != 0 {
+	if bob.seen.count("alice", swarmdefs.BadPiece) != 0 {
 		t.Error("alice was blamed for the full disk")
 	}
 

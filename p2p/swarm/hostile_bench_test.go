@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"testing"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // BenchmarkTrustedLiars reports the mean and maximum number of corrupt pieces that a peer can deliver after some valid
@@ -17,7 +19,7 @@ func BenchmarkTrustedLiars(b *testing.B) {
 				bl := newBlob(b, 400, 64<<20)
 				var garbage, most, rounds float64
 				for b.Loop() {
-					asked := askedFor{right: right * PieceLength(0)}
+					asked := askedFor{right: right * metainfo.PieceLength(0)}
 					lateLiar(b, bl, clients, &asked)
 					if asked.right <= 0 {
 						lies := asked.lies()
@@ -40,7 +42,7 @@ func (a *askedFor) lies() float64 {
 	for _, of := range a.blocks {
 		blocks += len(of)
 	}
-	return float64(blocks) * standardChunk / float64(PieceLength(0))
+	return float64(blocks) * standardChunk / float64(metainfo.PieceLength(0))
 }
 
 // lateLiar has a node fetch from an honest peer and one that begins to lie.

@@ -6,6 +6,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // With half of the peers hostile, the fetch still succeeds. Corrupt peers are reported once and get no credit, silent
@@ -53,12 +55,12 @@ func TestHalfTheSwarmIsHostile(t *testing.T) {
 	}
 	bl.check(t, job.Partial)
 	for _, name := range liars {
-		if n := bob.seen.count(name, BadPiece); n > 1 || n == 0 && all[name].lies.Load() > 0 && res.FromPeers[name] > 0 {
+		if n := bob.seen.count(name, swarmdefs.BadPiece); n > 1 || n == 0 && all[name].lies.Load() > 0 && res.FromPeers[name] > 0 {
 			t.Errorf("%s told %d lies, was blamed %d times and credited with %d bytes", name, all[name].lies.Load(), n, res.FromPeers[name])
 		}
 	}
 	for _, name := range honest {
-		for _, k := range []Kind{BadPiece, BadInfo, Garbage} {
+		for _, k := range []swarmdefs.Kind{swarmdefs.BadPiece, swarmdefs.BadInfo, swarmdefs.Garbage} {
 			if bob.seen.count(name, k) != 0 {
 				t.Errorf("%s was blamed for %v", name, k)
 			}
@@ -68,7 +70,7 @@ func TestHalfTheSwarmIsHostile(t *testing.T) {
 		if res.FromPeers[name] != 0 {
 			t.Errorf("%s is credited with %d bytes", name, res.FromPeers[name])
 		}
-		if all[name].requests.Load() > 0 && bob.seen.count(name, Timeout) == 0 {
+		if all[name].requests.Load() > 0 && bob.seen.count(name, swarmdefs.Timeout) == 0 {
 			t.Errorf("nobody hears that %s left %d requests unanswered", name, all[name].requests.Load())
 		}
 	}

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func TestWrongBytesFromTheOnlyPeer(t *testing.T) {
@@ -23,13 +26,13 @@ func TestWrongBytesFromTheOnlyPeer(t *testing.T) {
 
 	job := bl.job(t, "mallory")
 	res, err := bob.Fetch(within(t, patience), job)
-	if !errors.Is(err, ErrNoPeers) {
+	if !errors.Is(err, swarmdefs.ErrNoPeers) {
 		t.Fatalf("got %v, want ErrNoPeers once the only peer is banned", err)
 	}
 	if len(res.FromPeers) != 0 {
 		t.Errorf("credit for wrong bytes: %v", res.FromPeers)
 	}
-	if n := bob.seen.count("mallory", BadPiece); n != 1 {
+	if n := bob.seen.count("mallory", swarmdefs.BadPiece); n != 1 {
 		t.Errorf("bad piece observed %d times, want once", n)
 	}
 	if n := bob.seen.bytes("mallory"); n != 0 {
@@ -90,11 +93,11 @@ func TestWrongBytesAmongHonestPeers(t *testing.T) {
 					t.Errorf("digest %s", res.Digest)
 				}
 				for _, honest := range []string{"alice", "carol"} {
-					if bob.seen.count(honest, BadPiece) != 0 {
+					if bob.seen.count(honest, swarmdefs.BadPiece) != 0 {
 						t.Errorf("%s was blamed", honest)
 					}
 				}
-				if blamed := bob.seen.count("mallory", BadPiece); blamed != 1 && mallory.lies.Load() > 0 {
+				if blamed := bob.seen.count("mallory", swarmdefs.BadPiece); blamed != 1 && mallory.lies.Load() > 0 {
 					t.Errorf("mallory told %d lies and was blamed %d times", mallory.lies.Load(), blamed)
 				}
 				// Of a piece to which others add the rest she sends a part, and then one more.
@@ -102,7 +105,7 @@ func TestWrongBytesAmongHonestPeers(t *testing.T) {
 				if small {
 					chunk = standardChunk
 				}
-				if lies := mallory.lies.Load(); !strings.HasSuffix(name, "the rest right") && lies*chunk > 2*PieceLength(0) {
+				if lies := mallory.lies.Load(); !strings.HasSuffix(name, "the rest right") && lies*chunk > 2*metainfo.PieceLength(0) {
 					t.Errorf("mallory told %d lies of %d bytes", lies, chunk)
 				}
 			})
@@ -130,7 +133,7 @@ func (w withheld) ReadAt(b []byte, off int64) (int, error) {
 }
 
 // believed says whether a lie of mallory's was taken.
-func believed(bob *resident, ih Infohash) bool {
+func believed(bob *resident, ih metainfo.Infohash) bool {
 	f := bob.fetchOf(ih)
 	if f == nil {
 		return false
@@ -185,7 +188,7 @@ func TestWrongBytesFromAPeerThatDialled(t *testing.T) {
 		t.Fatal(err)
 	}
 	go mallory.serve(near)
-	await(t, "mallory to be blamed", func() bool { return bob.seen.count("mallory", BadPiece) == 1 })
+	await(t, "mallory to be blamed", func() bool { return bob.seen.count("mallory", swarmdefs.BadPiece) == 1 })
 
 	alice.shelf.put(bl.info, bl.source())
 	more <- "alice"
@@ -208,7 +211,7 @@ func TestSlowIsNotSilent(t *testing.T) {
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {
 		t.Fatal(err)
 	}
-	if bob.seen.count("slow", Timeout) != 0 {
+	if bob.seen.count("slow", swarmdefs.Timeout) != 0 {
 		t.Error("taken for silent")
 	}
 }
@@ -237,7 +240,7 @@ func TestRightPiecesOfAWrongBlob(t *testing.T) {
 	tn := newTown(t)
 	alice, bob := tn.node("alice"), tn.node("bob")
 	wanted, other := newBlob(t, 7, 1<<20), newBlob(t, 8, 1<<20)
-	info, ih, err := BuildLayer(t.Context(), wanted.name, 1<<20, other.reader(), nil)
+	info, ih, err := metainfo.BuildLayer(t.Context(), wanted.name, 1<<20, other.reader(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +249,7 @@ func TestRightPiecesOfAWrongBlob(t *testing.T) {
 	job.Infohash = ih
 	_, err = bob.Fetch(within(t, patience), job)
 	var ce *ContentError
-	if !errors.Is(err, ErrWrongContent) || !errors.As(err, &ce) {
+	if !errors.Is(err, swarmdefs.ErrWrongContent) || !errors.As(err, &ce) {
 		t.Fatalf("got %v", err)
 	}
 	if string(ce.Want) != wanted.digest() || string(ce.Got) != other.digest() || ce.From["alice"] != 1<<20 {
@@ -293,7 +296,7 @@ func TestGarbage(t *testing.T) {
 				_, err := bob.Fetch(within(t, patience), job)
 				done <- err
 			}()
-			await(t, "mallory to be heard of", func() bool { return bob.seen.count("mallory", Garbage) > 0 })
+			await(t, "mallory to be heard of", func() bool { return bob.seen.count("mallory", swarmdefs.Garbage) > 0 })
 			more <- "alice"
 			if err := <-done; err != nil {
 				t.Fatal(err)
@@ -341,7 +344,7 @@ func TestSilentPeers(t *testing.T) {
 				_, err := bob.Fetch(within(t, patience), job)
 				done <- err
 			}()
-			await(t, "the silence to be noticed", func() bool { return bob.seen.count("mute", Timeout) > 0 })
+			await(t, "the silence to be noticed", func() bool { return bob.seen.count("mute", swarmdefs.Timeout) > 0 })
 			more <- "alice"
 			if err := <-done; err != nil {
 				t.Fatal(err)
@@ -402,8 +405,8 @@ func TestStreamsThatSayNothingUseful(t *testing.T) {
 	if bob.Open() != 0 {
 		t.Error("a torrent was opened")
 	}
-	if bob.seen.count("eve", Garbage) != 4 {
-		t.Errorf("garbage observed %d times", bob.seen.count("eve", Garbage))
+	if bob.seen.count("eve", swarmdefs.Garbage) != 4 {
+		t.Errorf("garbage observed %d times", bob.seen.count("eve", swarmdefs.Garbage))
 	}
 }
 

@@ -14,22 +14,23 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // An album is an image torrent of files of every kind.
 type album struct {
 	name  string
-	files []Source
+	files []metainfo.Source
 	data  [][]byte
 	info  []byte
-	ih    Infohash
+	ih    metainfo.Infohash
 }
 
 func newAlbum(t testing.TB, seed uint64) album {
 	t.Helper()
 	a := album{name: "sha256-" + strings.Repeat("ab", 32)}
 	add := func(data []byte, inline bool, path ...string) {
-		src := Source{Path: path, Size: int64(len(data)), Data: data}
+		src := metainfo.Source{Path: path, Size: int64(len(data)), Data: data}
 		if !inline {
 			src = fileSource(t, data, path...)
 		}
@@ -47,7 +48,7 @@ func newAlbum(t testing.TB, seed uint64) album {
 	blob(randomBytes(seed+2, 1_500_000))
 	blob(randomBytes(seed+3, 1))
 	var err error
-	a.info, a.ih, err = BuildImage(t.Context(), a.name, a.files, nil)
+	a.info, a.ih, err = metainfo.BuildImage(t.Context(), a.name, a.files, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,10 +62,12 @@ func ordinary(c *Config) { c.Listen = "127.0.0.1:0" }
 func TestFetchImage(t *testing.T) {
 	t.Parallel()
 	al := newAlbum(t, 70)
-	for name, job := range map[string]func(alice *resident) Job{
-		"over a stream": func(*resident) Job { return Job{Peers: []string{"alice"}} },
-		"over TCP":      func(alice *resident) Job { return Job{Addrs: []string{alice.Addr()}} },
-		"over both":     func(alice *resident) Job { return Job{Peers: []string{"alice"}, Addrs: []string{alice.Addr()}} },
+	for name, job := range map[string]func(alice *resident) swarmdefs.Job{
+		"over a stream": func(*resident) swarmdefs.Job { return swarmdefs.Job{Peers: []string{"alice"}} },
+		"over TCP":      func(alice *resident) swarmdefs.Job { return swarmdefs.Job{Addrs: []string{alice.Addr()}} },
+		"over both": func(alice *resident) swarmdefs.Job {
+			return swarmdefs.Job{Peers: []string{"alice"}, Addrs: []string{alice.Addr()}}
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -75,7 +78,7 @@ func TestFetchImage(t *testing.T) {
 			}
 			j := job(alice)
 			j.Infohash, j.Name, j.Partial = al.ih, al.name, filepath.Join(t.TempDir(), "partial")
-			j.Check = func(info []byte) error { return CheckImageInfo(info, al.name, al.files) }
+			j.Check = func(info []byte) error { return metainfo.CheckImageInfo(info, al.name, al.files) }
 			res, err := bob.Fetch(within(t, patience), j)
 			if err != nil {
 				t.Fatal(err)
@@ -108,7 +111,7 @@ func TestWrongPieceOfAnImageIsNotServed(t *testing.T) {
 	al := newAlbum(t, 90)
 	info := bytes.Clone(al.info)
 	info[len(info)-2] ^= 1 // the last byte of the last hash
-	ih := InfohashOf(info)
+	ih := metainfo.InfohashOf(info)
 	tn := newTown(t)
 	alice, bob := tn.node("alice"), tn.node("bob")
 	if err := alice.Seed(t.Context(), info, al.files); err != nil {
@@ -124,9 +127,9 @@ func TestWrongPieceOfAnImageIsNotServed(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		_, err := bob.Fetch(ctx, Job{
+		_, err := bob.Fetch(ctx, swarmdefs.Job{
 			Infohash: ih, Name: al.name, Partial: filepath.Join(t.TempDir(), "partial"), Peers: []string{"alice"},
-			Progress: func(p Progress) { done.Store(p.Done) },
+			Progress: func(p swarmdefs.Progress) { done.Store(p.Done) },
 		})
 		ended <- err
 	}()
@@ -140,7 +143,7 @@ func TestWrongPieceOfAnImageIsNotServed(t *testing.T) {
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("the fetch ended with %v", err)
 	}
-	if n := bob.seen.count("alice", BadPiece); n > 0 {
+	if n := bob.seen.count("alice", swarmdefs.BadPiece); n > 0 {
 		t.Errorf("%d wrong pieces were served", n)
 	}
 }

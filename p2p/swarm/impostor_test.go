@@ -10,6 +10,8 @@ import (
 
 	"github.com/anacrolix/torrent/bencode"
 	pp "github.com/anacrolix/torrent/peer_protocol"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // An impostor speaks the wire protocol by hand, and lies as it is told.
@@ -138,7 +140,7 @@ func (im *impostor) answer(m pp.Message) pp.Message {
 }
 
 func (im *impostor) truth(index, begin, length int) []byte {
-	from := index*int(PieceLength(int64(len(im.blob.data)))) + begin
+	from := index*int(metainfo.PieceLength(int64(len(im.blob.data)))) + begin
 	return im.blob.data[from : from+length]
 }
 

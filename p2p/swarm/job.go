@@ -14,13 +14,6 @@ import (
 
 // Errors returned by Fetch, besides context errors and disk errors such as syscall.ENOSPC.
 var (
-	// ErrNoPeers means that no peer with the torrent could be reached.
-	ErrNoPeers = swarmdefs.ErrNoPeers
-	// ErrStalled means that peers were connected, but the fetch made no progress for Job.Patience.
-	ErrStalled = swarmdefs.ErrStalled
-	// ErrWrongContent means that every piece matched the torrent's hashes, but the complete content does not have the
-	// expected digest. See ContentError.
-	ErrWrongContent = swarmdefs.ErrWrongContent
 	// ErrBusy: a fetch of the same torrent is under way.
 	ErrBusy = errors.New("the torrent is already being fetched")
 	// ErrBadJob means that a Job field is missing or invalid.
@@ -41,21 +34,21 @@ func (e *ContentError) Error() string {
 		peers = append(peers, p)
 	}
 	slices.Sort(peers)
-	return fmt.Sprintf("%v: want %s, got %s from %s", ErrWrongContent, e.Want, e.Got, strings.Join(peers, ", "))
+	return fmt.Sprintf("%v: want %s, got %s from %s", swarmdefs.ErrWrongContent, e.Want, e.Got, strings.Join(peers, ", "))
 }
 
 // Is makes errors.Is(err, ErrWrongContent) true.
-func (e *ContentError) Is(target error) bool { return target == ErrWrongContent }
+func (e *ContentError) Is(target error) bool { return target == swarmdefs.ErrWrongContent }
 
 // allowsClients reports whether the job may use standard BitTorrent clients or web seeds.
-func allowsClients(j Job) bool {
+func allowsClients(j swarmdefs.Job) bool {
 	return len(j.Addrs) > 0 || len(j.Trackers) > 0 || len(j.WebSeeds) > 0 || j.Public
 }
 
-func validateJob(j Job) error {
+func validateJob(j swarmdefs.Job) error {
 	_, layer := metainfo.AlgorithmOf(j.Name)
 	switch {
-	case j.Infohash == Infohash{}:
+	case j.Infohash == metainfo.Infohash{}:
 		return fmt.Errorf("%w: no infohash", ErrBadJob)
 	case j.Name == "":
 		return fmt.Errorf("%w: no name", ErrBadJob)
@@ -75,7 +68,7 @@ func validateJob(j Job) error {
 		}
 	}
 	for _, u := range j.WebSeeds {
-		if err := CheckWebSeed(u); err != nil {
+		if err := metainfo.CheckWebSeed(u); err != nil {
 			return fmt.Errorf("%w: %w", ErrBadJob, err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 const (
@@ -33,7 +34,7 @@ type LayerReader struct {
 	conn   net.Conn
 	in     *frameGuard
 	stop   func() bool
-	report func(Kind)
+	report func(swarmdefs.Kind)
 	digest digest.Digest
 	layout *metainfo.Layout
 
@@ -45,7 +46,7 @@ type LayerReader struct {
 
 // OpenLayer connects to peer for the torrent ih of the layer d, which has size bytes. The reader ends with ctx.
 func (s *Swarm) OpenLayer(
-	ctx context.Context, peer string, ih Infohash, d digest.Digest, size int64,
+	ctx context.Context, peer string, ih metainfo.Infohash, d digest.Digest, size int64,
 ) (*LayerReader, error) {
 	opening, cancel := context.WithTimeout(ctx, readerOpenTimeout)
 	defer cancel()
@@ -53,11 +54,11 @@ func (s *Swarm) OpenLayer(
 	if err != nil {
 		return nil, err
 	}
-	r := newLayerReader(ctx, c, ih, d, func(k Kind) {
-		if k == BadPiece {
+	r := newLayerReader(ctx, c, ih, d, func(k swarmdefs.Kind) {
+		if k == swarmdefs.BadPiece {
 			s.ban(peer)
 		}
-		s.cfg.Observe(peer, Event{Kind: k, Infohash: ih})
+		s.cfg.Observe(peer, swarmdefs.Event{Kind: k, Infohash: ih})
 	})
 	if err := r.fetchLayout(size); err != nil {
 		return nil, errors.Join(fmt.Errorf("opening %s: %w", ih, eofIsUnexpected(err)), r.Close())
@@ -65,7 +66,7 @@ func (s *Swarm) OpenLayer(
 	return r, nil
 }
 
-func newLayerReader(ctx context.Context, c net.Conn, ih Infohash, d digest.Digest, report func(Kind)) *LayerReader {
+func newLayerReader(ctx context.Context, c net.Conn, ih metainfo.Infohash, d digest.Digest, report func(swarmdefs.Kind)) *LayerReader {
 	return &LayerReader{
 		conn:   c,
 		in:     newFrameGuard(c, ih, report, func() {}),
@@ -107,7 +108,7 @@ func (r *LayerReader) fetchLayout(size int64) error {
 		return err
 	}
 	var info []byte
-	for left := min(metainfo.LayerInfoSize(r.digest.Encoded(), size), MaxInfo); left > 0; left -= metadataPiece {
+	for left := min(metainfo.LayerInfoSize(r.digest.Encoded(), size), metainfo.MaxInfo); left > 0; left -= metadataPiece {
 		request := fmt.Appendf([]byte{id}, "d8:msg_typei0e5:piecei%dee", len(info)/metadataPiece)
 		if err := r.send(appendFrame(nil, frameExtended, request), readerTimeout); err != nil {
 			return err
@@ -118,12 +119,12 @@ func (r *LayerReader) fetchLayout(size int64) error {
 		}
 		header := len(body) - int(min(left, metadataPiece))
 		if header < 0 {
-			return fmt.Errorf("%w: the peer has none of this size", ErrBadInfo)
+			return fmt.Errorf("%w: the peer has none of this size", metainfo.ErrBadInfo)
 		}
 		info = append(info, body[header:]...)
 	}
-	if InfohashOf(info) != r.in.ih {
-		return fmt.Errorf("%w: it has another infohash", ErrBadInfo)
+	if metainfo.InfohashOf(info) != r.in.ih {
+		return fmt.Errorf("%w: it has another infohash", metainfo.ErrBadInfo)
 	}
 	if err = metainfo.CheckLayerInfo(info, r.digest.Encoded(), size); err == nil {
 		r.layout, err = metainfo.Parse(info)
@@ -132,7 +133,7 @@ func (r *LayerReader) fetchLayout(size int64) error {
 }
 
 // BytesAt returns at least one byte from off on, verified against the torrent. They are valid until the next call.
-// It returns [metainfo.ErrWrongPiece] if the peer lies, and [ErrWrongContent] in place of the last piece if the torrent
+// It returns [metainfo.ErrWrongPiece] if the peer lies, and [swarmdefs.ErrWrongContent] in place of the last piece if the torrent
 // does. After an error, r can only be closed.
 func (r *LayerReader) BytesAt(off int64) ([]byte, error) {
 	if off < 0 || off >= r.layout.Size {
@@ -167,9 +168,9 @@ func (r *LayerReader) load(piece int) error {
 	}
 	whole, err := r.layout.Verify(piece, bytes.NewReader(r.piece))
 	if err != nil {
-		r.report(BadPiece)
+		r.report(swarmdefs.BadPiece)
 	} else if r.next == r.layout.Size && whole != r.digest {
-		err = ErrWrongContent
+		err = swarmdefs.ErrWrongContent
 	}
 	return err
 }

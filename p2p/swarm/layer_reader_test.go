@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func TestLayerReader(t *testing.T) {
@@ -27,13 +28,13 @@ func TestLayerReader(t *testing.T) {
 		"sha256":         {digest.SHA256, content, content, size, nil},
 		"sha512":         {digest.SHA512, content, content, size, nil},
 		"lying holder":   {digest.SHA256, content, flipped, size, metainfo.ErrWrongPiece},
-		"lying torrent":  {digest.SHA256, flipped, flipped, size, ErrWrongContent},
+		"lying torrent":  {digest.SHA256, flipped, flipped, size, swarmdefs.ErrWrongContent},
 		"truncated file": {digest.SHA256, content, content[:9], size, errNotServed},
-		"another size":   {digest.SHA256, content, content, size + 1, ErrBadInfo},
+		"another size":   {digest.SHA256, content, content, size + 1, metainfo.ErrBadInfo},
 	} {
 		inVirtualTime(t, func(t *testing.T, tn *town) {
 			d, signed := c.alg.FromBytes(content), c.alg.FromBytes(c.signed).Encoded()
-			info, _, err := BuildLayer(t.Context(), signed, size, bytes.NewReader(c.signed), nil)
+			info, _, err := metainfo.BuildLayer(t.Context(), signed, size, bytes.NewReader(c.signed), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -74,7 +75,7 @@ func TestLayerReaderIgnoresKeepAlives(t *testing.T) {
 	})
 }
 
-func holderGreeting(ih Infohash) []byte {
+func holderGreeting(ih metainfo.Infohash) []byte {
 	b := []byte(protocolHeader + "reserved" + string(ih[:]) + string(ih[:]))
 	return appendFrame(b, frameExtended, []byte("\x00d1:md11:ut_metadatai1eee"))
 }
@@ -87,7 +88,7 @@ func FuzzLayerReader(f *testing.F) {
 		near, far := net.Pipe()
 		go func() { _, _ = io.Copy(io.Discard, far) }()
 		c := &conn{Conn: near, r: bytes.NewReader(sent)}
-		r := newLayerReader(t.Context(), c, b.ih, digest.Digest(b.digest()), func(Kind) {})
+		r := newLayerReader(t.Context(), c, b.ih, digest.Digest(b.digest()), func(swarmdefs.Kind) {})
 		defer r.Close()
 		if r.fetchLayout(100) != nil {
 			return

@@ -9,21 +9,25 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A directionLimiter holds the token buckets for either uploads or downloads.
 type directionLimiter struct {
 	all       tokenBucket
-	class     [NumClasses]tokenBucket
+	class     [swarmdefs.NumClasses]tokenBucket
 	exemptLAN atomic.Bool
 }
 
 // countsTowardTotal reports whether class c is subject to the total rate.
-func (w *directionLimiter) countsTowardTotal(c Class) bool { return c != LAN || !w.exemptLAN.Load() }
+func (w *directionLimiter) countsTowardTotal(c swarmdefs.Class) bool {
+	return c != swarmdefs.LAN || !w.exemptLAN.Load()
+}
 
 // quantum returns the most bytes that a connection of class c may take from the rate limiter at once, or 0 if the
 // class is unlimited.
-func (w *directionLimiter) quantum(c Class) int {
+func (w *directionLimiter) quantum(c swarmdefs.Class) int {
 	n := w.class[c].quantum()
 	if w.countsTowardTotal(c) {
 		if all := w.all.quantum(); n == 0 || (all != 0 && all < n) {
@@ -33,18 +37,18 @@ func (w *directionLimiter) quantum(c Class) int {
 	return n
 }
 
-func (w *directionLimiter) take(c Class, n int, urgent bool, stop <-chan struct{}) bool {
+func (w *directionLimiter) take(c swarmdefs.Class, n int, urgent bool, stop <-chan struct{}) bool {
 	return w.class[c].take(n, urgent, stop) && (!w.countsTowardTotal(c) || w.all.take(n, urgent, stop))
 }
 
-func (w *directionLimiter) charge(c Class, n int64) {
+func (w *directionLimiter) charge(c swarmdefs.Class, n int64) {
 	w.class[c].charge(n)
 	if w.countsTowardTotal(c) {
 		w.all.charge(n)
 	}
 }
 
-func (w *directionLimiter) set(l Limits, rate func(Rates) int64) {
+func (w *directionLimiter) set(l swarmdefs.Limits, rate func(swarmdefs.Rates) int64) {
 	w.exemptLAN.Store(!l.LimitLAN)
 	w.all.setRate(rate(l.Rates))
 	for c := range w.class {
@@ -62,32 +66,32 @@ const (
 // A limiter enforces the rate limits on all connections and counts their traffic.
 type limiter struct {
 	up, down directionLimiter
-	counts   [NumClasses]struct {
+	counts   [swarmdefs.NumClasses]struct {
 		up, down [numKinds]atomic.Int64
 		conns    atomic.Int64
 	}
 
 	mu     sync.Mutex
-	limits Limits
+	limits swarmdefs.Limits
 	open   map[*meteredConn]struct{}
 }
 
-func newLimiter(l Limits) *limiter {
+func newLimiter(l swarmdefs.Limits) *limiter {
 	lim := &limiter{open: map[*meteredConn]struct{}{}}
 	lim.set(l)
 	return lim
 }
 
-func (l *limiter) set(limits Limits) {
+func (l *limiter) set(limits swarmdefs.Limits) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.limits = limits
-	l.up.set(limits, func(r Rates) int64 { return r.Upload })
-	l.down.set(limits, func(r Rates) int64 { return r.Download })
+	l.up.set(limits, func(r swarmdefs.Rates) int64 { return r.Upload })
+	l.down.set(limits, func(r swarmdefs.Rates) int64 { return r.Download })
 }
 
 // SetLimits changes the rate limits, with immediate effect on running transfers.
-func (s *Swarm) SetLimits(l Limits) error {
+func (s *Swarm) SetLimits(l swarmdefs.Limits) error {
 	if err := l.Validate(); err != nil {
 		return err
 	}
@@ -96,7 +100,7 @@ func (s *Swarm) SetLimits(l Limits) error {
 }
 
 // Limits returns the current rate limits.
-func (s *Swarm) Limits() Limits {
+func (s *Swarm) Limits() swarmdefs.Limits {
 	s.limiter.mu.Lock()
 	defer s.limiter.mu.Unlock()
 	return s.limiter.limits
@@ -106,7 +110,7 @@ func (s *Swarm) Limits() Limits {
 type meteredConn struct {
 	net.Conn
 	l      *limiter
-	class  Class
+	class  swarmdefs.Class
 	closed chan struct{} // closed by Close
 	once   sync.Once
 	onSent func(bytes int64) // may be nil
@@ -254,7 +258,7 @@ const uploadWaitTimeout = 5 * time.Second
 
 // AwaitUpload waits until the rate limits allow n bytes of non-BitTorrent traffic, such as a response to a direct
 // request, and counts them. After a few seconds it returns anyway and charges the remainder against later uploads.
-func (s *Swarm) AwaitUpload(ctx context.Context, class Class, n int) {
+func (s *Swarm) AwaitUpload(ctx context.Context, class swarmdefs.Class, n int) {
 	l := s.limiter
 	l.counts[class].up[kindRequest].Add(int64(n))
 	portion := l.up.quantum(class)
@@ -275,7 +279,7 @@ func (s *Swarm) AwaitUpload(ctx context.Context, class Class, n int) {
 
 // AwaitTurn waits until the rate limits allow n bytes of torrent data sent by other means, such as a web seed, and
 // counts them. Unlike AwaitUpload, it has no timeout.
-func (s *Swarm) AwaitTurn(ctx context.Context, class Class, n int) error {
+func (s *Swarm) AwaitTurn(ctx context.Context, class swarmdefs.Class, n int) error {
 	l := s.limiter
 	for left := n; left > 0; {
 		part := left
@@ -292,7 +296,7 @@ func (s *Swarm) AwaitTurn(ctx context.Context, class Class, n int) error {
 }
 
 // Downloaded counts bytes that came from a peer outside of BitTorrent.
-func (s *Swarm) Downloaded(class Class, n int) {
+func (s *Swarm) Downloaded(class swarmdefs.Class, n int) {
 	s.limiter.counts[class].down[kindRequest].Add(int64(n))
 	s.limiter.down.charge(class, int64(n))
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/lan"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 const (
@@ -64,7 +65,7 @@ type lsd struct {
 	mu       sync.Mutex
 	groups   []*lan.Group    // open multicast sockets
 	ifaces   []lan.Interface // interfaces on which the groups are joined
-	searches map[Infohash]lsdSearch
+	searches map[metainfo.Infohash]lsdSearch
 }
 
 // lsdSearch is the announcement schedule of a fetch. It outlives the fetch by up to lsdPacketGap, to rate-limit
@@ -76,7 +77,7 @@ type lsdSearch struct {
 
 func newLSD(s *Swarm) *lsd {
 	return &lsd{
-		s: s, cookie: rand.Text(), wake: make(chan struct{}, 1), announceQueue: newAnnounceQueue(), searches: map[Infohash]lsdSearch{},
+		s: s, cookie: rand.Text(), wake: make(chan struct{}, 1), announceQueue: newAnnounceQueue(), searches: map[metainfo.Infohash]lsdSearch{},
 		in: rate.NewLimiter(lsdMaxRate, lsdBurst), dials: rate.NewLimiter(lsdMaxRate, lsdBurst),
 		spare: rate.NewLimiter(rate.Every(lsdInterval), lsdSpare),
 	}
@@ -168,7 +169,7 @@ func (l *lsd) joined() []lan.Interface {
 
 // current returns up to n torrents to announce on a new interface. These are the running fetches or, if there are
 // none, seeded torrents. whole reports whether they are seeded.
-func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
+func (l *lsd) current(n int) (hashes []metainfo.Infohash, whole bool) {
 	l.mu.Lock()
 	for ih, one := range l.searches {
 		if !one.done && len(hashes) < n {
@@ -185,7 +186,7 @@ func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 
 // due returns up to n torrents that are due for announcement on the LAN. These are running fetches or, if none is due,
 // seeded torrents. whole reports whether they are seeded.
-func (l *lsd) due(now time.Time, n int) (hashes []Infohash, whole bool) {
+func (l *lsd) due(now time.Time, n int) (hashes []metainfo.Infohash, whole bool) {
 	if hashes = l.dueSearches(now, n); len(hashes) > 0 {
 		return hashes, false
 	}
@@ -202,10 +203,10 @@ func (l *lsd) due(now time.Time, n int) (hashes []Infohash, whole bool) {
 	return hashes, true
 }
 
-func (l *lsd) dueSearches(now time.Time, n int) []Infohash {
+func (l *lsd) dueSearches(now time.Time, n int) []metainfo.Infohash {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var hashes []Infohash
+	var hashes []metainfo.Infohash
 	for ih, one := range l.searches {
 		switch {
 		case one.done && now.Sub(one.announced) >= lsdPacketGap:
@@ -289,7 +290,7 @@ func (l *lsd) handleMessage(from netip.AddrPort, m lsdMessage) {
 
 // reannounce moves up the announcement of a torrent that a peer wants, but keeps lsdPacketGap since the previous one.
 // It reports whether the torrent is due now.
-func (l *lsd) reannounce(ih Infohash, now time.Time) bool {
+func (l *lsd) reannounce(ih metainfo.Infohash, now time.Time) bool {
 	l.announceQueue.mu.Lock()
 	if one := l.tasks[ih]; one != nil && one.announced {
 		earliest := one.next.Add(lsdPacketGap - lsdInterval)
@@ -313,7 +314,7 @@ func (l *lsd) announceSoon() {
 }
 
 // search announces a fetch on the LAN until ctx is done, so that seeders connect.
-func (l *lsd) search(ctx context.Context, ih Infohash) {
+func (l *lsd) search(ctx context.Context, ih metainfo.Infohash) {
 	l.mu.Lock()
 	told := l.searches[ih].announced // set if the torrent was fetched recently
 	l.searches[ih] = lsdSearch{announced: told, next: told.Add(lsdPacketGap)}
@@ -325,7 +326,7 @@ func (l *lsd) search(ctx context.Context, ih Infohash) {
 	l.searches[ih] = lsdSearch{announced: l.searches[ih].announced, done: true}
 }
 
-func (l *lsd) send(at []lan.Interface, hashes []Infohash, whole bool) {
+func (l *lsd) send(at []lan.Interface, hashes []metainfo.Infohash, whole bool) {
 	addr, ok := l.s.listener.addr.(*net.TCPAddr)
 	if !ok || len(hashes) == 0 {
 		return // no listener, or nothing to announce
@@ -363,7 +364,7 @@ func sourceAddr(i lan.Interface, listener netip.Addr, v6 bool) (from netip.Addr,
 // An lsdMessage is a BEP 14 announcement.
 type lsdMessage struct {
 	port     uint16
-	hashes   []Infohash
+	hashes   []metainfo.Infohash
 	cookie   string
 	complete bool // the sender seeds all listed torrents
 	v6       bool // addressed to the IPv6 group
@@ -413,7 +414,7 @@ func parseLSDMessage(b []byte) (m lsdMessage, ok bool) {
 			}
 			m.port = uint16(port)
 		case "infohash":
-			ih, err := ParseInfohash(strings.ToLower(value))
+			ih, err := metainfo.ParseInfohash(strings.ToLower(value))
 			if err != nil || len(m.hashes) == lsdMaxHashesIn {
 				return m, false
 			}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // ownNetwork runs the test once more in a network namespace with nothing in it but
@@ -49,7 +50,7 @@ func TestLocalDiscovery(t *testing.T) {
 	await(t, "alice to have told of it, which bob does not heed", func() bool {
 		return alice.lsd.isAnnounced(al.ih)
 	})
-	job := Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
+	job := swarmdefs.Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {
 		t.Fatal(err)
 	}

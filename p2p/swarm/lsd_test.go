@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Many torrents fit into few packets, and none is announced again early.
@@ -12,10 +14,10 @@ func TestLocalDiscoveryTellsManyAtOnce(t *testing.T) {
 	t.Parallel()
 	l := newLSD(&Swarm{})
 	for i := range 2*lsdMaxHashesOut + 5 {
-		l.add(Infohash{byte(i)})
+		l.add(metainfo.Infohash{byte(i)})
 	}
-	l.searches[Infohash{0xff}] = lsdSearch{}
-	now, told := time.Now(), map[Infohash]bool{}
+	l.searches[metainfo.Infohash{0xff}] = lsdSearch{}
+	now, told := time.Now(), map[metainfo.Infohash]bool{}
 	for _, want := range []int{1, lsdMaxHashesOut, lsdMaxHashesOut, 5, 0} {
 		hashes, whole := l.due(now, lsdMaxHashesOut)
 		if len(hashes) != want {
@@ -24,7 +26,7 @@ func TestLocalDiscoveryTellsManyAtOnce(t *testing.T) {
 		if b := (lsdMessage{port: 65535, hashes: hashes, cookie: l.cookie, complete: whole, v6: true}).encode(); len(b) > lsdMaxPacket {
 			t.Errorf("a packet of %d bytes", len(b))
 		}
-		if len(told) == 0 && (whole || hashes[0] != (Infohash{0xff})) {
+		if len(told) == 0 && (whole || hashes[0] != (metainfo.Infohash{0xff})) {
 			t.Error("what is fetched is not told first, and by itself")
 		}
 		for _, ih := range hashes {
@@ -34,17 +36,17 @@ func TestLocalDiscoveryTellsManyAtOnce(t *testing.T) {
 			told[ih] = true
 		}
 	}
-	delete(l.searches, Infohash{0xff})
-	if !l.expedite(Infohash{3}) || l.expedite(Infohash{3}) || l.expedite(Infohash{0xfe}) {
+	delete(l.searches, metainfo.Infohash{0xff})
+	if !l.expedite(metainfo.Infohash{3}) || l.expedite(metainfo.Infohash{3}) || l.expedite(metainfo.Infohash{0xfe}) {
 		t.Error("what somebody wants is not told anew, or twice, or is not here")
 	}
-	if asked, whole := l.due(now, lsdMaxHashesOut); !whole || !slices.Equal(asked, []Infohash{{3}}) {
+	if asked, whole := l.due(now, lsdMaxHashesOut); !whole || !slices.Equal(asked, []metainfo.Infohash{{3}}) {
 		t.Errorf("where one is wanted %v are told", asked)
 	}
-	if l.reannounce(Infohash{3}, now.Add(time.Second)) || l.reannounce(Infohash{3}, now.Add(2*time.Second)) {
+	if l.reannounce(metainfo.Infohash{3}, now.Add(time.Second)) || l.reannounce(metainfo.Infohash{3}, now.Add(2*time.Second)) {
 		t.Error("a torrent is told twice in a minute")
 	}
-	if asked, _ := l.due(now.Add(lsdPacketGap), lsdMaxHashesOut); !slices.Equal(asked, []Infohash{{3}}) {
+	if asked, _ := l.due(now.Add(lsdPacketGap), lsdMaxHashesOut); !slices.Equal(asked, []metainfo.Infohash{{3}}) {
 		t.Errorf("a minute later %v are told", asked)
 	}
 	if again, _ := l.due(now.Add(lsdInterval), lsdMaxHashesOut); len(again) != lsdMaxHashesOut {
@@ -56,11 +58,11 @@ const someHash = "2f72f9a2268ab3168e5702b9890de00e5d6a7975"
 
 func TestSearchPackets(t *testing.T) {
 	t.Parallel()
-	ih, err := ParseInfohash(someHash)
+	ih, err := metainfo.ParseInfohash(someHash)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := lsdMessage{port: 4748, hashes: []Infohash{ih, {1}}, cookie: "abc"}
+	m := lsdMessage{port: 4748, hashes: []metainfo.Infohash{ih, {1}}, cookie: "abc"}
 	want := "BT-SEARCH * HTTP/1.1\r\nHost: 239.192.152.143:6771\r\nPort: 4748\r\nInfohash: " + someHash +
 		"\r\nInfohash: 01" + strings.Repeat("0", 38) + "\r\ncookie: abc\r\n\r\n\r\n"
 	if got := string(m.encode()); got != want {
@@ -97,7 +99,7 @@ func TestSearchPackets(t *testing.T) {
 }
 
 func FuzzSearch(f *testing.F) {
-	f.Add(lsdMessage{port: 1, hashes: []Infohash{{1}}, cookie: "x"}.encode())
+	f.Add(lsdMessage{port: 1, hashes: []metainfo.Infohash{{1}}, cookie: "x"}.encode())
 	f.Add([]byte("BT-SEARCH * HTTP/1.1\r\nPort: 1\r\nInfohash: " + someHash + "\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, ok := parseLSDMessage(b)

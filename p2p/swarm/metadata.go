@@ -8,6 +8,7 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 const metadataPiece = 16 << 10 // bytes per part in which an info dict is transferred (BEP 9)
@@ -27,7 +28,7 @@ const clientInfoIdleTimeout = 12 * time.Second
 // claim sets it. A different claim is not punished, because the job may be wrong. If the download stalls or the dict
 // is corrupt, peers are tried one at a time with any length, which shows whether the peer or the job is wrong.
 type metadata struct {
-	ih           Infohash
+	ih           metainfo.Infohash
 	want         int64           // expected length of the info dict, or 0 if unknown
 	size         int64           // length of the info dict being fetched; 0 until a peer states it
 	isolating    bool            // peers are tried one at a time
@@ -41,7 +42,7 @@ type metadataPart struct {
 	data []byte
 }
 
-func newMetadata(job Job, now time.Time) *metadata {
+func newMetadata(job swarmdefs.Job, now time.Time) *metadata {
 	m := &metadata{ih: job.Infohash}
 	if _, layer := metainfo.AlgorithmOf(job.Name); layer {
 		m.want = metainfo.LayerInfoSize(job.Name, job.Size)
@@ -64,7 +65,7 @@ func (m *metadata) restart(alone bool, now time.Time) {
 // claimed records the size that a peer advertises for the torrent's info dict. The result ok is true if the dict
 // should be requested from that peer. The result lie is true if the size cannot be valid.
 func (m *metadata) claimed(peer string, size int64) (ok, lie bool) {
-	if size < 0 || size > MaxInfo {
+	if size < 0 || size > metainfo.MaxInfo {
 		return false, true
 	}
 	if m.size == 0 {
@@ -110,7 +111,7 @@ func (m *metadata) add(peer string, payload []byte) (suspects []string) {
 			suspects = append(suspects, p.peer)
 		}
 	}
-	if InfohashOf(info) == m.ih {
+	if metainfo.InfohashOf(info) == m.ih {
 		return nil
 	}
 	return suspects

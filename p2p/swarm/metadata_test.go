@@ -9,6 +9,9 @@ import (
 
 	"github.com/anacrolix/torrent/bencode"
 	pp "github.com/anacrolix/torrent/peer_protocol"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func TestWrongInfoDict(t *testing.T) {
@@ -39,9 +42,9 @@ func TestWrongInfoDict(t *testing.T) {
 				_, err := bob.Fetch(within(t, patience), job)
 				done <- err
 			}()
-			kind := BadInfo
+			kind := swarmdefs.BadInfo
 			if mallory.piece != nil {
-				kind = BadPiece
+				kind = swarmdefs.BadPiece
 			}
 			await(t, "mallory to be blamed", func() bool { return bob.seen.count("mallory", kind) == 1 })
 			more <- "alice"
@@ -70,7 +73,7 @@ func TestWrongInfoDictAmongHonestPeers(t *testing.T) {
 	}
 	bl.check(t, job.Partial)
 	for _, honest := range []string{"alice", "carol"} {
-		if bob.seen.count(honest, BadInfo) != 0 {
+		if bob.seen.count(honest, swarmdefs.BadInfo) != 0 {
 			t.Errorf("%s was blamed", honest)
 		}
 	}
@@ -98,7 +101,7 @@ func TestWrongInfoDictOfAnImage(t *testing.T) {
 			lie(mallory)
 			tn.settle("mallory", mallory.accept)
 			more := make(chan string, 1)
-			job := Job{
+			job := swarmdefs.Job{
 				Infohash: al.ih, Name: al.name, Peers: []string{"mallory"}, MorePeers: more,
 				Partial: filepath.Join(t.TempDir(), "partial"),
 			}
@@ -112,7 +115,7 @@ func TestWrongInfoDictOfAnImage(t *testing.T) {
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}
-			if bob.seen.count("alice", BadInfo) != 0 {
+			if bob.seen.count("alice", swarmdefs.BadInfo) != 0 {
 				t.Error("alice was blamed")
 			}
 		})
@@ -123,10 +126,10 @@ func TestWrongInfoDictOfAnImage(t *testing.T) {
 func TestInfoDictOfSomethingElse(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 9, 1<<20)
-	for name, change := range map[string]func(*Job){
-		"name":         func(j *Job) { j.Name = newBlob(t, 10, 1<<20).name },
-		"caller's own": func(j *Job) { j.Check = func([]byte) error { return io.ErrNoProgress } },
-		"size":         func(j *Job) { j.Size++ },
+	for name, change := range map[string]func(*swarmdefs.Job){
+		"name":         func(j *swarmdefs.Job) { j.Name = newBlob(t, 10, 1<<20).name },
+		"caller's own": func(j *swarmdefs.Job) { j.Check = func([]byte) error { return io.ErrNoProgress } },
+		"size":         func(j *swarmdefs.Job) { j.Size++ },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -136,14 +139,14 @@ func TestInfoDictOfSomethingElse(t *testing.T) {
 			job := bl.job(t, "alice")
 			change(&job)
 			job.Info = bl.info
-			if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, ErrBadInfo) {
+			if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, metainfo.ErrBadInfo) {
 				t.Errorf("known beforehand: got %v", err)
 			}
 			job.Info = nil
-			if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, ErrBadInfo) {
+			if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, metainfo.ErrBadInfo) {
 				t.Errorf("heard from a peer: got %v", err)
 			}
-			if bob.seen.count("alice", BadInfo) != 0 {
+			if bob.seen.count("alice", swarmdefs.BadInfo) != 0 {
 				t.Error("alice was blamed for the job")
 			}
 			if fileExists(job.Partial) {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/anacrolix/torrent/mse"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Some BitTorrent clients require Message Stream Encryption (MSE), which hides the protocol from ISPs but
@@ -124,7 +126,7 @@ func (d *fallbackConn) redialObfuscated() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
-	ih := hello[len(protocolHeader)+8:][:len(Infohash{})]
+	ih := hello[len(protocolHeader)+8:][:len(metainfo.Infohash{})]
 	rw, _, err := mse.InitiateHandshakeContext(ctx, c, ih, hello, mse.AllSupportedCrypto)
 	if err != nil {
 		return err

@@ -8,6 +8,9 @@ import (
 	"testing"
 
 	"github.com/anacrolix/torrent"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // veil has a client speak obfuscated or not at all.
@@ -64,7 +67,7 @@ func TestObfuscatedGarbage(t *testing.T) {
 		liars, job.Addrs = append(liars, liar), append(job.Addrs, liar.addr)
 	}
 	caught := func() bool {
-		return !slices.ContainsFunc(liars, func(l stranger) bool { return bob.seen.count(l.addr, BadPiece) == 0 })
+		return !slices.ContainsFunc(liars, func(l stranger) bool { return bob.seen.count(l.addr, swarmdefs.BadPiece) == 0 })
 	}
 	honest := bl.source()
 	honest.Open = func() (io.ReaderAt, io.Closer, error) {
@@ -76,7 +79,7 @@ func TestObfuscatedGarbage(t *testing.T) {
 	}
 	bl.check(t, job.Partial)
 	for _, liar := range liars {
-		if sent := liar.sent(); sent > 2*PieceLength(0) { // a part of one, and another whole
+		if sent := liar.sent(); sent > 2*metainfo.PieceLength(0) { // a part of one, and another whole
 			t.Errorf("%s got rid of %d bytes", liar.addr, sent)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A fetch that a test watches.
@@ -15,9 +17,9 @@ type watched struct {
 	result chan error
 }
 
-func watch(t *testing.T, r *resident, job Job) *watched {
+func watch(t *testing.T, r *resident, job swarmdefs.Job) *watched {
 	w := &watched{result: make(chan error, 1)}
-	job.Progress = func(p Progress) {
+	job.Progress = func(p swarmdefs.Progress) {
 		w.done.Store(p.Done)
 		if p.Peers == 0 {
 			w.alone.Add(1)
@@ -40,11 +42,11 @@ func TestLimitsChangeWhileBytesFlow(t *testing.T) {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
 			tn := newTown(t)
-			slow := Limits{Rates: Rates{Upload: MinRate}}
+			slow := swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: swarmdefs.MinRate}}
 			giver := func(c *Config) { c.Limits = slow }
 			taker := func(*Config) {}
 			if way == "download" {
-				slow.Rates = Rates{Download: MinRate}
+				slow.Rates = swarmdefs.Rates{Download: swarmdefs.MinRate}
 				giver, taker = taker, giver
 			}
 			alice, bob := tn.node("alice", giver), tn.node("bob", taker)
@@ -52,26 +54,26 @@ func TestLimitsChangeWhileBytesFlow(t *testing.T) {
 			alice.shelf.put(bl.info, bl.source())
 			job := bl.job(t, "alice")
 			w := watch(t, bob, job)
-			await(t, "a few bytes", func() bool { return bob.Stats().Traffic[Node].TorrentDown > 64<<10 })
+			await(t, "a few bytes", func() bool { return bob.Stats().Traffic[swarmdefs.Node].TorrentDown > 64<<10 })
 			limited := alice
 			if way == "download" {
 				limited = bob
 			}
-			if err := limited.SetLimits(Limits{Rates: Rates{Upload: 1}}); err == nil {
+			if err := limited.SetLimits(swarmdefs.Limits{Rates: swarmdefs.Rates{Upload: 1}}); err == nil {
 				t.Error("one byte a second is taken")
 			}
 			if limited.Limits() != slow {
 				t.Errorf("the limits are %+v", limited.Limits())
 			}
-			if err := limited.SetLimits(Limits{}); err != nil {
+			if err := limited.SetLimits(swarmdefs.Limits{}); err != nil {
 				t.Fatal(err)
 			}
 			if err := <-w.result; err != nil {
 				t.Fatal(err)
 			}
 			bl.check(t, job.Partial)
-			await(t, "what was sent to be counted", func() bool { return alice.Stats().Traffic[Node].TorrentUp >= 56<<20 }) // after it went
-			up, down := alice.Stats().Traffic[Node].TorrentUp, bob.Stats().Traffic[Node].TorrentDown
+			await(t, "what was sent to be counted", func() bool { return alice.Stats().Traffic[swarmdefs.Node].TorrentUp >= 56<<20 }) // after it went
+			up, down := alice.Stats().Traffic[swarmdefs.Node].TorrentUp, bob.Stats().Traffic[swarmdefs.Node].TorrentDown
 			if down < 56<<20 || up > 60<<20 {
 				t.Errorf("%d bytes were counted up, %d down", up, down)
 			}
@@ -83,31 +85,31 @@ func TestLimitsChangeWhileBytesFlow(t *testing.T) {
 func TestNodesAndClientsAreLimitedApart(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
-	limits := Limits{}
-	limits.Classes[Node].Upload, limits.Classes[Client].Upload = 2<<20, 512<<10
+	limits := swarmdefs.Limits{}
+	limits.Classes[swarmdefs.Node].Upload, limits.Classes[swarmdefs.Client].Upload = 2<<20, 512<<10
 	alice, bob, carol := tn.node("alice", ordinary, func(c *Config) { c.Limits = limits }), tn.node("bob"), tn.node("carol")
 	bl := newBlob(t, 301, 4<<20)
 	alice.shelf.put(bl.info, bl.source())
 	asClient := bl.job(t)
 	asClient.Addrs = []string{alice.Addr()}
 	slow := watch(t, carol, asClient)
-	await(t, "the client to get something", func() bool { return alice.Stats().Traffic[Client].TorrentUp > 128<<10 })
+	await(t, "the client to get something", func() bool { return alice.Stats().Traffic[swarmdefs.Client].TorrentUp > 128<<10 })
 	before, began := alice.Stats().Traffic, time.Now()
 	if err := <-watch(t, bob, bl.job(t, "alice")).result; err != nil {
 		t.Fatal(err)
 	}
 	after, took := alice.Stats().Traffic, time.Since(began).Seconds()
-	got := func(c Class) int64 { return int64(after[c].TorrentUp - before[c].TorrentUp) }
-	for c, rate := range map[Class]float64{Node: 2 << 20, Client: 512 << 10} {
+	got := func(c swarmdefs.Class) int64 { return int64(after[c].TorrentUp - before[c].TorrentUp) }
+	for c, rate := range map[swarmdefs.Class]float64{swarmdefs.Node: 2 << 20, swarmdefs.Client: 512 << 10} {
 		// What waits in buffers comes on top; a busy machine gives less.
 		if most := int64(1.1*rate*took) + 512<<10; got(c) > most {
 			t.Errorf("class %v got %d bytes in %.1f s, at most %d are right", c, got(c), took, most)
 		}
 	}
-	if got(Node) <= got(Client) {
-		t.Errorf("the node got %d bytes while the client got %d, which has a quarter of its rate", got(Node), got(Client))
+	if got(swarmdefs.Node) <= got(swarmdefs.Client) {
+		t.Errorf("the node got %d bytes while the client got %d, which has a quarter of its rate", got(swarmdefs.Node), got(swarmdefs.Client))
 	}
-	if err := alice.SetLimits(Limits{}); err != nil {
+	if err := alice.SetLimits(swarmdefs.Limits{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-slow.result; err != nil {
@@ -120,7 +122,7 @@ func TestLANIsFree(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
 	slow := func(c *Config) {
-		c.Limits.Rates = Rates{Upload: MinRate, Download: MinRate}
+		c.Limits.Rates = swarmdefs.Rates{Upload: swarmdefs.MinRate, Download: swarmdefs.MinRate}
 		c.LoopbackIsLAN = true
 	}
 	alice, bob := tn.node("alice", slow), tn.node("bob", slow)
@@ -129,7 +131,7 @@ func TestLANIsFree(t *testing.T) {
 	if err := <-watch(t, bob, bl.job(t, "alice")).result; err != nil {
 		t.Fatal(err)
 	}
-	await(t, "all to be counted as the LAN's", func() bool { return alice.Stats().Traffic[LAN].TorrentUp >= 56<<20 }) // after it went
+	await(t, "all to be counted as the LAN's", func() bool { return alice.Stats().Traffic[swarmdefs.LAN].TorrentUp >= 56<<20 }) // after it went
 }
 
 // A pause stops traffic and new connections. A fetch outlasts its idle timeout and then resumes.
@@ -157,12 +159,12 @@ func TestPauseAndResume(t *testing.T) {
 			paused := time.Now()
 			await(t, "nobody to be connected", func() bool { return w.alone.Load() > 0 && alice.limiter.conns() == 0 && bob.limiter.conns() == 0 })
 			stood := w.done.Load()
-			before, tried := pauses.Stats().Traffic[Node], bob.Stats().Traffic[Node].TorrentUp
+			before, tried := pauses.Stats().Traffic[swarmdefs.Node], bob.Stats().Traffic[swarmdefs.Node].TorrentUp
 			await(t, "longer than patience", func() bool { return w.alone.Load() > 10 && time.Since(paused) > job.Patience })
 			if who == "giver" {
-				await(t, "another try", func() bool { return bob.Stats().Traffic[Node].TorrentUp > tried })
+				await(t, "another try", func() bool { return bob.Stats().Traffic[swarmdefs.Node].TorrentUp > tried })
 			}
-			if now := pauses.Stats().Traffic[Node]; now.TorrentUp != before.TorrentUp || now.TorrentDown != before.TorrentDown {
+			if now := pauses.Stats().Traffic[swarmdefs.Node]; now.TorrentUp != before.TorrentUp || now.TorrentDown != before.TorrentDown {
 				t.Errorf("traffic while paused: %+v, then %+v", before, now)
 			}
 			if w.done.Load() != stood || !pauses.Paused() {
@@ -173,7 +175,7 @@ func TestPauseAndResume(t *testing.T) {
 				t.Fatalf("the fetch ended: %v", err)
 			default:
 			}
-			if err := alice.SetLimits(Limits{}); err != nil {
+			if err := alice.SetLimits(swarmdefs.Limits{}); err != nil {
 				t.Fatal(err)
 			}
 			pauses.SetPaused(false)

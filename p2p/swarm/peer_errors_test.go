@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 func TestPeerErrorsAreReported(t *testing.T) {
@@ -19,7 +21,7 @@ func TestPeerErrorsAreReported(t *testing.T) {
 		var failed sync.Map
 		job := newBlob(t, 1, 1000).job(t, "gone", "refuses")
 		job.Patience, job.PeerFailed = 5*time.Second, func(peer string, err error) { failed.Store(peer, err) }
-		if _, err := tn.node("bob").Fetch(t.Context(), job); !errors.Is(err, ErrNoPeers) {
+		if _, err := tn.node("bob").Fetch(t.Context(), job); !errors.Is(err, swarmdefs.ErrNoPeers) {
 			t.Errorf("got %v", err)
 		}
 		for _, peer := range job.Peers {

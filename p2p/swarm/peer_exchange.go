@@ -10,6 +10,8 @@ import (
 	"github.com/anacrolix/torrent"
 	"github.com/anacrolix/torrent/bencode"
 	pp "github.com/anacrolix/torrent/peer_protocol"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // extPEX is the BEP 10 extension for peer exchange between dockchain nodes, similar to BEP 11. Its payload is
@@ -135,7 +137,7 @@ func (s *Swarm) sendPEX(to *torrent.PeerConn, others []*torrent.PeerConn) {
 func (f *fetch) handlePEX(from string, payload []byte) {
 	peers, err := parsePEX(payload)
 	if err != nil {
-		f.s.cfg.Observe(from, Event{Kind: Garbage, Infohash: f.job.Infohash})
+		f.s.cfg.Observe(from, swarmdefs.Event{Kind: swarmdefs.Garbage, Infohash: f.job.Infohash})
 		return
 	}
 	for _, p := range peers {

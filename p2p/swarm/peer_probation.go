@@ -4,6 +4,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // The library hashes pieces in order, which can take seconds when CPUs are busy. A peer on probation (see peerTrust)
@@ -39,12 +41,12 @@ func (f *fetch) verifyProbationPiece(piece int) {
 
 // isStalled reports whether the connection tracked by asked has been idle since the given time while the piece is
 // still incomplete. That happens when other peers have to supply the rest of the piece.
-func (s *Swarm) isStalled(asked *flow, ih Infohash, piece uint32, since time.Time) bool {
+func (s *Swarm) isStalled(asked *flow, ih metainfo.Infohash, piece uint32, since time.Time) bool {
 	return asked.idleSince(since) && !s.isPieceComplete(ih, int(piece))
 }
 
 // isPieceComplete reports whether a piece is fully received and awaits verification.
-func (s *Swarm) isPieceComplete(ih Infohash, piece int) bool {
+func (s *Swarm) isPieceComplete(ih metainfo.Infohash, piece int) bool {
 	f := s.fetchOf(ih)
 	if f == nil {
 		return false

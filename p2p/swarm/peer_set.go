@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 const (
@@ -346,7 +347,7 @@ func (c *peerSet) tick(now time.Time) {
 	if silent := c.silent(now); len(silent) > 0 {
 		var conns []*torrent.PeerConn
 		for _, ct := range silent {
-			c.f.s.cfg.Observe(ct.name, Event{Kind: Timeout, Infohash: c.f.job.Infohash})
+			c.f.s.cfg.Observe(ct.name, swarmdefs.Event{Kind: swarmdefs.Timeout, Infohash: c.f.job.Infohash})
 			conns = append(conns, ct.open(c)...)
 		}
 		c.f.s.closeConns(conns)

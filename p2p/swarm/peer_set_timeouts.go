@@ -7,6 +7,7 @@ import (
 	"github.com/anacrolix/torrent"
 
 	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // silent returns the dockchain peers that have data this fetch needs, but have sent nothing for Config.Stall.
@@ -63,7 +64,7 @@ func (c *peerSet) slow(now time.Time) []*torrent.PeerConn {
 // reportUnresponsive emits a Timeout event if the peer missed a request and has never sent data.
 func (w *wireConn) reportUnresponsive(now time.Time) {
 	if w.flow.takeUnresponsive(now) {
-		w.s.cfg.Observe(w.addr.peer, Event{Kind: Timeout, Infohash: w.addr.ih})
+		w.s.cfg.Observe(w.addr.peer, swarmdefs.Event{Kind: swarmdefs.Timeout, Infohash: w.addr.ih})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // A new peer is on probation: it is asked for a single piece across all torrents, and for more only once that piece is
@@ -38,7 +39,7 @@ type requester interface {
 }
 
 // banned reports whether a peer is banned globally or from this torrent.
-func (s *Swarm) banned(ih Infohash, peer string) bool {
+func (s *Swarm) banned(ih metainfo.Infohash, peer string) bool {
 	f := s.fetchOf(ih)
 	return s.trusted.isBanned(peer, time.Now()) || (f != nil && f.blame.isBanned(peer))
 }
@@ -215,7 +216,7 @@ func (s *peerTrust) onData(a requester, piece uint32) {
 }
 
 // recordReject records that a peer rejected a request for part of a piece.
-func (s *Swarm) recordReject(a requester, ih Infohash, piece uint32) {
+func (s *Swarm) recordReject(a requester, ih metainfo.Infohash, piece uint32) {
 	if f := s.fetchOf(ih); f != nil {
 		f.refused.Store(true)
 	}

@@ -11,6 +11,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // Half of the peers send garbage. Each is asked for one piece, whatever is fetched.
@@ -69,14 +72,14 @@ func garbage(t *testing.T, blobs []blob, how lies) {
 	// a part of a piece shows when others send the rest.
 	free := func() bool {
 		for i, liar := range liars {
-			if _, parts := asked[i].pieces(); parts == 0 && bob.seen.count(nameOf(liar), BadPiece) == 0 {
+			if _, parts := asked[i].pieces(); parts == 0 && bob.seen.count(nameOf(liar), swarmdefs.BadPiece) == 0 {
 				return false
 			}
 		}
 		return true
 	}
 	for i := range half {
-		asked[i].right = int64(how.after) * PieceLength(0)
+		asked[i].right = int64(how.after) * metainfo.PieceLength(0)
 		liar, honest := tn.node(fmt.Sprint("liar", i), ordinary), tn.node(fmt.Sprint("honest", i), ordinary)
 		for _, bl := range blobs {
 			wrong, right := bl.source(), bl.source()
@@ -118,7 +121,7 @@ func garbage(t *testing.T, blobs []blob, how lies) {
 		if whole > most || whole+parts > most+1 || !how.clients && parts > 0 {
 			t.Errorf("%s was asked for %d wrong pieces and parts of %d", liar.name, whole, parts)
 		}
-		if n := bob.seen.count(nameOf(liar), BadPiece); n != 1 {
+		if n := bob.seen.count(nameOf(liar), swarmdefs.BadPiece); n != 1 {
 			t.Errorf("%s was blamed %d times", liar.name, n)
 		}
 	}
@@ -126,7 +129,7 @@ func garbage(t *testing.T, blobs []blob, how lies) {
 		t.Errorf("%d of %d liars were asked for parts of pieces", begun, half)
 	}
 	for _, honest := range honests {
-		if n := bob.seen.count(nameOf(honest), BadPiece); n != 0 {
+		if n := bob.seen.count(nameOf(honest), swarmdefs.BadPiece); n != 0 {
 			t.Errorf("%s was blamed", honest.name)
 		}
 	}
@@ -264,7 +267,7 @@ func (a *askedFor) add(blob string, off int64, n int) bool {
 	if a.blocks == nil {
 		a.blocks = map[string]map[int64]bool{}
 	}
-	piece := fmt.Sprint(blob, off/PieceLength(0))
+	piece := fmt.Sprint(blob, off/metainfo.PieceLength(0))
 	if a.blocks[piece] == nil {
 		a.blocks[piece] = map[int64]bool{}
 	}
@@ -279,7 +282,7 @@ func (a *askedFor) pieces() (whole, parts int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, blocks := range a.blocks {
-		if len(blocks) == int(PieceLength(0)/standardChunk) {
+		if len(blocks) == int(metainfo.PieceLength(0)/standardChunk) {
 			whole++
 		} else {
 			parts++

@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/anacrolix/torrent"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // For every request, the library scans all wanted pieces under its global lock, starting with those that no peer has.
@@ -11,7 +13,7 @@ import (
 // piece is always wanted, or the library would not connect.
 
 // maxPieces is the largest number of pieces that fits into an info dict.
-const maxPieces = MaxInfo / 20
+const maxPieces = metainfo.MaxInfo / 20
 
 // availability records which pieces at least one peer has.
 type availability struct {

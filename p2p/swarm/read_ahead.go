@@ -5,6 +5,7 @@ import (
 
 	"github.com/anacrolix/torrent"
 
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
@@ -34,7 +35,7 @@ func (f *fetch) prioritizeReadAhead() {
 }
 
 // readsInOrder reports whether the torrent is being read while it downloads.
-func (s *Swarm) readsInOrder(ih Infohash) bool {
+func (s *Swarm) readsInOrder(ih metainfo.Infohash) bool {
 	f := s.fetchOf(ih)
 	if f == nil || f.job.Near == nil {
 		return false

@@ -5,6 +5,8 @@ import (
 	"unsafe"
 
 	"github.com/anacrolix/torrent"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // The library limits a peer's pending requests to twice the number that it made in its previous update. It updates on
@@ -79,7 +81,7 @@ func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 	if t == nil {
 		return
 	}
-	f := s.fetchOf(Infohash(t.InfoHash()))
+	f := s.fetchOf(metainfo.Infohash(t.InfoHash()))
 	name := peerName(pc.RemoteAddr)
 	in := s.clientConns.newest(name)
 	if f == nil || in == nil {
@@ -94,7 +96,7 @@ func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 }
 
 // pieceLength returns a torrent's piece length, or 0 if it is not being fetched.
-func (s *Swarm) pieceLength(ih Infohash) int64 {
+func (s *Swarm) pieceLength(ih metainfo.Infohash) int64 {
 	if f := s.fetchOf(ih); f != nil {
 		return f.blame.pieceLength()
 	}

@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // slow is a source that hands out the blob a few pieces at a time.
@@ -35,7 +38,7 @@ func TestCancelKeepsThePartialAndResumeUsesIt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	done := make(chan error, 1)
-	job.Progress = func(p Progress) {
+	job.Progress = func(p swarmdefs.Progress) {
 		if p.Done >= 10*256<<10 {
 			cancel()
 		}
@@ -119,7 +122,7 @@ func TestResume(t *testing.T) {
 			if string(res.Digest) != bl.digest() {
 				t.Errorf("digest %s", res.Digest)
 			}
-			if bob.seen.count("alice", BadPiece) != 0 {
+			if bob.seen.count("alice", swarmdefs.BadPiece) != 0 {
 				t.Error("alice was blamed for what the disk held")
 			}
 		})
@@ -195,13 +198,13 @@ func TestJobsThatMakeNoSense(t *testing.T) {
 	t.Parallel()
 	bob := newTown(t).node("bob")
 	bl := newBlob(t, 25, 1000)
-	for name, change := range map[string]func(*Job){
-		"no infohash": func(j *Job) { j.Infohash = Infohash{} },
-		"no name":     func(j *Job) { j.Name = "" },
-		"no size":     func(j *Job) { j.Size = 0 },
-		"bad size":    func(j *Job) { j.Size = -1 },
-		"no file":     func(j *Job) { j.Partial = "" },
-		"bad peer":    func(j *Job) { j.Peers = []string{"1.2.3.4:80"} },
+	for name, change := range map[string]func(*swarmdefs.Job){
+		"no infohash": func(j *swarmdefs.Job) { j.Infohash = metainfo.Infohash{} },
+		"no name":     func(j *swarmdefs.Job) { j.Name = "" },
+		"no size":     func(j *swarmdefs.Job) { j.Size = 0 },
+		"bad size":    func(j *swarmdefs.Job) { j.Size = -1 },
+		"no file":     func(j *swarmdefs.Job) { j.Partial = "" },
+		"bad peer":    func(j *swarmdefs.Job) { j.Peers = []string{"1.2.3.4:80"} },
 	} {
 		job := bl.job(t)
 		change(&job)
@@ -216,7 +219,7 @@ func TestNobodyHasIt(t *testing.T) {
 	tn := newTown(t)
 	tn.node("alice")
 	bl := newBlob(t, 26, 1<<20)
-	for name, job := range map[string]Job{
+	for name, job := range map[string]swarmdefs.Job{
 		"nobody known":         bl.job(t),
 		"nobody there":         bl.job(t, "zoe"),
 		"she does not have it": bl.job(t, "alice"),
@@ -225,11 +228,11 @@ func TestNobodyHasIt(t *testing.T) {
 			t.Parallel()
 			bob := tn.node(name)
 			_, err := bob.Fetch(within(t, 300*time.Millisecond), job)
-			if !errors.Is(err, ErrNoPeers) || !errors.Is(err, context.DeadlineExceeded) {
+			if !errors.Is(err, swarmdefs.ErrNoPeers) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("deadline: got %v", err)
 			}
 			job.Patience = 300 * time.Millisecond
-			if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, ErrNoPeers) {
+			if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, swarmdefs.ErrNoPeers) {
 				t.Errorf("patience: got %v", err)
 			}
 			if fileExists(job.Partial) {
@@ -249,7 +252,7 @@ func TestUnreachablePeer(t *testing.T) {
 		_, err := bob.Fetch(ctx, job)
 		done <- err
 	}()
-	await(t, "zoe to be missed", func() bool { return bob.seen.count("zoe", Unreachable) > 0 })
+	await(t, "zoe to be missed", func() bool { return bob.seen.count("zoe", swarmdefs.Unreachable) > 0 })
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
@@ -264,7 +267,7 @@ func TestNothingMoreArrives(t *testing.T) {
 	tn.settle("dave", bl.until(t, make(chan struct{}), 3).accept)
 	job := bl.job(t, "dave")
 	job.Patience = 5 * time.Second // it must have begun by then
-	if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, ErrStalled) {
+	if _, err := bob.Fetch(within(t, patience), job); !errors.Is(err, swarmdefs.ErrStalled) {
 		t.Errorf("got %v", err)
 	}
 }

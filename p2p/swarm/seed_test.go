@@ -12,6 +12,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // Unseed during a fetch lets the fetch finish, but the torrent is not served afterwards.
@@ -47,11 +50,11 @@ func TestSeedingHashesAndCopiesNothing(t *testing.T) {
 	alice, bob := tn.node("alice"), tn.node("bob")
 	bl := newBlob(t, 40, 1<<20)
 	var opened, closed atomic.Int64
-	src := Source{Size: 1 << 20, Open: func() (io.ReaderAt, io.Closer, error) {
+	src := metainfo.Source{Size: 1 << 20, Open: func() (io.ReaderAt, io.Closer, error) {
 		opened.Add(1)
 		return bl.reader().(io.ReaderAt), closerFunc(func() error { closed.Add(1); return nil }), nil
 	}}
-	if err := alice.Seed(t.Context(), bl.info, []Source{src}); err != nil {
+	if err := alice.Seed(t.Context(), bl.info, []metainfo.Source{src}); err != nil {
 		t.Fatal(err)
 	}
 	if opened.Load() != 0 || alice.Open() != 0 {
@@ -76,7 +79,7 @@ func TestSeedingHashesAndCopiesNothing(t *testing.T) {
 		t.Errorf("closed %d times, %d open", closed.Load(), alice.Open())
 	}
 	bob.Unseed(bl.ih)
-	if _, err := bob.Fetch(within(t, 300*time.Millisecond), bl.job(t, "alice")); !errors.Is(err, ErrNoPeers) {
+	if _, err := bob.Fetch(within(t, 300*time.Millisecond), bl.job(t, "alice")); !errors.Is(err, swarmdefs.ErrNoPeers) {
 		t.Errorf("after Unseed: got %v", err)
 	}
 }
@@ -96,7 +99,7 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 		if _, err := bob.Fetch(within(t, patience), bl.job(t, "alice")); err != nil {
 			t.Fatal(err)
 		}
-		job := Job{Infohash: al.ih, Name: al.name, Addrs: []string{alice.Addr()}, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
+		job := swarmdefs.Job{Infohash: al.ih, Name: al.name, Addrs: []string{alice.Addr()}, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
 		if _, err := bob.Fetch(within(t, patience), job); err != nil {
 			t.Fatal(err)
 		}
@@ -115,7 +118,7 @@ func TestSeedKeepsNoSecondCopy(t *testing.T) {
 	alice, bob := tn.node("alice"), tn.node("bob")
 	bl := newBlob(t, 63, 1000)
 	alice.shelf.put(bl.info, bl.source())
-	if err := alice.Seed(t.Context(), bl.info, []Source{bl.source()}); err != nil {
+	if err := alice.Seed(t.Context(), bl.info, []metainfo.Source{bl.source()}); err != nil {
 		t.Fatal(err)
 	}
 	if alice.seeds[bl.ih].info != nil {
@@ -135,12 +138,12 @@ func TestSeedRefusesWhatDoesNotFit(t *testing.T) {
 	alice := newTown(t).node("alice")
 	bl := newBlob(t, 41, 1000)
 	for name, err := range map[string]error{
-		"no dict":     alice.Seed(t.Context(), nil, []Source{bl.source()}),
+		"no dict":     alice.Seed(t.Context(), nil, []metainfo.Source{bl.source()}),
 		"no files":    alice.Seed(t.Context(), bl.info, nil),
-		"other size":  alice.Seed(t.Context(), bl.info, []Source{{Size: 999}}),
-		"other shape": alice.Seed(t.Context(), append([]byte("d7:privatei1e"), bl.info[1:]...), []Source{bl.source()}),
+		"other size":  alice.Seed(t.Context(), bl.info, []metainfo.Source{{Size: 999}}),
+		"other shape": alice.Seed(t.Context(), append([]byte("d7:privatei1e"), bl.info[1:]...), []metainfo.Source{bl.source()}),
 	} {
-		if !errors.Is(err, ErrBadInfo) {
+		if !errors.Is(err, metainfo.ErrBadInfo) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
@@ -278,10 +281,10 @@ func TestSourceThatFails(t *testing.T) {
 	tn := newTown(t)
 	alice, carol, bob := tn.node("alice"), tn.node("carol"), tn.node("bob")
 	bl := newBlob(t, 47, 2<<20)
-	alice.shelf.put(bl.info, Source{Size: 2 << 20, Open: func() (io.ReaderAt, io.Closer, error) {
+	alice.shelf.put(bl.info, metainfo.Source{Size: 2 << 20, Open: func() (io.ReaderAt, io.Closer, error) {
 		return nil, nil, os.ErrNotExist
 	}})
-	carol.shelf.put(bl.info, Source{Size: 2 << 20, Open: func() (io.ReaderAt, io.Closer, error) {
+	carol.shelf.put(bl.info, metainfo.Source{Size: 2 << 20, Open: func() (io.ReaderAt, io.Closer, error) {
 		return io.NewSectionReader(bl.reader().(io.ReaderAt), 0, 1<<20), io.NopCloser(nil), nil // cut short
 	}})
 	job := bl.job(t, "alice", "carol")
@@ -344,13 +347,13 @@ func TestMaxOpen(t *testing.T) {
 }
 
 // fileSource is a blob file, as the blob store has them.
-func fileSource(t testing.TB, data []byte, path ...string) Source {
+func fileSource(t testing.TB, data []byte, path ...string) metainfo.Source {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), fmt.Sprint(len(data)))
 	if err := os.WriteFile(file, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return Source{Path: path, Size: int64(len(data)), Open: func() (io.ReaderAt, io.Closer, error) {
+	return metainfo.Source{Path: path, Size: int64(len(data)), Open: func() (io.ReaderAt, io.Closer, error) {
 		f, err := os.Open(file)
 		return f, f, err
 	}}

@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 type pieceState byte
@@ -101,7 +102,7 @@ func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partia
 
 // assumeVerified marks the pieces within the given ranges as verified without hashing. The last piece is still hashed,
 // because that yields the digest.
-func (p *partialStorage) assumeVerified(verified []Extent) {
+func (p *partialStorage) assumeVerified(verified []swarmdefs.Extent) {
 	length := p.layout.PieceLength
 	for _, e := range verified {
 		for i := (max(e.From, 0) + length - 1) / length; (i+1)*length <= e.To && i < int64(len(p.states)-1); i++ {
@@ -148,7 +149,7 @@ func (p *partialStorage) missing() []int {
 }
 
 // verifiedExtents returns the verified byte ranges in order.
-func (p *partialStorage) verifiedExtents() (out []Extent) {
+func (p *partialStorage) verifiedExtents() (out []swarmdefs.Extent) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, s := range p.states {
@@ -160,7 +161,7 @@ func (p *partialStorage) verifiedExtents() (out []Extent) {
 			out[last].To = off + n
 			continue
 		}
-		out = append(out, Extent{From: off, To: off + n})
+		out = append(out, swarmdefs.Extent{From: off, To: off + n})
 	}
 	return out
 }

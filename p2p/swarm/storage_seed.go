@@ -18,7 +18,7 @@ var errReadOnly = errors.New("torrent is being seeded, not fetched")
 
 // A seedStorage is the read-only storage of a complete torrent, and reads its files in place. Layers are not hashed:
 // the blob store has verified them, and downloaders detect any corruption. An image's piece hashes may be unchecked
-// (see [ImageHasher.Believe]), so each piece is hashed on its first request.
+// (see [metainfo.ImageHasher.Believe]), so each piece is hashed on its first request.
 type seedStorage struct {
 	layout *metainfo.Layout
 	files  *metainfo.Files
@@ -32,7 +32,7 @@ type seedStorage struct {
 	verified []bool       // whether each piece passed its hash check; nil for a layer
 }
 
-func newSeedStorage(l *metainfo.Layout, files []Source, log *slog.Logger) *seedStorage {
+func newSeedStorage(l *metainfo.Layout, files []metainfo.Source, log *slog.Logger) *seedStorage {
 	lib := &seedStorage{layout: l, files: metainfo.NewFiles(files), log: log, lost: map[int]bool{}}
 	if len(l.Files[0].Path) > 0 {
 		lib.verified = make([]bool, l.NumPieces())

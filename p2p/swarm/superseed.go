@@ -5,12 +5,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
 // A superseedGroup holds the super-seeding state of a complete torrent and its downloaders.
 type superseedGroup struct {
-	ih     Infohash
+	ih     metainfo.Infohash
 	mu     sync.Mutex // guards seeder and its Visitors
 	seeder *superseed.Seeder
 	done   chan struct{} // closed when the last downloader leaves
@@ -20,17 +21,17 @@ type superseedGroup struct {
 // superseedGroups holds a swarm's superseedGroup for each torrent.
 type superseedGroups struct {
 	mu     sync.Mutex
-	byHash map[Infohash]*superseedGroup
+	byHash map[metainfo.Infohash]*superseedGroup
 }
 
 // join adds a downloader to the torrent's group, creating the group if needed. The callback reveals a piece to the
 // downloader.
-func (hs *superseedGroups) join(ih Infohash, shape superseed.Shape, reveal func(piece int)) (*superseedGroup, *superseed.Visitor) {
+func (hs *superseedGroups) join(ih metainfo.Infohash, shape superseed.Shape, reveal func(piece int)) (*superseedGroup, *superseed.Visitor) {
 	hs.mu.Lock()
 	h := hs.byHash[ih]
 	if h == nil {
 		if hs.byHash == nil {
-			hs.byHash = map[Infohash]*superseedGroup{}
+			hs.byHash = map[metainfo.Infohash]*superseedGroup{}
 		}
 		h = &superseedGroup{ih: ih, seeder: superseed.New(shape, rand.IntN(max(shape.Pieces, 1))), done: make(chan struct{})}
 		hs.byHash[ih] = h
@@ -71,7 +72,7 @@ func (h *superseedGroup) tick() {
 }
 
 // shapeOf returns the piece count and sizes of a loaded torrent.
-func (s *Swarm) shapeOf(ih Infohash) (superseed.Shape, bool) {
+func (s *Swarm) shapeOf(ih metainfo.Infohash) (superseed.Shape, bool) {
 	s.mu.Lock()
 	e := s.open[ih]
 	s.mu.Unlock()

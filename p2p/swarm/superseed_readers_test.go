@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A reader reads a layer in order while it is fetched, as docker pull does.
@@ -20,7 +22,7 @@ func (r *reader) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (r *reader) follow(job *Job) {
+func (r *reader) follow(job *swarmdefs.Job) {
 	job.Content = r
 	job.Near = func() (int64, bool) { return r.at.Load(), true }
 }
@@ -88,7 +90,7 @@ func BenchmarkHerdReaders(b *testing.B) {
 			st := newStranger(b, bl, int(limit))
 			readers := make([]reader, 8)
 			began := time.Now()
-			took, _ := newTown(b).plainHerd(bl, st, 8, int(limit), func(i int, job *Job) { readers[i].follow(job) })
+			took, _ := newTown(b).plainHerd(bl, st, 8, int(limit), func(i int, job *swarmdefs.Job) { readers[i].follow(job) })
 			first := time.Duration(0)
 			for i := range readers {
 				first = max(first, time.Unix(0, readers[i].first.Load()).Sub(began))

@@ -12,6 +12,9 @@ import (
 
 	"github.com/anacrolix/torrent/bencode"
 	pp "github.com/anacrolix/torrent/peer_protocol"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A visitor speaks the wire protocol by hand to a whole holder.
@@ -22,7 +25,7 @@ type visitor struct {
 	got  chan pp.Message
 }
 
-func (tn *town) visit(t *testing.T, r *resident, ih Infohash) *visitor {
+func (tn *town) visit(t *testing.T, r *resident, ih metainfo.Infohash) *visitor {
 	t.Helper()
 	c, err := tn.dial(t.Context(), "visitor", r.name)
 	if err != nil {
@@ -374,7 +377,7 @@ func TestNoPieceWaitsForOne(t *testing.T) {
 		if lazy.requests.Load() <= 2 {
 			t.Error("no request was left unanswered")
 		}
-		if bob.seen.count("lazy", Timeout) != 0 {
+		if bob.seen.count("lazy", swarmdefs.Timeout) != 0 {
 			t.Error("who was slow counts as silent")
 		}
 	})

@@ -22,6 +22,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A town is a network of swarms that reach each other by name, over loopback TCP.
@@ -162,28 +164,28 @@ func (w *testWriter) Write(b []byte) (int, error) {
 // A shelf is the torrents a node has, asked by Config.Resolve.
 type shelf struct {
 	mu    sync.Mutex
-	seeds map[Infohash]seed
-	asked map[Infohash]int
+	seeds map[metainfo.Infohash]seed
+	asked map[metainfo.Infohash]int
 }
 
-func (s *shelf) resolve(ih Infohash) ([]byte, []Source, bool) {
+func (s *shelf) resolve(ih metainfo.Infohash) ([]byte, []metainfo.Source, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.asked == nil {
-		s.asked = map[Infohash]int{}
+		s.asked = map[metainfo.Infohash]int{}
 	}
 	s.asked[ih]++
 	sd, ok := s.seeds[ih]
 	return sd.info, sd.files, ok
 }
 
-func (s *shelf) put(info []byte, files ...Source) Infohash {
+func (s *shelf) put(info []byte, files ...metainfo.Source) metainfo.Infohash {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.seeds == nil {
-		s.seeds = map[Infohash]seed{}
+		s.seeds = map[metainfo.Infohash]seed{}
 	}
-	ih := InfohashOf(info)
+	ih := metainfo.InfohashOf(info)
 	s.seeds[ih] = seed{info, files}
 	return ih
 }
@@ -196,16 +198,16 @@ type sightings struct {
 
 type sighting struct {
 	peer string
-	Event
+	swarmdefs.Event
 }
 
-func (s *sightings) observe(peer string, e Event) {
+func (s *sightings) observe(peer string, e swarmdefs.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.events = append(s.events, sighting{peer, e})
 }
 
-func (s *sightings) count(peer string, k Kind) int {
+func (s *sightings) count(peer string, k swarmdefs.Kind) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := 0
@@ -234,7 +236,7 @@ type blob struct {
 	data []byte
 	name string
 	info []byte
-	ih   Infohash
+	ih   metainfo.Infohash
 }
 
 func newBlob(t testing.TB, seed uint64, size int) blob {
@@ -247,7 +249,7 @@ func blobOf(t testing.TB, data []byte) blob {
 	sum := sha256.Sum256(data)
 	b := blob{data: data, name: hex.EncodeToString(sum[:])}
 	var err error
-	b.info, b.ih, err = BuildLayer(t.Context(), b.name, int64(len(data)), bytes.NewReader(data), nil)
+	b.info, b.ih, err = metainfo.BuildLayer(t.Context(), b.name, int64(len(data)), bytes.NewReader(data), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -264,14 +266,14 @@ func randomBytes(seed uint64, size int) []byte {
 	return b
 }
 
-func (b blob) source() Source {
-	return Source{Size: int64(len(b.data)), Open: func() (io.ReaderAt, io.Closer, error) {
+func (b blob) source() metainfo.Source {
+	return metainfo.Source{Size: int64(len(b.data)), Open: func() (io.ReaderAt, io.Closer, error) {
 		return bytes.NewReader(b.data), io.NopCloser(nil), nil
 	}}
 }
 
-func (b blob) job(t testing.TB, peers ...string) Job {
-	return Job{
+func (b blob) job(t testing.TB, peers ...string) swarmdefs.Job {
+	return swarmdefs.Job{
 		Infohash: b.ih, Name: b.name, Size: int64(len(b.data)), Peers: peers,
 		Partial: filepath.Join(t.TempDir(), "partial"),
 	}
@@ -333,18 +335,18 @@ func TestFetchLayer(t *testing.T) {
 			a.shelf.put(bl.info, bl.source())
 
 			job := bl.job(t, "alice")
-			var last Progress
-			job.Progress = func(p Progress) { last = p }
+			var last swarmdefs.Progress
+			job.Progress = func(p swarmdefs.Progress) { last = p }
 			res, err := b.Fetch(within(t, patience), job)
 			if err != nil {
 				t.Fatal(err)
 			}
 			bl.check(t, job.Partial)
-			want := Result{
+			want := swarmdefs.Result{
 				Info: bl.info, Digest: res.Digest, Size: int64(size),
 				FromPeers: map[string]int64{"alice": int64(size)},
-				Files:     []Span{{Size: int64(size)}},
-				Have:      []Extent{{To: int64(size)}},
+				Files:     []metainfo.Span{{Size: int64(size)}},
+				Have:      []swarmdefs.Extent{{To: int64(size)}},
 			}
 			if diff := cmp.Diff(want, res); diff != "" {
 				t.Errorf("result (-want +got):\n%s", diff)

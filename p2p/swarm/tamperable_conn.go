@@ -1,6 +1,10 @@
 package swarm
 
-import "net"
+import (
+	"net"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
+)
 
 // A tamperable is a connection that may drop encryption once the peer is trusted, after which a third party could
 // alter its data.
@@ -24,8 +28,8 @@ func trustConn(c net.Conn) {
 }
 
 // reportPeer passes e to Config.Observe, unless e is a protocol violation that a third party could have caused.
-func (s *Swarm) reportPeer(c net.Conn, peer string, e Event) {
-	if e.Kind != Garbage || !suspectTampering(c) {
+func (s *Swarm) reportPeer(c net.Conn, peer string, e swarmdefs.Event) {
+	if e.Kind != swarmdefs.Garbage || !suspectTampering(c) {
 		s.cfg.Observe(peer, e)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // A tamperer is on the way between two peers, and changes what one sends, until the other
@@ -77,7 +79,7 @@ func TestNobodyIsBlamedForWhatWasChangedOnTheWay(t *testing.T) {
 			if by.changed.Load() == 0 || !by.noticed.Load() {
 				t.Errorf("changed %d times, noticed: %t", by.changed.Load(), by.noticed.Load())
 			}
-			for _, k := range []Kind{BadPiece, BadInfo, Garbage} {
+			for _, k := range []swarmdefs.Kind{swarmdefs.BadPiece, swarmdefs.BadInfo, swarmdefs.Garbage} {
 				if n := bob.seen.count("alice", k); n > 0 {
 					t.Errorf("alice was blamed: %v", k)
 				}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // drain has so many takers pass portions for a while of the test's clock, and
@@ -45,7 +47,7 @@ func sum(list []int64) (n int64) {
 // The rate holds within 4% in every second, and all waiters get equal shares apart from the initial burst.
 func TestBucketHoldsItsRateAndIsFair(t *testing.T) {
 	t.Parallel()
-	for _, rate := range []int64{MinRate, 100_000, 1 << 20, 50_000_000} {
+	for _, rate := range []int64{swarmdefs.MinRate, 100_000, 1 << 20, 50_000_000} {
 		synctest.Test(t, func(t *testing.T) {
 			var b tokenBucket
 			b.setRate(rate)
@@ -88,8 +90,8 @@ func TestBucketChangesWhileOthersWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var b tokenBucket
-		b.setRate(MinRate)
-		b.take(MinRate*100, false, nil) // the next one waits for 100 seconds
+		b.setRate(swarmdefs.MinRate)
+		b.take(swarmdefs.MinRate*100, false, nil) // the next one waits for 100 seconds
 		began := time.Now()
 		done := make(chan struct{})
 		go func() {
@@ -97,13 +99,13 @@ func TestBucketChangesWhileOthersWait(t *testing.T) {
 			close(done)
 		}()
 		synctest.Wait()
-		b.setRate(MinRate * 4)
+		b.setRate(swarmdefs.MinRate * 4)
 		<-done
 		if d := time.Since(began); d < 99*time.Second || d > 101*time.Second {
 			t.Errorf("a debt of 100 seconds took %v", d)
 		}
 
-		b.take(MinRate*1000, false, nil)
+		b.take(swarmdefs.MinRate*1000, false, nil)
 		var released atomic.Int64
 		for range 3 {
 			go func() {

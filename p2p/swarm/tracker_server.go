@@ -9,15 +9,13 @@ import (
 	"net/http"
 	"net/netip"
 
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // The BitTorrent port also acts as an HTTP tracker (BEP 3) for local torrents. Magnet links list it, because many
 // clients ignore x.pe. It returns only this node; clients find each other by peer exchange.
 const (
-	// AnnouncePath is the URL path of the built-in tracker.
-	AnnouncePath = swarmdefs.AnnouncePath
-
 	maxAnnounce  = 8 << 10 // request size limit in bytes
 	announceWait = 1800    // announce interval in seconds
 )
@@ -45,9 +43,9 @@ func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 // announceResponse reads a tracker request and returns the HTTP response. If the callback has accepts the torrent, the
 // response lists this node's address, at. An IP and port in the Host header replace that address, because the client
 // may have come through NAT.
-func announceResponse(r io.Reader, at netip.AddrPort, has func(Infohash) bool) []byte {
+func announceResponse(r io.Reader, at netip.AddrPort, has func(metainfo.Infohash) bool) []byte {
 	req, err := http.ReadRequest(bufio.NewReader(io.LimitReader(r, maxAnnounce)))
-	if err != nil || req.URL.Path != AnnouncePath {
+	if err != nil || req.URL.Path != swarmdefs.AnnouncePath {
 		return []byte("HTTP/1.0 404 Not Found\r\nContent-Length: 0\r\n\r\n")
 	}
 	if asked, err := netip.ParseAddrPort(req.Host); err == nil && asked.Port() != 0 {
@@ -55,7 +53,7 @@ func announceResponse(r io.Reader, at netip.AddrPort, has func(Infohash) bool) [
 	}
 	const refusal = "torrent is not available here"
 	body := fmt.Sprintf("d14:failure reason%d:%se", len(refusal), refusal)
-	if hash := req.URL.Query().Get("info_hash"); len(hash) == len(Infohash{}) && has(Infohash([]byte(hash))) {
+	if hash := req.URL.Query().Get("info_hash"); len(hash) == len(metainfo.Infohash{}) && has(metainfo.Infohash([]byte(hash))) {
 		ip, key := at.Addr().Unmap().AsSlice(), "5:peers"
 		if len(ip) == net.IPv6len { // BEP 7
 			key = "5:peers0:6:peers6"

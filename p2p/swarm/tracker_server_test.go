@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"github.com/anacrolix/torrent/bencode"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 func TestAnswersAnnouncements(t *testing.T) {
 	t.Parallel()
 	at := netip.MustParseAddrPort("192.168.1.7:4748")
-	here := Infohash([]byte("aaaaaaaaaaaaaaaaaa\x00\xff"))
+	here := metainfo.Infohash([]byte("aaaaaaaaaaaaaaaaaa\x00\xff"))
 	const question = "GET /announce?info_hash=aaaaaaaaaaaaaaaaaa%00%FF&port=6881&compact=1 HTTP/1.1\r\nHost: "
 	for asked, want := range map[string]string{
 		question + "192.0.2.1:999\r\n\r\n":                                "5:peers6:\xc0\x00\x02\x01\x03\xe7e", // through a router
@@ -23,7 +25,7 @@ func TestAnswersAnnouncements(t *testing.T) {
 		"GET / HTTP/1.1\r\nHost: x\r\n\r\n":                               "404",
 		"GET " + strings.Repeat("x", 2*maxAnnounce) + " HTTP/1.1\r\n\r\n": "404",
 	} {
-		got := string(announceResponse(strings.NewReader(asked), at, func(ih Infohash) bool { return ih == here }))
+		got := string(announceResponse(strings.NewReader(asked), at, func(ih metainfo.Infohash) bool { return ih == here }))
 		if !strings.Contains(got, want) {
 			t.Errorf("%.200q: %q, want %q", asked, got, want)
 		}
@@ -35,7 +37,7 @@ func FuzzAnnounce(f *testing.F) {
 	f.Add("GET /announce?info_hash=%ff;& HTTP/1.1\r\nHost: 1.2.3.4:0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, asked string) {
 		_, r, _ := isAnnounce(strings.NewReader(asked))
-		got := announceResponse(r, netip.MustParseAddrPort("[::1]:4748"), func(Infohash) bool { return true })
+		got := announceResponse(r, netip.MustParseAddrPort("[::1]:4748"), func(metainfo.Infohash) bool { return true })
 		_, body, ok := bytes.Cut(got, []byte("\r\n\r\n"))
 		var answer map[string]any
 		if !ok || len(body) > 0 && bencode.Unmarshal(body, &answer) != nil {

@@ -14,10 +14,13 @@ import (
 	"time"
 
 	"github.com/anacrolix/torrent/bencode"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // trackerFor is an HTTP tracker (BEP 3, 23) that names one address for a torrent.
-func trackerFor(t testing.TB, ih Infohash, addr string) string {
+func trackerFor(t testing.TB, ih metainfo.Infohash, addr string) string {
 	t.Helper()
 	return serveTracker(t, func(_ int, hash string) map[string]any {
 		if hash != string(ih[:]) {
@@ -68,7 +71,7 @@ func TestDiscoveredPeersAreRedialled(t *testing.T) {
 		return map[string]any{"interval": 1800, "peers": ""} // it names nobody twice
 	})
 	bob := tn.node("bob", ordinary, func(c *Config) { c.Trackers = []string{url} })
-	job := Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
+	job := swarmdefs.Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {
 		t.Fatal(err)
 	}
@@ -155,7 +158,7 @@ func TestTrackerURLs(t *testing.T) {
 // The number of discovered addresses is limited, and dead ones are evicted.
 func TestDiscoveredPeersAreBounded(t *testing.T) {
 	t.Parallel()
-	c := newPeerSet(&fetch{job: Job{Peers: []string{"alice"}}, blame: newBlame()})
+	c := newPeerSet(&fetch{job: swarmdefs.Job{Peers: []string{"alice"}}, blame: newBlame()})
 	addr := func(i int) netip.AddrPort {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, byte(i >> 8), byte(i)}), 1)
 	}

@@ -3,6 +3,8 @@ package swarm
 import (
 	"net"
 	"net/netip"
+
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // routedConn is optionally implemented by the streams of Config.Dial and Swarm.Accept. Via returns the remote IP, if
@@ -12,7 +14,7 @@ type routedConn interface {
 }
 
 // classOf returns the class of a connection. ours is true for dockchain peers.
-func (s *Swarm) classOf(c net.Conn, ours bool) Class {
+func (s *Swarm) classOf(c net.Conn, ours bool) swarmdefs.Class {
 	addr, relayed := remoteIP(c)
 	if _, stream := c.(routedConn); stream || ours {
 		return s.ClassOf(addr, relayed)
@@ -40,7 +42,7 @@ func isWAN(c net.Conn) bool {
 		c = v.Conn
 	}
 	m, ok := c.(*meteredConn)
-	if !ok || m.class == LAN {
+	if !ok || m.class == swarmdefs.LAN {
 		return false
 	}
 	addr, relayed := remoteIP(m.Conn)
@@ -48,20 +50,20 @@ func isWAN(c net.Conn) bool {
 }
 
 // ClientAt returns the class of a standard BitTorrent client at addr.
-func (s *Swarm) ClientAt(addr netip.Addr) Class {
-	if class := s.ClassOf(addr, false); class != Node {
+func (s *Swarm) ClientAt(addr netip.Addr) swarmdefs.Class {
+	if class := s.ClassOf(addr, false); class != swarmdefs.Node {
 		return class
 	}
-	return Client
+	return swarmdefs.Client
 }
 
 // ClassOf returns the class of a dockchain node at addr or behind a relay.
-func (s *Swarm) ClassOf(addr netip.Addr, relayed bool) Class {
+func (s *Swarm) ClassOf(addr netip.Addr, relayed bool) swarmdefs.Class {
 	switch {
 	case relayed:
-		return Relay
+		return swarmdefs.Relay
 	case s.lan.Has(addr), s.cfg.LoopbackIsLAN && addr.IsLoopback():
-		return LAN
+		return swarmdefs.LAN
 	}
-	return Node
+	return swarmdefs.Node
 }

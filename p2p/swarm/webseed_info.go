@@ -20,8 +20,8 @@ func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
 	}
 	for n := 0; ; n++ {
 		info, err := f.s.webInfo(ctx, webURL(base, f.job.Name+".torrent", nil))
-		if err == nil && InfohashOf(info) != f.job.Infohash {
-			err = fmt.Errorf("%w: it has infohash %s", ErrBadInfo, InfohashOf(info))
+		if err == nil && metainfo.InfohashOf(info) != f.job.Infohash {
+			err = fmt.Errorf("%w: it has infohash %s", metainfo.ErrBadInfo, metainfo.InfohashOf(info))
 		}
 		if err == nil {
 			err = f.t.SetInfoBytes(info)
@@ -31,7 +31,7 @@ func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
 		}
 		f.reportError(webSeedName(base), withoutURL(err))
 		f.s.log.Debug("cannot get the info dict from a web seed", "seed", webSeedName(base), "err", withoutURL(err))
-		if errors.Is(err, errWebGone) || errors.Is(err, errAddrNotAllowed) || errors.Is(err, ErrBadInfo) {
+		if errors.Is(err, errWebGone) || errors.Is(err, errAddrNotAllowed) || errors.Is(err, metainfo.ErrBadInfo) {
 			return
 		}
 		select {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // A webReader reads a byte range of a torrent from a web seed, with one request per file.
@@ -56,7 +58,7 @@ func (r *webReader) close() {
 
 // open requests the remaining range, up to the end of the current file.
 func (r *webReader) open() error {
-	var s Span
+	var s metainfo.Span
 	for _, s = range r.w.l.Files {
 		if s.Offset+s.Size > r.off {
 			break

@@ -15,6 +15,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // website lays an album out as a web server would have it, with its .torrent file.
@@ -30,7 +33,7 @@ func website(t *testing.T, al album) string {
 			t.Fatal(err)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(dir, al.name+".torrent"), TorrentFile(al.info, nil, nil), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, al.name+".torrent"), metainfo.TorrentFile(al.info, nil, nil), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -45,8 +48,8 @@ func serve(t *testing.T, h http.Handler) string {
 
 func localLinks(c *Config) { c.LocalLinks = true }
 
-func webJob(t *testing.T, al album, seeds ...string) Job {
-	return Job{Infohash: al.ih, Name: al.name, Partial: filepath.Join(t.TempDir(), "partial"), WebSeeds: seeds}
+func webJob(t *testing.T, al album, seeds ...string) swarmdefs.Job {
+	return swarmdefs.Job{Infohash: al.ih, Name: al.name, Partial: filepath.Join(t.TempDir(), "partial"), WebSeeds: seeds}
 }
 
 // A web server alone is enough: it has the info dict too.
@@ -150,7 +153,7 @@ func TestWebSeedsThatFail(t *testing.T) {
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}
-			if got := bob.seen.count(strings.TrimSuffix(base, "/"), BadPiece); got != test.wrong {
+			if got := bob.seen.count(strings.TrimSuffix(base, "/"), swarmdefs.BadPiece); got != test.wrong {
 				t.Errorf("%d wrong pieces are told, want %d", got, test.wrong)
 			}
 			got, err := os.ReadFile(job.Partial)

@@ -12,6 +12,8 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 
 	"github.com/dockchains/dockchain/p2p/press"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // extCompressed is the BEP 10 extension for compressed blocks. Its message replaces a piece message and has the
@@ -120,7 +122,7 @@ func (w *wireConn) newDecompressor(c net.Conn) *decompressor {
 		onCorrupt: func() {
 			f := w.s.fetchOf(w.addr.ih)
 			if f == nil {
-				w.s.reportPeer(w.Conn, w.addr.peer, Event{Kind: Garbage, Infohash: w.addr.ih})
+				w.s.reportPeer(w.Conn, w.addr.peer, swarmdefs.Event{Kind: swarmdefs.Garbage, Infohash: w.addr.ih})
 			} else if !w.Doubt() {
 				f.blame.ban(w.addr.peer)
 			}
@@ -165,7 +167,7 @@ func (d *compressibility) isCompressed(from blockSource) bool {
 
 // compressibilityOf returns the tracker that remembers whether a loaded torrent's blocks shrink when compressed.
 // Uploads use it to avoid wasting CPU time on incompressible content.
-func (s *Swarm) compressibilityOf(ih Infohash) *compressibility {
+func (s *Swarm) compressibilityOf(ih metainfo.Infohash) *compressibility {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.open[ih]; e != nil {

@@ -15,6 +15,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/dockchains/dockchain/p2p/press"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // textBytes are bytes that shrink to less than half.
@@ -234,13 +236,13 @@ func TestWrongPackedBlocks(t *testing.T) {
 				_, err := bob.Fetch(within(t, patience), job)
 				done <- err
 			}()
-			await(t, "mallory to be blamed", func() bool { return bob.seen.count("mallory", BadPiece) == 1 })
+			await(t, "mallory to be blamed", func() bool { return bob.seen.count("mallory", swarmdefs.BadPiece) == 1 })
 			more <- "alice"
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}
 			bl.check(t, job.Partial)
-			if bob.seen.count("alice", BadPiece)+bob.seen.count("alice", Garbage) != 0 {
+			if bob.seen.count("alice", swarmdefs.BadPiece)+bob.seen.count("alice", swarmdefs.Garbage) != 0 {
 				t.Error("alice was blamed")
 			}
 		})
@@ -267,7 +269,7 @@ func TestUnpacker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ih := InfohashOf([]byte("x"))
+	ih := metainfo.InfohashOf([]byte("x"))
 	text := textBytes(35, maxChunk)
 	pack := func(piece, n uint32) []byte {
 		a := blockRequest{requestKey{piece, n}, n}
@@ -304,7 +306,7 @@ func FuzzUnpack(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	ih := InfohashOf([]byte("x"))
+	ih := metainfo.InfohashOf([]byte("x"))
 	f.Add(slices.Concat(hello(ih), frame(1), frame(frameExtended, append([]byte{extCompressedID}, packedPayload(1, 500, 500, zipped(textBytes(1, 500)))...)...), frame(2)), uint16(3))
 	f.Add(slices.Concat(hello(ih), frame(frameExtended, append([]byte{extCompressedID}, packedPayload(9, 5, 5, []byte("hello"))...)...), frame(2)), uint16(100))
 	f.Add(slices.Concat(hello(ih), []byte{255, 255, 255, 255, frameExtended, extCompressedID}), uint16(1))

@@ -1,6 +1,10 @@
 package swarm
 
-import "time"
+import (
+	"time"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
 
 // streamIdleTimeout is how long a stream to a node stays open while neither end wants pieces.
 const streamIdleTimeout = 30 * time.Second
@@ -17,7 +21,7 @@ func (s *Swarm) closeIdleStreams(now time.Time) {
 	}
 }
 
-func (s *Swarm) isFetching(ih Infohash) bool {
+func (s *Swarm) isFetching(ih metainfo.Infohash) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := s.open[ih]

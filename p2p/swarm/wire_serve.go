@@ -126,7 +126,7 @@ type blockSource interface {
 }
 
 // blockSourceOf returns the storage to serve a torrent from, or nil if the torrent is not served.
-func (s *Swarm) blockSourceOf(ih Infohash) blockSource {
+func (s *Swarm) blockSourceOf(ih metainfo.Infohash) blockSource {
 	if f := s.fetchOf(ih); f != nil {
 		f.mu.Lock()
 		defer f.mu.Unlock()

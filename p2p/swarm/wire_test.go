@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"testing"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Write never modifies the caller's buffer. Queued "have" messages are merged with short writes and precede long ones.
@@ -13,7 +15,7 @@ func TestWritesAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 1, 1<<20)
 	alice := newTown(t).node("alice")
-	if err := alice.Seed(t.Context(), bl.info, []Source{bl.source()}); err != nil {
+	if err := alice.Seed(t.Context(), bl.info, []metainfo.Source{bl.source()}); err != nil {
 		t.Fatal(err)
 	}
 	if !alice.load(bl.ih) {
@@ -65,10 +67,10 @@ func TestHandshakeIsNotRewritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer far.Close()
-	ih := Infohash{0x80} // as a length, this is negative on a 32-bit machine
+	ih := metainfo.Infohash{0x80} // as a length, this is negative on a 32-bit machine
 	block := blockRequest{requestKey{1, 0}, nodeChunk}
 	peerID := append(encodeRequest(frameCancel, block), 1, 2, 3)
-	s := &Swarm{fetches: map[Infohash]*fetch{ih: {partial: &partialStorage{gaps: &gaps{}}}}}
+	s := &Swarm{fetches: map[metainfo.Infohash]*fetch{ih: {partial: &partialStorage{gaps: &gaps{}}}}}
 	w := &wireConn{s: s, addr: peerAddr{ih, "bob"}, conn: conn{Conn: near}}
 	w.delta = &deltaReader{w: w, blocks: []*deltaBlock{{blockRequest: block}}}
 

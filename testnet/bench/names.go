@@ -20,6 +20,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/trust/claims"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -73,7 +74,7 @@ func (r *rig) startNamed(ctx context.Context, name string, web *netns.Web, autho
 	if err != nil {
 		return nil, err
 	}
-	cfg.Network, cfg.Names = r.network, node.NamesConfig{Check: true, Pause: 100 * time.Microsecond, Roots: web.Roots(), Dial: web.Dial}
+	cfg.Network, cfg.Names = r.network, claims.Config{Check: true, Pause: 100 * time.Microsecond, Roots: web.Roots(), Dial: web.Dial}
 	cfg.Now = func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) }
 	if err := n.start(ctx, cfg); err != nil {
 		return nil, err

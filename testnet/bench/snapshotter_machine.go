@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/testnet/internal/cluster"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -158,7 +158,7 @@ func (l *snapshotterLab) startNode(m *labMachine) {
 		"--registry", fmt.Sprint("127.0.0.1:", m.port), "--api", "127.0.0.1:0", "--bittorrent", "127.0.0.1:0",
 		"--peer", m.peerAddr(), "--log-level", l.logLevel(),
 	}, args...)...)
-	m.api = api.NewSocketClient(m.Root() + node.SocketPath(snapshotterHome))
+	m.api = api.NewSocketClient(m.Root() + datadir.SocketPath(snapshotterHome))
 	m.Await("the node", func() bool { return m.Exists("/run/ready") })
 	if m.member != nil {
 		const joined = `[ "$(dockchain status --site --home "$0" | grep -c ' running')" -ge 2 ]`
@@ -184,7 +184,7 @@ func (l *snapshotterLab) startMachine(t testing.TB, config machineConfig) *labMa
 	case ourSnapshotter:
 		l.startNode(m)
 		hosts += fmt.Sprintf("[host.\"http://127.0.0.1:%d\"]\n", m.port)
-		m.StartDaemon("dockchain", "mounts", "--socket", node.SocketPath(snapshotterHome),
+		m.StartDaemon("dockchain", "mounts", "--socket", datadir.SocketPath(snapshotterHome),
 			"--containerd", containerdSocket, "--dir", "/var/lib/dockchain/mounts", "--grace", mountGrace.String())
 		awaitSuccess(m.Machine, "test", "-S", mountpaths.DefaultSnapshotterSocket)
 		if l.group != beforeSeries {

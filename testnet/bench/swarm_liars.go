@@ -19,6 +19,7 @@ import (
 
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // blobKey is the prefix of the DHT key under which peers announce a blob. The hex digest follows.
@@ -93,7 +94,7 @@ type liar struct {
 	swarm *swarm.Swarm
 }
 
-type resolver func(swarm.Infohash) ([]byte, []swarm.Source, bool)
+type resolver func(metainfo.Infohash) ([]byte, []metainfo.Source, bool)
 
 func newLiar(keyFile, network string, share resolver) (*liar, error) {
 	key, err := p2p.LoadOrCreateKey(keyFile)
@@ -127,16 +128,16 @@ func falseLayer(ctx context.Context, path string, how lie, count *atomic.Int64) 
 	if err != nil {
 		return nil, err
 	}
-	info, ih, err := swarm.BuildLayer(ctx, filepath.Base(path), st.Size(), f, nil)
+	info, ih, err := metainfo.BuildLayer(ctx, filepath.Base(path), st.Size(), f, nil)
 	if err != nil {
 		return nil, err
 	}
-	return func(asked swarm.Infohash) ([]byte, []swarm.Source, bool) {
+	return func(asked metainfo.Infohash) ([]byte, []metainfo.Source, bool) {
 		open := func() (io.ReaderAt, io.Closer, error) {
 			f, err := os.Open(path)
 			return falseFile{f, ctx, how, count}, f, err
 		}
-		return info, []swarm.Source{{Size: st.Size(), Open: open}}, asked == ih
+		return info, []metainfo.Source{{Size: st.Size(), Open: open}}, asked == ih
 	}, nil
 }
 

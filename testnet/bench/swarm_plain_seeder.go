@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/anacrolix/torrent/metainfo"
+	torrentmeta "github.com/anacrolix/torrent/metainfo"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // plain publishes img and makes an unmodified anacrolix/torrent client its only seeder. The publishing node is killed
@@ -67,11 +67,11 @@ func layOut(ctx context.Context, base, digest, meta, dir string) error {
 	if err := os.WriteFile(meta, b, 0o600); err != nil {
 		return err
 	}
-	torrent, err := metainfo.Load(bytes.NewReader(b))
+	torrent, err := torrentmeta.Load(bytes.NewReader(b))
 	if err != nil {
 		return err
 	}
-	files, err := swarm.FilesOf(torrent.InfoBytes)
+	files, err := metainfo.FilesOf(torrent.InfoBytes)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 func torrentName(img imageDir) string {
@@ -37,7 +37,7 @@ func makeTorrent(img imageDir, announce string) ([]byte, error) {
 		readers = append(readers, f)
 	}
 	all := io.MultiReader(readers...)
-	pieceLength := swarm.PieceLength(img.size)
+	pieceLength := metainfo.PieceLength(img.size)
 	piece := make([]byte, pieceLength)
 	for {
 		n, err := io.ReadFull(all, piece)

@@ -16,7 +16,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/p2p"
+	"github.com/dockchains/dockchain/p2p/peeraddr"
 	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
 // Transports that the stream benchmarks compare, each with the same swarm code and data.
@@ -140,7 +143,7 @@ func openTransport(name string) (*streamTransport, error) {
 			return h.Addrs()[0], nil
 		},
 		meet: func(ctx context.Context, addr string) (string, error) {
-			info, err := p2p.ParseAddr(addr)
+			info, err := peeraddr.Parse(addr)
 			if err == nil {
 				err = h.Connect(ctx, addr)
 			}
@@ -197,7 +200,7 @@ func runSwarmSeed(name, addrFile, file string) error {
 	if err != nil {
 		return err
 	}
-	info, ih, err := swarm.BuildLayer(context.Background(), filepath.Base(file), st.Size(), f, nil)
+	info, ih, err := metainfo.BuildLayer(context.Background(), filepath.Base(file), st.Size(), f, nil)
 	if err != nil {
 		return err
 	}
@@ -210,7 +213,7 @@ func runSwarmSeed(name, addrFile, file string) error {
 		f, err := os.Open(file)
 		return f, f, err
 	}
-	if err := s.Seed(context.Background(), info, []swarm.Source{{Size: st.Size(), Open: open}}); err != nil {
+	if err := s.Seed(context.Background(), info, []metainfo.Source{{Size: st.Size(), Open: open}}); err != nil {
 		return err
 	}
 	addr, err := r.listen(s.Accept)
@@ -231,7 +234,7 @@ func runSwarmFetch(name, at, digest, size, partial, tookFile string) error {
 	if _, err := fmt.Sscan(at, &addr, &hash); err != nil {
 		return err
 	}
-	ih, err := swarm.ParseInfohash(hash)
+	ih, err := metainfo.ParseInfohash(hash)
 	if err != nil {
 		return err
 	}
@@ -254,7 +257,7 @@ func runSwarmFetch(name, at, digest, size, partial, tookFile string) error {
 	if err != nil {
 		return err
 	}
-	res, err := s.Fetch(context.Background(), swarm.Job{Infohash: ih, Name: digest, Size: n, Partial: partial, Peers: []string{to}})
+	res, err := s.Fetch(context.Background(), swarmdefs.Job{Infohash: ih, Name: digest, Size: n, Partial: partial, Peers: []string{to}})
 	if err != nil {
 		return err
 	}

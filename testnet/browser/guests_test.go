@@ -11,13 +11,14 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/serve/guests"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // A guest can find an image on a phone without JavaScript, and its README is shown as plain text.
 func TestPageOfGuests(t *testing.T) {
 	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:0"}
+		cfg.Guests = guests.Config{Name: "localhost:8080", Listen: "127.0.0.1:0"}
 	}).Start().Node(0)
 	const evil = `<img src=x onerror="window.pwned=1"><script>window.pwned=1</script>`
 	publish(t, alice, api.PublishRequest{
@@ -51,7 +52,7 @@ func TestPageOfGuests(t *testing.T) {
 // Guests' pages have the colours, fonts and components of the node's own page.
 func TestGuestsShareTheme(t *testing.T) {
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:0"}
+		cfg.Guests = guests.Config{Name: "localhost:8080", Listen: "127.0.0.1:0"}
 	}).Start().Node(0)
 	publishSamples(t, n)
 	status, err := api.NewLocalClient(n.Handler()).Status(t.Context())

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/trust/claims"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -26,7 +27,7 @@ func TestNames(t *testing.T) {
 	}
 	defer web.Close()
 	nodes := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
-		cfg.Names = node.NamesConfig{Check: true, Roots: web.Roots(), Dial: web.Dial}
+		cfg.Names = claims.Config{Check: true, Roots: web.Roots(), Dial: web.Dial}
 	}).Start().Connect()
 	reader, stranger := api.NewLocalClient(nodes.Node(0).Handler()), api.NewLocalClient(nodes.Node(1).Handler())
 	pub := publish(t, nodes.Node(1), api.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 450, Layers: []int64{1000}})

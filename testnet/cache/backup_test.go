@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -29,7 +29,7 @@ func (x *team) replaceByBackup(m *world.Member) backup.Summary {
 		x.t.Errorf("the backup lacks %s", s.Lost.Names())
 	}
 	m.LoseData()
-	x.must(node.Restore(x.t.Context(), &file, m.Config.Home, true, slog.New(slog.DiscardHandler)))
+	x.must(datadir.Restore(x.t.Context(), &file, m.Config.Home, true, slog.New(slog.DiscardHandler)))
 	m.Start()
 	time.Sleep(time.Minute) // it downloads the pins that their registries have
 	if lost, err := m.API().LostBlobs(x.t.Context()); err != nil || lost.Count > 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/damage/damagetest"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -24,7 +25,7 @@ func (x *team) backUp() (restore func(*world.Member)) {
 	x.must(nil, x.server.Node.Backup(x.t.Context(), &archive, api.AllImages))
 	return func(m *world.Member) {
 		m.LoseData()
-		x.must(node.Restore(x.t.Context(), &archive, m.Config.Home, false, slog.New(slog.DiscardHandler)))
+		x.must(datadir.Restore(x.t.Context(), &archive, m.Config.Home, false, slog.New(slog.DiscardHandler)))
 	}
 }
 
@@ -103,7 +104,7 @@ func TestPresumedKeeperFailsNoCheck(t *testing.T) {
 			var archive bytes.Buffer
 			x.must(nil, x.server.Node.Backup(t.Context(), &archive, api.NoImages))
 			x.server.LoseData()
-			x.must(node.Restore(t.Context(), &archive, x.server.Config.Home, false, slog.New(slog.DiscardHandler)))
+			x.must(datadir.Restore(t.Context(), &archive, x.server.Config.Home, false, slog.New(slog.DiscardHandler)))
 			x.server.Start()
 			s, err := x.server.API().Status(t.Context())
 			got := ""

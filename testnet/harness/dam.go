@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Dam stalls a seeder's file reads after a fixed number of bytes, until Open is called. It counts bytes rather than
@@ -28,14 +28,14 @@ func (d *Dam) Open() { d.once.Do(func() { close(d.open) }) }
 
 // Before wraps files so that their reads count against the dam's byte limit. Files no larger than the limit are
 // returned unchanged.
-func (d *Dam) Before(files []swarm.Source) []swarm.Source {
-	out, after := make([]swarm.Source, len(files)), d.remaining.Load()
+func (d *Dam) Before(files []metainfo.Source) []metainfo.Source {
+	out, after := make([]metainfo.Source, len(files)), d.remaining.Load()
 	for i, f := range files {
 		out[i] = f
 		if f.Size <= after {
 			continue
 		}
-		out[i] = swarm.Source{Path: f.Path, Size: f.Size, Open: func() (io.ReaderAt, io.Closer, error) {
+		out[i] = metainfo.Source{Path: f.Path, Size: f.Size, Open: func() (io.ReaderAt, io.Closer, error) {
 			r, c, err := open(f)
 			return blockingReader{r, d}, c, err
 		}}

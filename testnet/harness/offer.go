@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // Offer is an image as published by a possibly malicious author: the release, its torrents and their data.
@@ -25,14 +25,14 @@ type Offer struct {
 	Map     image.TorrentMap
 
 	docs     map[digest.Digest][]byte // blobs, keyed by their claimed digest
-	torrents map[swarm.Infohash]Torrent
+	torrents map[metainfo.Infohash]Torrent
 }
 
 // NewOffer returns an Offer of l under the name REPO:TAG. If lie is not nil, it returns replacement bytes of the same
 // length for each layer. The torrents then match the replacement, but the manifest's digests do not.
 func NewOffer(t testing.TB, l *Layout, name string, lie func(d digest.Digest, b []byte) []byte) *Offer {
 	t.Helper()
-	o := &Offer{docs: map[digest.Digest][]byte{}, torrents: map[swarm.Infohash]Torrent{}}
+	o := &Offer{docs: map[digest.Digest][]byte{}, torrents: map[metainfo.Infohash]Torrent{}}
 	if err := o.build(t.Context(), l, name, lie); err != nil {
 		t.Fatalf("making an offer: %v", err)
 	}
@@ -58,12 +58,12 @@ func (o *Offer) build(ctx context.Context, l *Layout, name string, lie func(dige
 		if len(data) == 0 {
 			continue
 		}
-		info, ih, err := swarm.BuildLayer(ctx, b.Digest.Encoded(), b.Size, bytes.NewReader(data), nil)
+		info, ih, err := metainfo.BuildLayer(ctx, b.Digest.Encoded(), b.Size, bytes.NewReader(data), nil)
 		if err != nil {
 			return err
 		}
 		layers[b.Digest] = ih.String()
-		o.torrents[ih] = Torrent{info, []swarm.Source{{Size: b.Size, Data: data}}}
+		o.torrents[ih] = Torrent{info, []metainfo.Source{{Size: b.Size, Data: data}}}
 	}
 	ih, err := o.image(ctx, img)
 	if err != nil {
@@ -76,23 +76,23 @@ func (o *Offer) build(ctx context.Context, l *Layout, name string, lie func(dige
 	return nil
 }
 
-func (o *Offer) image(ctx context.Context, img *image.Image) (swarm.Infohash, error) {
-	var files []swarm.Source
+func (o *Offer) image(ctx context.Context, img *image.Image) (metainfo.Infohash, error) {
+	var files []metainfo.Source
 	for _, f := range image.LayoutFiles(img) {
 		data := f.Data
 		if f.Digest != "" {
 			data = o.docs[f.Digest]
 		}
-		files = append(files, swarm.Source{Path: f.Path, Size: f.Size, Data: data})
+		files = append(files, metainfo.Source{Path: f.Path, Size: f.Size, Data: data})
 	}
-	info, ih, err := swarm.BuildImage(ctx, image.LayoutName(img.Root.Digest), files, nil)
+	info, ih, err := metainfo.BuildImage(ctx, image.LayoutName(img.Root.Digest), files, nil)
 	o.torrents[ih] = Torrent{info, files}
 	return ih, err
 }
 
 // LieAboutImage corrupts a piece hash in the whole-image torrent. The per-layer torrents stay correct.
 func (o *Offer) LieAboutImage() *Offer {
-	ih, err := swarm.ParseInfohash(o.Map.Infohash)
+	ih, err := metainfo.ParseInfohash(o.Map.Infohash)
 	if err != nil {
 		panic("an offer without an infohash: " + err.Error()) // NewOffer always sets one
 	}
@@ -100,7 +100,7 @@ func (o *Offer) LieAboutImage() *Offer {
 	delete(o.torrents, ih)
 	t.Info = bytes.Clone(t.Info)
 	t.Info[len(t.Info)-2] ^= 1 // the last byte of the last hash
-	ih = swarm.InfohashOf(t.Info)
+	ih = metainfo.InfohashOf(t.Info)
 	o.torrents[ih] = t
 	return o.Squat(ih.String())
 }
@@ -154,7 +154,7 @@ func (o *Offer) Serve(peer *Hostile) *Offer {
 		if err := json.Unmarshal(req, &q); err != nil {
 			return nil, err
 		}
-		ih, err := swarm.ParseInfohash(q.Infohash)
+		ih, err := metainfo.ParseInfohash(q.Infohash)
 		if err != nil {
 			return nil, err
 		}
@@ -177,9 +177,9 @@ func BareMagnet(t testing.TB, link string) string {
 }
 
 // InfohashOf returns the infohash in a magnet link.
-func InfohashOf(t testing.TB, link string) swarm.Infohash {
+func InfohashOf(t testing.TB, link string) metainfo.Infohash {
 	t.Helper()
-	m, err := swarm.ParseMagnet(link)
+	m, err := metainfo.ParseMagnet(link)
 	if err != nil {
 		t.Fatalf("reading %s: %v", link, err)
 	}
@@ -187,15 +187,15 @@ func InfohashOf(t testing.TB, link string) swarm.Infohash {
 }
 
 // Torrents returns the info dict and data of each blob torrent that the node seeds for the image target.
-func (n *Node) Torrents(target string) map[swarm.Infohash]Torrent {
+func (n *Node) Torrents(target string) map[metainfo.Infohash]Torrent {
 	n.t.Helper()
 	shown, err := n.Services().Actions.Images.Show(n.t.Context(), target)
 	if err != nil {
 		n.t.Fatalf("describing %s on %s: %v", target, n, err)
 	}
-	out := map[swarm.Infohash]Torrent{}
+	out := map[metainfo.Infohash]Torrent{}
 	for _, b := range shown.Blobs {
-		ih, err := swarm.ParseInfohash(b.Infohash)
+		ih, err := metainfo.ParseInfohash(b.Infohash)
 		if err != nil {
 			continue // an empty blob has no torrent
 		}

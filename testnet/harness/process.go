@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/testenv"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // Build builds the dockchain binary in dir. With the tag e2e it is static, like a release, because those tests put it
@@ -94,7 +94,7 @@ func launch(t testing.TB, within []string, binary, home string, args []string) *
 		t.Fatal(err)
 	}
 	p := &Process{
-		Client: api.NewSocketClient(node.SocketPath(home)),
+		Client: api.NewSocketClient(datadir.SocketPath(home)),
 		t:      t, home: home, exited: make(chan struct{}), logBuf: newLogBuffer(t, "process over "+home),
 	}
 	line := slices.Concat(within, []string{

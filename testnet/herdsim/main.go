@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 func main() {
@@ -58,7 +58,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 	o.Super = !plain
 	if o.Piece = piece; piece == 0 {
-		o.Piece = swarm.PieceLength(o.Size)
+		o.Piece = metainfo.PieceLength(o.Size)
 	}
 	err := errors.Join(o.readNodes(nodes), o.readUplinks(uplinks), o.Validate())
 	if f.NArg() > 0 {

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/testnet/released"
 )
 
@@ -201,7 +201,7 @@ func checkBackup(t *testing.T, dir string, want expected) {
 		t.Fatal(err)
 	}
 	home := filepath.Join(dir, "restored")
-	if _, err := node.Restore(t.Context(), archive, home, true, slog.New(slog.DiscardHandler)); err != nil {
+	if _, err := datadir.Restore(t.Context(), archive, home, true, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
 	n := start(t, home)

@@ -24,6 +24,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/api/keyadvice"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
 
@@ -43,7 +44,7 @@ func checkData(_ context.Context, p *Patient) []Line {
 		return fail("data", "cannot read the data directory", err.Error(), "ls -ld "+p.Home)
 	case !info.IsDir():
 		return fail("data", "the data directory is not a directory", p.Home+" is a file", "dockchain run --home DIR")
-	case errors.Is(p.OpenErr, node.ErrNewerData):
+	case errors.Is(p.OpenErr, store.ErrVersion):
 		return nil // reported by checkStore; do not write to newer data
 	case errors.Is(p.OpenErr, syscall.EROFS):
 		return readOnly(p.OpenErr)
@@ -120,14 +121,14 @@ func checkSpace(p *Patient, dir string, keepFree int64, suffix string) []Line {
 // checkStore checks that the database can be opened and read.
 func checkStore(ctx context.Context, p *Patient) []Line {
 	switch {
-	case errors.Is(p.OpenErr, node.ErrLocked):
+	case errors.Is(p.OpenErr, store.ErrLocked):
 		return fail("store", "another process uses the data directory, but does not answer", p.OpenErr.Error(),
 			"end that process, and start the node again: dockchain run")
 	case errors.Is(p.OpenErr, policy.ErrMalformed):
 		return nil // reported by checkWitnesses
 	case errors.Is(p.OpenErr, syscall.EROFS), errors.Is(p.OpenErr, syscall.ENOSPC):
 		return nil // reported by checkData or checkDisk; the database is fine
-	case errors.Is(p.OpenErr, node.ErrNewerData):
+	case errors.Is(p.OpenErr, store.ErrVersion):
 		return fail("store", "a newer version of dockchain wrote this data; the data is fine", p.OpenErr.Error(),
 			"run the newer program, or restore an older copy of "+p.Home+"; nothing was changed")
 	case damage.In(p.OpenErr) != nil:

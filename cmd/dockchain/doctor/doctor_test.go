@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // fakeNode says what it is told to.
@@ -163,13 +163,13 @@ func faults() map[string]fault {
 			p.Room = func(string) (uint64, uint64, error) { return 0, 0, syscall.EIO }
 		}), "disk", Warn, "cannot read the free disk space"},
 		"a lock": {running(func(p *Patient, _ *fakeNode) {
-			p.Node, p.Running, p.OpenErr = nil, false, fmt.Errorf("opening: %w", node.ErrLocked)
+			p.Node, p.Running, p.OpenErr = nil, false, fmt.Errorf("opening: %w", store.ErrLocked)
 		}), "store", Fail, "in use"},
 		"broken records": {running(func(p *Patient, _ *fakeNode) {
 			p.Node, p.Running, p.OpenErr = nil, false, errors.New("manifest has bad magic")
 		}), "store", Fail, "bad magic"},
 		"newer data": {running(func(p *Patient, _ *fakeNode) {
-			p.Node, p.Running, p.OpenErr = nil, false, fmt.Errorf("opening: %w", node.ErrNewerData)
+			p.Node, p.Running, p.OpenErr = nil, false, fmt.Errorf("opening: %w", store.ErrVersion)
 		}), "store", Fail, "run the newer program"},
 		"an old index":           {running(func(p *Patient, _ *fakeNode) { p.Notes = []string{"the index is damaged"} }), "store", Warn, "dockchain index rebuild"},
 		"a mute node":            {running(func(_ *Patient, n *fakeNode) { n.broken = errors.New("closed") }), "store", Fail, "closed"},

@@ -7,11 +7,6 @@ import (
 	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
-// Membership describes the node's membership status in the private network n.
-func Membership(n api.Network) string {
-	return diagnosis.Membership(n)
-}
-
 // checkMembers lists the private networks that need no attention.
 func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 	networks, err := p.networks(ctx)
@@ -20,7 +15,7 @@ func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 	}
 	for _, n := range networks {
 		if n.Private && diagnosis.MembershipProblem(n, p.Now(), false) == nil {
-			lines = append(lines, ok("members", n.Name+": "+Membership(n))...)
+			lines = append(lines, ok("members", n.Name+": "+diagnosis.Membership(n))...)
 		}
 	}
 	return lines

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // probeTimeout limits each request to a local service.
@@ -65,7 +66,7 @@ func checkPorts(_ context.Context, p *Patient) []Line {
 
 // checkRegistry checks that the node is running and that its registry responds to GET /v2/.
 func checkRegistry(ctx context.Context, p *Patient) []Line {
-	if errors.Is(p.OpenErr, node.ErrNewerData) {
+	if errors.Is(p.OpenErr, store.ErrVersion) {
 		return nil // this version cannot run on newer data; checkStore reports that
 	}
 	if !p.Running {

@@ -2,9 +2,7 @@ package doctor
 
 import (
 	"context"
-	"time"
 
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
@@ -15,15 +13,9 @@ func checkDates(ctx context.Context, p *Patient) (lines []Line) {
 	}
 	s, _ := p.Node.Status(ctx) // node errors are reported by another check
 	for _, service := range s.Timestamps {
-		if text, isBad := OfTimestamps(service, p.Now()); !isBad {
+		if text, isBad := diagnosis.OfTimestamps(service, p.Now()); !isBad {
 			lines = append(lines, ok("dates", text)...)
 		}
 	}
 	return lines
-}
-
-// OfTimestamps describes the status of a timestamp service. isBad is true if the service is misconfigured or has been
-// failing for a day.
-func OfTimestamps(s api.TimestampService, now time.Time) (text string, isBad bool) {
-	return diagnosis.OfTimestamps(s, now)
 }

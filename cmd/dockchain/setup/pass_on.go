@@ -126,7 +126,7 @@ func withoutSecrets(address string) string {
 
 // ownAliases is aliases, but without the mirrors of a public registry, which have the same images.
 func (s registrySettings) ownAliases() []string {
-	if (s.host == defaultHostDir || slices.Contains(DefaultHosts(), s.host)) && s.isItself(s.server()) {
+	if (s.host == defaultHostDir || slices.Contains(hoststoml.PublicRegistries(), s.host)) && s.isItself(s.server()) {
 		return nil
 	}
 	return s.aliases()

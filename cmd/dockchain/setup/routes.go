@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
+	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // clientMirrors is the configuration in force for one installation of a client.
@@ -219,8 +220,8 @@ func (s Standing) repeatCommand() string {
 func (s Standing) hostFlags() string {
 	hosts := slices.Sorted(slices.Values(s.Hosts))
 	isMissing := func(host string) bool { return !slices.Contains(hosts, host) }
-	hasAll := !slices.ContainsFunc(append(DefaultHosts(), defaultHostDir), isMissing)
-	if len(hosts) == 0 || hasAll || slices.Equal(hosts, slices.Sorted(slices.Values(DefaultHosts()))) {
+	hasAll := !slices.ContainsFunc(append(hoststoml.PublicRegistries(), defaultHostDir), isMissing)
+	if len(hosts) == 0 || hasAll || slices.Equal(hosts, slices.Sorted(slices.Values(hoststoml.PublicRegistries()))) {
 		return ""
 	}
 	return " --host " + strings.Join(hosts, " --host ")

@@ -38,8 +38,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
 // Errors that are reported to the user.
@@ -100,9 +98,6 @@ type Options struct {
 	engine  string // address of the Docker Engine; "" if unknown
 	pending []File // changes of the plans that are applied first
 }
-
-// DefaultHosts are the registries that are commonly pulled from.
-func DefaultHosts() []string { return hoststoml.PublicRegistries() }
 
 // Clients returns the names of the container runtimes that [For] can configure.
 func Clients() []string { return []string{"docker", "containerd", "podman", "buildkit"} }

@@ -25,9 +25,6 @@ const (
 	maxConnected   = 16              // maximum number of connected peers to ask for an attachment
 )
 
-// ErrNoHolder means that no peer sent the attachment.
-var ErrNoHolder = docfetch.ErrNoHolder
-
 // Holders fetches attachments from the peers that may have them. Each Holders looks up such peers in the DHT at most
 // once.
 type Holders struct {
@@ -106,7 +103,7 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 		return nil, api.ErrPaused
 	}
 	if !strings.HasPrefix(d.String(), "sha256:") {
-		return nil, ErrNoHolder // stores use no other algorithm
+		return nil, docfetch.ErrNoHolder // stores use no other algorithm
 	}
 	near := shuffled(h.store.deps.Net.Connected(), maxConnected)
 	h.mu.Lock()
@@ -129,7 +126,7 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	if b := h.request(ctx, hedge, request{Digest: d, Insist: true}); b != nil {
 		return b, nil
 	}
-	return nil, ErrNoHolder
+	return nil, docfetch.ErrNoHolder
 }
 
 // request asks the candidates in turn for the attachment that q names, and remembers which one sent it. It returns nil

@@ -66,13 +66,9 @@ func earliestOfEach(all []api.Date) []api.Date {
 	})
 }
 
-// DateTrust specifies which timestamps are trusted. The zero value trusts the built-in root certificates and Bitcoin's
-// proof of work.
-type DateTrust = dated.Trust
-
 // OpenDateTrust returns a DateTrust that also uses a PEM file of root certificates and a file of 80-byte Bitcoin block
 // headers. Either path may be "".
-func OpenDateTrust(roots, headers string) (t DateTrust, err error) {
+func OpenDateTrust(roots, headers string) (t dated.Trust, err error) {
 	if roots != "" {
 		if t.Authorities.Roots, err = loadRoots(roots); err != nil {
 			return t, fmt.Errorf("timestamp-ca: %w", err)

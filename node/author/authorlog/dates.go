@@ -36,7 +36,7 @@ const (
 // DatesConfig configures [Dates].
 type DatesConfig struct {
 	// Trust lists the trusted timestamp authorities and Bitcoin headers. Nil means the defaults.
-	Trust *DateTrust
+	Trust *dated.Trust
 	// StampsEnabled is set if this node requests timestamps for its own log.
 	StampsEnabled bool
 }
@@ -88,11 +88,11 @@ func NewDates(cfg DatesConfig, deps DatesDeps, log *slog.Logger) *Dates {
 }
 
 // Checker returns the configured DateTrust, or the default.
-func (d *Dates) Checker() DateTrust {
+func (d *Dates) Checker() dated.Trust {
 	if t := d.cfg.Trust; t != nil {
 		return *t
 	}
-	return DateTrust{}
+	return dated.Trust{}
 }
 
 // onEntries marks the cached timestamps of a log as stale when a new one has been stored.

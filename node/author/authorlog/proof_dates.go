@@ -67,7 +67,7 @@ func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []api.Date, w
 			continue
 		}
 		checked++
-		before, who, err := p.Check(c, cmp.Or(by.Dates, &DateTrust{}))
+		before, who, err := p.Check(c, cmp.Or(by.Dates, &dated.Trust{}))
 		if err == nil {
 			err = dated.CheckClock(p.Stamp.Kind, before, by.Now)
 		}

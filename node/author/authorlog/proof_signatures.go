@@ -9,6 +9,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/api"
@@ -23,7 +24,7 @@ type Checking struct {
 	Trust  *people.Trust // trusted people and signature rules; may be nil
 	Policy string        // witness policy in C2SP tlog-policy format; may be empty
 	Now    time.Time
-	Dates  *DateTrust // trusted timestamp issuers; nil for the defaults
+	Dates  *dated.Trust // trusted timestamp issuers; nil for the defaults
 
 	witnesses *policy.Policy
 	dates     *proofDates

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/attachments"
+	"github.com/dockchains/dockchain/node/traffic/docfetch"
 )
 
 const (
@@ -156,7 +157,7 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 		from := holders[x.Repo]
 		g.Go(func() error {
 			if ctx.Err() != nil || t.public.Bytes()+x.Size > maxStoredBytes {
-				return attachments.ErrNoHolder
+				return docfetch.ErrNoHolder
 			}
 			b, err := from.Fetch(ctx, x.Text)
 			if err != nil {

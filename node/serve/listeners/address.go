@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/p2p"
+	"github.com/dockchains/dockchain/p2p/lan"
 )
 
 // ServedAddr returns where to listen so that other machines can pull in plain HTTP from the registry configured at
@@ -43,5 +43,5 @@ func IsLoopback(addr string) bool {
 // IsThisMachine reports whether a client that connected to the address own is on this machine. It may come from
 // loopback, from a container's gateway, or from own itself, as rootless engines do.
 func IsThisMachine(client, own netip.Addr) bool {
-	return client.IsLoopback() || client == own || slices.Contains(p2p.HostOfContainer(), client)
+	return client.IsLoopback() || client == own || slices.Contains(lan.HostOfContainer(), client)
 }

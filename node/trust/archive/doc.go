@@ -14,13 +14,9 @@ package archive
 
 import (
 	"errors"
-
-	"github.com/dockchains/dockchain/ledger/openpgp"
 )
 
 var (
-	// ErrNoSignature means that a signature file contains no signature.
-	ErrNoSignature = openpgp.ErrNoSignature
 	// ErrTooFew means that too few trusted people signed the archive.
 	ErrTooFew = errors.New("too few signatures")
 	// ErrNotOne means that a tar that should hold one image archive and its signatures has several archives, or none.

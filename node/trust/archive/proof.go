@@ -8,9 +8,6 @@ import (
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
-// ErrOtherImage means that a proof is not about the image that came with it.
-var ErrOtherImage = trustpolicy.ErrOtherImage
-
 // CheckProof is authorlog.CheckSignatures for an image that was hashed in an archive or layout. The names under which the
 // image would load select the rules. It returns ErrOtherImage if the proof does not cover the image.
 func CheckProof(

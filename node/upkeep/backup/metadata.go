@@ -54,12 +54,9 @@ type aboutFile struct {
 	PeerKey string `json:"peer_key,omitempty"`
 }
 
-// Contents summarizes the database records in a backup, for display.
-type Contents = store.Contents
-
 // Total counts a backup's contents. It is stored as the last file.
 type Total struct {
-	Contents
+	store.Contents
 	Files   int   `json:"files"`             // number of image blobs
 	Bytes   int64 `json:"bytes"`             // total size of the blobs
 	Damaged int   `json:"damaged,omitempty"` // number of blobs that the backup found damaged and left out

@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/audit/timestamps"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -57,7 +58,7 @@ func (l *dateLab) now() time.Time { return time.Now().Add(time.Duration(l.ahead.
 func (l *dateLab) pass(span time.Duration) { l.ahead.Add(int64(span)) }
 
 func (l *dateLab) configure(cfg *node.Config, services ...string) {
-	cfg.Now, cfg.Dates = l.now, node.DatesConfig{Services: services, Roots: l.Root(), Every: 20 * time.Millisecond}
+	cfg.Now, cfg.Dates = l.now, timestamps.Config{Services: services, Roots: l.Root(), Every: 20 * time.Millisecond}
 }
 
 // service waits until the first one of a node is so.
@@ -201,7 +202,7 @@ func TestDatesOfBitcoin(t *testing.T) {
 	mine(1)
 	gone.Store(true)
 	alice := userOf(t, testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		cfg.Now, cfg.Dates = l.now, node.DatesConfig{Services: []string{"Bitcoin"}, Calendars: []string{vanishing, server}, Server: server, Headers: headers, Every: 20 * time.Millisecond}
+		cfg.Now, cfg.Dates = l.now, timestamps.Config{Services: []string{"Bitcoin"}, Calendars: []string{vanishing, server}, Server: server, Headers: headers, Every: 20 * time.Millisecond}
 	}).Start().Node(0))
 	later := func(what string, so func(api.TimestampService) bool) {
 		t.Helper()

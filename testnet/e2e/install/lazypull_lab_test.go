@@ -23,7 +23,9 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/early/lazypull"
 	"github.com/dockchains/dockchain/node/early/mounts"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -109,7 +111,7 @@ func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool
 	}
 	l := (&earlyLab{t: t}).another()
 	l.nodes = testnet.New(t, n).Configure(func(_ int, cfg *node.Config) {
-		if cfg.Early = (node.EarlyConfig{Holders: 1}); configure != nil {
+		if cfg.Early = (lazypull.Config{Holders: 1}); configure != nil {
 			configure(cfg)
 		}
 	}).Start().Connect()
@@ -151,7 +153,7 @@ func (l *earlyLab) another() *earlyLab {
 // use makes a node that of podman's machine, and starts the service.
 func (l *earlyLab) use(home, registry string) {
 	l.t.Helper()
-	l.socket, l.registry = node.SocketPath(home), fixture.Localhost(l.t, registry)
+	l.socket, l.registry = datadir.SocketPath(home), fixture.Localhost(l.t, registry)
 	l.bob = api.NewSocketClient(l.socket)
 	if err := l.bob.SetAlias(l.t.Context(), api.Alias{Name: "alice", Author: fixture.AuthorID(l.t, l.alice)}); err != nil {
 		l.t.Fatal(err)

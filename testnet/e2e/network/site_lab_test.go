@@ -15,7 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
-	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -207,7 +207,7 @@ func (l *siteLab) fetcher(i *siteImage) *siteDesk {
 
 func (l *siteLab) fetched(d *siteDesk) int64 {
 	l.t.Helper()
-	n, err := testnet.Metric(l.t.Context(), node.SocketPath(d.home), "dockchain_upstream_bytes_total")
+	n, err := testnet.Metric(l.t.Context(), datadir.SocketPath(d.home), "dockchain_upstream_bytes_total")
 	if err != nil {
 		l.t.Fatal(err)
 	}

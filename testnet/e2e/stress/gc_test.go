@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -21,7 +21,7 @@ import (
 // Two nodes fetch while garbage collection evicts as much as it may. Every image reported as fetched is complete.
 func TestCollectWhileFetching(t *testing.T) {
 	t.Parallel()
-	net := testnet.New(t, 3).Configure(fixture.WithStorage(node.Storage{Quota: 5_000_000})).Start().Connect().AwaitPeers(2)
+	net := testnet.New(t, 3).Configure(fixture.WithStorage(retention.StorageConfig{Quota: 5_000_000})).Start().Connect().AwaitPeers(2)
 	base := testnet.Image{Seed: 1, Layers: []int64{400_000}}
 	var pubs []api.Published
 	var layouts []*testnet.Layout

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/serve/guests"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -43,7 +44,7 @@ func Serve(cfg *node.Config) { cfg.Serve = []string{"10.0.0.0/8"} }
 // Guests shows guests the node's releases, and what it has cached of these registries.
 func Guests(show ...*Registry) Setting {
 	return func(cfg *node.Config) {
-		cfg.Guests = node.GuestsConfig{Name: guestAddress, Listen: guestAddress, Contact: "abuse@example.com"}
+		cfg.Guests = guests.Config{Name: guestAddress, Listen: guestAddress, Contact: "abuse@example.com"}
 		cfg.Guests.Pulls = -1
 		for _, r := range show {
 			cfg.Guests.Show = append(cfg.Guests.Show, r.Name+"/*")

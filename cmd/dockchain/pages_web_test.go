@@ -11,7 +11,7 @@ import (
 // The commands that the web UI suggests exist.
 func TestWebUICommandsExist(t *testing.T) {
 	t.Parallel()
-	modules, err := filepath.Glob("../../node/web/page/*.js")
+	modules, err := filepath.Glob("../../node/serve/web/page/*.js")
 	if err != nil {
 		t.Fatal(err)
 	}

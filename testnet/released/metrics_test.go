@@ -16,7 +16,7 @@ func TestReleasedMetrics(t *testing.T) {
 	t.Parallel()
 	var current []string
 	var name string
-	for line := range strings.Lines(string(readFile(t, "../../node/internal/serve/metrics/testdata/metrics.txt"))) {
+	for line := range strings.Lines(string(readFile(t, "../../node/serve/metrics/testdata/metrics.txt"))) {
 		if metric, ok := strings.CutPrefix(line, "# TYPE "); ok {
 			name, _, _ = strings.Cut(metric, " ")
 			current = append(current, strings.TrimSpace(metric))

@@ -16,7 +16,7 @@ import (
 // This is TestPeriodsAgreeWithModel, and the page's script also gets each period.
 func TestPeriodsOnPage(t *testing.T) {
 	t.Parallel()
-	script := string(must(os.ReadFile("../../web/page/intervals.js"))) + `
+	script := string(must(os.ReadFile("../../serve/web/page/intervals.js"))) + `
 		import {readFileSync} from "node:fs";
 		const cases = JSON.parse(readFileSync(0));
 		console.log(JSON.stringify(cases.map(c => intervals(c.Entries ?? [], c.Period, Date.parse(c.Since)))));`

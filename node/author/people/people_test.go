@@ -122,7 +122,7 @@ func TestFilesOfKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	old, next := public(&curve.PublicKey), public(&numbers.PublicKey)
-	alice, err := os.ReadFile(filepath.Join("..", "..", "ledger", "openpgp", "testdata", "alice.asc"))
+	alice, err := os.ReadFile(filepath.Join("..", "..", "..", "ledger", "openpgp", "testdata", "alice.asc"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,10 @@ type Loads interface {
 	ReportLoad(context.Context, LoadReport) error
 }
 
+// LoaderUser is the user name with which Docker logs in to the node's registry, if that requires a login, when the
+// node makes Docker pull the new image of a tag that the node follows.
+const LoaderUser = "dockchain-load"
+
 // The states of loading an image into Docker, as an [InDocker] or a [LoadReport] shows them.
 const (
 	LoadWaiting   = "waiting"

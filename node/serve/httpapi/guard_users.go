@@ -5,15 +5,13 @@ import (
 	"crypto/subtle"
 	"net/http"
 	"strings"
-)
 
-// LoaderUser is the user name with which Docker logs in to the node's registry, if that requires a login, when the
-// node makes Docker pull the new image of a tag that the node follows.
-const LoaderUser = "dockchain-load"
+	"github.com/dockchains/dockchain/node/api"
+)
 
 type loaderKey struct{}
 
-// IsLoader reports whether the client logged in as [LoaderUser], which pulls on behalf of the node's owner.
+// IsLoader reports whether the client logged in as [api.LoaderUser], which pulls on behalf of the node's owner.
 func IsLoader(ctx context.Context) bool { return ctx.Value(loaderKey{}) != nil }
 
 type userKey struct{}
@@ -31,7 +29,7 @@ func (d Door) guardUsers(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, password, _ := r.BasicAuth()
-		isLoader := name == LoaderUser && d.LoaderPassword != "" && subtle.ConstantTimeCompare([]byte(password), []byte(d.LoaderPassword)) == 1
+		isLoader := name == api.LoaderUser && d.LoaderPassword != "" && subtle.ConstantTimeCompare([]byte(password), []byte(d.LoaderPassword)) == 1
 		if isLoader {
 			r = r.WithContext(context.WithValue(r.Context(), loaderKey{}, true))
 		}

@@ -22,7 +22,7 @@ type Door struct {
 	Certificate *Certificate
 	// Users may push to and pull from the registry; Readers may only pull. If both are nil, no login is required.
 	Users, Readers *Users
-	// LoaderPassword is the password of [LoaderUser]. If it is empty, that login is disabled.
+	// LoaderPassword is the password of [api.LoaderUser]. If it is empty, that login is disabled.
 	LoaderPassword string
 	// Private requires the API token even for reading logs and images, which otherwise need none. Set it for a private
 	// network.

@@ -16,7 +16,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/transport/engine"
 )
 
@@ -108,7 +107,7 @@ func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, err
 	}
 	user := ""
 	if job.Password != "" {
-		user = httpapi.LoaderUser
+		user = api.LoaderUser
 	}
 	if err := d.Pull(ctx, job.Name, user, job.Password); err != nil {
 		return api.LoadReport{}, err

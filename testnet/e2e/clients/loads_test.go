@@ -18,7 +18,6 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/serve/httpapi"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -242,7 +241,7 @@ func TestFollowedTagsAreLoaded(t *testing.T) {
 		t.Error("the old image is still in Docker")
 	}
 	req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+l.bob.Addresses().Registry+"/v2/", nil)
-	req.SetBasicAuth(httpapi.LoaderUser, "")
+	req.SetBasicAuth(api.LoaderUser, "")
 	if res, err := http.DefaultClient.Do(req); err != nil || res.Body.Close() != nil || res.StatusCode != http.StatusUnauthorized {
 		t.Errorf("the loader's name without its password: %v, %v", res, err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 )
@@ -20,7 +21,7 @@ var _ httpapi.Journal = journalAPI{}
 // disabledReason returns why the journal is disabled, or "" if it is enabled.
 func (d journalAPI) disabledReason() (string, error) {
 	err := d.n.keyring.MaySign()
-	if errors.Is(err, journal.ErrSeveralKeys) {
+	if errors.Is(err, authorkeys.ErrSeveralKeys) {
 		return err.Error(), nil
 	}
 	return "", err

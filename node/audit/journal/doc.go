@@ -59,12 +59,11 @@ import "errors"
 
 // Errors returned by journal operations.
 var (
-	ErrSeveralKeys = errors.New("a journal is signed by one key, but several must sign for this author")
-	ErrClosed      = errors.New("the journal is closed")
-	ErrGone        = errors.New("these entries were removed from the journal")
-	ErrNoEntry     = errors.New("the journal has no such entry")
-	errBadEntry    = errors.New("malformed entry of a journal")
-	errBadFile     = errors.New("damaged file of a journal")
+	ErrClosed   = errors.New("the journal is closed")
+	ErrGone     = errors.New("these entries were removed from the journal")
+	ErrNoEntry  = errors.New("the journal has no such entry")
+	errBadEntry = errors.New("malformed entry of a journal")
+	errBadFile  = errors.New("damaged file of a journal")
 )
 
 // Actions of the journal's own entries, which are of the kind [runs.Watch].

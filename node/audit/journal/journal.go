@@ -28,7 +28,7 @@ type Config struct {
 	Dir string
 	// Origin is the name that the author's main log has in signed checkpoints. The journal's name is derived from it.
 	Origin string
-	// MaySign is called before each write. It returns ErrSeveralKeys if the author requires more than one signature.
+	// MaySign is called before each write. It returns an error if the author requires more than one signature.
 	MaySign func() error
 	// Signer returns the author's current signing key.
 	Signer func() (ledger.Key, error)

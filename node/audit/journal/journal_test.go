@@ -266,9 +266,10 @@ func TestRemovedByAge(t *testing.T) {
 func TestSeveralKeys(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.MaySign = func() error { return ErrSeveralKeys }
+	errSeveralKeys := errors.New("several keys must sign")
+	cfg.MaySign = func() error { return errSeveralKeys }
 	j := open(t, cfg)
-	if err := j.Append(t.Context(), events(0, 1)); !errors.Is(err, ErrSeveralKeys) {
+	if err := j.Append(t.Context(), events(0, 1)); !errors.Is(err, errSeveralKeys) {
 		t.Error(err)
 	}
 	if _, err := os.Stat(cfg.Dir); err == nil {

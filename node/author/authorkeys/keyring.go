@@ -1,11 +1,14 @@
 package authorkeys
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/audit/journal"
 )
+
+// ErrSeveralKeys means that the author needs more than one signature, so this node cannot keep a journal.
+var ErrSeveralKeys = errors.New("a journal is signed by one key, but several must sign for this author")
 
 // A Keyring looks up an author's signing key on each use, because it may rotate while the node runs.
 type Keyring struct {
@@ -17,11 +20,11 @@ type Keyring struct {
 // Keyring returns the Keyring of author, whose log is in l.
 func (d Dir) Keyring(l *ledger.Ledger, author ledger.AuthorID) Keyring { return Keyring{l, author, d} }
 
-// MaySign returns [journal.ErrSeveralKeys] if the author needs more than one signature.
+// MaySign returns [ErrSeveralKeys] if the author needs more than one signature.
 func (k Keyring) MaySign() error {
 	keys, err := k.ledger.Keys(k.author)
 	if err == nil && keys.Threshold > 1 {
-		err = journal.ErrSeveralKeys
+		err = ErrSeveralKeys
 	}
 	return err
 }

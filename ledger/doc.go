@@ -1,6 +1,9 @@
 // Package ledger implements one signed, append-only RFC 6962 Merkle log per author. It defines the
 // entries, checkpoints and proofs, and decides whether published content may be accepted.
 //
+// This folder holds the formats and proofs of logs, which work without a node. Storing and replicating logs belongs in
+// node/store and node/author. Start with the entry format below.
+//
 // # Author
 //
 // An author is the hash of the first entry of its log: a CIDv1 in lower-case

@@ -1,9 +1,3 @@
-// Command testnet runs a throwaway network of nodes on loopback, in one process, for experiments.
-//
-//	go run ./testnet -nodes 10
-//
-// It publishes a sample image on the first node, and prints each node's addresses and some example commands. Ctrl-C
-// stops it and removes all data.
 package main
 
 import (

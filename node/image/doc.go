@@ -2,6 +2,9 @@
 // platforms, and defines the order of an image's bytes in its torrents.
 // It does no I/O of its own; documents come through a [Getter].
 //
+// This folder holds the formats of images and layers, and algorithms on them that need no running node. Start with the
+// references below.
+//
 // # References
 //
 // A reference names a release: author/repo[:tag][@digest].

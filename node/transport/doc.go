@@ -1,6 +1,9 @@
 // Package transport imports and exports images between the blob store and OCI layout directories, tar archives and
-// registries. The name follows skopeo's use of the word. The Docker Engine is handled by node/transport/engine, which uses this
-// package's archives.
+// registries. The name follows skopeo's use of the word. The Docker Engine is handled by node/transport/engine, which
+// uses this package's archives.
+//
+// This folder holds the ways in which images enter and leave a node, other than through peers and pulls. Start with
+// [Layout] and [WriteArchive].
 //
 // # Input formats
 //

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -16,17 +17,14 @@ import (
 // themselves: what they hand on to is fuzzed.
 var trusted = map[string]string{
 	"cmd/release.parseChoices":            "compares a developer's flag with a fixed list",
-	"node/exchange.Judge":                 "forwards to ValidateGossip",
-	"node/exchange.JudgeEvidence":         "forwards to ValidateEvidence",
 	"node/private/members.readNewerEntry": "hands on to ledger.DecodeProved",
 	"node/query/imagesearch.Readme":       "finds the release of a name",
+	"node/audit/news.ReadNews":            "marks an item as read",
+	"node/transport.ReadStream":           "hands on to readStream",
 	"cmd/dockchain.readProof":             "reads a file",
 	"node/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",
 	"node/cache/listing.HandleCached":     "hands on to decodeCachedRequest",
 	"node/cache/copies.HandleCopies":      "hands on to peers.DecodeMessage",
-	"index.DecodeValue":                   "gives it back as it is",
-	"node/exchange.Readme":                "finds the release of a name",
-	"p2p/swarm.ParseMagnet":               "hands on to metainfo",
 }
 
 // TestEveryDecoderIsFuzzed checks that every parser of bytes, text or streams is reachable from a fuzz target.
@@ -35,17 +33,22 @@ func TestEveryDecoderIsFuzzed(t *testing.T) {
 	src := readSource(t, root)
 	fuzzed := src.reached(func(f *function) bool { return strings.HasPrefix(f.name, "Fuzz") && f.test })
 	n := 0
+	unused := maps.Clone(trusted)
 	for _, f := range src.functions {
 		if !f.isDecoder() {
 			continue
 		}
 		n++
+		delete(unused, f.String())
 		switch _, known := trusted[f.String()]; {
 		case known && fuzzed[f]:
 			t.Errorf("%s is trusted without need: it is fuzzed", f)
 		case !known && !fuzzed[f]:
 			t.Errorf("%s: %s decodes, and no fuzz target reaches it", src.set.Position(f.pos), f)
 		}
+	}
+	for name := range unused {
+		t.Errorf("%s is trusted without need: there is no such decoder", name)
 	}
 	if n < 40 {
 		t.Errorf("only %d decoders were found", n)
@@ -140,8 +143,7 @@ var handling = []string{"handle", "validate"}
 
 // isDecoder goes by the name and by what comes in.
 func (f *function) isDecoder() bool {
-	if f.test || f.pkg == "testnet" || strings.HasPrefix(f.pkg, "testnet/") || strings.HasSuffix(f.pkg, "test") ||
-		within(f.pkg, "internal/testenv") {
+	if f.test || isForTests(f.pkg) {
 		return false
 	}
 	name := strings.ToLower(f.name)

@@ -1,4 +1,4 @@
-// These tests check the source tree, and run no node: which packages may import which, how sockets and blobs are
+// Package rules checks the source tree, and runs no node. It checks the order of imports, how sockets and blobs are
 // opened, that parsers are fuzzed, and that the design's tables are current.
 package rules_test
 

@@ -3,15 +3,18 @@ package rules_test
 import (
 	"flag"
 	"fmt"
+	"go/doc"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the map of packages anew, and add missing brackets")
+var update = flag.Bool("update", false, "regenerate the map of packages, and add missing brackets")
 
-// TestMap compares the map of packages in the manual with the table of import rules.
+// TestMap compares the map of packages in the manual with the order of folders and the package comments.
 func TestMap(t *testing.T) {
 	t.Parallel()
 	const page, begin, end = root + "/docs/design.md", "<!-- packages: begin -->\n", "<!-- packages: end -->"
@@ -24,7 +27,7 @@ func TestMap(t *testing.T) {
 	if !ok || !ended {
 		t.Fatalf("%s has no lines %q and %q", page, begin, end)
 	}
-	if want := packageMap(); old == want {
+	if want := packageMap(t); old == want {
 		return
 	} else if *update {
 		if err := os.WriteFile(page, []byte(head+begin+want+end+tail), 0o644); err != nil {
@@ -32,44 +35,46 @@ func TestMap(t *testing.T) {
 		}
 		return
 	}
-	t.Errorf("the map of packages in %s is old; make it anew: go test ./testnet/rules -run '^TestMap$' -update", page)
+	t.Errorf("the map of packages in %s is out of date; to regenerate it: go test ./testnet/rules -run '^TestMap$' -update", page)
 }
 
-// packageMap returns the groups as Markdown.
-func packageMap() string {
+// packageMap returns a Markdown table for each folder, with the first sentence of each package's comment.
+func packageMap(t *testing.T) string {
+	t.Helper()
+	packages := allPackages(t)
 	var b strings.Builder
-	for _, g := range groups {
-		fmt.Fprintf(&b, "### %s\n\n| package | layer | purpose |\n|---|---|---|\n", g.title)
-		for _, r := range g.rules {
-			fmt.Fprintf(&b, "| `%s` | %d | %s |\n", r.name, r.layer, r.does)
+	for i, folder := range folders {
+		if _, err := os.Stat(filepath.Join(root, folder, "doc.go")); err != nil {
+			t.Errorf("%s needs a doc.go that says what belongs there: %v", folder, err)
+		}
+		fmt.Fprintf(&b, "### %s\n\n| package | purpose |\n|---|---|\n", folder)
+		for _, p := range packages {
+			if rank(p.dir) != i {
+				continue
+			}
+			purpose := p.synopsis()
+			if purpose == "" {
+				t.Errorf("%s has no comment that begins with Package or Command", p.dir)
+			}
+			fmt.Fprintf(&b, "| [`%s`](../%[1]s) | %s |\n", p.dir, purpose)
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-// TestNothingImportsUpward checks that the rules allow neither an import from a higher layer nor a cycle.
-func TestNothingImportsUpward(t *testing.T) {
-	t.Parallel()
-	done := map[string]bool{}
-	var visit func(r rule, path []string)
-	visit = func(r rule, path []string) {
-		if slices.Contains(path, r.name) {
-			t.Fatalf("the rules allow a cycle: %v", append(path, r.name))
+var (
+	commentStart = regexp.MustCompile(`^(Package|Command) \S+ `)
+	sourceLink   = regexp.MustCompile(` \(https://[^)]*\)`)
+)
+
+// synopsis returns the first sentence of the package's comment, without the package's name and links to sources.
+func (p pkg) synopsis() string {
+	for _, file := range slices.Concat(p.files, p.tests) {
+		sentence := new(doc.Package).Synopsis(file.Doc.Text())
+		if start := commentStart.FindString(sentence); start != "" {
+			return strings.TrimRight(sourceLink.ReplaceAllString(sentence[len(start):], ""), ".:")
 		}
-		for _, name := range r.allowed() {
-			switch to, _ := ruleFor(name); {
-			case to.name != name:
-				t.Errorf("%s may import %s, which has no row", r.name, name)
-			case to.layer > r.layer:
-				t.Errorf("%s may import %s, which is in a higher layer", r.name, name)
-			case !done[name]:
-				visit(to, append(path, r.name))
-			}
-		}
-		done[r.name] = true
 	}
-	for _, r := range rules {
-		visit(r, nil)
-	}
+	return ""
 }

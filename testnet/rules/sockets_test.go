@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -22,7 +23,7 @@ type exception struct{ path, pattern, reason string }
 
 var socketExceptions = []exception{
 	{"internal/sockets", `.`, "the operating system's stack"},
-	{"node/api/serve.go", `ListenUnix`, "a socket file with permissions, on the operating system's stack"},
+	{"node/serve/httpapi/serve.go", `ListenUnix`, "a socket file with permissions, on the operating system's stack"},
 	{"node/api/client.go", `DialContext`, "the commands' client"},
 	{"node/serve/ports/probe.go", `DialContext`, "commands ask who holds a port"},
 	{"node/transport/engine", `moby`, "Docker's socket"},
@@ -38,7 +39,7 @@ var socketExceptions = []exception{
 	{"p2p/tcp.go", `NewTCPTransport`, "replaces its dialler and listener"},
 	{"p2p/swarm/config.go", `ResolveTCPAddr`, "validates a listen address"},
 	{"node/serve/ports/socket.go", `ResolveIPAddr`, "compares listen addresses"},
-	{"node/traffic/bandwidth.go", `without Sockets`, "opens no swarm with this configuration"},
+	{"node/bandwidth.go", `without Sockets`, "opens no swarm with this configuration"},
 	{"ledger", `DefaultClient`, "a default for other programs; the node passes a client"},
 	{"node/transport/registry.go", `without Sockets`, "a default for other programs; the node passes a client"},
 }
@@ -66,8 +67,8 @@ var socketFields = map[string]string{
 	"github.com/anacrolix/torrent/tracker.NewClientOpts":      "ListenPacket",
 	"github.com/anacrolix/torrent/tracker/http.NewClientOpts": "DialContext",
 	module + "/ledger/witness.HTTP":                           "Client",
-	module + "/node/internal/events/webhook.Config":           "Sockets",
-	module + "/node/journal/forward.Config":                   "Sockets",
+	module + "/node/audit/webhook.Config":                     "Sockets",
+	module + "/node/audit/forward.Config":                     "Sockets",
 	module + "/node/upstream.Config":                          "Sockets",
 	module + "/p2p.Config":                                    "Sockets",
 	module + "/p2p/swarm.Config":                              "Sockets",
@@ -77,6 +78,14 @@ var socketFields = map[string]string{
 // network.
 func TestSocketsComeFromTheStack(t *testing.T) {
 	t.Parallel()
+	for name := range socketFields {
+		if own, ok := strings.CutPrefix(name, module+"/"); ok {
+			dir, _, _ := strings.Cut(own, ".")
+			if _, err := os.Stat(filepath.Join(root, dir)); err != nil {
+				t.Errorf("socketFields names a package that does not exist: %v", err)
+			}
+		}
+	}
 	var found []bypass
 	fset := token.NewFileSet()
 	for _, files := range parseNodePackages(t, fset) {

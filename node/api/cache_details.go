@@ -15,10 +15,8 @@ type CacheDetailsResponseBody struct {
 	Details []CacheDetails `json:"details"` // in the order of the request
 }
 
-const (
-	// MaxHolderQuery limits the images in one call of [listing.Cache.Holders].
-	MaxHolderQuery = 500
-)
+// MaxHolderQuery limits the images whose holders a node looks up at once.
+const MaxHolderQuery = 500
 
 // CacheDetails are the facts about a cached image that cost too much for every list. Show includes them.
 //
@@ -32,7 +30,7 @@ type CacheDetails struct {
 	MembersUnknown int `json:"members_unknown,omitempty"`
 }
 
-// MaxCacheDetails limits the images in one call of [imagesearch.Service.CacheDetails].
+// MaxCacheDetails limits the images in one call of [Client.CacheDetails].
 const MaxCacheDetails = 2 * MaxHolderQuery
 
 // CacheDetails returns the details of each HOST/REPO@DIGEST in names. The node asks all members of its site.

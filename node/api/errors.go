@@ -112,7 +112,7 @@ var (
 	ErrNoPolicy = errors.New("this node has no witness policy")
 	// ErrUnwitnessed means that the policy requires a quorum of witnesses, but none responds.
 	ErrUnwitnessed = errors.New("no witness in your policy confirms how long your log is")
-	// ErrOverQuota means that another author's data exceeds a quota of this node. OverQuotaError names the quota.
+	// ErrOverQuota means that another author's data exceeds a quota of this node. The message names the quota.
 	ErrOverQuota = errors.New("over quota")
 	// ErrKeysAsked means that an API client may not make a backup, because backups contain private keys.
 	ErrKeysAsked = errors.New("a backup contains the node's keys, so only root and the user that runs the node can make one")
@@ -182,7 +182,7 @@ func (e *RejectedError) Error() string {
 
 func (e *RejectedError) Unwrap() error { return ErrRejected }
 
-// IsNotFound reports whether err is a not-found error of this package, the stores, the ledger or the search index.
+// IsNotFound reports whether err is a not-found error of the API, the stores, the ledger or the search index.
 func IsNotFound(err error) bool {
 	return errors.Is(err, ErrNotFound) || errors.Is(err, sentinel.ErrNoRecord) ||
 		errors.Is(err, ErrNoBlob) || errors.Is(err, ledger.ErrUnknownAuthor) ||
@@ -224,15 +224,6 @@ func SpaceError(err error) error {
 	}
 	return err
 }
-
-var (
-	// ErrUpstream means that a request to an upstream registry failed, and no cached response can replace it.
-	ErrUpstream = errors.New("cannot get it from its registry")
-	// ErrUpstreamDenied means that the upstream registry denied access to the image.
-	ErrUpstreamDenied = errors.New("not allowed to get it from its registry")
-	// ErrUpstreamLimited means that the upstream registry's rate limit was exceeded.
-	ErrUpstreamLimited = errors.New("too many requests to its registry")
-)
 
 // RuleAllowed names the check that an image is not on the user's blocklist. An image's verification result lists this
 // check only if it fails.

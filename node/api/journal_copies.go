@@ -29,8 +29,8 @@ type JournalCopy struct {
 	Missed uint64 `json:"missed,omitempty"`
 }
 
-// JournalEnds is a read cursor over several journals. It maps AUTHOR/JOURNAL, such as "bafkrei…/5577006791947779410", to the
-// next entry number to read.
+// JournalEnds is a read cursor over several journals. It maps AUTHOR/JOURNAL, such as "bafkrei…/5577006791947779410",
+// to the next entry number to read.
 type JournalEnds map[string]uint64
 
 // HostEntry is a journal entry together with the machine that recorded it.

@@ -11,7 +11,7 @@ type Locator interface {
 	Locate(context.Context, LocateRequest) (Location, error)
 }
 
-// A Purpose is what the caller will do with the image or ID that it looks up. [multinet.Locate] uses it to choose among several
+// A Purpose is what the caller will do with the image or ID that it looks up. The node uses it to choose among several
 // networks that know the same image.
 type Purpose string
 

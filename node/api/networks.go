@@ -51,11 +51,9 @@ type RemoveMemberRequest struct {
 // NormalizeNetworkName returns the canonical form of a member or network name.
 func NormalizeNetworkName(name string) string { return strings.ToLower(typed.Word(name)) }
 
-const (
-	// MaxNetworkName limits the length of a network's name. It leaves room in protocol names for the suffix that
-	// [members.Invitation.WireName] appends.
-	MaxNetworkName = 24
-)
+// MaxNetworkName limits the length of a network's name. It leaves room in protocol names for the suffix that a private
+// network appends.
+const MaxNetworkName = 24
 
 // CheckNetworkName returns an error if name is not a valid name for a private network.
 func CheckNetworkName(name string) error {

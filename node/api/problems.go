@@ -264,7 +264,8 @@ func Lookup(err error) (Problem, bool) {
 	return Problem{}, false
 }
 
-// CIKeyAdvice returns the hint for err on a node that signs with a key for CI, or "" if that of [Lookup] applies there too.
+// CIKeyAdvice returns the hint for err on a node that signs with a key for CI, or "" if that of [Lookup] applies there
+// too.
 func CIKeyAdvice(err error) string {
 	general := Problems()
 	for i, p := range problems(keyadvice.For(true)) {

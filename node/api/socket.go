@@ -9,8 +9,8 @@ import (
 // maxSocketPath is a path length that fits in sockaddr_un on every system.
 const maxSocketPath = 100
 
-// ShortSocketPath returns an equivalent of path that fits in sockaddr_un. A long path is shortened through /proc/self/fd,
-// and stays valid until release is called.
+// ShortSocketPath returns an equivalent of path that fits in sockaddr_un. A long path is shortened through
+// /proc/self/fd, and stays valid until release is called.
 func ShortSocketPath(path string) (short string, release func(), err error) {
 	if len(path) <= maxSocketPath {
 		return path, func() {}, nil

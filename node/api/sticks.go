@@ -90,7 +90,7 @@ func (c *Client) ImportStick(ctx context.Context, req StickImportRequest, progre
 	return res, err
 }
 
-// The errors of package stick. The Go API has no names for them; clients see their codes.
+// Errors from exporting or importing a stick.
 var (
 	// ErrStickFull means that an export does not fit on its drive.
 	ErrStickFull = errors.New("the stick is full")

@@ -2,16 +2,10 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"time"
-)
-
-// Errors of this package. They are wrapped with the digest concerned.
-var (
-	ErrStorageQuota = errors.New("the storage quota is used up") // a write would exceed the quota; a QuotaError has the amounts
 )
 
 // CollectRequest holds the options for a garbage collection.

@@ -31,7 +31,8 @@ func apiBackend(s *services.Services) httpapi.Backend {
 	}
 }
 
-// trustAPI implements [httpapi.Trust]. Trusting a person also sets her alias and fetches her log, which the Approver does not.
+// trustAPI implements [httpapi.Trust]. Trusting a person also sets her alias and fetches her log, which the Approver
+// does not.
 type trustAPI struct {
 	*trustpolicy.Approver
 	people *actions.People

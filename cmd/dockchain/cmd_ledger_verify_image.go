@@ -92,8 +92,8 @@ func verifyAttached(ctx context.Context, g *global, by authorlog.Checking, sourc
 	return verifyImage(ctx, g, by, source, proofs...)
 }
 
-// classifyImageError wraps err in trustpolicy.ErrOtherImage if it indicates altered content. Errors for missing, unreadable or
-// incomplete images are returned unchanged.
+// classifyImageError wraps err in trustpolicy.ErrOtherImage if it indicates altered content. Errors for missing,
+// unreadable or incomplete images are returned unchanged.
 func classifyImageError(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err

@@ -84,8 +84,8 @@ func IsLink(path string) bool {
 	return err == nil && info.Mode().Type() == fs.ModeSymlink
 }
 
-// ClearDir removes the contents of dir, which may be a link. It does not follow links inside dir. Mount points cannot be
-// removed, so it only empties them.
+// ClearDir removes the contents of dir, which may be a link. It does not follow links inside dir. Mount points cannot
+// be removed, so it only empties them.
 func ClearDir(dir string) error {
 	entries, err := ListDir(dir)
 	for _, e := range entries {

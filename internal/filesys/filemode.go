@@ -13,7 +13,8 @@ import (
 // IsPrivate reports whether mode gives access to nobody but the owner.
 func IsPrivate(mode fs.FileMode) bool { return mode.Perm()&0o077 == 0 }
 
-// TrySetMode changes the mode of f. It is not an error if the file system has no modes, or if f belongs to another user.
+// TrySetMode changes the mode of f. It is not an error if the file system has no modes, or if f belongs to another
+// user.
 func TrySetMode(f interface{ Chmod(fs.FileMode) error }, mode fs.FileMode) error {
 	err := f.Chmod(mode)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {

@@ -10,7 +10,8 @@ import (
 
 const recordsPerTransaction = 500
 
-// WriteBatches applies changes to b in the order of their keys. A nil value deletes its key. It may use the reserved space.
+// WriteBatches applies changes to b in the order of their keys. A nil value deletes its key. It may use the reserved
+// space.
 func WriteBatches(b Bucket, changes map[string][]byte) error {
 	for keys := range slices.Chunk(slices.Sorted(maps.Keys(changes)), recordsPerTransaction) {
 		err := MakeRoom(b, func(tx Txn) (err error) {

@@ -92,8 +92,8 @@ func putDocument(ctx context.Context, dst Blobs, mediaType string, b []byte) (im
 	return d, nil
 }
 
-// copyVerified writes blob d from src to w. It returns ErrCorrupt if the content does not match d, and the caller must
-// then discard the output.
+// copyVerified writes blob d from src to w. It returns api.ErrCorruptFile if the content does not match d, and the
+// caller must then discard the output.
 func copyVerified(ctx context.Context, w io.Writer, src Source, d image.Descriptor, m *meter) error {
 	f, size, err := openBlob(src, d)
 	if err != nil {

@@ -62,7 +62,7 @@ func sniff(head []byte) compression {
 }
 
 // decompress returns a reader that decompresses r. The reader fails with image.ErrTooLarge beyond max(floor, ratio ×
-// compressed bytes read), and with ErrBadArchive on invalid data.
+// compressed bytes read), and with api.ErrBadArchive on invalid data.
 func decompress(r io.Reader, c compression, floor, ratio int64) (io.ReadCloser, error) {
 	in := &countingReader{r: r}
 	out, err := newDecoder(in, c)
@@ -105,8 +105,8 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// classifyError wraps a decompression error in ErrBadArchive or image.ErrTooLarge. Errors of the underlying reader are
-// returned unchanged.
+// classifyError wraps a decompression error in api.ErrBadArchive or image.ErrTooLarge. Errors of the underlying reader
+// are returned unchanged.
 func (c *countingReader) classifyError(how compression, err error) error {
 	if c.failed || how == uncompressed {
 		return err

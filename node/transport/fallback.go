@@ -33,8 +33,8 @@ type BlobFinder struct {
 // can be downloaded. The caller must close the BlobFinder.
 func (f Fallback) Finder(origins []string) *BlobFinder { return &BlobFinder{from: f, origins: origins} }
 
-// Copy writes the blob d to w. If it finds no intact copy, it returns ErrMissingBlobs, and w has received fewer than
-// d.Size bytes.
+// Copy writes the blob d to w. If it finds no intact copy, it returns api.ErrMissingBlobs, and w has received fewer
+// than d.Size bytes.
 func (f *BlobFinder) Copy(ctx context.Context, w io.Writer, d image.Descriptor) error {
 	r, err := f.open(ctx, d)
 	if err != nil {
@@ -49,8 +49,8 @@ func (f *BlobFinder) Copy(ctx context.Context, w io.Writer, d image.Descriptor) 
 	return err
 }
 
-// missingBlob returns ErrMissingBlobs for blob d. It quotes cause without wrapping it, so that a fallback registry's
-// "not found" or damaged blob is not mistaken for a fault in the image being read.
+// missingBlob returns api.ErrMissingBlobs for blob d. It quotes cause without wrapping it, so that a fallback
+// registry's "not found" or damaged blob is not mistaken for a fault in the image being read.
 func missingBlob(ctx context.Context, d image.Descriptor, cause error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -77,7 +77,7 @@ func (h *Hasher) path(d digest.Digest) string {
 	return filepath.Join(h.dir, d.Algorithm().String()+"-"+d.Encoded())
 }
 
-// Put implements Blobs. It returns ErrCorrupt if the content does not match d or size.
+// Put implements Blobs. It returns api.ErrCorruptFile if the content does not match d or size.
 func (h *Hasher) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
 	if b, ok := h.get(d); ok && (size < 0 || size == b.size) {
 		return nil

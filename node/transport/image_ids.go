@@ -12,7 +12,8 @@ import (
 )
 
 // ImageIDs returns the possible Docker IDs of the images in an uncompressed archive: the config digests and, for the
-// containerd image store, the digests in index.json. It returns ErrIncomplete if Docker left out an image's blobs.
+// containerd image store, the digests in index.json. It returns api.ErrIncompleteImage if Docker left out an image's
+// blobs.
 func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 	l := &relay{tar: tar.NewWriter(io.Discard), buffer: make([]byte, copyBuffer), documents: map[string][]byte{}}
 	if err := l.copy(ctx, r); err != nil {

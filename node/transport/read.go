@@ -44,7 +44,7 @@ func read(ctx context.Context, path, refName string, dst Blobs, p Progress) (ima
 	return readArchive(ctx, path, refName, dst, p)
 }
 
-// unreadable wraps permission errors in ErrUnreadable.
+// unreadable wraps permission errors in api.ErrUnreadableFile.
 func unreadable(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: %w", api.ErrUnreadableFile, err)

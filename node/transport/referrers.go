@@ -137,7 +137,7 @@ func (s *referrerSearch) scan(ctx context.Context, all []image.Descriptor, depth
 	return nil
 }
 
-// blob reads blob d into memory. It returns ErrCorrupt if the content does not match d or exceeds max bytes.
+// blob reads blob d into memory. It returns api.ErrCorruptFile if the content does not match d or exceeds max bytes.
 func (s *referrerSearch) blob(d image.Descriptor, max int64) ([]byte, error) {
 	f, err := s.open(blobPath(d.Digest))
 	if err != nil {

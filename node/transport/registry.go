@@ -304,7 +304,7 @@ func (b *blobReader) Close() error {
 	return part.Close()
 }
 
-// registryError wraps not-found and access errors in ErrNoSuchImage and ErrDenied.
+// registryError wraps not-found and access errors in api.ErrNoSuchImage and ErrDenied.
 func registryError(err error) error {
 	switch {
 	case errors.Is(err, api.ErrRegistryNotFound):

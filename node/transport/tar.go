@@ -235,7 +235,7 @@ func checkEnd(ctx context.Context, r io.Reader) error {
 	return nil
 }
 
-// badTar wraps tar format errors in ErrBadArchive, and passes I/O errors through.
+// badTar wraps tar format errors in api.ErrBadArchive, and passes I/O errors through.
 func badTar(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

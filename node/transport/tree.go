@@ -120,7 +120,7 @@ func treeGetter(t tree) image.Getter {
 	}
 }
 
-// checkSize returns ErrCorrupt if f does not have the size in d. Only then does it read from f.
+// checkSize returns api.ErrCorruptFile if f does not have the size in d. Only then does it read from f.
 func (f file) checkSize(d image.Descriptor) error {
 	if f.size == d.Size {
 		return nil

@@ -146,7 +146,7 @@ type dockerEntry struct {
 }
 
 // describeForDocker builds the entry for root in Docker's manifest.json. If non-distributable layers are missing, the
-// callback elsewhere builds it, and an OCI artifact causes ErrArtifact. If elsewhere is nil, both of these cases
+// callback elsewhere builds it, and an OCI artifact causes api.ErrArtifact. If elsewhere is nil, both of these cases
 // return nil, nil.
 func describeForDocker(
 	ctx context.Context, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source,
@@ -215,7 +215,7 @@ type runnableImage struct {
 }
 
 // Loadable returns the manifest and config that docker load would use, selecting the platform as WriteArchive does. It
-// returns ErrArtifact for an artifact, and ErrElsewhere if non-distributable layers are missing.
+// returns api.ErrArtifact for an artifact, and ErrElsewhere if non-distributable layers are missing.
 func Loadable(ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src Source) (manifest, config image.Descriptor, err error) {
 	manifest, err = selectPlatform(ctx, root, platform, Documents(src))
 	if err != nil {

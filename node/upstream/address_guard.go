@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
-// IsAccessDenied reports whether err says that this node may not read an image. That excludes ErrPrivateAddress, where
-// the node itself ended the request and so never got the registry's decision. It also excludes a failed credential
-// helper, where the registry never saw the login.
+// IsAccessDenied reports whether err says that this node may not read an image. That excludes api.ErrPrivateAddress,
+// where the node itself ended the request and so never got the registry's decision. It also excludes a failed
+// credential helper, where the registry never saw the login.
 func IsAccessDenied(err error) bool {
 	return errors.Is(err, api.ErrRegistryDenied) && !errors.Is(err, api.ErrPrivateAddress) && !errors.Is(err, login.ErrHelperFailed)
 }
@@ -71,7 +71,7 @@ func (g *addressGuard) reached(d reach.Distance) {
 	g.widest = max(g.widest, d)
 }
 
-// A privateAddressError is an ErrPrivateAddress that names the setting which would allow the connection.
+// A privateAddressError is an api.ErrPrivateAddress that names the setting which would allow the connection.
 type privateAddressError struct{ registry, host string }
 
 func (e *privateAddressError) Error() string {

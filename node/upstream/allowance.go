@@ -44,8 +44,8 @@ const maxAllowances = 64
 // maxAllowanceAge is how long an announced pull limit is remembered at most.
 const maxAllowanceAge = 24 * time.Hour
 
-// record updates the registry pull quota stored under the key by from the headers of res. If err is ErrRateLimited, it
-// sets the remaining pulls to 0.
+// record updates the registry pull quota stored under the key by from the headers of res. If err is
+// api.ErrRegistryRateLimited, it sets the remaining pulls to 0.
 func (a *allowances) record(by allowanceKey, res *http.Response, err error, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 // a registry (host[:port]) and repository.
 func Logins() func(host, repo string) ([]login.Secret, error) { return new(login.Reader).Lookup }
 
-// tokenError converts a token server's error to the equivalent registry error. Only a refusal means ErrDenied.
-// Other failures, including 404, mean that the server is unavailable.
+// tokenError converts a token server's error to the equivalent registry error. Only a refusal means
+// api.ErrRegistryDenied. Other failures, including 404, mean that the server is unavailable.
 func (s *hostClient) tokenError(err error) error {
 	var te *login.TokenError
 	if !errors.As(err, &te) {

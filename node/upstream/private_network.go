@@ -22,7 +22,7 @@ func privateKey(ref Ref) string {
 }
 
 // checkPrivateHeader records whether a response has PrivateHeader. For the anonymous Client, it turns such a response
-// into ErrDenied.
+// into api.ErrRegistryDenied.
 func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*http.Response, error) {
 	if err != nil || res.Header.Get(PrivateHeader) == "" {
 		return res, err

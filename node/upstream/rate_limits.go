@@ -33,7 +33,8 @@ const (
 	probesPerSecond, probeBurst = 1, 4
 )
 
-// RateError means that a registry asked to retry later. It wraps ErrRateLimited, or ErrUnreachable if Busy is set.
+// RateError means that a registry asked to retry later. It wraps api.ErrRegistryRateLimited, or
+// api.ErrRegistryUnreachable if Busy is set.
 type RateError struct {
 	Until time.Time // when requests may resume
 	Busy  bool      // the registry is overloaded (503), not limiting this client

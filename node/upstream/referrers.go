@@ -28,8 +28,8 @@ const (
 var noReferrersStatuses = []int{http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusNotImplemented}
 
 // Referrers lists the manifests that refer to ref's digest, in the registry's order, optionally filtered by
-// artifactType. It also returns ErrNotFound if the registry has no referrers API. Clients then fall back to the tag
-// image.ReferrersTag.
+// artifactType. It also returns api.ErrRegistryNotFound if the registry has no referrers API. Clients then fall back to
+// the tag image.ReferrersTag.
 func (c *Client) Referrers(ctx context.Context, ref Ref, artifactType string) ([]image.Descriptor, error) {
 	list := []image.Descriptor{}
 	for page, err := range c.ReferrerPages(ctx, ref, artifactType) {

@@ -62,7 +62,8 @@ func TestReferrers(t *testing.T) {
 	}
 }
 
-// Responses from registries without a referrers API become ErrNotFound, so that clients fall back to the tag.
+// Responses from registries without a referrers API become api.ErrRegistryNotFound, so that clients fall back to the
+// tag.
 func TestReferrersWithoutList(t *testing.T) {
 	t.Parallel()
 	for name, answer := range map[string]http.HandlerFunc{
@@ -91,7 +92,7 @@ func TestReferrersWithoutList(t *testing.T) {
 	}
 }
 
-// An endless or invalid referrers list is an error, and denied access stays ErrDenied.
+// An endless or invalid referrers list is an error, and denied access stays api.ErrRegistryDenied.
 func TestReferrersRefused(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

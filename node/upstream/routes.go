@@ -202,9 +202,9 @@ func (c *Client) askRoute(ctx context.Context, r route, ref Ref, call apiCall) (
 // renames reports whether ref's repository has another name at p.
 func (p endpoint) renames(ref Ref) bool { return p.settings().Repository(ref.path()) != ref.path() }
 
-// askRenamingMirrors asks mirrors about a tag, strictly in order, and returns ErrNotFound if none has it. A renamed
-// repository has other images than the original, so any other error of its mirror rules out the endpoints that do not
-// rename it.
+// askRenamingMirrors asks mirrors about a tag, strictly in order, and returns api.ErrRegistryNotFound if none has it. A
+// renamed repository has other images than the original, so any other error of its mirror rules out the endpoints that
+// do not rename it.
 func (c *Client) askRenamingMirrors(
 	ctx context.Context, mirrors []endpoint, ref Ref, call apiCall,
 ) (*http.Response, error) {

@@ -43,8 +43,8 @@ type visibilityEntry struct {
 }
 
 // IsOpen reports whether ref's manifest, and by extension its repository, is readable without a login. It caches the
-// result for an hour. ErrNotFound means that this manifest is not visible anonymously. Any other error means that the
-// check failed.
+// result for an hour. api.ErrRegistryNotFound means that this manifest is not visible anonymously. Any other error
+// means that the check failed.
 func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	now := c.cfg.Now()
 	for _, about := range []string{ref.Repository(), ref.String()} {

@@ -133,8 +133,8 @@ func (r *LayerReader) fetchLayout(size int64) error {
 }
 
 // BytesAt returns at least one byte from off on, verified against the torrent. They are valid until the next call.
-// It returns [metainfo.ErrWrongPiece] if the peer lies, and [swarmdefs.ErrWrongContent] in place of the last piece if the torrent
-// does. After an error, r can only be closed.
+// It returns [metainfo.ErrWrongPiece] if the peer lies, and [swarmdefs.ErrWrongContent] in place of the last piece if
+// the torrent does. After an error, r can only be closed.
 func (r *LayerReader) BytesAt(off int64) ([]byte, error) {
 	if off < 0 || off >= r.layout.Size {
 		return nil, io.EOF

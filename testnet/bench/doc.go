@@ -162,7 +162,7 @@
 // A revocation among 20 simulated nodes without space for strangers' logs, and without an index node. The author
 // revokes and leaves, and half of the nodes are replaced over twice the life of a record:
 //
-//	go test ./testnet -run TestThreatWithheldRevocation -v
+//	go test -tags long ./testnet/scenarios -run TestThreatWithheldRevocation -v
 //
 // The copies of a text that its writer uploads to simulated readers, without its short refusals to the others:
 //

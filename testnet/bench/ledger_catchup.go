@@ -157,7 +157,7 @@ func newHost(ctx context.Context, keyFile string) (*p2p.Host, error) {
 	return h, nil
 }
 
-// answerLog serves a request for log entries in the same way as package exchange.
+// answerLog serves a request for log entries in the same way as package authorlog.
 func (c *laggingNode) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
@@ -181,7 +181,7 @@ func (c *laggingNode) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byt
 	return reconcile.EncodeParts(parts)
 }
 
-// catchUp syncs logs from a peer in the same way as package exchange, and returns the number of logs that it extended.
+// catchUp syncs logs from a peer in the same way as package authorlog, and returns the number of logs that it extended.
 func (c *laggingNode) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID) (int, error) {
 	s := reconcile.New(c.mine)
 	caught := 0

@@ -26,7 +26,6 @@ func MakeUp(ctx context.Context, x *services.Services) (m MadeUp, err error) {
 	}
 	l := x.Deps.Ledger
 	if m.ID, err = l.Incept(ctx, ledger.Inception{Network: l.Network(), Keys: []ledger.PublicKey{m.key.Public()}, Threshold: 1}, m.key); err == nil {
-		//lint:ignore SA1019 testnet cannot import node/internal
 		_, err = x.Catalog.IndexLog(ctx, m.ID, 0, 1)
 	}
 	return m, err
@@ -38,7 +37,6 @@ func (m MadeUp) Talks(ctx context.Context, said ledger.Talk, document []byte) er
 	said.At, said.Text, said.Size = time.Now().UTC().Truncate(time.Second), digest.FromBytes(document), int64(len(document))
 	p, err := m.x.Deps.Ledger.Append(ctx, m.ID, []ledger.Key{m.key}, said.Attest())
 	if err == nil {
-		//lint:ignore SA1019 testnet cannot import node/internal
 		_, err = m.x.Catalog.IndexLog(ctx, m.ID, p.Index, p.Index+1)
 	}
 	return err

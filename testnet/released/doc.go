@@ -6,8 +6,8 @@
 //     That test builds a second program, so only .ci/nightly runs it.
 //   - The stored data of every version opens whole.
 //
-// Everything else may change, including packages and Go names that docs/go.md does not show. Break one of the first two
-// promises only where users gain from it, and give the changelog an upgrade step.
+// Everything else may change, including packages and Go names that docs/go.md does not promise. Break one of the first
+// two promises only where users gain from it, and give the changelog an upgrade step.
 //
 //	testdata/commands.txt    each command with its flags
 //	testdata/output.txt      the fields that -o json prints, with their types

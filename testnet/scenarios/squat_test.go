@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-// DHT keys, as package exchange specifies them.
+// DHT keys, as nodes derive them.
 func imageKey(ih metainfo.Infohash) []byte { return []byte("/image/" + ih.String()) }
 
 func recordKey(ih metainfo.Infohash, a ledger.AuthorID) string {

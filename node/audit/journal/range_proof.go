@@ -147,8 +147,8 @@ func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.
 }
 
 // ProveStretch returns a proof that the entries between since and until are in the journal, and that none in between
-// was left out. It also proves their [api.JournalPeriod], and returns nil if the journal knows nothing of that time. author is a
-// current proof of any entry in the author's log, and establishes the signing keys.
+// was left out. It also proves their [api.JournalPeriod], and returns nil if the journal knows nothing of that time.
+// author is a current proof of any entry in the author's log, and establishes the signing keys.
 func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
 	s, _, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, v.size)

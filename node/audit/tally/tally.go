@@ -68,8 +68,8 @@ type running struct {
 }
 
 // Open loads the statistics saved in file. If they are unreadable or belong to another journal, Run recomputes them.
-// now must return a lower bound on the true time, and is used to count running days. known sets [Tally.Known], and may be
-// nil.
+// now must return a lower bound on the true time, and is used to count running days. known sets [Tally.Known], and may
+// be nil.
 func Open(
 	j Journal, file string, known func(name, config string) string, now func() time.Time, log *slog.Logger,
 ) *Tally {

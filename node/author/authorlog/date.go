@@ -66,8 +66,8 @@ func earliestOfEach(all []api.Date) []api.Date {
 	})
 }
 
-// OpenDateTrust returns a DateTrust that also uses a PEM file of root certificates and a file of 80-byte Bitcoin block
-// headers. Either path may be "".
+// OpenDateTrust returns a dated.Trust that also uses a PEM file of root certificates and a file of 80-byte Bitcoin
+// block headers. Either path may be "".
 func OpenDateTrust(roots, headers string) (t dated.Trust, err error) {
 	if roots != "" {
 		if t.Authorities.Roots, err = loadRoots(roots); err != nil {

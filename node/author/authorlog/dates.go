@@ -87,7 +87,7 @@ func NewDates(cfg DatesConfig, deps DatesDeps, log *slog.Logger) *Dates {
 	return &Dates{cfg: cfg, deps: deps, log: log, logs: lru.New[ledger.AuthorID, *logStamps](maxDatedLogs)}
 }
 
-// Checker returns the configured DateTrust, or the default.
+// Checker returns the configured dated.Trust, or the default.
 func (d *Dates) Checker() dated.Trust {
 	if t := d.cfg.Trust; t != nil {
 		return *t

@@ -18,9 +18,9 @@ const (
 	formatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof)
 )
 
-// ProofIn converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles, which
-// hold only the signatures. "tlog" returns a C2SP tlog-proof, which proves that the release is in the log but not that
-// it is the latest.
+// ProofIn converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles,
+// which hold only the signatures. "tlog" returns a C2SP tlog-proof, which proves that the release is in the log but not
+// that it is the latest.
 //
 // The extra data of a tlog-proof is a ledger.Proved without checkpoint and hashes. So [CheckProof] needs only the
 // file, and other tools find the bytes of the logged entry in the JSON field "entry".
@@ -69,7 +69,7 @@ func isLatest(proof []byte) bool { return bytes.HasPrefix(proof, []byte(`{"last"
 
 const tlogHeader = "c2sp.org/tlog-proof@"
 
-// decodeTlog parses a C2SP tlog-proof as written by [api.LedgerProof.In].
+// decodeTlog parses a C2SP tlog-proof as written by [ProofIn].
 func decodeTlog(b []byte) (*ledger.Proved, error) {
 	t, err := tiles.ParseProof(b)
 	if err != nil {

@@ -61,8 +61,8 @@ type rest struct {
 	end chan<- time.Time
 }
 
-// newCosigned is as much of an exchange as has its author's log cosigned, with
-// the clock ahead of its witness's by so much.
+// newCosigned builds the services that get an author's log cosigned. Their clock is
+// ahead of the witness's by the given duration.
 func newCosigned(t *testing.T, ahead time.Duration) *cosignedLog {
 	t.Helper()
 	c := &cosignedLog{now: time.Unix(1_795_190_400, 0), pauses: make(chan rest)}

@@ -49,8 +49,8 @@ type owner struct {
 
 var nameRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
-// CheckName returns ErrBadName unless name is valid for a person. The rules are those of dockchain alias, because both
-// kinds of name refer to authors.
+// CheckName returns api.ErrBadName unless name is valid for a person. The rules are those of dockchain alias, because
+// both kinds of name refer to authors.
 func CheckName(name string) error {
 	switch _, err := ledger.ParseAuthorID(name); {
 	case !nameRegexp().MatchString(name):

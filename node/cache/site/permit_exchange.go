@@ -64,7 +64,7 @@ type Permit struct {
 	checked time.Time
 	// IsOnlyListed means that the registry has served a manifest that lists the blob, but no byte of it.
 	IsOnlyListed bool
-	// confirm is set if the permit serves only to find sources. See [Permit.confirmed].
+	// confirm is set if the permit serves only to find sources. See [Permit.Pending].
 	confirm func(context.Context) *Permit
 }
 

@@ -72,7 +72,7 @@ type downloadRequest struct {
 	Repository string `json:"repository,omitempty"`
 	// Waive asks for the blob under a waiver, and under no permit.
 	Waive bool `json:"waive,omitempty"`
-	// Copy is set by a member that stores the blob for the site, and not for a client. See [Copier].
+	// Copy is set by a member that stores the blob for the site, and not for a client. See package copies.
 	Copy bool `json:"copy,omitempty"`
 	// Urgent is set by a member whose container needs the range. Only a holder answers, even if it is busy.
 	Urgent bool `json:"urgent,omitempty"`

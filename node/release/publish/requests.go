@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// An Importer copies the image ref into the blob store, and returns its root. It adds each blob to lease before it stores
-// it, so that no collection removes the blob meanwhile.
+// An Importer copies the image ref into the blob store, and returns its root. It adds each blob to lease before it
+// stores it, so that no collection removes the blob meanwhile.
 type Importer func(
 	ctx context.Context, lease *blobs.Lease, ref string, req ImportRequest, report func(item string, done, total int64),
 ) (image.Descriptor, error)

@@ -26,7 +26,7 @@ func (s *server) recoverKeys(w http.ResponseWriter, r *http.Request) {
 }
 
 // Restored lets the user confirm, after restoring a backup, that no other node has a copy of the author's log.
-// [Client] implements it.
+// [api.Client] implements it.
 type Restored interface {
 	NobodyElse(context.Context) (api.AuthorStatus, error)
 }

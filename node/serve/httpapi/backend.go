@@ -6,8 +6,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Backend has the services behind the API's main routes. [Options] has the others. Progress functions may be called from
-// several goroutines and must not block.
+// Backend has the services behind the API's main routes. [Options] has the others. Progress functions may be called
+// from several goroutines and must not block.
 type Backend struct {
 	Node      nodeService
 	Images    imageService

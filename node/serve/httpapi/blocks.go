@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Blocks manages the blocklist of images, repositories and authors. [Client] implements it.
+// Blocks manages the blocklist of images, repositories and authors. [api.Client] implements it.
 type Blocks interface {
 	Blocks(context.Context) ([]api.Block, error)
 	Block(context.Context, api.BlockRequest) (api.Block, error)

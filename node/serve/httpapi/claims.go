@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Claims manages the names, such as domains, that the node's author claims. [Client] implements it.
+// Claims manages the names, such as domains, that the node's author claims. [api.Client] implements it.
 type Claims interface {
 	Claims(context.Context) ([]api.OwnClaim, error)
 	CheckClaim(ctx context.Context, name string) ([]api.OwnClaim, error)

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Comparer compares images and generates rebuild scripts. [Client] implements it.
+// Comparer compares images and generates rebuild scripts. [api.Client] implements it.
 type Comparer interface {
 	Diff(context.Context, api.DiffRequest, func(api.Progress)) (api.Diff, error)
 	Rebuild(context.Context, api.RebuildRequest, func(api.Progress)) (api.Rebuild, error)

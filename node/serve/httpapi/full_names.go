@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// FullNames expands abbreviated image and author names. [Client] implements it.
+// FullNames expands abbreviated image and author names. [api.Client] implements it.
 type FullNames interface {
 	FullImages(ctx context.Context, name string, look bool) ([]api.FullName, error)
 	FullAuthors(ctx context.Context, name string) ([]api.FullName, error)

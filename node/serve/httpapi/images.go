@@ -7,12 +7,12 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Stock lists the local images and their disk usage. [Client] implements it.
+// Stock lists the local images and their disk usage. [api.Client] implements it.
 type Stock interface {
 	Images(context.Context, api.ImagesRequest) (api.ImagesHere, error)
 }
 
-// Remover removes images from the node's disk. [Client] implements it.
+// Remover removes images from the node's disk. [api.Client] implements it.
 type Remover interface {
 	Remove(context.Context, api.RemoveRequest) (api.RemovedImage, error)
 }

@@ -17,7 +17,7 @@ const (
 	maxJournalWait     = time.Minute
 )
 
-// Journal reads, proves and verifies a node's journal. [Client] implements it.
+// Journal reads, proves and verifies a node's journal. [api.Client] implements it.
 type Journal interface {
 	JournalEntries(context.Context, api.JournalRequest) (api.JournalPage, error)
 	ProveJournal(ctx context.Context, entry uint64) (api.JournalProof, error)

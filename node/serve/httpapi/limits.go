@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Limits reads and sets the bandwidth limits on peer traffic. [Client] implements it.
+// Limits reads and sets the bandwidth limits on peer traffic. [api.Client] implements it.
 type Limits interface {
 	LimitsStatus(context.Context) (api.LimitsStatus, error)
 	SetLimits(context.Context, api.LimitsRequest) (api.LimitsStatus, error)

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// MemberImages finds the images that could be lost if a member leaves a private network. [Client] implements it.
+// MemberImages finds the images that could be lost if a member leaves a private network. [api.Client] implements it.
 type MemberImages interface {
 	MissingImages(ctx context.Context, network, member string) ([]api.MissingImage, error)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Mounts is the node's interface to the service that mounts layers for lazy pulls. [Client] implements it.
+// Mounts is the node's interface to the service that mounts layers for lazy pulls. [api.Client] implements it.
 type Mounts interface {
 	Mounts(context.Context) (api.MountsStatus, error)
 	SyncMounts(context.Context, api.MountsReport) (api.MountsPlan, error)

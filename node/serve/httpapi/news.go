@@ -13,7 +13,7 @@ import (
 // maxNewsWait bounds how long a request waits for news.
 const maxNewsWait = time.Minute
 
-// News reports revocations and updates that affect local images. [Client] implements it.
+// News reports revocations and updates that affect local images. [api.Client] implements it.
 type News interface {
 	News(context.Context, api.NewsRequest) (api.NewsList, error)
 	// ReadNews marks an item as read.

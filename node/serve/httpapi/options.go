@@ -86,9 +86,9 @@ type Options struct {
 
 	LostBlobs func(context.Context) (health.LostBlobs, error) // serves /api/v1/lost-blobs; if nil, that route returns 404
 
-	// OpenPushListener answers the method of [Client] with that name. If it is nil, the route is not found.
+	// OpenPushListener answers the method of [api.Client] with that name. If it is nil, the route is not found.
 	OpenPushListener func() ([]byte, error)
 
-	// KeptReleases and Unpublished answer the methods of [Client] with those names. Both may be nil.
+	// KeptReleases and Unpublished answer the methods of [api.Client] with those names. Both may be nil.
 	KeptReleases, Unpublished func(context.Context) ([]string, error)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Preheating prefetches images on the nodes of the site, and waits until they finish. [Client] implements it.
+// Preheating prefetches images on the nodes of the site, and waits until they finish. [api.Client] implements it.
 type Preheating interface {
 	Preheat(context.Context, api.PreheatRequest, func(api.Progress)) ([]api.Preheated, error)
 }

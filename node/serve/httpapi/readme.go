@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Readmes looks up the READMEs of images. [Client] implements it.
+// Readmes looks up the READMEs of images. [api.Client] implements it.
 type Readmes interface {
 	Readme(ctx context.Context, target string) (api.Readme, error)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Savings reports pull statistics by upstream registry and day. [Client] implements it.
+// Savings reports pull statistics by upstream registry and day. [api.Client] implements it.
 type Savings interface {
 	Savings(context.Context, api.FiguresRequest) ([]api.RegistryFigures, error)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Sealer encrypts documents for chosen readers, decrypts them, and adds readers. [Client] implements it.
+// Sealer encrypts documents for chosen readers, decrypts them, and adds readers. [api.Client] implements it.
 type Sealer interface {
 	ReaderKey(context.Context, api.ReaderKeyRequest) (api.Said, error)
 	Seal(context.Context, api.SealRequest) (api.Said, error)

@@ -99,7 +99,7 @@ func ListenSocket(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listening on %s: %w", path, err)
 	}
-	ln.SetUnlinkOnClose(false) // ln may know only the temporary path from shortPath
+	ln.SetUnlinkOnClose(false) // ln may know only the temporary path from api.ShortSocketPath
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, errors.Join(err, ln.Close())
 	}

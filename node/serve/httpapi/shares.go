@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
 
-// Shares seeds images from other registries to the network. [Client] implements it.
+// Shares seeds images from other registries to the network. [api.Client] implements it.
 type Shares interface {
 	Share(context.Context, api.ShareRequest, func(api.Progress)) (api.SharedImage, error)
 	Shares(context.Context) ([]api.SharedImage, error)

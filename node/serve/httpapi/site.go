@@ -10,7 +10,7 @@ import (
 )
 
 // SiteView aggregates data from all nodes of the site. Where a method has a result named silent, it lists the members
-// that were missed. [Client] implements it.
+// that were missed. [api.Client] implements it.
 type SiteView interface {
 	SitePulls(context.Context, api.PullsRequest) (list []api.PullRecord, silent []api.SiteMember, err error)
 	SiteFigures(context.Context, api.FiguresRequest) (list []api.RegistryFigures, silent []api.SiteMember, err error)

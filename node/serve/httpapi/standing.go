@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Judgements manages whose opinion of images the user trusts, and the node's own reports on how images ran. [Client]
-// implements it.
+// Judgements manages whose opinion of images the user trusts, and the node's own reports on how images ran.
+// [api.Client] implements it.
 type Judgements interface {
 	TrustJudgement(context.Context, api.JudgementRequest) (api.Said, error)
 	Standings(ctx context.Context, author string) (api.Standings, error)

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Statistics provides repository statistics collected from registry notifications. [Client] implements it.
+// Statistics provides repository statistics collected from registry notifications. [api.Client] implements it.
 type Statistics interface {
 	Repositories(context.Context, api.StatsRequest) (api.StatsPage, error)
 	Repository(ctx context.Context, name string) (api.RepositoryDetail, error)
@@ -74,7 +74,7 @@ func (s *server) statsRepository(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// readStatsRequest parses r's query. drec reports whether the client wants the [DRECStats] format.
+// readStatsRequest parses r's query. drec reports whether the client wants the [api.DRECStats] format.
 func readStatsRequest(r *http.Request) (req api.StatsRequest, drec bool, err error) {
 	q := r.URL.Query()
 	req = api.StatsRequest{Sort: q.Get("sort"), Order: q.Get("order"), Last: q.Get("last"), Query: q.Get("q")}

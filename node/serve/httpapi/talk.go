@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Talk reads and writes discussion threads about repositories. [Client] implements it.
+// Talk reads and writes discussion threads about repositories. [api.Client] implements it.
 type Talk interface {
 	Threads(context.Context, api.TalkRequest) (api.Threads, error)
 	Say(context.Context, api.SayRequest) (api.TalkDone, error)

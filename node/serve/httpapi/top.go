@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Top ranks images by how well they ran on this machine, according to the journal. [Client] implements it.
+// Top ranks images by how well they ran on this machine, according to the journal. [api.Client] implements it.
 type Top interface {
 	Top(context.Context, api.TopRequest) (api.TopImages, error)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Trust manages the user's trusted people and signature rules. [Client] implements it.
+// Trust manages the user's trusted people and signature rules. [api.Client] implements it.
 type Trust interface {
 	Trusted(context.Context) (api.TrustStatus, error)
 	TrustText(context.Context) ([]byte, error)

@@ -101,7 +101,7 @@ func openForExport(
 	return e.WithFallback(transport.Fallback{Local: local, Registries: registries}), nil
 }
 
-// classifiedError adds an errdefs sentinel to an error without changing its message.
+// classifiedError adds a sentinel of package api to an error without changing its message.
 type classifiedError struct {
 	error
 	kind error

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// rangeRecorder is an exchange with one downloading blob, which records its calls.
+// rangeRecorder is a fake service with one downloading blob, which records its calls.
 type rangeRecorder struct {
 	*fakeServices
 	*bytes.Reader

@@ -115,7 +115,7 @@ func (f fakeRequesters) Referrers(
 	return mirror.ReferrersResult{Manifests: list}, err
 }
 
-// fakeReleases has the releases of an exchange, and no revocations.
+// fakeReleases has the releases of a fake node, and no revocations.
 type fakeReleases struct{ exchange testServices }
 
 func (e fakeReleases) ReleasedAs(ctx context.Context, name, tag string) (digest.Digest, bool, error) {

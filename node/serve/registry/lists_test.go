@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// listing is an exchange that knows names.
+// listing is a fake service that knows names.
 type listing struct {
 	*fakeServices
 	tags    map[string][]string // by repository, in order

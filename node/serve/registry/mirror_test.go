@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
 
-// troubled is an exchange whose images of other registries fail.
+// troubled is a fake service whose images of other registries fail.
 type troubled struct {
 	*fakeServices
 	pull error // of manifests; nil: they come

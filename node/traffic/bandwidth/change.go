@@ -15,8 +15,8 @@ func isEmpty(c api.LimitsChange) bool {
 	return c.Upload == nil && c.Download == nil && len(c.Classes) == 0 && c.LimitLAN == nil
 }
 
-// applyChange overwrites the limits in l with those that c sets. It ignores classes of peers that package swarm does not
-// know.
+// applyChange overwrites the limits in l with those that c sets. It ignores classes of peers that package swarm does
+// not know.
 func applyChange(c api.LimitsChange, l *swarmdefs.Limits) {
 	if c.Upload != nil {
 		l.Upload = *c.Upload

@@ -100,7 +100,7 @@ func (g *Governor) Run(ctx context.Context) error {
 	}
 }
 
-// Set applies and saves a user's change. ErrNotKept means that the change applies but will not survive a restart.
+// Set applies and saves a user's change. api.ErrNotKept means that the change applies but will not survive a restart.
 func (g *Governor) Set(r api.LimitsRequest) error {
 	if err := ValidateRequest(r); err != nil {
 		return err

@@ -27,8 +27,8 @@ func (g *Governor) CountGuests(traffic func() (bytes int64, connections int)) {
 	g.guests = traffic
 }
 
-// guestRateOf returns the upload limit that c sets for clients that run no node, in bytes per second. If c sets none, it
-// returns before.
+// guestRateOf returns the upload limit that c sets for clients that run no node, in bytes per second. If c sets none,
+// it returns before.
 func guestRateOf(c api.LimitsChange, before int64) int64 {
 	if r, ok := c.Classes[Guests]; ok {
 		return r.Upload

@@ -135,7 +135,7 @@ func (e *Engine) Remove(ctx context.Context, ref string) error {
 	return nil
 }
 
-// imageError converts the Engine's not-found error to ErrNoSuchImage.
+// imageError converts the Engine's not-found error to api.ErrNoSuchImage.
 func imageError(err error) error {
 	if errdefs.IsNotFound(err) {
 		return api.ErrNoSuchImage // the Engine's message adds nothing

@@ -17,7 +17,7 @@ import (
 )
 
 // Hash exports and hashes the images, and calls found with each result as soon as it is known. Shared layers are
-// hashed once. The error passed to found satisfies [IsAltered] if the image is corrupt, and is ErrNoSuchImage if it
+// hashed once. The error passed to found satisfies [IsAltered] if the image is corrupt, and is api.ErrNoSuchImage if it
 // was removed meanwhile.
 func (e *Engine) Hash(
 	ctx context.Context, all []Image, p transport.Progress, found func(Image, transport.Passed, error),

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
 )
 
-// CheckProof is authorlog.CheckSignatures for an image that was hashed in an archive or layout. The names under which the
-// image would load select the rules. It returns ErrOtherImage if the proof does not cover the image.
+// CheckProof is authorlog.CheckSignatures for an image that was hashed in an archive or layout. The names under which
+// the image would load select the rules. It returns ErrOtherImage if the proof does not cover the image.
 func CheckProof(
 	ctx context.Context, img transport.Passed, proof []byte, by authorlog.Checking,
 ) (authorlog.CheckedSignatures, error) {

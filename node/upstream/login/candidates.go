@@ -61,8 +61,8 @@ func (c *candidates) explain(res *http.Response, err error) error {
 }
 
 // ErrHelperFailed means that a registry requires a login, and the node has none because a credential helper failed.
-// Such an error also matches [api.ErrRegistryDenied], so that the request is not retried. But it is not the registry's decision
-// about the node's login, and must not be remembered as one.
+// Such an error also matches [api.ErrRegistryDenied], so that the request is not retried. But it is not the registry's
+// decision about the node's login, and must not be remembered as one.
 var ErrHelperFailed = errors.New("the registry requires a login, which this node cannot get")
 
 type helperFailure struct{ cause error }

@@ -47,14 +47,14 @@ const (
 	toCache
 )
 
-// QuotaError reports that a write would exceed the quota. It matches ErrQuota.
+// QuotaError reports that a write would exceed the quota. It matches api.ErrStorageQuota.
 type QuotaError struct{ Need, Used, Quota int64 }
 
 func (e *QuotaError) Error() string {
 	return fmt.Sprintf("%v: %d more bytes are needed, and %d of %d are used", api.ErrStorageQuota, e.Need, e.Used, e.Quota)
 }
 
-// Is makes errors.Is(err, ErrQuota) true.
+// Is makes errors.Is(err, api.ErrStorageQuota) true.
 func (e *QuotaError) Is(target error) bool { return target == api.ErrStorageQuota }
 
 // Usage is a store's disk usage, in bytes.
@@ -115,8 +115,8 @@ type reservation struct {
 }
 
 // Reserve reserves space for the missing blobs among wants, and must precede their download. It evicts content if
-// needed, and returns ErrQuota or ErrNoSpace if that is not enough. A completed blob consumes its reservation. release
-// frees the rest, and is idempotent. Reserved partial downloads are not garbage-collected.
+// needed, and returns api.ErrStorageQuota or api.ErrDiskFull if that is not enough. A completed blob consumes its
+// reservation. release frees the rest, and is idempotent. Reserved partial downloads are not garbage-collected.
 func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err error) {
 	return s.reserveFor(ctx, toKeep, wants)
 }
@@ -244,8 +244,8 @@ func (s *Store) unreserve(wants []Want) {
 	}
 }
 
-// Fits checks that n more bytes fit, evicting content if needed. It returns ErrQuota or ErrNoSpace otherwise. It
-// reserves nothing.
+// Fits checks that n more bytes fit, evicting content if needed. It returns api.ErrStorageQuota or api.ErrDiskFull
+// otherwise. It reserves nothing.
 func (s *Store) Fits(ctx context.Context, n int64) error { return s.fits(ctx, toKeep, Want{Size: n}) }
 
 // fits checks that a blob fits, with the space that is reserved for it.

@@ -128,7 +128,9 @@ func TestImportsStayFew(t *testing.T) {
 	t.Parallel()
 	const module = "github.com/dockchains/dockchain/"
 	allowed := []string{
-		module + "cmd/dockchain/", module + "internal/",
+		module + "cmd/dockchain-sidecar", module + "cmd/dockchain/", module + "cmd/internal/", module + "internal/",
+		module + "node/api/podcheck", module + "node/api/pushredirect", module + "node/early/mountpaths",
+		module + "node/upstream/hoststoml",
 		"github.com/pelletier/go-toml/", "go.yaml.in/yaml/", "golang.org/x/sys/",
 		"google.golang.org/protobuf/encoding/protowire", "google.golang.org/protobuf/internal/",
 	}

@@ -161,7 +161,7 @@ var scryptWorkFactor = backup.Work
 func encryptBackup(
 	ctx context.Context, c *api.Client, w io.Writer, passphrase string, images api.BackupImages,
 ) (s backup.Summary, size int64, err error) {
-	archive, err := c.Backup(ctx, images)
+	archive, err := c.BackupWith(ctx, images)
 	if err != nil {
 		return s, 0, err
 	}

@@ -130,7 +130,7 @@ func peopleCountText(n int) string {
 }
 
 // contributionText formats one person's usage report and endorsement of an image.
-func contributionText(p runs.Said) string {
+func contributionText(p runs.RanSaid) string {
 	var parts []string
 	if days := p.Clean + p.Bad; days > 0 {
 		text := "ran it on " + plural(days, "day")

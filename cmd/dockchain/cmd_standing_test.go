@@ -26,7 +26,7 @@ func TestStandingColumn(t *testing.T) {
 // An upstream repository has no author, so its standing lists each person's contribution instead.
 func TestUpstreamStanding(t *testing.T) {
 	t.Parallel()
-	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: runs.Standing{Score: 33, People: 1, Said: []runs.Said{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
+	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: runs.Standing{Score: 33, People: 1, Said: []runs.RanSaid{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
 	v := authorStandingView(newUI(t.Output(), t.Output()), s, "postgres")
 	if d := cmp.Diff([]string{"", "standing 33 of 100, based on 1 person:", "  ann  signed it"}, v.lines); d != "" || v.rows[0][0] != "docker.io/library/postgres" || v.rows[0][1] != "33  1 person" {
 		t.Errorf("%q, (-want +got):\n%s", v.rows, d)
@@ -52,7 +52,7 @@ func TestCountedWithoutALog(t *testing.T) {
 
 func TestStandingLines(t *testing.T) {
 	t.Parallel()
-	s := &runs.Standing{Score: 73, People: 3, Said: []runs.Said{
+	s := &runs.Standing{Score: 73, People: 3, Said: []runs.RanSaid{
 		{Who: "ann", Weight: 1}, {Who: "cyd", Weight: 1, Endorsed: true}, {Who: "dan", Weight: 0.25, VouchedBy: []string{"cyd"}},
 	}}
 	s.Said[0].Clean, s.Said[0].Bad, s.Said[0].Endorsed, s.Said[2].Clean = 55, 1, true, 1

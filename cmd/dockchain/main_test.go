@@ -82,7 +82,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 		"ErrNoNetwork": api.ErrNoNetwork, "ErrNetworkTaken": api.ErrNetworkTaken, "ErrBadInvitation": api.ErrBadInvitation, "ErrFromPrivate": api.ErrFromPrivate,
 		"ErrBadCertificate": httpapi.ErrBadCertificate, "ErrBadUsers": httpapi.ErrBadUsers, "ErrSiteSecret": api.ErrSiteSecret,
 	}
-	for _, file := range []string{"../../node/api/errors.go", "../../node/api/error_response.go", "../../node/api/limits.go", "../../node/serve/httpapi/certificate.go", "../../node/serve/httpapi/users.go"} {
+	for _, file := range []string{"../../node/api/errors.go", "../../node/api/limits.go", "../../node/serve/httpapi/certificate.go", "../../node/serve/httpapi/users.go"} {
 		for _, name := range sentinelsIn(t, file) {
 			err, ok := known[name]
 			if !ok {

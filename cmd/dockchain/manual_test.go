@@ -15,7 +15,7 @@ import (
 
 // readmeLines is how long the README may get: it is for the first minutes, and
 // docs/ for the rest.
-const readmeLines = 131
+const readmeLines = 120
 
 var (
 	codeBlock  = regexp.MustCompile("(?ms)^```.*?^```$")

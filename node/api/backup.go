@@ -25,9 +25,17 @@ func (c *Client) LostBlobs(ctx context.Context) (lost health.LostBlobs, err erro
 	return lost, err
 }
 
-// Backup streams a backup of the node. The caller must close the stream. A complete archive ends with the file
+// Backup is [Client.BackupWith] for [AllImages] if images is set, and otherwise for [KeptImages].
+func (c *Client) Backup(ctx context.Context, images bool) (io.ReadCloser, error) {
+	if images {
+		return c.BackupWith(ctx, AllImages)
+	}
+	return c.BackupWith(ctx, KeptImages)
+}
+
+// BackupWith streams a backup of the node. The caller must close the stream. A complete archive ends with the file
 // end.json.
-func (c *Client) Backup(ctx context.Context, images BackupImages) (io.ReadCloser, error) {
+func (c *Client) BackupWith(ctx context.Context, images BackupImages) (io.ReadCloser, error) {
 	res, err := c.do(ctx, http.MethodGet, "backup?images="+string(images), nil)
 	if err != nil {
 		return nil, err

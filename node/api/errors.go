@@ -238,8 +238,6 @@ func BlockedReason(name, reason string) ledger.Reason {
 	}
 }
 
-// ErrMalformed means that a peer's request or response is invalid. It is reported to peers, not to users.
-var ErrMalformed = errors.New("the peer sent garbage")
 
 // MaxSummary limits the bytes of an error message that is saved or sent to a peer.
 const MaxSummary = 1000

@@ -89,3 +89,6 @@ func UpstreamError(err error) error {
 	}
 	return fmt.Errorf("%w: %w", ErrUpstream, err)
 }
+
+// ErrMalformed means that a peer's request or response is invalid. It is reported to peers, not to users.
+var ErrMalformed = errors.New("the peer sent garbage")

@@ -7,11 +7,11 @@ type Standing struct {
 	Score  int `json:"score"`  // reputation score, from 0 (worst) to 100 (best)
 	People int `json:"people"` // number of people behind the score
 	// Said lists each person's report, highest weight first. It is omitted in listings.
-	Said []Said `json:"said,omitempty"`
+	Said []RanSaid `json:"said,omitempty"`
 }
 
-// Said is the opinion of one person about an image.
-type Said struct {
+// RanSaid is the opinion of one person about an image.
+type RanSaid struct {
 	Who    string  `json:"who"`    // your name for the person
 	Weight float64 `json:"weight"` // weight of the person's report, from 0 to 1
 	// VouchedBy lists the trusted people who vouch for this person, if you do not trust the person directly.

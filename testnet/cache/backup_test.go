@@ -20,7 +20,7 @@ import (
 // replaceByBackup starts m from a default backup of itself, which must report no loss.
 func (x *team) replaceByBackup(m *world.Member) backup.Summary {
 	x.t.Helper()
-	archive, err := m.API().Backup(x.t.Context(), api.KeptImages)
+	archive, err := m.API().Backup(x.t.Context(), false)
 	x.must(nil, err)
 	var file bytes.Buffer
 	s, err := backup.Pass(&file, archive)

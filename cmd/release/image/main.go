@@ -21,7 +21,7 @@ import (
 const (
 	modulePath     = "github.com/dockchains/dockchain"
 	programPackage = modulePath + "/cmd/dockchain"
-	sidecarPackage = programPackage + "/internal/sidecar"
+	sidecarPackage = programPackage + "-sidecar"
 )
 
 func main() {

@@ -54,7 +54,7 @@ func TestBackupRefusedOverTCP(t *testing.T) {
 		"TCP":        {api.NewTCPClient(tcp.Addr().String(), "token"), api.ErrKeysAsked},
 	} {
 		defer tt.client.Close()
-		body, err := tt.client.Backup(t.Context(), api.KeptImages)
+		body, err := tt.client.Backup(t.Context(), false)
 		if !errors.Is(err, tt.want) {
 			t.Errorf("%s: error %v, want %v", name, err, tt.want)
 		}
@@ -65,7 +65,7 @@ func TestBackupRefusedOverTCP(t *testing.T) {
 			t.Errorf("%s: got %q, %v", name, b, err)
 		}
 		_ = body.Close()
-		if _, err := tt.client.Backup(t.Context(), api.AllImages); !errors.Is(err, api.ErrNoSpace) {
+		if _, err := tt.client.Backup(t.Context(), true); !errors.Is(err, api.ErrNoSpace) {
 			t.Errorf("%s: an error before the first byte is %v", name, err)
 		}
 	}

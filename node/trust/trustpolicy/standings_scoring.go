@@ -362,13 +362,13 @@ func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *ru
 			continue
 		}
 		all = append(all, v)
-		said := runs.Said{Who: who, Weight: v.Weight, Days: v.Days, Endorsed: v.Endorsed}
+		said := runs.RanSaid{Who: who, Weight: v.Weight, Days: v.Days, Endorsed: v.Endorsed}
 		if id, err := ledger.ParseAuthorID(who); err == nil {
 			said.Who, said.VouchedBy = w.standings.deps.Catalog.NameOf(id), w.circle.vouchersOf(who, publisher)
 		}
 		s.Said = append(s.Said, said)
 	}
-	slices.SortStableFunc(s.Said, func(a, b runs.Said) int { return cmp.Compare(b.Weight, a.Weight) })
+	slices.SortStableFunc(s.Said, func(a, b runs.RanSaid) int { return cmp.Compare(b.Weight, a.Weight) })
 	s.Score, s.People = runs.Score(all...), len(all)
 	return s
 }

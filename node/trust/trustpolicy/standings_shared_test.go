@@ -67,7 +67,7 @@ func TestShared(t *testing.T) {
 	w.standsElsewhere("the tag moves", postgres, "63  3 people")
 	w.standsElsewhere("a lookalike", lookalike, "-")
 	image, all := w.Of("", postgres)
-	want := []runs.Said{
+	want := []runs.RanSaid{
 		{Who: "ann", Weight: 1, Days: runs.Days{Clean: 56}},
 		{Who: "bob", Weight: 1, Endorsed: true},
 		{Who: string(dan.ID), Weight: 0.25, VouchedBy: []string{"bob"}, Days: runs.Days{Clean: 28}},

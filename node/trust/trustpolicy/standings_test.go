@@ -35,7 +35,7 @@ func TestStanding(t *testing.T) {
 	w.says(dan, ran(publisher, r, 0, 28, 0), ran(publisher, r, 2, 28, 0))
 	w.stands("and somebody for whom she vouches", publisher, "nginx", "73  4 people")
 	image, all := w.Of(publisher.ID, "nginx")
-	want := []runs.Said{
+	want := []runs.RanSaid{
 		{Who: "ann", Weight: 1, Days: runs.Days{Clean: 56}},
 		{Who: "bob", Weight: 1, Days: runs.Days{Clean: 34}},
 		{Who: "cyd", Weight: 1, Endorsed: true},
@@ -117,7 +117,7 @@ func TestDayCountsOnce(t *testing.T) {
 	if err := w.Rescore(); err != nil {
 		t.Fatal(err)
 	}
-	want := []runs.Said{
+	want := []runs.RanSaid{
 		{Who: "ann", Weight: 1, Days: runs.Days{Clean: 25, Bad: 3}},
 		{Who: "me", Weight: 1, Days: runs.Days{Clean: 1, Bad: 1}},
 	}

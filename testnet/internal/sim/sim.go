@@ -6,7 +6,7 @@
 // Each scenario gets a process of its own, because libraries keep workers, pools and HTTP clients in global variables,
 // which two bubbles cannot share. To debug or profile one, run it directly:
 //
-//	SCENARIO=TestSiteColdStart go test ./testnet -run '^TestSiteColdStart$' -cpuprofile cpu.prof
+//	SCENARIO=TestSiteColdStart go test ./testnet/scenarios -run '^TestSiteColdStart$' -cpuprofile cpu.prof
 package sim
 
 import (

@@ -8,7 +8,7 @@ import (
 
 func TestSetting(t *testing.T) {
 	for value, want := range map[string]string{
-		"192.0.2.1": "/ip4/192.0.2.1/tcp/4747", "Acme = 192.0.2.1:80": "acme=/ip4/192.0.2.1/tcp/80", " NoKeeper ": NoKeeper,
+		"192.0.2.1": "/ip4/192.0.2.1/tcp/4747", "Acme = 192.0.2.1:80": "acme=/ip4/192.0.2.1/tcp/80", " None ": NoKeeper,
 	} {
 		if got, err := NormalizeSetting(value); got != want || err != nil {
 			t.Errorf("%q: got %q, %v", value, got, err)

@@ -85,7 +85,7 @@ trust          people rules file [problem notes]; each person has name keys, eac
 alias add      name author
 alias ls       a list of: name author
 status         version network peer author home addresses peers authors entries
-               releases images blobs bytes [site transfers today limits] storage
+               releases images [stored_images] blobs bytes [site transfers today limits] storage
                started [frozen thaws copies]; each copy has addr [seen_by] signs
                [decided] seen; site has [off name] neighbours members [differ since];
                today has what stats registries has, of all registries;

@@ -28,7 +28,7 @@ type RanImage struct {
 	Last    time.Time          `json:"last"` // the last day on which it ran
 }
 
-// TopRequest filters and orders the results of [tally.Tally.Top].
+// TopRequest filters and orders the results of [Client.Top].
 //
 // See [Client.Top]. By default, the images with the most days without a failure come first. Set Worst to list those
 // that failed, Image to filter by name, or Limit.

@@ -238,7 +238,6 @@ func BlockedReason(name, reason string) ledger.Reason {
 	}
 }
 
-
 // MaxSummary limits the bytes of an error message that is saved or sent to a peer.
 const MaxSummary = 1000
 

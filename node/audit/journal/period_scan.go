@@ -247,7 +247,7 @@ func (s *periodScan) evidence() []rawEntry {
 func decodeEntries(raw []rawEntry) (out []api.JournalEntry) {
 	for _, r := range raw {
 		if e, err := DecodeEntry(r.leaf); err == nil && r.isIntact() {
-			out = append(out, api.JournalEntry{r.number, e})
+			out = append(out, api.JournalEntry{Number: r.number, Event: e})
 		}
 	}
 	return out

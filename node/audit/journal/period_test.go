@@ -208,7 +208,7 @@ func TestSealedEntryMayEndAContainer(t *testing.T) {
 	record(2, runs.Die, "ended")
 	p, partErr := j.Part(t.Context(), c.Size(), 1<<20)
 	p, sealErr := p.Seal(func(day uint32) (api.LockedDay, []byte, error) {
-		return api.LockedDay{api.JournalDay{3, day}, []byte("lock")}, make([]byte, 16), nil
+		return api.LockedDay{JournalDay: api.JournalDay{Seal: 3, Day: day}, Lock: []byte("lock")}, make([]byte, 16), nil
 	})
 	root, rootErr := j.view().root(j.Size())
 	err = errors.Join(err, partErr, sealErr, rootErr, c.Add(p, root))

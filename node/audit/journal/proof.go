@@ -138,7 +138,10 @@ func checkProof(b []byte) (out api.JournalProved, err error) {
 		return out, err
 	}
 	_, number, _ := witness.ParseJournal(c.Origin)
-	out = api.JournalProved{JournalEntry: api.JournalEntry{p.Index, event}, Author: author.Author(), Journal: number, Size: c.Size}
+	out = api.JournalProved{JournalEntry: api.JournalEntry{
+		Number: p.Index,
+		Event:  event,
+	}, Author: author.Author(), Journal: number, Size: c.Size}
 	out.Witnesses, err = verifyWitnesses(p.Checkpoint, x.Witnesses)
 	return out, err
 }
@@ -163,7 +166,7 @@ func verifyWitnesses(signed []byte, keys []string) ([]api.JournalWitness, error)
 		if err != nil || !ok || !timed {
 			return nil, errors.Join(errBadEntry, err)
 		}
-		all = append(all, api.JournalWitness{key, time.Unix(at, 0).UTC()})
+		all = append(all, api.JournalWitness{Key: key, Time: time.Unix(at, 0).UTC()})
 	}
 	return all, nil
 }

@@ -79,7 +79,7 @@ func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error
 			return nil
 		}
 		if e, err := DecodeEntry(r.leaf); err == nil && r.isIntact() && q.matches(e) {
-			here = append(here, api.JournalEntry{n, e})
+			here = append(here, api.JournalEntry{Number: n, Event: e})
 		}
 		return nil
 	})
@@ -107,7 +107,7 @@ func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, w
 		err = v.read(ctx, from, since, until, func(n uint64, e runs.Event) error {
 			from = n + 1
 			if w.matches(e) {
-				found = append(found, api.JournalEntry{n, e})
+				found = append(found, api.JournalEntry{Number: n, Event: e})
 			}
 			if len(found) == limit {
 				return errStopIteration

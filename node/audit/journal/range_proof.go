@@ -290,7 +290,7 @@ func (s *rangeProof) check(with ciphers) (out api.ProvedStretch, err error) {
 		}
 		readable = append(readable, rawEntry{n, r})
 		if !daylist.Has(&e) {
-			out.Entries = append(out.Entries, api.JournalEntry{n, e})
+			out.Entries = append(out.Entries, api.JournalEntry{Number: n, Event: e})
 		}
 	}
 	out.Period = s.provedPeriod(readable)

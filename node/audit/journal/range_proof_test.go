@@ -39,7 +39,7 @@ func TestSealedCopy(t *testing.T) {
 		p, err := j.Part(t.Context(), c.Size(), 40<<10)
 		if err == nil {
 			p, err = p.Seal(func(day uint32) (api.LockedDay, []byte, error) {
-				return api.LockedDay{api.JournalDay{3, day}, []byte("lock")}, key, nil
+				return api.LockedDay{JournalDay: api.JournalDay{Seal: 3, Day: day}, Lock: []byte("lock")}, key, nil
 			})
 		}
 		root, rerr := j.view().root(p.First + uint64(len(p.Entries)))

@@ -91,7 +91,7 @@ func sealedRecord(d api.JournalDay, entry []byte) (r record, err error) {
 func (r record) isSealed() bool { return len(r.leaf) > sealedHead && r.leaf[saltSize] == 0 }
 
 func (r record) day() api.JournalDay {
-	return api.JournalDay{binary.BigEndian.Uint64(r.leaf), binary.BigEndian.Uint32(r.leaf[8:])}
+	return api.JournalDay{Seal: binary.BigEndian.Uint64(r.leaf), Day: binary.BigEndian.Uint32(r.leaf[8:])}
 }
 
 func (r record) checksum() uint32 {
@@ -146,7 +146,7 @@ func (c *Copy) Locked() (all []api.LockedDay) {
 	c.j.mu.RLock()
 	defer c.j.mu.RUnlock()
 	for d, lock := range c.j.locks {
-		all = append(all, api.LockedDay{d, lock})
+		all = append(all, api.LockedDay{JournalDay: d, Lock: lock})
 	}
 	slices.SortFunc(all, func(a, b api.LockedDay) int {
 		return slices.Compare([]uint64{uint64(a.JournalDay.Day), a.Seal}, []uint64{uint64(b.JournalDay.Day), b.Seal})

@@ -149,7 +149,7 @@ func (j *Journal) lateRanges(ctx context.Context, first []api.JournalDated) (lat
 		case last >= 0 && late[last].To == n-1 && late[last].Before.Equal(first[0].Before):
 			late[last].To = n
 		default:
-			late = append(late, api.JournalDated{n, n, first[0].Before, first[0].By})
+			late = append(late, api.JournalDated{From: n, To: n, Before: first[0].Before, By: first[0].By})
 		}
 		return nil
 	})

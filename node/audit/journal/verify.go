@@ -47,7 +47,7 @@ func (j *Journal) Verify(ctx context.Context) (size uint64, faults []api.Journal
 		next = s.next()
 	}
 	if before := c.v.removed; before > c.removed { // removed without an entry that records the pruning
-		c.faults = slices.Insert(c.faults, 0, api.JournalFault{c.removed, before, Missing})
+		c.faults = slices.Insert(c.faults, 0, api.JournalFault{From: c.removed, To: before, What: Missing})
 	}
 	return c.v.size, c.faults[:min(len(c.faults), maxFaults)], nil
 }
@@ -61,7 +61,7 @@ func (c *verifier) add(from, to uint64, what string) {
 		return
 	}
 	if len(c.faults) <= maxFaults {
-		c.faults = append(c.faults, api.JournalFault{from, to, what})
+		c.faults = append(c.faults, api.JournalFault{From: from, To: to, What: what})
 	}
 }
 

@@ -44,7 +44,7 @@ func TestVerify(t *testing.T) {
 		t.Fatal(err)
 	}
 	bad := fourth.first + blockSize
-	faults := []api.JournalFault{{third.first, third.next(), Missing}, {bad, bad + 1, Changed}}
+	faults := []api.JournalFault{{From: third.first, To: third.next(), What: Missing}, {From: bad, To: bad + 1, What: Changed}}
 	verify(j, faults...)
 	if err := j.Close(); err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ func (copier *Copier) Periods(
 ) (all []api.HostPeriod, err error) {
 	p, err := own.Period(ctx, f, live)
 	if p != nil {
-		all = append(all, api.HostPeriod{copier.deps.Catalog.NameOf(copier.deps.Me.ID), *p})
+		all = append(all, api.HostPeriod{Host: copier.deps.Catalog.NameOf(copier.deps.Me.ID), JournalPeriod: *p})
 	}
 	if err != nil || copier.cfg.Keeper == nil {
 		return all, err
@@ -26,7 +26,7 @@ func (copier *Copier) Periods(
 			return nil, err
 		}
 		if p != nil {
-			all = append(all, api.HostPeriod{copier.deps.Catalog.NameOf(h.Author), *p})
+			all = append(all, api.HostPeriod{Host: copier.deps.Catalog.NameOf(h.Author), JournalPeriod: *p})
 		}
 	}
 	return all, nil

@@ -17,12 +17,12 @@ import (
 // uncoveredSpans returns the gaps in whole that no span in covered overlaps. It ignores gaps of up to two heartbeats.
 func uncoveredSpans(whole api.JournalSpan, covered []api.JournalSpan) (all []api.JournalSpan) {
 	slices.SortFunc(covered, func(a, b api.JournalSpan) int { return a.Since.Compare(b.Since) })
-	for _, c := range append(covered, api.JournalSpan{whole.Until, whole.Until}) {
+	for _, c := range append(covered, api.JournalSpan{Since: whole.Until, Until: whole.Until}) {
 		if c.Since.After(whole.Until) {
 			c.Since = whole.Until
 		}
 		if c.Since.Sub(whole.Since) > 2*heartbeatInterval {
-			all = append(all, api.JournalSpan{whole.Since, c.Since})
+			all = append(all, api.JournalSpan{Since: whole.Since, Until: c.Since})
 		}
 		if c.Until.After(whole.Since) {
 			whole.Since = c.Until
@@ -38,7 +38,7 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req api.S
 	if err != nil {
 		return out, err
 	}
-	whole := api.JournalSpan{req.Since, req.Until}
+	whole := api.JournalSpan{Since: req.Since, Until: req.Until}
 	if whole.Until.IsZero() || whole.Until.After(copier.deps.Clock.Now()) {
 		whole.Until = copier.deps.Clock.Now()
 	}
@@ -60,7 +60,7 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req api.S
 	if begins := own.Begins(); host == copier.deps.Me.ID && err == nil && !begins.IsZero() {
 		var line []byte
 		line, err = own.ProveStretch(ctx, req.Since, req.Until, author)
-		proof, covered = append(proof, line...), append(covered, api.JournalSpan{begins, whole.Until})
+		proof, covered = append(proof, line...), append(covered, api.JournalSpan{Since: begins, Until: whole.Until})
 	}
 	out.Proof, out.Missing = string(proof), uncoveredSpans(whole, covered)
 	switch {
@@ -83,9 +83,9 @@ func (copier *Copier) proveCopies(ctx context.Context, author *ledger.Proved, re
 		if proof = append(proof, line...); err != nil || len(proof) > api.MaxStretch {
 			return proof, nil, err
 		}
-		covered = append(covered, api.JournalSpan{h.Begins(), h.Until})
+		covered = append(covered, api.JournalSpan{Since: h.Begins(), Until: h.Until})
 		for _, d := range h.Locked() {
-			day := api.JournalSpan{d.Begins(), d.Begins().AddDate(0, 0, 1)}
+			day := api.JournalSpan{Since: d.Begins(), Until: d.Begins().AddDate(0, 0, 1)}
 			if !day.Until.After(req.Since) || (!req.Until.IsZero() && !day.Since.Before(req.Until)) {
 				continue
 			}

@@ -21,7 +21,7 @@ func (w *world) sealAudit(need int) uint64 {
 	for _, name := range []string{"alice", "bob", "carol", "t1", "t2", "t3"} {
 		w.node(name)
 	}
-	req := api.SealRequest{For: []string{"alice"}, Trustees: api.Trustees{[]string{"t1,t2,t3"}, need}}
+	req := api.SealRequest{For: []string{"alice"}, Trustees: api.Trustees{Trustees: []string{"t1,t2,t3"}, Need: need}}
 	req.Predicate = []byte(audit)
 	out, err := w.node("dave").Seal(w.t.Context(), req)
 	w.check(err)

@@ -19,7 +19,7 @@ func (w *world) journalHost() *testNode {
 		w.node(name)
 	}
 	web := w.node("web")
-	web.cfg.Journal = api.Trustees{[]string{"t1,t2,t3"}, 2}
+	web.cfg.Journal = api.Trustees{Trustees: []string{"t1,t2,t3"}, Need: 2}
 	return web
 }
 
@@ -92,7 +92,7 @@ func TestChangeTrustees(t *testing.T) {
 			web := w.journalHost()
 			_, before, err := web.SealDay(t.Context(), 1)
 			w.check(err)
-			web.cfg.Journal = api.Trustees{[]string{tt.trustees}, tt.need}
+			web.cfg.Journal = api.Trustees{Trustees: []string{tt.trustees}, Need: tt.need}
 			time.Sleep(2 * trusteeCheckInterval)
 			_, after, err := web.SealDay(t.Context(), 1)
 			if !errors.Is(err, tt.err) {

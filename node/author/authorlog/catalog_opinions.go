@@ -92,7 +92,11 @@ func (c *Catalog) OpinionsWith(rec index.Record, trusted *people.Trust, remote [
 			}
 			a := api.Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
 			if a.Sealed = c.describeSealed(s, store.EntryAt{Author: e.Author, Index: e.Index}); s.Content != nil {
-				a.Content = &api.AttestedContent{s.Content.MediaType, s.Content.Digest.String(), s.Content.Size}
+				a.Content = &api.AttestedContent{
+					MediaType: s.Content.MediaType,
+					Digest:    s.Content.Digest.String(),
+					Size:      s.Content.Size,
+				}
 			}
 			o.Attestations = append(o.Attestations, a)
 		}
@@ -236,7 +240,13 @@ func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]api.Voucher, error) {
 	latest := map[ledger.AuthorID]api.Voucher{}
 	err := c.eachStatementAbout(string(author), "", &people.Trust{}, nil, func(e *ledger.Entry, by statementAuthor) {
 		if v, ok := e.Statement.(*ledger.Vouch); ok {
-			latest[e.Author] = api.Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
+			latest[e.Author] = api.Voucher{
+				Author:  string(e.Author),
+				Name:    by.name,
+				Trusted: by.named,
+				Entry:   e.Index,
+				Until:   v.Expires,
+			}
 		}
 	})
 	if err != nil {

@@ -90,7 +90,12 @@ func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *api.Sealed
 	}
 	all, _, _ := c.DisclosuresOf(at, s) // best effort
 	for _, d := range all[:min(len(all), MaxOpinions)] {
-		out.Opened = append(out.Opened, api.DisclosedShare{c.NameOf(d.At.Author), d.At.Index, c.NamesOf(d.To), d.IsPart})
+		out.Opened = append(out.Opened, api.DisclosedShare{
+			By:     c.NameOf(d.At.Author),
+			Entry:  d.At.Index,
+			To:     c.NamesOf(d.To),
+			IsPart: d.IsPart,
+		})
 	}
 	return out
 }

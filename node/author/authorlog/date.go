@@ -29,9 +29,9 @@ const (
 // DateOf returns the Date for a verified timestamp.
 func DateOf(kind dated.Kind, before time.Time, by string) api.Date {
 	if kind == dated.Bitcoin {
-		return api.Date{before, api.ByBitcoin, by}
+		return api.Date{Before: before, Kind: api.ByBitcoin, By: by}
 	}
-	return api.Date{before, ByAuthority, by}
+	return api.Date{Before: before, Kind: ByAuthority, By: by}
 }
 
 // witnessedDate turns the witness cosignatures in s into a timestamp. It uses their median time, which a single
@@ -44,7 +44,7 @@ func witnessedDate(s policy.Sighting) *api.Date {
 	for _, w := range s.Seen {
 		names = append(names, w.Witness.Name)
 	}
-	return &api.Date{s.Time.UTC(), api.ByWitnesses, strings.Join(names, ", ")}
+	return &api.Date{Before: s.Time.UTC(), Kind: api.ByWitnesses, By: strings.Join(names, ", ")}
 }
 
 // sourceOfDate returns a key that groups dates by issuer: one per authority, one for Bitcoin and one for witnesses.

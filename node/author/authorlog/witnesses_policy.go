@@ -29,7 +29,7 @@ func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req api.PolicyReq
 		out.Witnesses = append(out.Witnesses, api.PolicyWitness{Name: w.Name, Key: w.Key.String(), URL: w.URL})
 	}
 	for _, g := range p.Groups {
-		out.Groups = append(out.Groups, api.PolicyGroup{g.Name, g.Threshold, g.Members})
+		out.Groups = append(out.Groups, api.PolicyGroup{Name: g.Name, Threshold: g.Threshold, Members: g.Members})
 	}
 	for _, l := range p.Logs {
 		out.Logs = append(out.Logs, l.Key.String())

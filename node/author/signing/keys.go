@@ -99,7 +99,7 @@ func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledge
 		if err := json.Unmarshal(it.Value, &v); err != nil {
 			return fmt.Errorf("reading the state of the log: %w", err)
 		}
-		s.RevokedKeys = append(s.RevokedKeys, api.RevokedKey{key, v.Index, v.LastValid})
+		s.RevokedKeys = append(s.RevokedKeys, api.RevokedKey{Key: key, Entry: v.Index, LastValid: v.LastValid})
 	}
 	if s.Vouchers, err = signer.deps.Catalog.VouchersFor(author); err != nil {
 		return err

@@ -190,7 +190,7 @@ func (h *registryHealth) countStale(ref upstream.Ref) {
 func (h *registryHealth) outages(now time.Time) (all []api.UnreachableRegistry) {
 	for _, c := range h.contacts(now) {
 		if c.Symptom != "" {
-			all = append(all, api.UnreachableRegistry{c.Host, c.FailingSince, c.OldAnswers})
+			all = append(all, api.UnreachableRegistry{Host: c.Host, Since: c.FailingSince, Old: c.OldAnswers})
 		}
 	}
 	return all

@@ -43,21 +43,21 @@ func TestLocate(t *testing.T) {
 		in   in
 		want *api.Location // nil: ambiguous
 	}{
-		"unknown":         {req{d, api.ToSign, ""}, in{}, &api.Location{Target: d}},
-		"private release": {req{d, api.ToSign, ""}, in{pushed, released}, inAcme},
-		"pushed to both":  {req{d, api.ToSign, ""}, in{pushed, pushed}, inAcme},
-		"pushed name":     {req{"me/app:1", api.ToSign, ""}, in{pushed, released}, inAcme},
-		"other name":      {req{"me/app:1", api.ToSign, ""}, in{released, released}, &api.Location{Target: "me/app:1"}},
-		"push not public": {req{d, api.ToSign, "acme"}, in{pushed}, &api.Location{Target: d}},
-		"public release":  {req{d, api.ToSign, "acme"}, in{released, pushed}, &api.Location{"public", d, nil}},
-		"tie":             {req{d, api.ToSign, "acme"}, in{released, released}, &api.Location{"acme", d, []string{"public"}}},
-		"two private":     {req{d, api.ToSign, ""}, in{pushed, released, released}, nil},
-		"read either":     {req{d, api.ToRead, ""}, in{{}, released, released}, &api.Location{"acme", d, []string{"beta"}}},
-		"revoke own":      {req{d, api.ToRevoke, ""}, in{released, signed}, inAcme},
-		"remove copy":     {req{d, api.ToRemove, ""}, in{released, pulled}, inAcme},
-		"author":          {req{author + "/a", api.ToSign, ""}, in{{}, knows}, &api.Location{"acme", author + "/a", nil}},
-		"lookalike":       {req{author, api.ToRead, ""}, in{knows, knows}, nil},
-		"thread":          {req{"k3f9q2", api.ToTalk, ""}, in{{}, knows}, &api.Location{"acme", "k3f9q2", nil}},
+		"unknown":         {req{Target: d, Purpose: api.ToSign, Default: ""}, in{}, &api.Location{Target: d}},
+		"private release": {req{Target: d, Purpose: api.ToSign, Default: ""}, in{pushed, released}, inAcme},
+		"pushed to both":  {req{Target: d, Purpose: api.ToSign, Default: ""}, in{pushed, pushed}, inAcme},
+		"pushed name":     {req{Target: "me/app:1", Purpose: api.ToSign, Default: ""}, in{pushed, released}, inAcme},
+		"other name":      {req{Target: "me/app:1", Purpose: api.ToSign, Default: ""}, in{released, released}, &api.Location{Target: "me/app:1"}},
+		"push not public": {req{Target: d, Purpose: api.ToSign, Default: "acme"}, in{pushed}, &api.Location{Target: d}},
+		"public release":  {req{Target: d, Purpose: api.ToSign, Default: "acme"}, in{released, pushed}, &api.Location{Network: "public", Target: d, Also: nil}},
+		"tie":             {req{Target: d, Purpose: api.ToSign, Default: "acme"}, in{released, released}, &api.Location{Network: "acme", Target: d, Also: []string{"public"}}},
+		"two private":     {req{Target: d, Purpose: api.ToSign, Default: ""}, in{pushed, released, released}, nil},
+		"read either":     {req{Target: d, Purpose: api.ToRead, Default: ""}, in{{}, released, released}, &api.Location{Network: "acme", Target: d, Also: []string{"beta"}}},
+		"revoke own":      {req{Target: d, Purpose: api.ToRevoke, Default: ""}, in{released, signed}, inAcme},
+		"remove copy":     {req{Target: d, Purpose: api.ToRemove, Default: ""}, in{released, pulled}, inAcme},
+		"author":          {req{Target: author + "/a", Purpose: api.ToSign, Default: ""}, in{{}, knows}, &api.Location{Network: "acme", Target: author + "/a", Also: nil}},
+		"lookalike":       {req{Target: author, Purpose: api.ToRead, Default: ""}, in{knows, knows}, nil},
+		"thread":          {req{Target: "k3f9q2", Purpose: api.ToTalk, Default: ""}, in{{}, knows}, &api.Location{Network: "acme", Target: "k3f9q2", Also: nil}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -110,7 +110,7 @@ func diffSettings(a, b map[string]any) (all []api.Setting) {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if was, is := toJSON(a[name]), toJSON(b[name]); was != is {
-			all = append(all, api.Setting{name, was, is})
+			all = append(all, api.Setting{Name: name, Was: was, Is: is})
 		}
 	}
 	return all

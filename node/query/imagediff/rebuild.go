@@ -77,7 +77,13 @@ func (c *Comparer) Rebuild(ctx context.Context, req api.RebuildRequest, report f
 	if err != nil {
 		return api.Rebuild{}, fmt.Errorf("%w: by %s, %w", api.ErrBadRequest, b.claimedBy, err)
 	}
-	return api.Rebuild{b.url, b.revision, b.claimedBy, script, strings.Join(b.warnings, "\n")}, nil
+	return api.Rebuild{
+		Source:   b.url,
+		Revision: b.revision,
+		Says:     b.claimedBy,
+		Script:   script,
+		Warnings: strings.Join(b.warnings, "\n"),
+	}, nil
 }
 
 // addImageHints adds build arguments and the base image that r lacks, from m's history and annotations. The annotated

@@ -98,7 +98,7 @@ func (n imageNamer) countPulls(pulls []api.PullRecord, since time.Time) map[stri
 func mostPulled(counts map[string]int64, limit int) []api.PullCount {
 	all := []api.PullCount{}
 	for name, n := range counts {
-		all = append(all, api.PullCount{name, n})
+		all = append(all, api.PullCount{Name: name, Pulls: n})
 	}
 	slices.SortFunc(all, func(a, b api.PullCount) int {
 		return cmp.Or(cmp.Compare(b.Pulls, a.Pulls), cmp.Compare(a.Name, b.Name))

@@ -53,7 +53,7 @@ func TestSummaryMergesMembers(t *testing.T) {
 	want := []any{
 		[]string{"disk[a b]", "members[dead]", "members[old]"},
 		[]api.RegistryState{{Host: "docker.io", State: registryFailing, Since: earlier, Members: []string{"b"}, Pulls: 6}},
-		[]api.PullCount{{postgres, 6}}, a.Used, int64(10), 3,
+		[]api.PullCount{{Name: postgres, Pulls: 6}}, a.Used, int64(10), 3,
 	}
 	got := []any{problems, o.Registries, o.MostPulled, s.used, o.Hours[0].FromDisk, o.Missed}
 	if diff := cmp.Diff(want, got); diff != "" {

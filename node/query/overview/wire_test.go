@@ -16,7 +16,7 @@ func sampleReport() report {
 		Problems:   []health.CacheProblem{{Check: "disk", State: stateFail, Text: "the disk is full"}},
 		Registries: []api.RegistryState{{Host: "docker.io", State: registryOK, Pulls: 3}},
 		Hours:      []api.PeriodBytes{{FromDisk: 5}},
-		MostPulled: []api.PullCount{{postgres, 3}},
+		MostPulled: []api.PullCount{{Name: postgres, Pulls: 3}},
 		nameLists:  nameLists{Used: []usedImage{{Name: postgres, Digest: one, At: now}}},
 	}
 }

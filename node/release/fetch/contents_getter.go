@@ -103,7 +103,7 @@ func listedPlatforms(ctx context.Context, root image.Descriptor, get image.Gette
 	}
 	for _, m := range doc.Manifests {
 		if m.Platform != nil && m.Platform.OS != "" && m.Platform.OS != "unknown" {
-			all = append(all, api.ContentsPlatform{image.FormatPlatform(*m.Platform), m.Digest.String()})
+			all = append(all, api.ContentsPlatform{Platform: image.FormatPlatform(*m.Platform), Digest: m.Digest.String()})
 		}
 	}
 	return all, nil

@@ -234,7 +234,12 @@ func (pub *publication) logSize() (size quota.Room) {
 func (pub *publication) result(named []plannedRelease) api.Published {
 	names := make([]api.PublishedName, len(named))
 	for i, r := range named {
-		names[i] = api.PublishedName{pub.refs[i].String(), pub.link(r).String(), r.Proved.Index, r.Existed}
+		names[i] = api.PublishedName{
+			Ref:     pub.refs[i].String(),
+			Magnet:  pub.link(r).String(),
+			Entry:   r.Proved.Index,
+			Existed: r.Existed,
+		}
 	}
 	out := api.Published{
 		Ref:     names[0].Ref,

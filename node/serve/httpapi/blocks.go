@@ -21,7 +21,7 @@ func (s *server) blocksRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.BlocksResponseBody, error) {
 			all, err := s.Blocks.Blocks(ctx)
-			return api.BlocksResponseBody{orEmpty(all)}, err
+			return api.BlocksResponseBody{Blocks: orEmpty(all)}, err
 		})
 	})
 	mux.HandleFunc("PUT /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Blocks.Block) })

@@ -14,7 +14,7 @@ func (s *server) cacheDetailsRoutes(mux *router) {
 	mux.HandleFunc("POST /api/v1/cache/details", func(w http.ResponseWriter, r *http.Request) {
 		handleJSON(w, r, func(ctx context.Context, req api.CacheDetailsRequestBody) (api.CacheDetailsResponseBody, error) {
 			all, err := s.CacheDetails(ctx, req.Images)
-			return api.CacheDetailsResponseBody{orEmpty(all)}, err
+			return api.CacheDetailsResponseBody{Details: orEmpty(all)}, err
 		})
 	})
 }

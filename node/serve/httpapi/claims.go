@@ -23,10 +23,10 @@ func (s *server) claimsRoutes(mux *router) {
 		respond(w, r, func(ctx context.Context) (api.ClaimsResponseBody, error) {
 			if name := r.URL.Query().Get("check"); name != "" {
 				all, err := s.Claims.CheckClaim(ctx, name)
-				return api.ClaimsResponseBody{orEmpty(all)}, err
+				return api.ClaimsResponseBody{Claims: orEmpty(all)}, err
 			}
 			all, err := s.Claims.Claims(ctx)
-			return api.ClaimsResponseBody{orEmpty(all)}, err
+			return api.ClaimsResponseBody{Claims: orEmpty(all)}, err
 		})
 	})
 	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Claims.Claim) })

@@ -15,7 +15,7 @@ func (s *server) fetchesRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/fetches", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.FetchesResponseBody, error) {
 			list, err := s.Fetches.Fetches(ctx)
-			return api.FetchesResponseBody{orEmpty(list)}, err
+			return api.FetchesResponseBody{Fetches: orEmpty(list)}, err
 		})
 	})
 	mux.HandleFunc("DELETE /api/v1/fetches/{id}", func(w http.ResponseWriter, r *http.Request) {

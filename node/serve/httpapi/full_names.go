@@ -22,10 +22,10 @@ func (s *server) fullNamesRoutes(mux *router) {
 			q := r.URL.Query()
 			if q.Has("author") {
 				names, err := s.FullNames.FullAuthors(ctx, q.Get("author"))
-				return api.FullNamesResponseBody{orEmpty(names)}, err
+				return api.FullNamesResponseBody{Names: orEmpty(names)}, err
 			}
 			names, err := s.FullNames.FullImages(ctx, q.Get("ref"), q.Get("look") == "true")
-			return api.FullNamesResponseBody{orEmpty(names)}, err
+			return api.FullNamesResponseBody{Names: orEmpty(names)}, err
 		})
 	})
 }

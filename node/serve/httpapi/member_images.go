@@ -21,7 +21,7 @@ func (s *server) memberImagesRoutes(mux *router) {
 	mux.HandleFunc(missingImagesRoute, func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.MissingImagesResponseBody, error) {
 			all, err := s.MemberImages.MissingImages(ctx, r.PathValue("name"), r.PathValue("member"))
-			return api.MissingImagesResponseBody{orEmpty(all)}, err
+			return api.MissingImagesResponseBody{Images: orEmpty(all)}, err
 		})
 	})
 }

@@ -37,7 +37,7 @@ func (s *server) networksRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/networks", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.NetworksResponseBody, error) {
 			all, err := s.Networks.Networks(ctx)
-			return api.NetworksResponseBody{all}, err
+			return api.NetworksResponseBody{Networks: all}, err
 		})
 	})
 	mux.HandleFunc("POST /api/v1/networks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Networks.AddNetwork) })
@@ -50,7 +50,7 @@ func (s *server) networksRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.NetworkMembersResponseBody, error) {
 			all, err := s.Networks.Members(ctx, r.PathValue("name"))
-			return api.NetworkMembersResponseBody{orEmpty(all)}, err
+			return api.NetworkMembersResponseBody{Members: orEmpty(all)}, err
 		})
 	})
 	mux.HandleFunc("POST /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {

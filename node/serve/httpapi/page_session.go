@@ -165,7 +165,7 @@ func (s *server) pageOpened(w http.ResponseWriter, r *http.Request) {
 			return api.PageOpenedBody{}, err
 		}
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // unsupported in process
-		return api.PageOpenedBody{s.codes.await(ctx, c.Code)}, nil
+		return api.PageOpenedBody{Opened: s.codes.await(ctx, c.Code)}, nil
 	})
 }
 
@@ -177,7 +177,7 @@ func (s *server) pageSession(w http.ResponseWriter, r *http.Request) {
 			return api.PageSessionBody{}, errCodeExpired
 		}
 		until := now.Add(sessionTTL).Truncate(time.Second)
-		return api.PageSessionBody{sessionToken(token, until), until}, nil
+		return api.PageSessionBody{Token: sessionToken(token, until), Expires: until}, nil
 	})
 }
 

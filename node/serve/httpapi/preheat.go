@@ -19,7 +19,7 @@ func (s *server) preheatRoutes(mux *router) {
 	mux.HandleFunc("POST /api/v1/preheat", func(w http.ResponseWriter, r *http.Request) {
 		stream(s, w, r, func(ctx context.Context, req api.PreheatRequest, progress func(api.Progress)) (api.PreheatResponseBody, error) {
 			all, err := s.Preheating.Preheat(ctx, req, progress)
-			return api.PreheatResponseBody{orEmpty(all)}, err
+			return api.PreheatResponseBody{Members: orEmpty(all)}, err
 		})
 	})
 }

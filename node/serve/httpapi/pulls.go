@@ -22,7 +22,7 @@ func (s *server) pulls(w http.ResponseWriter, r *http.Request) {
 		}
 		if site {
 			list, silent, err := s.Site.SitePulls(ctx, req)
-			return api.PullsResponseBody{orEmpty(list), silent, len(silent)}, err
+			return api.PullsResponseBody{Pulls: orEmpty(list), Silent: silent, Missed: len(silent)}, err
 		}
 		list, err := s.backend.Transfers.Pulls(ctx, req)
 		return api.PullsResponseBody{Pulls: orEmpty(list)}, err

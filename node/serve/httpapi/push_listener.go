@@ -14,7 +14,7 @@ func (s *server) pushListenerRoutes(mux *router) {
 	mux.HandleFunc("POST /api/v1/push-listener", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(context.Context) (api.PushListenerResponseBody, error) {
 			certificate, err := s.OpenPushListener()
-			return api.PushListenerResponseBody{string(certificate)}, err
+			return api.PushListenerResponseBody{Certificate: string(certificate)}, err
 		})
 	})
 }

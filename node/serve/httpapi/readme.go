@@ -23,7 +23,7 @@ func (s *server) readmesRoutes(mux *router) {
 			if err != nil {
 				return api.ReadmeResponseBody{}, err
 			}
-			return api.ReadmeResponseBody{readme, orEmpty(markdown.Parse(readme.Text))}, nil
+			return api.ReadmeResponseBody{Readme: readme, Nodes: orEmpty(markdown.Parse(readme.Text))}, nil
 		})
 	})
 }

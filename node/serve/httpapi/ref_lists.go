@@ -15,7 +15,7 @@ func serveRefs(list func(context.Context) ([]string, error)) http.HandlerFunc {
 			if list != nil {
 				refs, err = list(ctx)
 			}
-			return api.RefsResponseBody{orEmpty(refs)}, err
+			return api.RefsResponseBody{Refs: orEmpty(refs)}, err
 		})
 	}
 }

@@ -24,7 +24,7 @@ func (s *server) repositoriesRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/repositories", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.RepositoriesResponseBody, error) {
 			all, err := s.Shelf.Repos(ctx)
-			return api.RepositoriesResponseBody{orEmpty(all)}, err
+			return api.RepositoriesResponseBody{Repositories: orEmpty(all)}, err
 		})
 	})
 	mux.HandleFunc("GET /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {

@@ -31,7 +31,7 @@ func (s *server) savingsRoutes(mux *router) {
 			}
 			if site {
 				list, silent, err := s.Site.SiteFigures(ctx, req)
-				return api.SavingsResponseBody{orEmpty(list), silent, len(silent)}, err
+				return api.SavingsResponseBody{Registries: orEmpty(list), Silent: silent, Missed: len(silent)}, err
 			}
 			list, err := s.Savings.Savings(ctx, req)
 			return api.SavingsResponseBody{Registries: orEmpty(list)}, err

@@ -22,7 +22,7 @@ func (s *server) sharesRoutes(mux *router) {
 	mux.HandleFunc("GET /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
 		respond(w, r, func(ctx context.Context) (api.SharesResponseBody, error) {
 			list, err := s.Shares.Shares(ctx)
-			return api.SharesResponseBody{orEmpty(list)}, err
+			return api.SharesResponseBody{Shares: orEmpty(list)}, err
 		})
 	})
 	mux.HandleFunc("POST /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {

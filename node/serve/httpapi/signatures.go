@@ -21,6 +21,6 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 		}
 		name, _, _ := strings.Cut(p.Ref, ":")
 		d, err := s.ViaKeeper.AttachProof(ctx, name, subject, []byte(p.Proof), wayOf(r))
-		return api.AttachedProof{p.Ref, subject.Digest.String(), d.String(), len(p.Proof)}, err
+		return api.AttachedProof{Ref: p.Ref, Subject: subject.Digest.String(), Digest: d.String(), Size: len(p.Proof)}, err
 	})
 }

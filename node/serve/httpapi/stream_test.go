@@ -57,7 +57,7 @@ func TestProgressIsCoalesced(t *testing.T) {
 		l.add(api.Progress{Step: "fetch", Item: "a", Done: done})
 		l.add(api.Progress{Step: "fetch", Item: "b", Done: done})
 	}
-	l.finish(api.RebuildResponseBody{7}, nil)
+	l.finish(api.RebuildResponseBody{Entries: 7}, nil)
 	want := `{"progress":{"step":"fetch","item":"a","done":999,"total":0}}
 {"progress":{"step":"fetch","item":"b","done":999,"total":0}}
 {"result":{"entries":7}}

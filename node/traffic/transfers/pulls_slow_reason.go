@@ -27,8 +27,8 @@ func (o *TrackedPull) record(now time.Time) api.PullRecord {
 		return r
 	}
 	of := func(on int) float64 { return o.phases[on].seconds(now) }
-	r.PullTimes = api.PullTimes{of(PhaseResolve), of(PhaseQueue), of(PhaseIdle), of(PhaseRegistry), of(PhaseNeighbours),
-		of(PhasePeers)}
+	r.PullTimes = api.PullTimes{Answer: of(PhaseResolve), Queue: of(PhaseQueue), Silence: of(PhaseIdle), Registry: of(PhaseRegistry), Neighbours: of(PhaseNeighbours),
+		Peers: of(PhasePeers)}
 	if r.State == api.PullRunning {
 		r.Seconds = max(r.Seconds, now.Sub(r.Started).Seconds())
 	}

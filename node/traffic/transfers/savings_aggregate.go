@@ -22,7 +22,7 @@ func MergeRows(rows []api.RegistryFigures) []api.RegistryFigures {
 func sortedRows(sums map[statsKey]api.PullFigures) []api.RegistryFigures {
 	rows := make([]api.RegistryFigures, 0, len(sums))
 	for at, f := range sums {
-		rows = append(rows, api.RegistryFigures{at.registry, at.day, f})
+		rows = append(rows, api.RegistryFigures{Registry: at.registry, Day: at.day, PullFigures: f})
 	}
 	slices.SortFunc(rows, func(x, y api.RegistryFigures) int {
 		return cmp.Or(cmp.Compare(y.Day, x.Day), cmp.Compare(y.Pulls, x.Pulls), cmp.Compare(x.Registry, y.Registry))

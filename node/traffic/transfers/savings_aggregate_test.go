@@ -13,7 +13,7 @@ func TestCollapseRows(t *testing.T) {
 	var rows []api.RegistryFigures
 	for day := range 30 {
 		for r := range 100 {
-			rows = append(rows, api.RegistryFigures{fmt.Sprintf("r%d.example", r), fmt.Sprintf("2026-12-%02d", day+1), api.PullFigures{Pulls: int64(r)}})
+			rows = append(rows, api.RegistryFigures{Registry: fmt.Sprintf("r%d.example", r), Day: fmt.Sprintf("2026-12-%02d", day+1), PullFigures: api.PullFigures{Pulls: int64(r)}})
 		}
 	}
 	folded := CollapseRows(rows, 300)

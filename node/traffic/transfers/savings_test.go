@@ -107,8 +107,8 @@ func TestMidnight(t *testing.T) {
 	d.Savings.AddReceived(hub, day, Sources{Upstream: 10, Peers: 30})
 	d.Came(hub, Sources{Upstream: 40}) // for another one
 	d.AddServed(hub, 100, false)
-	yesterday := api.RegistryFigures{hub, "2026-12-20", api.PullFigures{Pulls: 1, Asked: 1, FromUpstream: 70, FromPeers: 30}}
-	today := api.RegistryFigures{hub, "2026-12-21", api.PullFigures{FromUpstream: 40}}
+	yesterday := api.RegistryFigures{Registry: hub, Day: "2026-12-20", PullFigures: api.PullFigures{Pulls: 1, Asked: 1, FromUpstream: 70, FromPeers: 30}}
+	today := api.RegistryFigures{Registry: hub, Day: "2026-12-21", PullFigures: api.PullFigures{FromUpstream: 40}}
 	d.want(api.FiguresRequest{Daily: true}, today, yesterday)
 	d.store()
 	d.restart()
@@ -124,7 +124,7 @@ func TestMidnight(t *testing.T) {
 	d.Pulled(hub)
 	d.store()
 	d.want(api.FiguresRequest{From: "2020-01-01", Daily: true},
-		api.RegistryFigures{hub, "2027-12-21", api.PullFigures{Pulls: 1}}, api.RegistryFigures{quay, "2026-12-21", api.PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, today)
+		api.RegistryFigures{Registry: hub, Day: "2027-12-21", PullFigures: api.PullFigures{Pulls: 1}}, api.RegistryFigures{Registry: quay, Day: "2026-12-21", PullFigures: api.PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, today)
 }
 
 // Statistics name at most 1,000 registries per day, even across restarts, and metrics at most 100.

@@ -35,7 +35,13 @@ func (r *Resolver) Changed() (all []api.ChangedName) {
 				continue
 			}
 		}
-		all = append(all, api.ChangedName{name.text, string(name.Owner), string(name.HostAuthor), name.Since, known.aliases[name.text] == name.Owner})
+		all = append(all, api.ChangedName{
+			Name:   name.text,
+			Before: string(name.Owner),
+			Now:    string(name.HostAuthor),
+			Since:  name.Since,
+			Kept:   known.aliases[name.text] == name.Owner,
+		})
 	}
 	slices.SortFunc(all, func(a, b api.ChangedName) int {
 		return cmp.Or(rank[a.Name]-rank[b.Name], b.Since.Compare(a.Since), cmp.Compare(a.Name, b.Name))

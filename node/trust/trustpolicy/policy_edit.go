@@ -65,7 +65,7 @@ func (ap *Approver) status(t *people.Trust) api.TrustStatus {
 		s.People = append(s.People, out)
 	}
 	for _, r := range t.Rules {
-		s.Rules = append(s.Rules, api.TrustRule{r.Images, r.Signatures, r.Of, r.As})
+		s.Rules = append(s.Rules, api.TrustRule{Images: r.Images, Signatures: r.Signatures, Of: r.Of, As: r.As})
 	}
 	return s
 }

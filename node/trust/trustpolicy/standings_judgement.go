@@ -83,14 +83,17 @@ func (rt *Rater) Standings(_ context.Context, of string) (api.Standings, error) 
 			return s, err
 		}
 		if stands != nil {
-			s.Repositories = []api.RepositoryStanding{{ref.Name(), *stands}}
+			s.Repositories = []api.RepositoryStanding{{Ref: ref.Name(), Standing: *stands}}
 		}
 		return s, nil
 	}
 	s.Author = t.authors[author]
 	for repo, stands := range t.repos {
 		if repo.Author == author {
-			s.Repositories = append(s.Repositories, api.RepositoryStanding{rt.deps.Catalog.NameOf(author) + "/" + repo.Name, *stands})
+			s.Repositories = append(s.Repositories, api.RepositoryStanding{
+				Ref:      rt.deps.Catalog.NameOf(author) + "/" + repo.Name,
+				Standing: *stands,
+			})
 		}
 	}
 	slices.SortFunc(s.Repositories, func(a, b api.RepositoryStanding) int {

@@ -57,7 +57,7 @@ func (gc *Collector) Revoked(ctx context.Context) ([]api.RevokedImage, error) {
 		}
 		if r := gc.revokedRelease(releases); r.Revoked != "" {
 			ref := gc.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag)
-			all = append(all, api.RevokedImage{ref, held.Record.Root.Digest.String(), r.Revoked})
+			all = append(all, api.RevokedImage{Ref: ref, Digest: held.Record.Root.Digest.String(), Reason: r.Revoked})
 		}
 	}
 	slices.SortFunc(all, func(a, b api.RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })

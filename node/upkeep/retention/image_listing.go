@@ -121,7 +121,7 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	})
 	for _, kind := range append(imageKinds(), KindPushed, KindUnfinished, KindUnneeded) {
 		if images[kind] > 0 || bytes[kind] > 0 {
-			inv.sums.Kinds = append(inv.sums.Kinds, api.KindHere{kind, images[kind], bytes[kind]})
+			inv.sums.Kinds = append(inv.sums.Kinds, api.KindHere{Kind: kind, Images: images[kind], Bytes: bytes[kind]})
 			inv.sums.Bytes += bytes[kind]
 		}
 	}

@@ -311,7 +311,7 @@ func (l *Loads) recordLoaded(job *runningJob, r api.LoadReport) error {
 	}
 	isNew := func(old api.Loaded) bool { return old.ID == r.Image }
 	rec := loadRecord{
-		Loaded: api.Loaded{job.Name, r.Image},
+		Loaded: api.Loaded{Name: job.Name, ID: r.Image},
 		Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)),
 		At:     l.deps.Clock.Now().UTC(),
 		Ours:   !r.Had || slices.ContainsFunc(ours, isNew),

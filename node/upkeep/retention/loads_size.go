@@ -52,7 +52,7 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]api.LoadLay
 		if err != nil {
 			return nil, err
 		}
-		all[i] = api.LoadLayer{config.RootFS.DiffIDs[i], d.Size, unpackedSize(f, d.Size)}
+		all[i] = api.LoadLayer{DiffID: config.RootFS.DiffIDs[i], Size: d.Size, Unpacked: unpackedSize(f, d.Size)}
 		_ = f.Close() // read-only
 	}
 	return all, nil

@@ -120,11 +120,15 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	} else if err := g.ui.print(backupView(backupResult{file, size, s})); err != nil {
 		return err
 	}
-	return g.checkBackupComplete(s)
+	return g.checkBackupComplete(s, images)
 }
 
 // checkBackupComplete returns an error that wraps errPartial if the backup s lacks some of the requested images.
-func (g *global) checkBackupComplete(s backup.Summary) error {
+func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) error {
+	if images != api.NoImages && !s.Images { // version 2027-01-05 includes images only with --images
+		return &nameError{fmt.Errorf("%w: the backup has no images, because %v", errPartial, errOlderNode),
+			"restart the node and repeat the command, or add --images"}
+	}
 	if s.KeptImages > 0 && !s.Images {
 		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy",
 			plural(s.KeptImages, "image"))

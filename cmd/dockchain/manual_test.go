@@ -159,9 +159,12 @@ func badLinks(page, text string) []string {
 			continue
 		}
 		file, title, _ := strings.Cut(m[1], "#")
-		target := text
+		target, path := text, filepath.Join(filepath.Dir(page), file)
+		if info, err := os.Stat(path); err == nil && info.IsDir() && file != "" && title == "" {
+			continue
+		}
 		if file != "" {
-			b, err := os.ReadFile(filepath.Join(filepath.Dir(page), file))
+			b, err := os.ReadFile(path)
 			if err != nil {
 				bad = append(bad, m[1]+" leads nowhere")
 				continue

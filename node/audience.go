@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/private/membership"
 )
 
 // unchosenNetworkFile exists if an author has joined an open network only because of Config.EmptySetting. It is beside
@@ -29,7 +30,7 @@ func (n *Node) checkAudience(ctx context.Context, req audiencerule.Offer) (audie
 	if n.private != nil {
 		return audiencerule.Ruling{}, nil
 	}
-	networks, _ := NetworksIn(n.cfg.Home) // openSecondaries reports the error
+	networks, _ := membership.NetworksIn(n.cfg.Home) // openSecondaries reports the error
 	localNames := map[string]string{}
 	for _, other := range networks {
 		if other.Private {

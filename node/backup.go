@@ -12,7 +12,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/store/loss"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -98,7 +97,3 @@ func (n *Node) shareLog(ctx context.Context) error {
 	}
 	return n.services.Witnesses.ExposeOwnLog(ctx)
 }
-
-// MarkRestored records that the keys in home come from a backup. Call it before moving them into place, so that a
-// crash cannot leave them unmarked.
-func MarkRestored(home string) error { return authorkeys.In(home).MarkRestored() }

@@ -72,7 +72,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 		_, err := datadir.Restore(t.Context(), bytes.NewReader(b), home, true, slog.New(slog.DiscardHandler))
 		return err
 	}
-	if err := restore(archive.Bytes()[:archive.Len()-2048]); err == nil || !IsNew(home) || !filesys.IsEmpty(home) {
+	if err := restore(archive.Bytes()[:archive.Len()-2048]); err == nil || !datadir.IsNew(home) || !filesys.IsEmpty(home) {
 		t.Fatalf("a truncated backup must fail and leave no files: %v", err)
 	}
 	if err := restore(archive.Bytes()); err != nil {

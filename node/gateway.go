@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/query/views"
 	"github.com/dockchains/dockchain/node/release/gateway"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // gateway returns the patterns of PublishPushes.
@@ -89,7 +90,7 @@ func (n *Node) checkGatewayNames(patterns gateway.Patterns) error {
 	if len(patterns) == 0 {
 		return nil
 	}
-	networks, err := secondaryNames(n.cfg.Home)
+	networks, err := datadir.SecondaryNames(n.cfg.Home)
 	return errors.Join(err, n.registry.CheckGateway(patterns, networks))
 }
 

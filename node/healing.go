@@ -72,7 +72,7 @@ func networkOf(head ledger.Head) string {
 
 // markIfPureCache tells the store what only the node knows: its author, and the state outside the database.
 func (n *Node) markIfPureCache() error {
-	others, err := secondaryNames(n.cfg.Home)
+	others, err := datadir.SecondaryNames(n.cfg.Home)
 	isMember := err != nil || len(others) > 0 || n.private != nil
 	if err := n.store.MarkIfPureCache(n.me.ID, !isMember && !n.me.Restored.Unsure()); err != nil {
 		return err

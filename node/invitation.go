@@ -5,78 +5,19 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
-	"github.com/dockchains/dockchain/internal/filesys"
-	"github.com/dockchains/dockchain/internal/filetype"
-	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/p2p"
 )
-
-// IsNew reports whether a data directory belongs to no network yet.
-func IsNew(home string) bool {
-	for _, name := range []string{"network", invitationFile, datadir.RestoringDir} {
-		if _, err := os.Stat(filepath.Join(home, name)); !errors.Is(err, fs.ErrNotExist) {
-			return false
-		}
-	}
-	return filesys.IsEmpty(filepath.Join(home, "db")) // it may be an empty volume
-}
-
-// isInvitation reports whether s is an invitation, or a fragment of one with secrets, rather than a file name.
-func isInvitation(s string) bool {
-	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) ||
-		strings.Contains(s, "?member=") || strings.Contains(s, "secret=") || strings.Contains(s, "&key=")
-}
-
-// ReadInvitation returns fileOrLine if it is an invitation, and otherwise the text of the file that it names.
-func ReadInvitation(fileOrLine string) (string, error) {
-	if isInvitation(fileOrLine) {
-		return fileOrLine, nil
-	}
-	f, err := os.Open(fileOrLine)
-	if err != nil {
-		return "", fmt.Errorf("reading the invitation: %w", err)
-	}
-	defer f.Close()
-	b, err := typed.ReadRaw(f, 2*members.MaxText)
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, err)
-	}
-	return InvitationText(b)
-}
-
-// ErrEmptyInvitation means that the file or pipe of an invitation is blank, as it is when a script lacks its secret.
-var ErrEmptyInvitation = fmt.Errorf("%w: it is empty", api.ErrBadInvitation)
-
-// InvitationText converts the bytes of an invitation file or pipe to UTF-8 text. Blank input is an error.
-func InvitationText(b []byte) (string, error) {
-	text, err := typed.Document(b)
-	if err != nil {
-		text = strings.ToValidUTF8(string(b), " ") // the invitation itself is ASCII
-	}
-	if strings.TrimSpace(text) == "" {
-		return "", ErrEmptyInvitation
-	}
-	if m := filetype.Detect(b); m != "" && !strings.Contains(strings.ToLower(text), members.Scheme) {
-		if _, err := members.Parse(text); err != nil { // an HTML email may have one that is split across lines
-			return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, m)
-		}
-	}
-	return text, nil
-}
 
 // BeginPrivate founds or joins a private network as the primary network of a new data directory. It uses only Home,
 // Version, Bootstrap and Now of cfg. If the invitation is rejected, it writes nothing.
@@ -91,10 +32,10 @@ func BeginPrivate(
 }
 
 func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met bool, err error) {
-	if !IsNew(cfg.Home) {
+	if !datadir.IsNew(cfg.Home) {
 		return false, fmt.Errorf("%w: %s", datadir.ErrHasData, cfg.Home)
 	}
-	i, localName, err := invitationOf(req)
+	i, localName, err := membership.InvitationOf(req)
 	if err != nil {
 		return false, err
 	}
@@ -102,12 +43,12 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 	if cfg.Now != nil {
 		now = cfg.Now
 	}
-	if i.Founder != placeholderFounder() {
+	if i.Founder != membership.PlaceholderFounder() {
 		if met, err = members.ProbeInvitation(ctx, cfg.newProbeHost, i, cfg.Bootstrap, now()); err != nil {
 			return met, err
 		}
 	}
-	return met, writePrivate(cfg.Home, i, localName)
+	return met, membership.Write(cfg.Home, i, localName)
 }
 
 // applyInvitation reads cfg.Invitation. In a new data directory, it sets up the invitation's network as the primary
@@ -116,12 +57,12 @@ func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string,
 	if cfg.Invitation == "" {
 		return "", nil
 	}
-	text, err := ReadInvitation(cfg.Invitation)
+	text, err := membership.ReadInvitation(cfg.Invitation)
 	if err != nil {
 		return "", err
 	}
 	i, err := members.Parse(text)
-	if err != nil || !IsNew(cfg.Home) || (cfg.Network != "" && cfg.Network != i.Network) {
+	if err != nil || !datadir.IsNew(cfg.Home) || (cfg.Network != "" && cfg.Network != i.Network) {
 		return text, err
 	}
 	if err := cfg.checkPrivateOptions(); err != nil {
@@ -153,7 +94,7 @@ func (n *Node) canSkipInvitation(text string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	isLeft, err := hasLeft(n.cfg.Home, i)
+	isLeft, err := membership.HasLeft(n.cfg.Home, i)
 	if err != nil {
 		return false, err
 	}
@@ -175,7 +116,7 @@ func (n *Node) canSkipInvitation(text string) (bool, error) {
 // InvitedBy returns the names of the people who have a valid invitation to the private network of the data directory
 // home. It returns none unless author founded that network. Do not call it while a node is using home.
 func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
-	p, err := readPrivate(home)
+	p, err := membership.Read(home)
 	if err != nil || p == nil || string(p.Founder) != author {
 		return nil, err
 	}

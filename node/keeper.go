@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/author/signing"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/serve/registry"
 	"github.com/dockchains/dockchain/node/services"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -36,12 +37,12 @@ func ExportCIKey(home string, confirmed api.Synced) (string, error) {
 		return "", err
 	}
 	k.Keeper, k.LogSize = confirmed.Keeper, confirmed.Size
-	private, err := readPrivate(home)
+	private, err := membership.Read(home)
 	if err != nil {
 		return "", err
 	}
 	if private != nil {
-		k.Network, k.Invitation = private.localName, private.Encode()
+		k.Network, k.Invitation = private.LocalName, private.Encode()
 	} else {
 		k.Network, err = datadir.Network(home, "")
 	}
@@ -78,10 +79,10 @@ func (n *Node) applyCIKey() error {
 	if err != nil {
 		return err
 	}
-	if p, _ := readPrivate(c.Home); p != nil && p.left && p.IsSameKey(invitation) { // the key replaces a damaged file
+	if p, _ := membership.Read(c.Home); p != nil && p.HasLeft && p.IsSameKey(invitation) { // the key replaces a damaged file
 		return nil
 	}
-	return writePrivate(c.Home, invitation, k.Network)
+	return membership.Write(c.Home, invitation, k.Network)
 }
 
 func (n *Node) keeperConfig() signing.KeeperConfig {

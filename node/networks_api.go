@@ -1,51 +1,24 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // networksAPI implements [api.Networks] for the primary and secondary networks.
 type networksAPI struct{ *secondaries }
-
-// NetworksIn lists the networks of a data directory, primary first. It opens no database, so only Name, Network,
-// Private, First and Location are set.
-func NetworksIn(home string) ([]api.Network, error) {
-	names, err := secondaryNames(home)
-	if err != nil {
-		return nil, err
-	}
-	b, err := os.ReadFile(filepath.Join(home, "network"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	open := strings.TrimSpace(string(b))
-	all := []api.Network{{Name: open, Network: open, First: true, Location: home}}
-	for _, name := range names {
-		all = append(all, api.Network{Name: name, Network: name, Private: true, Location: FurtherHome(home, name)})
-	}
-	for i, n := range all {
-		if p, _ := readPrivate(n.Location); p != nil { // opening the network reports any error
-			all[i].Name, all[i].Network, all[i].Private = p.localName, p.Network, true
-		}
-	}
-	return all, nil
-}
 
 // networkStatus returns n's membership state, peer count and addresses in its network.
 func (n *Node) networkStatus() api.Network {
@@ -63,7 +36,7 @@ func (n *Node) networkStatus() api.Network {
 // Networks implements api.Networks.
 func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 	list := []api.Network{all.primary.networkStatus()}
-	names, err := secondaryNames(all.primary.cfg.Home) // reread: a network may have been restored since startup
+	names, err := datadir.SecondaryNames(all.primary.cfg.Home) // reread: a network may have been restored since startup
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +99,7 @@ func (all networksAPI) RemoveMember(
 
 // AddNetwork implements api.Networks.
 func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (api.Joined, error) {
-	i, localName, err := invitationOf(req)
+	i, localName, err := membership.InvitationOf(req)
 	if err != nil {
 		return api.Joined{}, err
 	}
@@ -160,7 +133,7 @@ func (all networksAPI) checkJoin(
 	if known = all.findByInvitation(i); known == nil {
 		err = all.checkName(ctx, localName)
 	}
-	if err == nil && i.Founder != placeholderFounder() {
+	if err == nil && i.Founder != membership.PlaceholderFounder() {
 		met, err = members.ProbeInvitation(ctx, all.primary.cfg.newProbeHost, i, nil, all.primary.safeNow())
 	}
 	if err != nil || known == nil {
@@ -172,22 +145,6 @@ func (all networksAPI) checkJoin(
 			api.ErrBadRequest, known.prefix(), i.Member)
 	}
 	return known, met, nil
-}
-
-// invitationOf parses req.Invitation, or creates the founder's invitation to a new network if it is empty. It also
-// returns the network's local name.
-func invitationOf(req api.NetworkRequest) (i members.Invitation, localName string, err error) {
-	localName = api.NormalizeNetworkName(req.Name)
-	if req.Invitation == "" {
-		i, err = members.NewNetwork(localName, cmp.Or(api.NormalizeNetworkName(req.Member), "founder"))
-		i.Founder = placeholderFounder()
-		return i, localName, err
-	}
-	if i, err = members.Parse(req.Invitation); err != nil {
-		return i, "", err
-	}
-	localName = cmp.Or(localName, i.Network)
-	return i, localName, api.CheckNetworkName(localName)
 }
 
 // findByInvitation returns the node of the invitation's network, or nil. The caller holds changeMu.
@@ -228,7 +185,7 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, localName 
 	if err := all.primary.store.UnmarkPureCache(); err != nil {
 		return nil, err
 	}
-	home := FurtherHome(all.primary.cfg.Home, localName)
+	home := datadir.SecondaryHome(all.primary.cfg.Home, localName)
 	if !filesys.IsEmpty(home) { // leftovers of an interrupted add or removal
 		if err := filesys.RemoveTree(home); err != nil {
 			return nil, err
@@ -240,10 +197,10 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, localName 
 			all.forget(localName)
 		}
 	}()
-	if err := writePrivate(home, i, localName); err != nil {
+	if err := membership.Write(home, i, localName); err != nil {
 		return nil, err
 	}
-	if i.Founder == placeholderFounder() {
+	if i.Founder == membership.PlaceholderFounder() {
 		cfg := Config{Home: home, Version: all.primary.cfg.Version, Now: all.primary.cfg.Now}
 		if _, err := initPrivateDir(ctx, cfg, all.primary.log); err != nil {
 			return nil, err
@@ -269,7 +226,7 @@ const rejoinTimeout = 5 * time.Second
 
 // rejoin switches n to another invitation to the same network, or rejoins the network after leaving it.
 func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
-	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
+	if err := membership.Write(n.cfg.Home, i, n.prefix()); err != nil {
 		return err
 	}
 	if err := n.members.Renew(i); err != nil || n.host == nil {
@@ -299,15 +256,15 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 		return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; "+
 			"back it up, and add --force", api.ErrBadRequest, name)
 	}
-	home := FurtherHome(all.primary.cfg.Home, name)
+	home := datadir.SecondaryHome(all.primary.cfg.Home, name)
 	if !isBroken {
 		home = n.cfg.Home
 	}
-	if err := all.primary.rememberLeaving(name, home); err != nil {
+	if err := membership.RememberLeaving(all.primary.cfg.Home, name, home, all.primary.startInvitation); err != nil {
 		return api.Left{}, err
 	}
 	if !isBroken {
-		if err := durable.Write(filepath.Join(n.cfg.Home, leftFile), nil, 0o600); err != nil {
+		if err := membership.MarkLeft(n.cfg.Home); err != nil {
 			return api.Left{}, err
 		}
 		n.members.Leave()
@@ -322,7 +279,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	case n == all.primary:
 		return out, n.removeImages(ctx)
 	default:
-		if err := errors.Join(all.closeNetwork(name), os.Remove(filepath.Join(home, invitationFile))); err != nil {
+		if err := errors.Join(all.closeNetwork(name), os.Remove(filepath.Join(home, datadir.InvitationFile))); err != nil {
 			return out, err
 		}
 		all.forget(name)

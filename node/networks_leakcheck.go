@@ -9,16 +9,17 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/leakcheck"
 	"github.com/dockchains/dockchain/node/release/seed"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // layerList locates the file that lists the layer digests seen in this network. It returns the directory, which all
 // networks share, and the name of this network's list. The lists keep private layers from being published in another
 // network.
 func (n *Node) layerList() (dir, name string) {
-	if isSecondary(n.cfg.Home) {
+	if datadir.IsSecondary(n.cfg.Home) {
 		return filepath.Split(filepath.Clean(n.cfg.Home))
 	}
-	return filepath.Join(n.cfg.Home, secondaryDir), n.prefix()
+	return filepath.Join(n.cfg.Home, datadir.SecondaryDir), n.prefix()
 }
 
 // trackLayers records the layer digests of a private network, so that other networks can avoid publishing them.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/multinet"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // first returns the node of the primary network, which may be n.
@@ -38,7 +39,7 @@ func (n *Node) asNetwork() multinet.Network {
 // secondary network. Pass f.node, or f.nodeLocked while holding changeMu.
 func (f *secondaries) networks(open func(name string) (*Node, error)) ([]multinet.Network, error) {
 	all := []multinet.Network{f.primary.asNetwork()}
-	names, err := secondaryNames(f.primary.cfg.Home)
+	names, err := datadir.SecondaryNames(f.primary.cfg.Home)
 	for _, name := range names {
 		if n, err := open(name); err != nil {
 			all = append(all, multinet.Network{Name: name, Private: true, Err: err})

@@ -4,16 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
 
-	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/news"
@@ -21,48 +17,14 @@ import (
 	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/serve/notify"
 	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // Each secondary network is a separate Node in this process, with its data in networks/NAME. The nodes share no store,
 // so none can serve another network's content. The primary node's registry and API forward requests to them.
 
-const (
-	secondaryDir = "networks"
-	// maxSecondaries is the maximum number of secondary networks.
-	maxSecondaries = 32
-)
-
-// FurtherHome returns the data directory of the named secondary network.
-func FurtherHome(home, name string) string { return filepath.Join(home, secondaryDir, name) }
-
-func isSecondary(home string) bool {
-	dir := filepath.Dir(filepath.Clean(home))
-	_, err := os.Stat(filepath.Join(filepath.Dir(dir), "network"))
-	return filepath.Base(dir) == secondaryDir && err == nil
-}
-
-// secondaryNames returns the names of the secondary networks in a data directory.
-func secondaryNames(home string) ([]string, error) {
-	entries, err := os.ReadDir(filepath.Join(home, secondaryDir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	var names []string
-	for _, e := range entries {
-		if holdsNetwork(FurtherHome(home, e.Name())) && api.CheckNetworkName(e.Name()) == nil {
-			names = append(names, e.Name())
-		}
-	}
-	return names, err
-}
-
-// holdsNetwork reports whether dir has a private network's invitation or records. A network that has lost its
-// invitation keeps its name. Otherwise its pushes would reach the primary network, and joining again would delete it.
-func holdsNetwork(dir string) bool {
-	_, noInvitation := os.Stat(filepath.Join(dir, invitationFile))
-	_, notPrivate := os.Stat(filepath.Join(dir, "db", "format"))
-	return noInvitation == nil || (notPrivate == nil && !filesys.IsEmpty(filepath.Join(dir, "db", "records")))
-}
+// maxSecondaries is the maximum number of secondary networks.
+const maxSecondaries = 32
 
 // secondaries manages the networks that a node has joined in addition to its primary one.
 type secondaries struct {
@@ -88,7 +50,7 @@ func (n *Node) openSecondaries() error {
 		return nil
 	}
 	n.onClose(n.secondaries.close)
-	names, err := secondaryNames(n.cfg.Home)
+	names, err := datadir.SecondaryNames(n.cfg.Home)
 	for _, name := range names {
 		n.secondaries.all[name] = &secondaryNode{}
 		if n.host != nil {
@@ -134,7 +96,7 @@ func (f *secondaries) nodeLocked(name string) (*Node, error) {
 	case known != nil && known.node != nil:
 		return known.node, nil
 	case known == nil:
-		if names, _ := secondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // it may be newly restored
+		if names, _ := datadir.SecondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // it may be newly restored
 			return nil, fmt.Errorf("%w: this node does not take part in %.64q", api.ErrNoNetwork, name)
 		}
 	}
@@ -172,7 +134,7 @@ func (f *secondaries) open(name string) (*Node, error) {
 // forSecondary derives a secondary network's configuration from the primary's. It drops the listeners, and the settings
 // that send data to third parties.
 func (c Config) forSecondary(name string) Config {
-	c.Home, c.Network, c.Invitation, c.CIKey = FurtherHome(c.Home, name), "", "", ""
+	c.Home, c.Network, c.Invitation, c.CIKey = datadir.SecondaryHome(c.Home, name), "", "", ""
 	c.Registry, c.Mirror, c.API, c.GroupSocket, c.Metrics, c.Events, c.BitTorrent = "", "", "", "", "", "", ""
 	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
 	c.PublishPushes = nil
@@ -311,9 +273,9 @@ func (f *secondaries) refusedConns() uint64 {
 
 // takenPorts returns the ports of the secondary networks, which may not be listening yet.
 func (f *secondaries) takenPorts() (ports []int) {
-	names, _ := secondaryNames(f.primary.cfg.Home) // at worst, the caller tries a port that is taken
+	names, _ := datadir.SecondaryNames(f.primary.cfg.Home) // at worst, the caller tries a port that is taken
 	for _, name := range names {
-		if port, err := listeners.SecondaryPort(FurtherHome(f.primary.cfg.Home, name)); err == nil {
+		if port, err := listeners.SecondaryPort(datadir.SecondaryHome(f.primary.cfg.Home, name)); err == nil {
 			ports = append(ports, port)
 		}
 	}

@@ -1,99 +1,32 @@
 package node
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
-	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/p2p"
 )
-
-// These files hold the state of a private network in its data directory.
-const (
-	invitationFile  = "invitation"
-	networkNameFile = "called"
-	leftFile        = "left"
-)
-
-const invitationFix = "put the file " + invitationFile + " back from a backup, or save this member's invitation in it"
 
 // ErrClosedDoor means that a setting is not allowed in a private network, because it would expose images to
 // non-members.
 var ErrClosedDoor = errors.New("it is off in a private network")
 
-// privateState is this node's saved membership of a private network.
-type privateState struct {
-	members.Invitation
-	localName string
-	left      bool
-}
-
-// readPrivate reads the membership files in home. It returns nil if the network is not private.
-func readPrivate(home string) (*privateState, error) {
-	path := filepath.Join(home, invitationFile)
-	b, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	i, err := members.Parse(string(b))
-	if err != nil {
-		return nil, &damage.Error{Path: path, Cause: err, Fix: invitationFix}
-	}
-	localName, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // the name defaults to i.Network
-	_, absent := os.Stat(filepath.Join(home, leftFile))
-	p := &privateState{i, cmp.Or(strings.TrimSpace(string(localName)), i.Network), absent == nil}
-	if isSecondary(home) {
-		p.localName = filepath.Base(home)
-	}
-	return p, nil
-}
-
-// writePrivate saves a private network's invitation and local name in home, and removes the "left" marker.
-func writePrivate(home string, i members.Invitation, localName string) error {
-	if err := datadir.Create(home); err != nil {
-		return fmt.Errorf("making the data directory: %w", err)
-	}
-	if err := durable.Write(filepath.Join(home, networkNameFile), []byte(localName+"\n"), 0o600); err != nil {
-		return err
-	}
-	if err := durable.Write(filepath.Join(home, invitationFile), []byte(i.Encode()+"\n"), 0o600); err != nil {
-		return err
-	}
-	if err := os.Remove(filepath.Join(home, leftFile)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// placeholderFounder returns a dummy author ID for the invitation to a newly created private network. It is used until
-// the network's data directory has an author, who is the real founder.
-func placeholderFounder() ledger.AuthorID {
-	return ledger.AuthorIDOf([]byte("the author of this data directory"))
-}
-
 // openPrivate loads the private network's state, if any, and turns off the settings that would expose its images. It
 // must run before anything else uses n.cfg.
 func (n *Node) openPrivate() (err error) {
-	if n.private, err = readPrivate(n.cfg.Home); err != nil || n.private == nil {
+	if n.private, err = membership.Read(n.cfg.Home); err != nil || n.private == nil {
 		return err
 	}
 	p, c := n.private, &n.cfg
-	if c.Network != "" && c.Network != p.Network && c.Network != p.localName {
-		return fmt.Errorf("%w: %s belongs to %q, not to %q", datadir.ErrOtherNetwork, c.Home, p.localName, c.Network)
+	if c.Network != "" && c.Network != p.Network && c.Network != p.LocalName {
+		return fmt.Errorf("%w: %s belongs to %q, not to %q", datadir.ErrOtherNetwork, c.Home, p.LocalName, c.Network)
 	}
 	if err := c.checkPrivateOptions(); err != nil {
 		return err
@@ -136,11 +69,7 @@ func (n *Node) markPrivate() error {
 	}
 	is, err := n.store.IsPrivate()
 	if is {
-		return &damage.Error{
-			Path:  n.cfg.Home,
-			Cause: fmt.Errorf("%w: it belongs to a private network, and its file %s is gone", api.ErrBadInvitation, invitationFile),
-			Fix:   invitationFix,
-		}
+		return membership.LostInvitationError(n.cfg.Home)
 	}
 	return err
 }
@@ -151,18 +80,18 @@ func (n *Node) openMembers() (err error) {
 	if p == nil {
 		return nil
 	}
-	if p.Founder == placeholderFounder() {
+	if p.Founder == membership.PlaceholderFounder() {
 		p.Founder = n.me.ID
-		if err := writePrivate(n.cfg.Home, p.Invitation, p.localName); err != nil {
+		if err := membership.Write(n.cfg.Home, p.Invitation, p.LocalName); err != nil {
 			return err
 		}
 	}
 	cfg := members.ListConfig{
 		Invitation:     p.Invitation,
-		InvitationFile: filepath.Join(n.cfg.Home, invitationFile),
+		InvitationFile: filepath.Join(n.cfg.Home, datadir.InvitationFile),
 		Me:             n.me.ID,
-		LocalName:      p.localName,
-		Left:           p.left,
+		LocalName:      p.LocalName,
+		Left:           p.HasLeft,
 		Online:         n.online,
 	}
 	deps := members.ListDeps{
@@ -183,7 +112,7 @@ func (n *Node) warnOfWitnesses() {
 	for _, w := range rule.Policy.Witnesses {
 		if strings.HasPrefix(w.URL, "http") {
 			n.log.Warn("a witness outside the private network sees your author's id, the sizes of its log, "+
-				"and when it grows", "witness", w.Name, "network", n.private.localName)
+				"and when it grows", "witness", w.Name, "network", n.private.LocalName)
 		}
 	}
 }
@@ -202,5 +131,5 @@ func (n *Node) prefix() string {
 	if n.private == nil {
 		return ""
 	}
-	return n.private.localName
+	return n.private.LocalName
 }

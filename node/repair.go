@@ -37,7 +37,7 @@ type RepairReport struct {
 //
 // If a loss may make the node serve what it had refused, [New] fails until a call with acceptDoubts.
 func Repair(cfg Config, acceptDoubts bool, log *slog.Logger) (all []RepairReport, _ error) {
-	names, err := secondaryNames(cfg.Home)
+	names, err := datadir.SecondaryNames(cfg.Home)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/serve/ports"
@@ -148,14 +149,14 @@ func (n *Node) checkInvitation(ctx context.Context, setting string) error {
 	if setting == "" {
 		return nil
 	}
-	text, err := ReadInvitation(setting)
+	text, err := membership.ReadInvitation(setting)
 	if err != nil {
 		return err
 	}
 	if skip, err := n.canSkipInvitation(text); skip || err != nil {
 		return err
 	}
-	i, localName, err := invitationOf(api.NetworkRequest{Invitation: text})
+	i, localName, err := membership.InvitationOf(api.NetworkRequest{Invitation: text})
 	if err != nil {
 		return err
 	}

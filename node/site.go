@@ -58,8 +58,8 @@ func (n *Node) rateLimits() (all []api.RateLimit) {
 // validateSite validates c.Site. A private network needs no site secret, because its invitation provides one.
 func (c Config) validateSite() error {
 	site := c.Site
-	_, err := os.Stat(filepath.Join(c.Home, invitationFile))
-	if err == nil || (c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork) {
+	_, err := os.Stat(filepath.Join(c.Home, datadir.InvitationFile))
+	if err == nil || (c.Invitation != "" && datadir.IsNew(c.Home) && c.Network != datadir.DefaultNetwork) {
 		site.NetworkSecret = "of the invitation"
 	}
 	if c.Early.Site && !site.HasMembers() {

@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
 	"github.com/dockchains/dockchain/node/query/views"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // statusWithProblems returns the node's problems, and the part of its status from which they follow.
@@ -113,7 +114,7 @@ func (f *secondaries) brokenNetwork(name string, err error) api.Network {
 		Private:  true,
 		State:    members.StateBroken,
 		Reason:   err.Error(),
-		Location: FurtherHome(f.primary.cfg.Home, name),
+		Location: datadir.SecondaryHome(f.primary.cfg.Home, name),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/private/membership"
 )
 
 // This file collects the signs from which package audiencerule decides whether an image may go to an open network.
@@ -110,7 +111,7 @@ func (g *global) invitationSign() (audiencerule.Sign, bool) {
 func (g *global) peekInvitation(fileOrLine string) (string, error) {
 	path := g.expandPath(typed.Word(fileOrLine))
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		return node.ReadInvitation(path)
+		return membership.ReadInvitation(path)
 	}
 	return fileOrLine, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/api/keyadvice"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 const (
@@ -56,7 +57,7 @@ func runCIKey(ctx context.Context, g *global, c *api.Client) error {
 	}
 	home := g.home
 	if all := g.networks(ctx); g.network != "" && len(all) > 0 && all[0].Name != g.network {
-		home = node.FurtherHome(home, g.network)
+		home = datadir.SecondaryHome(home, g.network)
 	}
 	key, err := node.ExportCIKey(home, synced)
 	if err != nil {

@@ -111,7 +111,7 @@ func (g *global) checkNotPrivateTwin(network string) error {
 		return err
 	}
 	s, ok := g.invitationSign()
-	if !ok || network == "" || s.Network != networkName(network) || !node.IsNew(g.home) {
+	if !ok || network == "" || s.Network != networkName(network) || !datadir.IsNew(g.home) {
 		return nil
 	}
 	return &nameError{

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
 
@@ -124,7 +124,7 @@ func accessText(s api.Status) string {
 
 // warnOpenNetwork warns if the node's first network has a custom name but is not private.
 func (g *global) warnOpenNetwork() {
-	if all, _ := node.NetworksIn(g.home); len(all) > 0 && !all[0].Private && all[0].Name != publicNetwork {
+	if all, _ := membership.NetworksIn(g.home); len(all) > 0 && !all[0].Private && all[0].Name != publicNetwork {
 		g.ui.note("The network %s is open: anybody who knows its name can join.", all[0].Name)
 	}
 }

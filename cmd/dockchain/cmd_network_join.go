@@ -18,7 +18,9 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 func newNetworkCreateCommand(g *global) command {
@@ -150,10 +152,10 @@ const maxInvitationText = 128 << 10
 
 func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) {
 	if len(args) == 1 && args[0] != "-" {
-		return node.ReadInvitation(g.expandPath(args[0]))
+		return membership.ReadInvitation(g.expandPath(args[0]))
 	}
 	if named, _ := g.env(invitationEnv); named != "" && len(args) == 0 {
-		return node.ReadInvitation(named)
+		return membership.ReadInvitation(named)
 	}
 	if f, ok := stdin.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		return promptInvitation(f, g.ui.err)
@@ -162,7 +164,7 @@ func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) 
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, err)
 	}
-	return node.InvitationText(b)
+	return membership.InvitationText(b)
 }
 
 // promptInvitation reads an invitation from the terminal without echo. It stops after the line with the invitation's
@@ -188,12 +190,12 @@ func promptInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
 		}
 		text = append(text, b)
 	}
-	return node.InvitationText(text)
+	return membership.InvitationText(text)
 }
 
 // addNetwork creates or joins a private network. If there is no data directory yet, it creates one for that network.
 func (g *global) addNetwork(ctx context.Context, req api.NetworkRequest) (n api.Joined, err error) {
-	if g.homeErr == nil && !g.useService && node.IsNew(g.home) {
+	if g.homeErr == nil && !g.useService && datadir.IsNew(g.home) {
 		if err := g.rejectForeignDataDir(); err != nil {
 			return n, err
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
@@ -76,11 +77,11 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		defer f.Close()
 		from = f
 	}
-	if all, _ := node.NetworksIn(g.home); g.network != "" && !node.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network { // restore a secondary network
+	if all, _ := membership.NetworksIn(g.home); g.network != "" && !datadir.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network { // restore a secondary network
 		if !api.IsMemberName(g.network) {
 			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
 		}
-		g.home = node.FurtherHome(g.home, g.network)
+		g.home = datadir.SecondaryHome(g.home, g.network)
 	}
 	if node.WasRepaired(g.home) {
 		return runRefill(cmd.Context(), g, o, from, nil)

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/api/revision"
 	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/private/membership"
 )
 
 // adoptRunningNode gives a node that is already running the signs of cfg, and has it join the invitation of cfg. The
@@ -23,7 +24,7 @@ func (g *global) adoptRunningNode(ctx context.Context, c *api.Client, cfg node.C
 	var text string
 	var readErr error
 	if cfg.Invitation != "" {
-		text, readErr = node.ReadInvitation(cfg.Invitation)
+		text, readErr = membership.ReadInvitation(cfg.Invitation)
 	}
 	// A script may go on after a failure, so even an invitation that cannot be read or used is remembered. A node that
 	// is refused finds the signs after its restart.
@@ -44,7 +45,7 @@ func (g *global) startOf(cfg node.Config, text string, readErr error) audienceru
 		InvitedTo:     members.InvitedTo(text).Network,
 		Empty:         cfg.EmptySetting,
 	}
-	if errors.Is(readErr, node.ErrEmptyInvitation) && !g.hasChosenNetwork(cfg) { // a new node would not even start
+	if errors.Is(readErr, membership.ErrEmptyInvitation) && !g.hasChosenNetwork(cfg) { // a new node would not even start
 		start.Empty = "the invitation's file"
 	}
 	return start

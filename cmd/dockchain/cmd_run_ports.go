@@ -13,8 +13,10 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/serve/ports"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // maxPortRaces limits how often a node chooses its ports again, because one that starts at the same time took them.
@@ -75,10 +77,10 @@ func (p portPolicy) plan(ctx context.Context, c node.Config, file fileConfig, he
 
 // startsPrivate reports whether the first network of a node that starts with c is private.
 func startsPrivate(c node.Config) bool {
-	networks, _ := node.NetworksIn(c.Home) // the start reports these errors
+	networks, _ := membership.NetworksIn(c.Home) // the start reports these errors
 	key, _ := keeper.ParseCIKey(c.CIKey)
 	isInvited := c.Invitation != "" || key.Invitation != ""
-	return (len(networks) > 0 && networks[0].Private) || (isInvited && node.IsNew(c.Home))
+	return (len(networks) > 0 && networks[0].Private) || (isInvited && datadir.IsNew(c.Home))
 }
 
 // mapListeners returns c with each listen address replaced by the result of replace.

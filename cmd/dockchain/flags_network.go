@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/private/membership"
 )
 
 // chooseNetwork sets g.network from a NETWORK/ prefix or a private magnet link in the image arguments, and strips the
@@ -71,7 +71,7 @@ func (g *global) networks(ctx context.Context) []api.Network {
 	if g.homeErr != nil {
 		return nil
 	}
-	all, err := node.NetworksIn(g.home)
+	all, err := membership.NetworksIn(g.home)
 	if errors.Is(err, fs.ErrPermission) {
 		c := api.NewSocketClient(g.socket())
 		defer c.Close()

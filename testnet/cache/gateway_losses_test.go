@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -101,7 +101,7 @@ func TestPrivateGatewayNeedsItsKey(t *testing.T) {
 		m := x.w.Site(1, world.NoSecret)[0]
 		x.must(m.API().AddNetwork(t.Context(), api.NetworkRequest{Name: "corp"}))
 		m.Stop()
-		m.Config.Home, m.Config.Network, m.Config.BitTorrent = node.FurtherHome(m.Config.Home, "corp"), "", ""
+		m.Config.Home, m.Config.Network, m.Config.BitTorrent = datadir.SecondaryHome(m.Config.Home, "corp"), "", ""
 		asGateway(&m.Config)
 		x.wantError(m.TryStart(), "DOCKCHAIN_CI_KEY")
 	})

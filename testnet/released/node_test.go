@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/transport/engine"
 )
@@ -104,7 +105,7 @@ func forgetInvitationPorts(t *testing.T, file string) {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err == nil {
-		_, err = node.ReadInvitation(file)
+		_, err = membership.ReadInvitation(file)
 	}
 	if err != nil {
 		t.Fatal(err)

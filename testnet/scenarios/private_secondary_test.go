@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -72,7 +73,7 @@ func TestSecondaryNetworks(t *testing.T) {
 		if _, err := clientOf(bob).Leave(t.Context(), api.LeaveRequest{Name: "work", Remove: true}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := os.Stat(node.FurtherHome(bob.Home(), "work")); err == nil {
+		if _, err := os.Stat(datadir.SecondaryHome(bob.Home(), "work")); err == nil {
 			t.Error("the data of work is still there")
 		}
 		if status, _ := askRegistry(t, bob, "work/alice/app:1"); status != http.StatusNotFound {

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -28,7 +29,7 @@ func restoreTo(t testing.TB, n *testnet.Node, backup string) *testnet.Node {
 			t.Fatal(err)
 		}
 	}
-	if err := node.MarkRestored(n.Home()); err != nil {
+	if err := authorkeys.In(n.Home()).MarkRestored(); err != nil {
 		t.Fatal(err)
 	}
 	return n
@@ -220,7 +221,7 @@ func TestRestoredAsksWitnesses(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net, witness, author, id, _ := restored(t, 1050, true)
 		author.Stop()
-		if err := node.MarkRestored(author.Home()); err != nil {
+		if err := authorkeys.In(author.Home()).MarkRestored(); err != nil {
 			t.Fatal(err)
 		}
 		author.Start()

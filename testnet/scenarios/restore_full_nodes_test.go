@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/author/authorkeys"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
@@ -22,7 +22,7 @@ var outdatedCopies = map[string]func(home, backup string) error{
 	"copied directory": replaceHome,
 	"lost database":    func(home, _ string) error { return os.RemoveAll(filepath.Join(home, "db")) },
 	"restored backup": func(home, backup string) error {
-		return errors.Join(replaceHome(home, backup), os.Remove(filepath.Join(home, "peer.key")), node.MarkRestored(home))
+		return errors.Join(replaceHome(home, backup), os.Remove(filepath.Join(home, "peer.key")), authorkeys.In(home).MarkRestored())
 	},
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/store/damage"
 )
 
@@ -61,3 +62,16 @@ func CheckNetwork(home, ofLogs string) error {
 
 // MainlineFile returns the path of the marker that turns on announcements to the mainline DHT by default.
 func MainlineFile(home string) string { return filepath.Join(home, "mainline") }
+
+// InvitationFile is the file that makes a data directory one of a private network.
+const InvitationFile = "invitation"
+
+// IsNew reports whether a data directory belongs to no network yet.
+func IsNew(home string) bool {
+	for _, name := range []string{"network", InvitationFile, RestoringDir} {
+		if _, err := os.Stat(filepath.Join(home, name)); !errors.Is(err, fs.ErrNotExist) {
+			return false
+		}
+	}
+	return filesys.IsEmpty(filepath.Join(home, "db")) // it may be an empty volume
+}

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -309,5 +309,5 @@ func TestPrivateBesidePublic(t *testing.T) {
 		t.Errorf("the neighbour received %d bytes meanwhile, and bob %d", got, ofBob)
 	}
 	wantIgnorant(t, neighbour, "", "crown-jewels", pub.Author)
-	wantIgnorant(t, bob, node.FurtherHome(bob.Home(), "acme"), "crown-jewels", pub.Author, largeLayer(image))
+	wantIgnorant(t, bob, datadir.SecondaryHome(bob.Home(), "acme"), "crown-jewels", pub.Author, largeLayer(image))
 }

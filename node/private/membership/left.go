@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"errors"
@@ -24,27 +24,27 @@ func leftInvitations(home string) ([]string, error) {
 	return strings.Fields(string(b)), err
 }
 
-// hasLeft reports whether the user has left the network of i, so that a start must not use i again.
-func hasLeft(home string, i members.Invitation) (bool, error) {
+// HasLeft reports whether the user has left the network of i, so that a start must not use i again.
+func HasLeft(home string, i members.Invitation) (bool, error) {
 	ids, err := leftInvitations(home)
 	return slices.Contains(ids, i.KeyID()), err
 }
 
-// rememberLeaving lists the invitations with which a start could rejoin the network that is called name here, and has
-// the data directory home. These are its current invitation, and the one of n's start. n is the primary node.
-func (n *Node) rememberLeaving(name, home string) error {
-	ids, err := leftInvitations(n.cfg.Home)
+// RememberLeaving lists in primaryHome the invitations with which a start could rejoin the network that is called name
+// here, and has the data directory home. These are its current invitation, and atStart, which may be nil.
+func RememberLeaving(primaryHome, name, home string, atStart *members.Invitation) error {
+	ids, err := leftInvitations(primaryHome)
 	if err != nil {
 		return err
 	}
-	if p, _ := readPrivate(home); p != nil { // a broken network may have none
+	if p, _ := Read(home); p != nil { // a broken network may have none
 		name = p.Network
 		ids = append(ids, p.KeyID())
 	}
-	if i := n.startInvitation; i != nil && i.Network == name {
-		ids = append(ids, i.KeyID())
+	if atStart != nil && atStart.Network == name {
+		ids = append(ids, atStart.KeyID())
 	}
 	slices.Sort(ids)
 	text := strings.Join(slices.Compact(ids), "\n") + "\n"
-	return durable.Write(filepath.Join(n.cfg.Home, leftInvitationsFile), []byte(text), 0o600)
+	return durable.Write(filepath.Join(primaryHome, leftInvitationsFile), []byte(text), 0o600)
 }

@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/accounts"
+	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -20,7 +20,7 @@ func (n *Node) openAccounts() {
 	listed, _ := accounts.ParseList(c.LocalUsers) // Validate has checked it
 	listener := cmp.Or(n.registryListener, n.mirrorListener)
 	hasPasswords := c.RegistryHtpasswd != "" || c.RegistryReaders != ""
-	seesClients := runtime.GOOS == "linux" && c.Sockets == nil && !(c.OnlyThisMachine && InContainer())
+	seesClients := runtime.GOOS == "linux" && c.Sockets == nil && !(c.OnlyThisMachine && listeners.InContainer())
 	if listener == nil || hasPasswords || listed.HasAll() || !seesClients {
 		return
 	}
@@ -28,7 +28,7 @@ func (n *Node) openAccounts() {
 		Owner:         uint32(os.Geteuid()),
 		Listed:        listed,
 		GroupSocket:   c.GroupSocket,
-		DockerSockets: c.dockerSockets(),
+		DockerSockets: dockerSockets(c),
 		SubUIDFile:    "/etc/subuid",
 		Identify:      accounts.Identify,
 	}, listener.Addr())
@@ -41,7 +41,7 @@ func (n *Node) openAccounts() {
 }
 
 // dockerSockets returns the paths of Docker's default socket, and of the one that the user has chosen.
-func (c Config) dockerSockets() []string {
+func dockerSockets(c Config) []string {
 	paths := []string{"/var/run/docker.sock"}
 	find := c.FindDocker
 	if find == nil {
@@ -66,17 +66,5 @@ func (n *Node) byAccount(h http.Handler, mirrored string) http.Handler {
 		w.Header().Set(upstream.PrivateHeader, "true")
 		h.ServeHTTP(w, req)
 	})
-	return n.accounts.Route(admitted, n.registry.OtherAccounts(mirrored, n.accounts.Refuse))
-}
-
-// refusedUsers lists the accounts that the registry has refused.
-func (n *Node) refusedUsers() (users []api.RefusedUser) {
-	guard := n.first().accounts
-	if guard == nil {
-		return nil
-	}
-	for _, user := range guard.Refused() {
-		users = append(users, api.RefusedUser{User: user.String(), Fix: guard.Advice(user)})
-	}
-	return users
+	return n.accounts.Route(admitted, n.primary.Registry.OtherAccounts(mirrored, n.accounts.Refuse))
 }

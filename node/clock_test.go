@@ -26,7 +26,7 @@ func TestClockAtTheNextStart(t *testing.T) {
 	if err := open().Close(); err != nil {
 		t.Fatal(err)
 	}
-	s, err := store.OpenSmall(cfg.dbDir(), slog.New(slog.DiscardHandler))
+	s, err := store.OpenSmall(cfg.DBDir(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,15 +44,15 @@ func TestClockAtTheNextStart(t *testing.T) {
 	}
 	n := open()
 	defer n.Close()
-	if d := n.services.Deps.Clock.Skew(); d < 700*24*time.Hour || time.Since(n.safeNow()) < 700*24*time.Hour {
+	if d := n.primary.Clock.Skew(); d < 700*24*time.Hour || time.Since(n.primary.SafeNow()) < 700*24*time.Hour {
 		t.Errorf("%v are in doubt", d)
 	}
-	head, err := n.ledger.Head(n.services.Deps.Me.ID)
+	head, err := n.primary.Ledger.Head(n.primary.Me.ID)
 	if err != nil {
 		t.Fatal(err)
 	}
 	asked := time.Now().Unix()
-	sig, err := n.witness.AddCheckpoint(t.Context(), witness.Request{Checkpoint: head.Checkpoint})
+	sig, err := n.primary.Witness.AddCheckpoint(t.Context(), witness.Request{Checkpoint: head.Checkpoint})
 	if at, _ := note.Time(sig); err != nil || at < asked {
 		t.Errorf("asked at %d, the witness signed %d: %v", asked, at, err)
 	}

@@ -33,7 +33,7 @@ func TestGroupRightsAreRemoved(t *testing.T) {
 	home := t.TempDir()
 	key := filepath.Join(home, "author", "signing.key")
 	withDataDir(t, home, func(n *Node) error {
-		return errors.Join(os.Chmod(key, 0o660), os.Chmod(n.cfg.witnessKey(), 0o660))
+		return errors.Join(os.Chmod(key, 0o660), os.Chmod(n.cfg.WitnessKeyFile(), 0o660))
 	})
 	withDataDir(t, home, func(*Node) error { return nil })
 	if info, err := os.Stat(key); err != nil || info.Mode() != 0o600 {
@@ -58,8 +58,8 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 	var archive bytes.Buffer
 	blob := digest.FromString("x")
 	withDataDir(t, t.TempDir(), func(n *Node) error {
-		err := n.blobs.Put(t.Context(), blob, 1, strings.NewReader("x"))
-		return errors.Join(err, n.Backup(t.Context(), &archive, api.AllImages))
+		err := n.primary.Blobs.Put(t.Context(), blob, 1, strings.NewReader("x"))
+		return errors.Join(err, n.primary.Backup(t.Context(), &archive, api.AllImages))
 	})
 	home, disks := t.TempDir(), map[string]string{}
 	for _, name := range []string{"author", "blobs", "db", "index"} {
@@ -81,7 +81,7 @@ func TestRestoreIntoLinkedFolders(t *testing.T) {
 	if err := restore(archive.Bytes()); !errors.Is(err, datadir.ErrHasData) {
 		t.Errorf("restoring twice: %v", err)
 	}
-	withDataDir(t, home, func(n *Node) error { return n.blobs.Verify(t.Context(), blob) })
+	withDataDir(t, home, func(n *Node) error { return n.primary.Blobs.Verify(t.Context(), blob) })
 	for name, disk := range disks {
 		if filesys.IsEmpty(disk) {
 			t.Errorf("%s is not on its disk", name)

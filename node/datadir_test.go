@@ -20,7 +20,7 @@ func TestNetworkIsRemembered(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer n.Close()
-		s, err := n.services.Status(t.Context())
+		s, err := n.primary.Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -73,7 +73,7 @@ func TestMainlineByHome(t *testing.T) {
 		"no clients":          {with(fresh, func(c *Config) { c.BitTorrent = "" }), false},
 		"loopback":            {with(Loopback(fresh.Home), func(c *Config) { c.Network = "public" }), false},
 	} {
-		if got := test.c.announcesToMainline(); got != test.want {
+		if got := test.c.AnnouncesToMainline(); got != test.want {
 			t.Errorf("%s: %v, want %v", what, got, test.want)
 		}
 	}

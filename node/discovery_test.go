@@ -18,8 +18,7 @@ func TestDiscoveryEnabled(t *testing.T) {
 		"on loopback": {onLoopback, false}, "turned off": {off, false},
 		"playground": {Loopback(t.TempDir()), false}, "playground that wants to": {playground, false},
 	} {
-		n := &Node{cfg: test.cfg}
-		if got := n.discoveryConfig() != nil; got != test.want || n.discoveryEnabled() != test.want {
+		if got := test.cfg.FindsPeers(); got != test.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

@@ -1,11 +1,14 @@
-// Package node assembles a dockchain node from its data directory, libp2p host, BitTorrent swarm, services and API.
-// The logic lives in the packages that it connects.
+// Package node is the process of a dockchain node: its configuration, its listeners, and a list of networks.
 //
 // Use this package to run a node in your program, and [github.com/dockchains/dockchain/node/api] to
 // control it. docs/go.md has examples.
 //
-// Only configuration and wiring belong in this package. Its parts are in the folders below it, one for each subject.
-// Start with [New]. docs/design.md has the map.
+// Each network is a [network.Network], with its own data directory, peers and services. The first is called primary,
+// and the others secondary. They share the listeners of the API and the registry, which forward requests to them. Only
+// this package knows which is which, and chooses the [network.Options] of each. The services are in the folders below
+// it, one for each subject. Start with [New]. docs/design.md has the map.
+//
+// Damage is healed only while a data directory is opened. So a running node that finds some restarts; see [ErrRestart].
 //
 // A data directory holds:
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
+	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/private/members"
@@ -44,7 +45,7 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 		now = cfg.Now
 	}
 	if i.Founder != membership.PlaceholderFounder() {
-		if met, err = members.ProbeInvitation(ctx, cfg.newProbeHost, i, cfg.Bootstrap, now()); err != nil {
+		if met, err = members.ProbeInvitation(ctx, probeHosts(cfg.Sockets), i, cfg.Bootstrap, now()); err != nil {
 			return met, err
 		}
 	}
@@ -65,7 +66,7 @@ func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string,
 	if err != nil || !datadir.IsNew(cfg.Home) || (cfg.Network != "" && cfg.Network != i.Network) {
 		return text, err
 	}
-	if err := cfg.checkPrivateOptions(); err != nil {
+	if err := cfg.CheckPrivateOptions(); err != nil {
 		return "", err
 	}
 	met, err := initPrimary(ctx, cfg, api.NetworkRequest{Invitation: text})
@@ -83,7 +84,7 @@ func (n *Node) joinInvited(ctx context.Context, text string) error {
 	if skip, err := n.canSkipInvitation(text); skip || err != nil {
 		return err
 	}
-	_, err := networksAPI{n.secondaries}.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
+	_, err := networksAPI{n}.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
 	return err
 }
 
@@ -98,9 +99,9 @@ func (n *Node) canSkipInvitation(text string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	all := networksAPI{n.secondaries}
-	all.changeMu.Lock()
-	defer all.changeMu.Unlock()
+	all := networksAPI{n}
+	all.networks.changeMu.Lock()
+	defer all.networks.changeMu.Unlock()
 	known := all.findByInvitation(i)
 	if known == nil && isLeft {
 		n.log.Warn("you have left the invitation's network; dockchain network join rejoins it", "network", i.Network)
@@ -108,9 +109,9 @@ func (n *Node) canSkipInvitation(text string) (bool, error) {
 	if known == nil || isLeft {
 		return isLeft, nil
 	}
-	state := known.networkStatus().State
+	state := known.State().State
 	isMember := state == members.StateMember || state == members.StateWaiting
-	return known.members.Invitation().IsSameKey(i) || (isMember && i.IsExpired(n.safeNow())), nil
+	return known.MemberList.Invitation().IsSameKey(i) || (isMember && i.IsExpired(n.primary.SafeNow())), nil
 }
 
 // InvitedBy returns the names of the people who have a valid invitation to the private network of the data directory
@@ -120,7 +121,7 @@ func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
 	if err != nil || p == nil || string(p.Founder) != author {
 		return nil, err
 	}
-	db, err := store.OpenSmall(Config{Home: home}.dbDir(), log)
+	db, err := store.OpenSmall(Config{Home: home}.DBDir(), log)
 	if err != nil {
 		return nil, err
 	}
@@ -128,19 +129,22 @@ func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
 	return members.InvitedNames(db, ledger.New(db.Ledgers(), p.Network), p.Founder, time.Now())
 }
 
-// newProbeHost is a [members.NewProbeHost]. The host has a temporary peer ID, and does not listen.
-func (c Config) newProbeHost(probe *members.Probe, bootstrap []string) (members.ProbeHost, error) {
-	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
-	if err != nil {
-		return nil, err
+// probeHosts returns the constructor of the host that tries an invitation. It has a temporary peer ID, and does not
+// listen.
+func probeHosts(stack sockets.Stack) members.NewProbeHost {
+	return func(probe *members.Probe, bootstrap []string) (members.ProbeHost, error) {
+		key, _, err := crypto.GenerateEd25519Key(rand.Reader)
+		if err != nil {
+			return nil, err
+		}
+		return p2p.New(p2p.Config{
+			Sockets:   stack,
+			Network:   probe.WireName(),
+			Members:   probe,
+			Key:       key,
+			Listen:    []string{},
+			Bootstrap: bootstrap,
+			DHT:       p2p.ModeClient,
+		}, slog.New(slog.DiscardHandler))
 	}
-	return p2p.New(p2p.Config{
-		Sockets:   c.Sockets,
-		Network:   probe.WireName(),
-		Members:   probe,
-		Key:       key,
-		Listen:    []string{},
-		Bootstrap: bootstrap,
-		DHT:       p2p.ModeClient,
-	}, slog.New(slog.DiscardHandler))
 }

@@ -49,7 +49,7 @@ func TestJournalIsForwarded(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	if err := n.Journal().Append(t.Context(), []runs.Event{{At: time.Now(), Kind: runs.Container, Action: runs.Start, Name: "web"}}); err != nil {
+	if err := n.Primary().Journal.Append(t.Context(), []runs.Event{{At: time.Now(), Kind: runs.Container, Action: runs.Start, Name: "web"}}); err != nil {
 		t.Fatal(err)
 	}
 	get := func(path string) string {

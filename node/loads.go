@@ -1,10 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/network"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/transport/engine"
 	"github.com/dockchains/dockchain/node/upkeep/loader"
@@ -25,18 +25,14 @@ func (l loadsAPI) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, err
 	return job, err
 }
 
-func (n *Node) loads() api.Loads {
-	return loadsAPI{n.services.Loads, &cmp.Or(n.primary, n).registryGuard}
-}
-
-// runLoader makes Docker pull the images of followed tags, until ctx ends.
-func (n *Node) runLoader(ctx context.Context) {
+// runLoader makes Docker pull the images of the tags that the user follows in a network, until ctx ends.
+func (n *Node) runLoader(ctx context.Context, of *network.Network) {
 	cfg := loader.Config{Find: n.cfg.FindDocker}
 	if cfg.Find == nil {
 		cfg.Find = engine.FindAny
 	}
-	if front := cmp.Or(n.primary, n).registryListener; front != nil {
-		cfg.Registry = loader.RegistryName(front.Addr().String(), n.cfg.RegistryHosts)
+	if n.registryListener != nil {
+		cfg.Registry = loader.RegistryName(addrOf(n.registryListener), n.cfg.RegistryHosts)
 	}
-	loader.Run(ctx, n.loads(), cfg, n.log.With("component", "loader"))
+	loader.Run(ctx, loadsAPI{of.Loads, &n.registryGuard}, cfg, of.Log().With("component", "loader"))
 }

@@ -21,18 +21,18 @@ func TestWhichLogBudgetApplies(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer n.Close()
-		if got := n.services.Quotas.Limits().Budget; got != want {
+		if got := n.primary.Quotas.Limits().Budget; got != want {
 			t.Errorf("%s: the budget is %d, want %d", name, got, want)
 		}
 		if then != nil {
-			if err := n.store.Storage().Update(then); err != nil {
+			if err := n.primary.Store.Storage().Update(then); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	check("full index", Config{FullIndex: true}, 0, nil)
 	check("explicit total", Config{Quota: quota.Config{}.WithDefaults()}, 0, nil)
-	check("new directory", Config{}, 256e6, func(tx kv.Txn) error { return tx.Delete(defaultBudgetKey) })
+	check("new directory", Config{}, 256e6, func(tx kv.Txn) error { return tx.Delete("log-budget/default") })
 	check("earlier release, on request", Config{LogBudget: 1000}, 1000, nil)
 	check("earlier release", Config{}, 0, nil)
 }

@@ -7,94 +7,82 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
+	"github.com/dockchains/dockchain/node/network"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/private/membership"
+	"github.com/dockchains/dockchain/node/private/multinet"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
 // networksAPI implements [api.Networks] for the primary and secondary networks.
-type networksAPI struct{ *secondaries }
+type networksAPI struct{ *Node }
 
-// networkStatus returns n's membership state, peer count and addresses in its network.
-func (n *Node) networkStatus() api.Network {
-	s := api.Network{Name: n.cfg.Network, State: members.StateOpen}
-	if n.members != nil {
-		s = n.services.Members.Network()
-	}
-	s.Network, s.First, s.Location = n.cfg.Network, n.primary == nil, n.cfg.Home
-	if n.host != nil {
-		s.Peers, s.Listens = n.host.Stats().Members, n.host.Addrs()
-	}
-	return s
-}
+// maxSecondaries is the maximum number of secondary networks.
+const maxSecondaries = 32
 
 // Networks implements api.Networks.
 func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
-	list := []api.Network{all.primary.networkStatus()}
-	names, err := datadir.SecondaryNames(all.primary.cfg.Home) // reread: a network may have been restored since startup
+	list := []api.Network{all.primary.State()}
+	names, err := datadir.SecondaryNames(all.cfg.Home) // reread: a network may have been restored since startup
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
-		if n, err := all.node(name); err != nil {
-			list = append(list, all.brokenNetwork(name, err))
-		} else {
-			list = append(list, n.networkStatus())
-		}
+		n, err := all.network(name)
+		list = append(list, all.networks.describe(name, n, err).State())
 	}
 	return list, nil
 }
 
-// private returns the node of the named network, or an error if the network is not private.
-func (all networksAPI) private(name string) (*Node, error) {
-	n, err := all.node(api.NormalizeNetworkName(name))
-	if err == nil && n.members == nil {
-		err = fmt.Errorf("%w: %s is an open network, which has no members", api.ErrBadRequest, n.cfg.Network)
+// private returns the named network, or an error if the network is not private.
+func (all networksAPI) private(name string) (*network.Network, error) {
+	n, err := all.network(api.NormalizeNetworkName(name))
+	if err == nil && n.MemberList == nil {
+		err = fmt.Errorf("%w: %s is an open network, which has no members", api.ErrBadRequest, n.Name())
 	}
 	return n, err
 }
 
 // Members implements api.Networks.
-func (all networksAPI) Members(_ context.Context, network string) ([]api.NetworkMember, error) {
-	n, err := all.private(network)
+func (all networksAPI) Members(_ context.Context, name string) ([]api.NetworkMember, error) {
+	n, err := all.private(name)
 	if err != nil {
 		return nil, err
 	}
-	return n.services.Members.Members(), nil
+	return n.Members.Members(), nil
 }
 
 // Invite implements api.Networks.
-func (all networksAPI) Invite(ctx context.Context, network string, req api.InviteRequest) (api.Invited, error) {
-	n, err := all.private(network)
+func (all networksAPI) Invite(ctx context.Context, name string, req api.InviteRequest) (api.Invited, error) {
+	n, err := all.private(name)
 	if err != nil {
 		return api.Invited{}, err
 	}
-	return n.services.Members.Invite(ctx, req)
+	return n.Members.Invite(ctx, req)
 }
 
 // MissingImages implements httpapi.MemberImages.
-func (all networksAPI) MissingImages(ctx context.Context, network, member string) ([]api.MissingImage, error) {
-	n, err := all.private(network)
+func (all networksAPI) MissingImages(ctx context.Context, name, member string) ([]api.MissingImage, error) {
+	n, err := all.private(name)
 	if err != nil {
 		return nil, err
 	}
-	return n.services.Members.MissingImages(ctx, member)
+	return n.Members.MissingImages(ctx, member)
 }
 
 // RemoveMember implements api.Networks.
 func (all networksAPI) RemoveMember(
-	ctx context.Context, network string, req api.RemoveMemberRequest,
+	ctx context.Context, name string, req api.RemoveMemberRequest,
 ) (api.Said, error) {
-	n, err := all.private(network)
+	n, err := all.private(name)
 	if err != nil {
 		return api.Said{}, err
 	}
-	return n.services.Members.Remove(ctx, req)
+	return n.Members.Remove(ctx, req)
 }
 
 // AddNetwork implements api.Networks.
@@ -103,60 +91,60 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 	if err != nil {
 		return api.Joined{}, err
 	}
-	all.changeMu.Lock()
-	defer all.changeMu.Unlock()
+	all.networks.changeMu.Lock()
+	defer all.networks.changeMu.Unlock()
 	known, met, err := all.checkJoin(ctx, i, localName)
 	if err != nil {
 		return api.Joined{}, err
 	}
 	out := api.Joined{Met: met, Existed: known != nil}
 	if known != nil {
-		err = known.rejoin(ctx, i)
+		err = known.Rejoin(ctx, i)
 	} else {
 		known, err = all.add(ctx, i, localName)
 	}
 	if err != nil {
 		return api.Joined{}, err
 	}
-	if out.Met && all.isServing() {
-		known.members.AwaitListed(ctx)
+	if out.Met && all.networks.isRunning() {
+		known.MemberList.AwaitListed(ctx)
 	}
-	out.Network = known.networkStatus()
+	out.Network = known.State()
 	return out, nil
 }
 
-// checkJoin returns an error if the node cannot use the invitation i. known is the node of i's network, if it has one
+// checkJoin returns an error if the node cannot use the invitation i. known is i's network, if the node has it
 // already, and met reports whether a member has answered. The caller holds changeMu.
 func (all networksAPI) checkJoin(
 	ctx context.Context, i members.Invitation, localName string,
-) (known *Node, met bool, err error) {
+) (known *network.Network, met bool, err error) {
 	if known = all.findByInvitation(i); known == nil {
 		err = all.checkName(ctx, localName)
 	}
 	if err == nil && i.Founder != membership.PlaceholderFounder() {
-		met, err = members.ProbeInvitation(ctx, all.primary.cfg.newProbeHost, i, nil, all.primary.safeNow())
+		met, err = members.ProbeInvitation(ctx, probeHosts(all.cfg.Sockets), i, nil, all.primary.SafeNow())
 	}
 	if err != nil || known == nil {
 		return nil, met, err
 	}
-	was := known.members.Invitation()
-	if known.me.ID == was.Founder && !was.IsSameKey(i) && known.networkStatus().State != members.StateLeft {
+	was := known.MemberList.Invitation()
+	if known.Me.ID == was.Founder && !was.IsSameKey(i) && known.State().State != members.StateLeft {
 		return nil, met, fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s",
-			api.ErrBadRequest, known.prefix(), i.Member)
+			api.ErrBadRequest, known.PrivateName(), i.Member)
 	}
 	return known, met, nil
 }
 
-// findByInvitation returns the node of the invitation's network, or nil. The caller holds changeMu.
-func (all networksAPI) findByInvitation(i members.Invitation) *Node {
-	nodes := []*Node{all.primary}
-	for _, name := range all.names() {
-		if n, err := all.nodeLocked(name); err == nil {
-			nodes = append(nodes, n)
+// findByInvitation returns the invitation's network, or nil. The caller holds changeMu.
+func (all networksAPI) findByInvitation(i members.Invitation) *network.Network {
+	candidates := []*network.Network{all.primary}
+	for _, name := range all.networks.names() {
+		if s, err := all.networks.getLocked(name); err == nil {
+			candidates = append(candidates, s.network)
 		}
 	}
-	for _, n := range nodes {
-		if n.members != nil && n.members.Invitation().IsSameNetwork(i) {
+	for _, n := range candidates {
+		if n.MemberList != nil && n.MemberList.Invitation().IsSameNetwork(i) {
 			return n
 		}
 	}
@@ -167,25 +155,25 @@ func (all networksAPI) findByInvitation(i members.Invitation) *Node {
 // limit of networks.
 func (all networksAPI) checkName(ctx context.Context, name string) error {
 	first := all.primary
-	owner, err := first.services.Catalog.OwnerOf(name)
+	owner, err := first.Catalog.OwnerOf(name)
 	switch {
 	case err != nil:
 		return err
-	case name == first.networkStatus().Name || all.find(name) != nil:
+	case name == first.State().Name || all.networks.has(name):
 		return fmt.Errorf("%w: this node takes part in another network called %s", api.ErrNetworkTaken, name)
 	case owner != authorlog.OwnerNone:
 		return fmt.Errorf("%w: %s is the name of an author", api.ErrNetworkTaken, name)
-	case len(all.names()) >= maxSecondaries:
+	case len(all.networks.names()) >= maxSecondaries:
 		return fmt.Errorf("%w: a node takes part in at most %d networks", api.ErrBadRequest, maxSecondaries+1)
 	}
-	return first.registry.MayNameNetwork(ctx, name)
+	return first.Registry.MayNameNetwork(ctx, name)
 }
 
-func (all networksAPI) add(ctx context.Context, i members.Invitation, localName string) (_ *Node, err error) {
-	if err := all.primary.store.UnmarkPureCache(); err != nil {
+func (all networksAPI) add(ctx context.Context, i members.Invitation, localName string) (_ *network.Network, err error) {
+	if err := all.primary.Store.UnmarkPureCache(); err != nil {
 		return nil, err
 	}
-	home := datadir.SecondaryHome(all.primary.cfg.Home, localName)
+	home := datadir.SecondaryHome(all.cfg.Home, localName)
 	if !filesys.IsEmpty(home) { // leftovers of an interrupted add or removal
 		if err := filesys.RemoveTree(home); err != nil {
 			return nil, err
@@ -193,20 +181,21 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, localName 
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, all.closeNetwork(localName), datadir.Remove(home))
-			all.forget(localName)
+			err = errors.Join(err, all.networks.closeNetwork(localName), datadir.Remove(home))
+			all.networks.forget(localName)
 		}
 	}()
 	if err := membership.Write(home, i, localName); err != nil {
 		return nil, err
 	}
 	if i.Founder == membership.PlaceholderFounder() {
-		cfg := Config{Home: home, Version: all.primary.cfg.Version, Now: all.primary.cfg.Now}
-		if _, err := initPrivateDir(ctx, cfg, all.primary.log); err != nil {
+		cfg := Config{Home: home, Version: all.cfg.Version, Now: all.cfg.Now}
+		if _, err := initPrivateDir(ctx, cfg, all.log); err != nil {
 			return nil, err
 		}
 	}
-	return all.open(localName)
+	s, err := all.networks.open(localName)
+	return s.network, err
 }
 
 // initPrivateDir opens and closes the data directory of a private network, to create its author and, for the founder,
@@ -217,58 +206,36 @@ func initPrivateDir(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Ne
 		return api.Network{}, err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	err = n.services.Members.EnsureFounder(ctx)
-	return n.networkStatus(), err
-}
-
-// rejoinTimeout is how long rejoin tries to connect to the members named in an invitation.
-const rejoinTimeout = 5 * time.Second
-
-// rejoin switches n to another invitation to the same network, or rejoins the network after leaving it.
-func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
-	if err := membership.Write(n.cfg.Home, i, n.prefix()); err != nil {
-		return err
-	}
-	if err := n.members.Renew(i); err != nil || n.host == nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, rejoinTimeout)
-	defer cancel()
-	for _, addr := range i.At {
-		if n.host.Connect(ctx, addr) == nil { // after a failure, the host retries in the background
-			break
-		}
-	}
-	return nil
+	err = n.primary.Members.EnsureFounder(ctx)
+	return n.primary.State(), err
 }
 
 // Leave implements api.Networks.
 func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Left, error) {
 	name := api.NormalizeNetworkName(req.Name)
 	n, err := all.private(name)
-	isBroken := err != nil && all.find(name) != nil
+	isBroken := err != nil && all.networks.has(name)
 	if err != nil && (!isBroken || !req.Remove || !req.Force) {
 		return api.Left{}, err
 	}
-	all.changeMu.Lock()
-	defer all.changeMu.Unlock()
-	if !isBroken && !req.Force && n.networkStatus().May == "invite" {
+	all.networks.changeMu.Lock()
+	defer all.networks.changeMu.Unlock()
+	if !isBroken && !req.Force && n.State().May == "invite" {
 		return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; "+
 			"back it up, and add --force", api.ErrBadRequest, name)
 	}
-	home := datadir.SecondaryHome(all.primary.cfg.Home, name)
+	home := datadir.SecondaryHome(all.cfg.Home, name)
 	if !isBroken {
-		home = n.cfg.Home
+		home = n.Home()
 	}
-	if err := membership.RememberLeaving(all.primary.cfg.Home, name, home, all.primary.startInvitation); err != nil {
+	if err := membership.RememberLeaving(all.cfg.Home, name, home, all.invitation); err != nil {
 		return api.Left{}, err
 	}
 	if !isBroken {
-		if err := membership.MarkLeft(n.cfg.Home); err != nil {
+		if err := n.Leave(); err != nil {
 			return api.Left{}, err
 		}
-		n.members.Leave()
-		if err := errors.Join(all.primary.forgetSignsOf(n.cfg.Network), all.primary.forgetSignsOf(name)); err != nil {
+		if err := errors.Join(all.primary.ForgetSignsOf(n.Name()), all.primary.ForgetSignsOf(name)); err != nil {
 			return api.Left{}, err
 		}
 	}
@@ -277,38 +244,21 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	case !req.Remove:
 		return out, nil
 	case n == all.primary:
-		return out, n.removeImages(ctx)
+		return out, n.RemoveImages(ctx)
 	default:
-		if err := errors.Join(all.closeNetwork(name), os.Remove(filepath.Join(home, datadir.InvitationFile))); err != nil {
+		if err := errors.Join(all.networks.closeNetwork(name), os.Remove(filepath.Join(home, datadir.InvitationFile))); err != nil {
 			return out, err
 		}
-		all.forget(name)
+		all.networks.forget(name)
 		return out, datadir.Remove(home)
 	}
 }
 
-// removeImages removes all images of the primary network, whose data directory cannot be deleted while it is open.
-func (n *Node) removeImages(ctx context.Context) error {
-	var digests []string
-	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
-	for _, d := range digests {
-		_, failed := n.services.Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true})
-		if !api.IsNotFound(failed) {
-			err = errors.Join(err, failed)
-		}
+// Locate implements [api.Locator].
+func (all networksAPI) Locate(ctx context.Context, req api.LocateRequest) (api.Location, error) {
+	networks, err := all.allNetworks(all.networks.get)
+	if err != nil {
+		return api.Location{}, err
 	}
-	return err
-}
-
-func (n *Node) eachImage(ctx context.Context, do func(api.ImageHere)) error {
-	const page = 1000
-	for offset := 0; ; offset += page {
-		here, err := n.services.Collector.Images(ctx, api.ImagesRequest{Limit: page, Offset: offset})
-		for _, img := range here.Images {
-			do(img)
-		}
-		if err != nil || len(here.Images) < page {
-			return err
-		}
-	}
+	return multinet.Locate(ctx, networks, req)
 }

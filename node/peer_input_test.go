@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
-	"github.com/dockchains/dockchain/node/services"
+	"github.com/dockchains/dockchain/node/network"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -28,14 +28,14 @@ func steadyAuthor(t testing.TB) *authortest.Author {
 }
 
 // newListener returns the services of a node that hears and answers peers, and asks nobody.
-func newListener(t testing.TB) *services.Services {
+func newListener(t testing.TB) *network.Network {
 	t.Helper()
 	n, err := node.OpenOffline(node.Config{Home: t.TempDir(), Network: "public", WorkBits: -1}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = n.Close() })
-	return n.Services()
+	return n.Primary()
 }
 
 // Arbitrary gossip never freezes an honest author's log, and an entry that is in no log is not relayed.
@@ -51,7 +51,7 @@ func FuzzGossip(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	if _, err := x.Deps.Ledger.Extend(f.Context(), honest.ID, 0, leaves, head.Checkpoint); err != nil {
+	if _, err := x.Ledger.Extend(f.Context(), honest.ID, 0, leaves, head.Checkpoint); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(older.Encode())
@@ -100,11 +100,11 @@ func FuzzRecord(f *testing.F) {
 func FuzzQuestions(f *testing.F) {
 	x := newListener(f)
 	f.Add([]byte(`{"infohash":"` + authortest.FakeInfohash + `"}`))
-	f.Add([]byte(`{"author":"` + string(x.Deps.Me.ID) + `","repo":"app","tag":"1"}`))
+	f.Add([]byte(`{"author":"` + string(x.Me.ID) + `","repo":"app","tag":"1"}`))
 	f.Add([]byte(`{"author":"","repo":"","tag":""}`))
 	f.Add([]byte(`{"id":"1","image":"quay.io/org/app:1","ref":"quay.io/org/app:1","age":1000}`))
-	f.Add([]byte(`{"after":"` + string(x.Deps.Me.ID) + `"}`))
-	f.Add([]byte("old 0\n\npublic/l/" + string(x.Deps.Me.ID) + "\n1\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n\n— a AAAAAAEC\n"))
+	f.Add([]byte(`{"after":"` + string(x.Me.ID) + `"}`))
+	f.Add([]byte("old 0\n\npublic/l/" + string(x.Me.ID) + "\n1\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n\n— a AAAAAAEC\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if got, err := x.Reader.HandleReleases(t.Context(), "peer", b); err == nil {
 			t.Errorf("releases given: %q", got)

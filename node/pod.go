@@ -13,15 +13,6 @@ func (n *Node) withPod(registry http.Handler) http.Handler {
 	if dir == "" {
 		return registry
 	}
-	joined := func() bool { return n.services.Site.Status().Members > 0 }
+	joined := func() bool { return n.primary.Site.Status().Members > 0 }
 	return podcheck.Handler(dir, joined, machine.Dir(dir).RefuseUnknown(registry))
-}
-
-// podReport returns the report of the pod's sidecar, or nil outside of a pod.
-func (n *Node) podReport() *podcheck.Report {
-	report := podcheck.ReadReport(n.cfg.Upstream.MachineDir)
-	if report != nil {
-		report.Machine = n.siteConfig().Machine
-	}
-	return report
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/node/network"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/loss"
 	"github.com/dockchains/dockchain/node/upkeep/backup"
@@ -43,7 +44,7 @@ func Repair(cfg Config, acceptDoubts bool, log *slog.Logger) (all []RepairReport
 	}
 	networks := []Config{cfg}
 	for _, name := range names {
-		networks = append(networks, cfg.forSecondary(name))
+		networks = append(networks, cfg.ForSecondary(name))
 	}
 	for _, network := range networks {
 		r, err := repairNetwork(network, acceptDoubts, log)
@@ -63,44 +64,45 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 		return r, err
 	}
 	wasEmpty := healing.In(cfg.Home, log).CheckMounted() != nil
-	if err := store.Repair(cfg.dbDir(), log); err != nil {
+	if err := store.Repair(cfg.DBDir(), log); err != nil {
 		return r, err
 	}
-	lost, err := loss.Read(cfg.dbDir())
+	lost, err := loss.Read(cfg.DBDir())
 	if err != nil {
 		return r, err
 	}
-	err = whileOffline(cfg, log, func(n *Node) (err error) {
-		if r, err = n.repairReport(); err != nil {
+	err = whileOffline(cfg, log, func(n *network.Network) (err error) {
+		if r, err = repairReport(n); err != nil {
 			return err
 		}
-		if n.mayLackBlobs {
+		lacked, err := n.AcceptEmptyBlobs()
+		if lacked {
 			r.EmptyBlobs = filepath.Join(cfg.Home, "blobs")
-			err = datadir.SetExpectsBlobs(cfg.Home, false)
 		}
 		if err != nil || !acceptDoubts {
 			return err
 		}
-		return n.healing().AcceptDoubts()
+		return healing.In(cfg.Home, log).AcceptDoubts()
 	})
 	r.Repaired = wasEmpty || lost.Stage == loss.Found
 	return r, err
 }
 
-func (n *Node) repairReport() (RepairReport, error) {
-	lost, err := loss.Read(n.cfg.dbDir())
+func repairReport(n *network.Network) (RepairReport, error) {
+	db := Config{Home: n.Home()}.DBDir()
+	lost, err := loss.Read(db)
 	if err != nil {
 		return RepairReport{}, err
 	}
-	lines, err := healing.Describe(lost, n.store)
+	lines, err := healing.Describe(lost, n.Store)
 	r := RepairReport{
-		Home:     n.cfg.Home,
+		Home:     n.Home(),
 		Records:  lost.Records,
 		Lost:     append([]healing.Line{}, lines...),
 		Fillable: lost.NeedsBackup(),
 		Doubts:   append([]string{}, lost.Doubts...),
 	}
-	if dir := filepath.Join(n.cfg.dbDir(), "records", lost.SetAside); lost.SetAside != "" && !filesys.IsEmpty(dir) {
+	if dir := filepath.Join(db, "records", lost.SetAside); lost.SetAside != "" && !filesys.IsEmpty(dir) {
 		r.SetAside = dir
 	}
 	return r, err
@@ -108,7 +110,7 @@ func (n *Node) repairReport() (RepairReport, error) {
 
 // WasRepaired reports whether the database in home has been through a repair, so that a backup goes to [Refill].
 func WasRepaired(home string) bool {
-	lost, err := loss.Read(Config{Home: home}.dbDir())
+	lost, err := loss.Read(Config{Home: home}.DBDir())
 	return err == nil && (lost.SetAside != "" || !lost.Fillable().IsEmpty())
 }
 
@@ -119,30 +121,29 @@ func WasRepaired(home string) bool {
 func Refill(cfg Config, archive io.Reader, log *slog.Logger) (r RepairReport, _ backup.Summary, _ error) {
 	var refill healing.Refill
 	var refillErr error
-	err := whileOffline(cfg, log, func(n *Node) error {
-		refill, refillErr = n.healing().Refill(context.Background(), n.refillDeps(), archive)
+	err := whileOffline(cfg, log, func(n *network.Network) error {
+		refill, refillErr = healing.In(cfg.Home, log).Refill(context.Background(), n.RefillDeps(), archive)
 		return nil
 	})
 	if err != nil {
 		return r, refill.Backup, err
 	}
-	err = whileOffline(cfg, log, func(n *Node) (err error) {
-		if r, err = n.repairReport(); err == nil {
-			r.Returned, err = refill.Returned(n.store)
+	err = whileOffline(cfg, log, func(n *network.Network) (err error) {
+		if r, err = repairReport(n); err == nil {
+			r.Returned, err = refill.Returned(n.Store)
 		}
 		if err == nil {
-			r.HasMore, err = refill.HasMore(context.Background(), n.refillDeps())
+			r.HasMore, err = refill.HasMore(context.Background(), n.RefillDeps())
 		}
 		return err
 	})
 	return r, refill.Backup, errors.Join(refillErr, err)
 }
 
-func whileOffline(cfg Config, log *slog.Logger, do func(*Node) error) error {
-	cfg.isRecovering = true
-	n, err := OpenOffline(cfg, log)
+func whileOffline(cfg Config, log *slog.Logger, do func(*network.Network) error) error {
+	n, err := open(cfg, network.Options{Offline: true, Recovering: true}, log)
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(n), n.Close())
+	return errors.Join(do(n.primary), n.Close())
 }

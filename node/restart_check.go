@@ -5,78 +5,51 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
+	"slices"
 	"syscall"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/private/membership"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/serve/ports"
-	"github.com/dockchains/dockchain/node/trust/trustpolicy"
-	"github.com/dockchains/dockchain/node/upkeep/datadir"
-	"github.com/dockchains/dockchain/p2p"
 )
 
 // CheckRestart returns the reasons why [New] would fail with next once n is closed. It calls the same functions as New,
 // except those that open the stores, which n has locked. Like New, it creates missing keys and tokens.
-func (n *Node) CheckRestart(ctx context.Context, next Config) (err error) {
+func (n *Node) CheckRestart(ctx context.Context, next Config) error {
 	if next.Home != n.cfg.Home {
 		return fmt.Errorf("home: a restart cannot move the node from %s to %s", n.cfg.Home, next.Home)
 	}
-	trial := &Node{cfg: next.withServed(), log: slog.New(slog.DiscardHandler), online: true, store: n.store}
-	if err := errors.Join(next.Validate(), trial.openPrivate()); err != nil {
+	if err := next.Validate(); err != nil {
 		return err
 	}
-	if trial.private == nil {
-		if err := trial.markPrivate(); err != nil { // fails if the invitation is gone
-			return err
-		}
-	}
-	if trial.cfg.Network, err = datadir.Network(next.Home, trial.cfg.Network); err != nil {
-		return err
-	}
-	n.protectSecrets()
-	next.CIKey = cmp.Or(next.CIKey, n.cfg.CIKey) // the new process inherits it
+	next = next.WithServed()
+	peerListeners, networkErr := n.primary.CheckReopen(next)
 	return errors.Join(
-		ports.Check(n.cfg.Sockets, trial.boundListeners(), n.heldListeners()),
+		ports.Check(n.cfg.Sockets, slices.Concat(clientListeners(next), peerListeners), n.heldListeners()),
 		n.checkGroupSocket(next.GroupSocket),
 		next.CheckFiles(),
-		datadir.CheckComplete(next.Home),
-		datadir.CheckLinks(next.Home),
-		next.checkGatewayAudience(),
-		n.checkGatewayNames(next.gateway()),
-		trial.checkKeys(),
-		trial.checkNetwork(),
-		trial.checkTrustFile(),
+		networkErr,
+		checkKeys(next),
 		n.checkInvitation(ctx, next.Invitation),
 	)
 }
 
-// boundListeners returns the addresses without which the node does not start.
-func (n *Node) boundListeners() []ports.Listener {
-	c := n.cfg
+// clientListeners returns the addresses for clients without which a node with the settings c does not start.
+func clientListeners(c Config) []ports.Listener {
 	shared := func(addr string) string {
-		if where, _ := c.servedAddr(addr); where != "" {
-			return where
-		}
-		return c.forContainer(addr)
+		where, _ := c.ServedAddr(addr)
+		return cmp.Or(where, c.ForContainer(addr))
 	}
-	all := listenersAt(api.Addresses{
-		Registry:   shared(c.Registry),
-		Mirror:     shared(c.Mirror),
-		API:        c.forContainer(c.API),
-		Metrics:    c.Metrics,
-		Events:     c.Events,
-		BitTorrent: c.BitTorrent,
-		Peer:       c.Peer,
+	return ports.ListenersAt(api.Addresses{
+		Registry: shared(c.Registry),
+		Mirror:   shared(c.Mirror),
+		API:      c.ForContainer(c.API),
+		Metrics:  c.Metrics,
+		Events:   c.Events,
 	})
-	if s := n.swarmConfig(); s.DHT || s.AskDHT {
-		all = append(all, ports.Listener{Setting: "mainline-listen", Addr: s.DHTListen})
-	}
-	return all
 }
 
 // heldListeners returns the addresses that Close releases, including those chosen for port 0.
@@ -84,22 +57,16 @@ func (n *Node) heldListeners() []ports.Listener {
 	if !n.online {
 		return nil
 	}
-	return append(n.boundListeners(), listenersAt(n.Addresses())...)
+	return slices.Concat(clientListeners(n.cfg), n.primary.Listeners(), ports.ListenersAt(n.Addresses()))
 }
 
-func listenersAt(a api.Addresses) []ports.Listener {
-	all := []ports.Listener{
-		{Setting: "registry", Addr: a.Registry},
-		{Setting: "mirror", Addr: a.Mirror},
-		{Setting: "api", Addr: a.API},
-		{Setting: "metrics", Addr: a.Metrics},
-		{Setting: "events", Addr: a.Events},
-		{Setting: "bittorrent", Addr: a.BitTorrent},
+func checkKeys(c Config) error {
+	_, certErr := loopbackCertificate(c)
+	_, err := listeners.LoadOrCreateToken(c.TokenFile())
+	if err != nil {
+		err = fmt.Errorf("reading the API token: %w", err)
 	}
-	for _, addr := range a.Peer {
-		all = append(all, ports.Listener{Setting: "peer", Addr: addr})
-	}
-	return all
+	return errors.Join(certErr, err)
 }
 
 // checkGroupSocket binds and removes the socket at path, unless n is serving it.
@@ -119,31 +86,6 @@ func (n *Node) checkGroupSocket(path string) error {
 	return fmt.Errorf("group-socket: %w", err)
 }
 
-func (n *Node) checkKeys() error {
-	_, certErr := n.cfg.loopbackCertificate()
-	return errors.Join(
-		certErr,
-		n.cfg.authorDir().Check(),
-		checkFile("opening this node's witness", n.cfg.witnessKey(), authorkeys.LoadOrCreateKey),
-		checkFile("reading the API token", n.cfg.tokenPath(), listeners.LoadOrCreateToken),
-	)
-}
-
-func (n *Node) checkNetwork() (err error) {
-	if n.peerKey, err = p2p.LoadOrCreateKey(n.cfg.peerKey()); err != nil {
-		return fmt.Errorf("opening the peer identity: %w", err)
-	}
-	return errors.Join(n.hostConfig().Validate(), n.swarmConfig().Validate())
-}
-
-func (n *Node) checkTrustFile() error {
-	deps := trustpolicy.PolicyFileDeps{Store: n.store, IsRegistry: n.isRegistry}
-	if err := trustpolicy.NewPolicyFile(n.cfg.trustFile(), deps, n.log).Err(); err != nil {
-		return fmt.Errorf("reading the people you trust: %w", err)
-	}
-	return nil
-}
-
 // checkInvitation returns an error if joinInvited would reject the invitation that the setting names.
 func (n *Node) checkInvitation(ctx context.Context, setting string) error {
 	if setting == "" {
@@ -160,9 +102,9 @@ func (n *Node) checkInvitation(ctx context.Context, setting string) error {
 	if err != nil {
 		return err
 	}
-	all := networksAPI{n.secondaries}
-	all.changeMu.Lock()
-	defer all.changeMu.Unlock()
+	all := networksAPI{n}
+	all.networks.changeMu.Lock()
+	defer all.networks.changeMu.Unlock()
 	_, _, err = all.checkJoin(ctx, i, localName)
 	return err
 }

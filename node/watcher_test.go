@@ -38,11 +38,11 @@ func TestWatchDocker(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		done := make(chan struct{})
 		go func() { defer close(done); _ = n.Run(ctx) }()
-		if grown := n.Journal().Grown(); on && n.Journal().Size() == 0 {
+		if grown := n.Primary().Journal.Grown(); on && n.Primary().Journal.Size() == 0 {
 			<-grown
 		}
 		var got []string
-		err = n.Journal().Read(ctx, 0, func(_ uint64, e runs.Event) error {
+		err = n.Primary().Journal.Read(ctx, 0, func(_ uint64, e runs.Event) error {
 			got = append(got, e.Action+" "+e.Name)
 			return nil
 		})

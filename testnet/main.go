@@ -84,7 +84,7 @@ func startNodes(ctx context.Context, g *errgroup.Group, dir string, count int, l
 		nodes = append(nodes, n)
 		g.Go(func() error { return n.Run(ctx) })
 		for _, other := range nodes[max(0, i-testnet.Neighbours):i] {
-			if err := n.Services().Peers.Connect(ctx, other.Addresses().Peer[0]); err != nil {
+			if err := n.Primary().Peers.Connect(ctx, other.Addresses().Peer[0]); err != nil {
 				return nodes, err
 			}
 		}
@@ -101,7 +101,7 @@ func publishSample(ctx context.Context, out io.Writer, dir string, nodes []*node
 	if err != nil {
 		return fmt.Errorf("making a sample image: %w", err)
 	}
-	pub, err := nodes[0].Services().Actions.Images.Publish(ctx, api.PublishRequest{
+	pub, err := nodes[0].Primary().Actions.Images.Publish(ctx, api.PublishRequest{
 		Source: "oci:" + sample.Dir, As: "me/weather:1.0",
 		Description: "A sample of random bytes, to be found and fetched",
 	}, nil)

@@ -71,7 +71,12 @@ func parseClassRate(s string) (class string, r swarmdefs.Rates, err error) {
 	return class, r, err
 }
 
-func classNames() []string { return append(node.ClassNames(), bandwidth.Guests) }
+func classNames() (names []string) {
+	for _, c := range swarmdefs.Classes() {
+		names = append(names, c.String())
+	}
+	return append(names, bandwidth.Guests)
+}
 
 // classRates is a repeatable CLASS=UP[:DOWN] flag. It sets the upload and download limits for one class of peers, such
 // as those on the LAN.
@@ -159,7 +164,7 @@ func (c limitsConfig) apply(n *node.Config) error {
 }
 
 func (c windowConfig) window() (bandwidth.Window, error) {
-	w, err := node.ParseWindow(c.From, c.To, c.Days)
+	w, err := bandwidth.ParseWindow(c.From, c.To, c.Days)
 	if err != nil {
 		return w, err
 	}

@@ -18,9 +18,9 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
+	"github.com/dockchains/dockchain/node/config"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
@@ -92,7 +92,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 			}
 		}
 	}
-	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, store.ErrLocked, store.ErrVersion, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, trustpolicy.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, node.ErrExposed, datadir.ErrHasData, datadir.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, authorkeys.ErrProposed, ledger.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
+	for _, err := range []error{errServiceNeedsRoot, errRootConfig, errUnknownKey, errNotSaved, errInvalidConfig, errCannotRestart, errNotPublished, errStopService, errRootNode, errServiceRunning, errUserNodeStopped, errMountNotWritable, errDataDirOwner, errForeignDataDir, store.ErrLocked, store.ErrVersion, errPartial, errDifferent, errOnlyLogs, errChecksFailed, errBadProof, trustpolicy.ErrOtherImage, errNoAttachedProof, api.ErrNoProof, errNoQuorum, errChangedJournal, errUnwitnessedJournal, errNoJournal, api.ErrBadJournalProof, errPredicateTooLarge, errReadmeTooLarge, typed.ErrEncrypted, typed.ErrNotText, setup.ErrNotAllowed, setup.ErrUnreadable, setup.ErrWouldFail, setup.ErrElsewhere, setup.ErrNotHeld, setup.ErrBuildersAskOthers, errNoNode, setup.ErrNothing, setup.ErrOthersData, setup.ErrBadAddress, config.ErrExposed, datadir.ErrHasData, datadir.ErrHalfRestored, backup.ErrPassphrase, backup.ErrDamaged, backup.ErrNoBackup, backup.ErrNewer, errExists, errNoPassphrase, errWeakPassphrase, authorkeys.ErrProposed, ledger.ErrBadKey, fs.ErrPermission, fs.ErrNotExist, syscall.EADDRINUSE, &api.RejectedError{}} {
 		if hint(err) == "" {
 			t.Errorf("%v has no hint", err)
 		}

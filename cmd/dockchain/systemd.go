@@ -8,8 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/config"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
@@ -55,8 +55,8 @@ func (e permanentError) Unwrap() error { return e.error }
 // disk.
 func isPermanent(err error) bool {
 	return slices.ContainsFunc([]error{
-		store.ErrVersion, datadir.ErrOtherNetwork, node.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, policy.ErrMalformed, api.ErrSiteSecret,
-		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, api.ErrBadTrustFile, fs.ErrPermission, fs.ErrNotExist,
+		store.ErrVersion, datadir.ErrOtherNetwork, config.ErrExposed, httpapi.ErrBadCertificate, httpapi.ErrBadUsers, policy.ErrMalformed, api.ErrSiteSecret,
+		config.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, api.ErrBadTrustFile, fs.ErrPermission, fs.ErrNotExist,
 		sentinel.ErrGateway,
 	}, func(lasting error) bool { return errors.Is(err, lasting) })
 }

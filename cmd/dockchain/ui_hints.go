@@ -10,12 +10,13 @@ import (
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorkeys"
 	"github.com/dockchains/dockchain/node/author/gpg"
+	"github.com/dockchains/dockchain/node/config"
 	"github.com/dockchains/dockchain/node/early/mounts"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
+	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/damage"
 	"github.com/dockchains/dockchain/node/trust/archive"
@@ -29,7 +30,7 @@ func hint(err error) string {
 	if found := damage.In(err); found != nil && found.Fix != "" {
 		return found.Fix
 	}
-	if errors.Is(err, node.ErrExposed) && inContainer() {
+	if errors.Is(err, config.ErrExposed) && inContainer() {
 		return "if its port is published only on this machine, as by docker run -p 127.0.0.1:5000:5000, " +
 			"add --only-this-machine; for other machines, create a certificate and a file of users (htpasswd -Bc " +
 			"users NAME)"
@@ -39,7 +40,7 @@ func hint(err error) string {
 			"push an image to this node with docker push localhost:5000/me/NAME:TAG, " +
 			"then dockchain publish me/NAME:TAG; to load one, use docker pull"
 	}
-	if errors.Is(err, node.ErrExposed) {
+	if errors.Is(err, config.ErrExposed) {
 		return "listen on 127.0.0.1, or make a certificate and a file of users (htpasswd -Bc users NAME); dockchain run --help-all has an example"
 	}
 	if _, text, _ := api.Advice(err); errors.Is(err, api.ErrSiteSecret) {
@@ -218,4 +219,4 @@ func hints() []errorHint {
 }
 
 // inContainer reports whether the program runs in a container. Only tests change it.
-var inContainer = node.InContainer
+var inContainer = listeners.InContainer

@@ -82,7 +82,7 @@ func (l *accessLab) askClient(out string, c world.Client) {
 
 func (l *accessLab) checkCell(h heldImage, out string, c world.Client) {
 	if out == "guest" { // guests name the node's releases without their author
-		author := string(l.holder.Node.Services().Deps.Me.ID)
+		author := string(l.holder.Node.Primary().Me.ID)
 		h.Image = &world.Image{Layout: h.Layout, Name: strings.TrimPrefix(h.Name, author+"/")}
 	}
 	switch cell := h.cell(out); {
@@ -170,7 +170,7 @@ func (l *accessLab) askPeer(out string, m *world.Member, user string) {
 
 func storedParts(m *world.Member, img *world.Image) (found []string) {
 	for d := range img.Blobs {
-		if _, err := m.Node.Services().Deps.Blobs.Stat(d); err == nil {
+		if _, err := m.Node.Primary().Blobs.Stat(d); err == nil {
 			found = append(found, "the file "+d.String())
 		}
 	}
@@ -190,7 +190,7 @@ func (l *accessLab) askStranger() {
 
 func (l *accessLab) connectStranger() {
 	testnet.Await(l.t, "the stranger to connect", func() bool {
-		err := l.stranger.Node.Host().Connect(l.t.Context(), l.holder.Node.Host().Addrs()[0])
+		err := l.stranger.Node.Primary().Host.Connect(l.t.Context(), l.holder.Node.Primary().Host.Addrs()[0])
 		return err == nil || l.setup == privateHolder
 	})
 }

@@ -92,7 +92,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 		path = filepath.Join(dir, "policy")
 		var text, names strings.Builder
 		for i, n := range three {
-			fmt.Fprintf(&text, "witness w%d %s %s%s\n", i, n.WitnessKey(), authorlog.PeerScheme, n.ID())
+			fmt.Fprintf(&text, "witness w%d %s %s%s\n", i, n.Primary().Witness.Key(), authorlog.PeerScheme, n.ID())
 			fmt.Fprintf(&names, " w%d", i)
 		}
 		fmt.Fprintf(&text, "group all 2%s\nquorum all\n", &names)
@@ -101,7 +101,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 		}
 		author := net.Add(three...)
 		author.AwaitPeers(3)
-		j := author.Journal()
+		j := author.Primary().Journal
 		seen := func() bool {
 			by := 0
 			for _, c := range j.Cosigned() {

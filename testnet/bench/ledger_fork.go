@@ -47,7 +47,7 @@ func fork(t testing.TB, net *testnet.Net, repo string) time.Duration {
 	first.Serve(witness)
 	witness.Connect(net.Node(0)).Gossip(known.Encode())
 	have := func(n *testnet.Node) bool {
-		head, err := n.Services().Deps.Ledger.Head(author.ID)
+		head, err := n.Primary().Ledger.Head(author.ID)
 		return err == nil && head.Size == first.Size()
 	}
 	testnet.Await(t, "all nodes to have the log", func() bool { return count(net.Nodes(), have) == forkNodes })
@@ -60,7 +60,7 @@ func fork(t testing.TB, net *testnet.Net, repo string) time.Duration {
 	}
 	second.Serve(liar)
 	frozen := func(n *testnet.Node) bool {
-		_, err := n.Services().Deps.Ledger.Fault(author.ID)
+		_, err := n.Primary().Ledger.Fault(author.ID)
 		return err == nil
 	}
 	start := time.Now()

@@ -95,7 +95,7 @@ func (r *rig) flood(ctx context.Context, name, repo string) error {
 	g.SetLimit(32)
 	for range r.scaled(strangersTexts) {
 		g.Go(func() error {
-			m, err := testnet.MakeUp(ctx, n.Services())
+			m, err := testnet.MakeUp(ctx, n.Primary())
 			if err != nil {
 				return err
 			}

@@ -38,11 +38,11 @@ func TestActivity(t *testing.T) {
 	pulled(t, s.reader, "dalia/kit-arabic", "latest")
 	var peers int64
 	testnet.Await(t, "the day's figures to be those of its pulls", func() bool {
-		days, err := s.reader.Services().Transfers.Savings.Savings(t.Context(), api.FiguresRequest{})
+		days, err := s.reader.Primary().Transfers.Savings.Savings(t.Context(), api.FiguresRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		pulls, err := s.reader.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+		pulls, err := s.reader.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func TestActivity(t *testing.T) {
 	testnet.Await(t, "the page to show what was saved", func() bool { // the last layer may be counted after the client has it
 		b.do("reloading", chromedp.Reload())
 		b.says("B saved")
-		days, err := s.reader.Services().Transfers.Savings.Savings(t.Context(), api.FiguresRequest{})
+		days, err := s.reader.Primary().Transfers.Savings.Savings(t.Context(), api.FiguresRequest{})
 		var saved int64
 		for _, d := range days {
 			saved += d.Saved
@@ -90,7 +90,7 @@ func TestLanes(t *testing.T) {
 		}
 	}
 	slices.SortFunc(events, func(a, b runs.Event) int { return a.At.Compare(b.At) })
-	if err := reader.Journal().Append(t.Context(), events); err != nil {
+	if err := reader.Primary().Journal.Append(t.Context(), events); err != nil {
 		t.Fatal(err)
 	}
 	b.do("reloading", chromedp.Reload())

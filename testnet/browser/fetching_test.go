@@ -19,7 +19,7 @@ func TestWhileFetching(t *testing.T) {
 	s := newScene(t)
 	p := s.stranger.Publish("slow:1", testnet.Image{Seed: 77, Layers: []int64{60 << 20}})
 	s.reader.AwaitSearch("slow", p.Digest)
-	if _, err := s.reader.Services().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: p.Magnet}); err != nil {
+	if _, err := s.reader.Primary().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: p.Magnet}); err != nil {
 		t.Fatal(err)
 	}
 	b := open(t, browser(t, desk), desk, link(t, s.reader))
@@ -43,7 +43,7 @@ func TestWhileFetching(t *testing.T) {
 
 	b.press("Stop")
 	b.holds("nothing to be on its way", `document.querySelector("#tray").hidden`)
-	if status, err := s.reader.Services().Status(t.Context()); err != nil || len(status.Transfers) > 0 {
+	if status, err := s.reader.Primary().Status(t.Context()); err != nil || len(status.Transfers) > 0 {
 		t.Errorf("it goes on: %+v, %v", status.Transfers, err)
 	}
 }
@@ -62,11 +62,11 @@ func TestReadingUndisturbed(t *testing.T) {
 	state := `JSON.stringify([Math.round(document.querySelector("[aria-label=Platform]").getBoundingClientRect().top / 4), document.querySelector("[aria-expanded=true]")?.textContent, document.querySelector("[aria-label=Platform]").value, document.querySelectorAll(".reasons li").length])`
 	before := has[string](b, `(scrollTo(0, 300), `+state+`)`)
 	fetch := func(name string) {
-		if _, err := s.reader.Services().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: name}); err != nil {
+		if _, err := s.reader.Primary().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: name}); err != nil {
 			t.Fatal(err)
 		}
 		testnet.Await(t, name+" to arrive", func() bool {
-			list, err := s.reader.Services().Fetches.Fetches(t.Context())
+			list, err := s.reader.Primary().Fetches.Fetches(t.Context())
 			return err == nil && slices.ContainsFunc(list, func(f api.FetchRecord) bool { return f.Target == name && f.State == "done" })
 		})
 	}

@@ -46,11 +46,11 @@ func newScene(t *testing.T) *scene {
 	}).Start().Connect().AwaitPeers(3)
 	s := &scene{reader: nodes.Node(0), bob: nodes.Node(1), dalia: nodes.Node(2), stranger: nodes.Node(3), images: map[string]api.Published{}}
 	for name, n := range map[string]*testnet.Node{"bob": s.bob, "dalia": s.dalia} {
-		if err := s.reader.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: name, Author: string(n.Services().Deps.Me.ID)}); err != nil {
+		if err := s.reader.Primary().Actions.People.SetAlias(t.Context(), api.Alias{Name: name, Author: string(n.Primary().Me.ID)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := s.reader.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{string(s.bob.Services().Deps.Me.ID)}}); err != nil {
+	if _, err := s.reader.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{string(s.bob.Primary().Me.ID)}}); err != nil {
 		t.Fatal(err)
 	}
 	run := ocispec.ImageConfig{User: "nobody", ExposedPorts: map[string]struct{}{"8080/tcp": {}}, Cmd: []string{"serve", "--quietly and well"}}
@@ -70,7 +70,7 @@ func newScene(t *testing.T) *scene {
 	t.Cleanup(server.Close)
 	s.shared = strings.TrimPrefix(server.URL, "http://") + "/org/kit-shared:1.0"
 	push(t, testnet.Image{Seed: 231, Layers: []int64{200_000}, Steps: []string{"RUN make known"}}.Lay(t), s.shared)
-	shared, err := s.bob.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: s.shared}, nil)
+	shared, err := s.bob.Primary().Sharer.Share(t.Context(), api.ShareRequest{Name: s.shared}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,11 +82,11 @@ func newScene(t *testing.T) *scene {
 func (s *scene) revoke(t *testing.T, reason string) {
 	t.Helper()
 	bad := s.images["kit-bad:1"]
-	if _, err := s.dalia.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: bad.Digest, Reason: reason}); err != nil {
+	if _, err := s.dalia.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: bad.Digest, Reason: reason}); err != nil {
 		t.Fatal(err)
 	}
 	testnet.Await(t, "the reader to hear of it", func() bool {
-		shown, err := s.reader.Services().Actions.Images.Show(t.Context(), "dalia/kit-bad@"+bad.Digest)
+		shown, err := s.reader.Primary().Actions.Images.Show(t.Context(), "dalia/kit-bad@"+bad.Digest)
 		return err == nil && shown.Revoked != ""
 	})
 }

@@ -20,7 +20,7 @@ func TestNews(t *testing.T) {
 		At: time.Now(), Kind: runs.Container, Action: runs.Start,
 		ID: "c1", Name: "shop-1", Image: "kit-bad:1", Digest: s.images["kit-bad:1"].Digest,
 	}
-	if err := s.reader.Journal().Append(t.Context(), []runs.Event{start}); err != nil {
+	if err := s.reader.Primary().Journal.Append(t.Context(), []runs.Event{start}); err != nil {
 		t.Fatal(err)
 	}
 	s.revoke(t, "it leaks keys")

@@ -48,7 +48,7 @@ func newOfficeWith(t *testing.T, configure func(*node.Config), names ...string) 
 	}).Start().Connect()
 	for _, n := range s.Nodes() {
 		testnet.Await(t, "the members to meet", func() bool {
-			return n.Services().Site.Status().Members == len(names)-1
+			return n.Primary().Site.Status().Members == len(names)-1
 		})
 	}
 	return s

@@ -17,7 +17,7 @@ func TestIncompleteOpinions(t *testing.T) {
 	reader := nodes.Node(0)
 	reader.Publish("app:1", testnet.Image{Seed: 460, Layers: []int64{1000}})
 	erin := api.TrustRequest{Name: "erin", Keys: []string{string(testnet.Idler(t).ID)}}
-	if _, err := reader.Services().Actions.People.Trust(t.Context(), erin); err != nil {
+	if _, err := reader.Primary().Actions.People.Trust(t.Context(), erin); err != nil {
 		t.Fatal(err)
 	}
 	b := openImages(t, browser(t, phone), phone, link(t, reader))
@@ -28,7 +28,7 @@ func TestIncompleteOpinions(t *testing.T) {
 
 	nodes.Connect()
 	testnet.Await(t, "the network to answer", func() bool {
-		s, err := reader.Services().Actions.Images.Show(t.Context(), "me/app:1")
+		s, err := reader.Primary().Actions.Images.Show(t.Context(), "me/app:1")
 		return err == nil && !s.OpinionsIncomplete
 	})
 	has[bool](b, `(location.hash = "#/images", true)`)

@@ -36,11 +36,11 @@ func pair(t *testing.T) (alice, reader *testnet.Node) {
 		}
 	}).Start().Connect().AwaitPeers(1)
 	alice, reader = nodes.Node(0), nodes.Node(1)
-	me, err := alice.Services().Signer.Author(t.Context(), "me")
+	me, err := alice.Primary().Signer.Author(t.Context(), "me")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := reader.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: "alice", Author: me.Author}); err != nil {
+	if err := reader.Primary().Actions.People.SetAlias(t.Context(), api.Alias{Name: "alice", Author: me.Author}); err != nil {
 		t.Fatal(err)
 	}
 	return alice, reader
@@ -67,7 +67,7 @@ func freePort(t *testing.T) string {
 func publish(t *testing.T, n *testnet.Node, req api.PublishRequest, img testnet.Image) api.Published {
 	t.Helper()
 	req.Source = "oci:" + img.Lay(t).Dir
-	p, err := n.Services().Actions.Images.Publish(t.Context(), req, nil)
+	p, err := n.Primary().Actions.Images.Publish(t.Context(), req, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func TestCounts(t *testing.T) {
 	// Another program fetches one, which is over before the page looks again.
 	p = publish(t, alice, api.PublishRequest{As: "me/small:1"}, testnet.Image{Seed: 10, Layers: []int64{100}})
 	reader.AwaitSearch("small", p.Digest)
-	if _, err := reader.Services().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: "alice/small:1"}); err != nil {
+	if _, err := reader.Primary().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: "alice/small:1"}); err != nil {
 		t.Fatal(err)
 	}
 	b.says("2 images stored")
@@ -279,7 +279,7 @@ const read = async (path, how) => { const r = await fetch("%[1]s" + path, how); 
 	}
 	has[bool](f, `(() => { window.w = open(`+quote(api+"/#/mine")+`); return true })()`)
 	f.holds("the opened page to be out of reach", `w.closed || (() => { try { return !w.document } catch { return true } })()`)
-	if aliases, err := reader.Services().Catalog.Aliases(t.Context()); err != nil || len(aliases) != 1 {
+	if aliases, err := reader.Primary().Catalog.Aliases(t.Context()); err != nil || len(aliases) != 1 {
 		t.Errorf("a foreign page changed something: %v, %v", aliases, err)
 	}
 }
@@ -321,7 +321,7 @@ func TestRemove(t *testing.T) {
 	b.holds("the question to go", `!document.querySelector("dialog")`)
 	b.onlyHere(reader)
 	for _, p := range []api.Published{fetched, own} {
-		if s, err := reader.Services().Actions.Images.Show(t.Context(), p.Magnet); err != nil || s.Local {
+		if s, err := reader.Primary().Actions.Images.Show(t.Context(), p.Magnet); err != nil || s.Local {
 			t.Errorf("%s is still here: %t (%v)", p.Ref, s.Local, err)
 		}
 	}

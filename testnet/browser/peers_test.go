@@ -29,8 +29,8 @@ func TestPeerHostNames(t *testing.T) {
 	}).Start().Connect().AwaitPeers(2)
 	member, stranger := nodes.Node(0), nodes.Node(2)
 	testnet.Await(t, "the members to meet", func() bool {
-		return member.Services().Site.Status().Members == 1 &&
-			nodes.Node(1).Services().Site.Status().Members == 1
+		return member.Primary().Site.Status().Members == 1 &&
+			nodes.Node(1).Primary().Site.Status().Members == 1
 	})
 	const twoAddresses = `document.querySelector("tbody").innerText.match(/127\.0\.0\.1:\d+/g).length === 2`
 	chromium := browser(t, desk)

@@ -59,19 +59,19 @@ func TestOverviewWithKeeper(t *testing.T) {
 	laptop := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Keeper, cfg.Storage.CheckEvery = []string{server.Addr()}, 2*time.Second
 	}).Start().Node(0)
-	alice := string(laptop.Services().Deps.Me.ID)
+	alice := string(laptop.Primary().Me.ID)
 	refused := func(name string) {
 		t.Helper()
 		req := api.PublishRequest{As: name, Source: "oci:" + smallImage(9).Lay(t).Dir}
-		if _, err := laptop.Services().Actions.Images.Publish(t.Context(), req, nil); err == nil {
+		if _, err := laptop.Primary().Actions.Images.Publish(t.Context(), req, nil); err == nil {
 			t.Fatalf("%s was published", name)
 		}
 	}
 	refused("me/app:1")
-	if err := server.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: "alice", Author: alice}); err != nil {
+	if err := server.Primary().Actions.People.SetAlias(t.Context(), api.Alias{Name: "alice", Author: alice}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := server.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: "alice/app:*", Follow: true}, nil); err != nil {
+	if _, err := server.Primary().Actions.Images.Pin(t.Context(), api.PinRequest{Target: "alice/app:*", Follow: true}, nil); err != nil {
 		t.Fatal(err)
 	}
 	laptop.Publish("app:1", smallImage(1))

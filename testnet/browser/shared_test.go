@@ -29,7 +29,7 @@ func TestSharedImage(t *testing.T) {
 	at := strings.TrimPrefix(server.URL, "http://") + "/org/known:1.0"
 	l := testnet.Image{Seed: 31, Layers: []int64{300_000}, Steps: []string{"RUN make known"}}.Lay(t)
 	push(t, l, at)
-	s, err := alice.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: at}, nil)
+	s, err := alice.Primary().Sharer.Share(t.Context(), api.ShareRequest{Name: at}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,10 +48,10 @@ func TestSharedImage(t *testing.T) {
 		t.Errorf("it stands by being shared: %s", text)
 	}
 
-	if _, err := reader.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{string(alice.Services().Deps.Me.ID)}}); err != nil {
+	if _, err := reader.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{string(alice.Primary().Me.ID)}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := alice.Services().Endorse(t.Context(), api.EndorseRequest{Target: at + "@" + s.Digest}); err != nil {
+	if _, err := alice.Primary().Endorse(t.Context(), api.EndorseRequest{Target: at + "@" + s.Digest}); err != nil {
 		t.Fatal(err)
 	}
 	testnet.Await(t, "search to tell how it stands", func() bool {

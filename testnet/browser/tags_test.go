@@ -19,7 +19,7 @@ func TestOtherTags(t *testing.T) {
 	s.revoke(t, "it leaks keys")
 	next := strings.TrimSuffix(s.shared, "1.0") + "1.1"
 	push(t, img.Lay(t), next)
-	shared, err := s.bob.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: next}, nil)
+	shared, err := s.bob.Primary().Sharer.Share(t.Context(), api.ShareRequest{Name: next}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -72,7 +72,7 @@ func TestEveryView(t *testing.T) {
 		name := "slow" + string(rune('a'+i))
 		p := s.stranger.Publish(name+":1", testnet.Image{Seed: uint64(77 + i), Layers: []int64{60 << 20}})
 		s.reader.AwaitSearch(name, p.Digest)
-		if _, err := s.reader.Services().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: p.Magnet}); err != nil {
+		if _, err := s.reader.Primary().Fetches.AskFetch(t.Context(), api.FetchAsked{Target: p.Magnet}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -83,7 +83,7 @@ func TestBackupOfCacheHasNoImages(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		var none bytes.Buffer
-		x.must(nil, m.Node.Backup(t.Context(), &none, api.NoImages))
+		x.must(nil, m.Node.Primary().Backup(t.Context(), &none, api.NoImages))
 		want, err := backup.Pass(new(bytes.Buffer), &none)
 		x.must(nil, err)
 		if got := x.replaceByBackup(m); got.Total != want.Total {

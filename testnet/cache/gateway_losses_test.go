@@ -57,7 +57,7 @@ func TestGatewayKeepsReleasesOfFormerKeeper(t *testing.T) {
 		x := newTeam(t)
 		gateway := x.laptop
 		x.server.Follow(gateway, "*")
-		gateway.Config.Network = gateway.Node.Services().Deps.Ledger.Network()
+		gateway.Config.Network = gateway.Node.Primary().Ledger.Network()
 		asGateway(&gateway.Config)
 		gateway.Restart()
 		img := gateway.Push("acme/app:1", x.image(1000))
@@ -88,7 +88,7 @@ func TestUsedGatewayNeedsItsKey(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		x := newTeam(t)
 		gateway := x.gateway()
-		network := gateway.Node.Services().Deps.Ledger.Network()
+		network := gateway.Node.Primary().Ledger.Network()
 		gateway.Stop()
 		gateway.Config.CIKey, gateway.Config.Network = "", network
 		x.wantError(gateway.TryStart(), "DOCKCHAIN_CI_KEY")
@@ -135,7 +135,7 @@ func TestSigningGatewayMissesWhatItsKeeperLacks(t *testing.T) {
 		gateway.Restart()
 		lost := x.image(100)
 		x.must(nil, gateway.StartPublish("other:1", lost).Wait().Err)
-		gateway.Config.Keeper, gateway.Config.Network = keeper, gateway.Node.Services().Deps.Ledger.Network()
+		gateway.Config.Keeper, gateway.Config.Network = keeper, gateway.Node.Primary().Ledger.Network()
 		asGateway(&gateway.Config)
 		gateway.Stop()
 		for _, img := range []*world.Image{kept, lost} {

@@ -100,7 +100,7 @@ func indexOf(platform v1.Image) v1.ImageIndex {
 }
 
 func (x *team) tagsAtKeeper(repo string) (tags []string) {
-	all, err := x.server.Node.Services().Deps.Ledger.Tags(x.laptop.Node.Services().Deps.Me.ID, repo, "", 100)
+	all, err := x.server.Node.Primary().Ledger.Tags(x.laptop.Node.Primary().Me.ID, repo, "", 100)
 	x.must(nil, err)
 	for _, t := range all {
 		tags = append(tags, t.Name)
@@ -160,7 +160,7 @@ func TestGatewayRefusesToStart(t *testing.T) {
 		m.Push("plain/app:1", x.image(100))
 		x.must(nil, m.API().SetAlias(t.Context(), api.Alias{Name: "bob", Author: x.server.Author()}))
 		x.must(m.API().AddNetwork(t.Context(), api.NetworkRequest{Name: "corp"}))
-		network := m.Node.Services().Deps.Ledger.Network()
+		network := m.Node.Primary().Ledger.Network()
 		for _, c := range []struct{ pattern, network, want string }{
 			{"acme/*", "", "DOCKCHAIN_CI_KEY"},
 			{"plain/*", network, "repo rm plain/app"},
@@ -257,7 +257,7 @@ func TestGatewayEvictsConfirmedReleases(t *testing.T) {
 					gateway = x.gateway()
 				} else {
 					x.server.Follow(x.laptop, "*")
-					gateway.Config.Network, gateway.Config.Bootstrap = gateway.Node.Services().Deps.Ledger.Network(), nil
+					gateway.Config.Network, gateway.Config.Bootstrap = gateway.Node.Primary().Ledger.Network(), nil
 					asGateway(&gateway.Config)
 				}
 				if kind == "no keeper" {
@@ -384,10 +384,10 @@ func TestJobFindsPlatformButPushesDoNotSearch(t *testing.T) {
 		}
 		job := x.w.Job(x.laptop.CIKey())
 		x.publishing(job, "app")
-		used := job.Node.Services().Deps.Blobs.Usage().Used()
+		used := job.Node.Primary().Blobs.Usage().Used()
 		x.wantStatus(404, job, "HEAD", "me/app/manifests/"+x.digestOf(platform), acceptToPush)
 		x.wantStatus(404, job, "HEAD", "me/app/manifests/"+digest.FromString("new").String(), acceptToPull)
-		if now := job.Node.Services().Deps.Blobs.Usage().Used(); now != used {
+		if now := job.Node.Primary().Blobs.Usage().Used(); now != used {
 			t.Errorf("the probes have downloaded %d bytes", now-used)
 		}
 		x.wantStatus(200, job, "HEAD", "me/app/manifests/"+x.digestOf(platform), acceptToPull)

@@ -87,7 +87,7 @@ func TestGzipUpdates(t *testing.T) {
 					}
 				}
 				for _, m := range []*world.Member{x.laptop, x.server, user} {
-					if dead := m.Node.Host().Stats().DeadConns; dead > 0 {
+					if dead := m.Node.Primary().Host.Stats().DeadConns; dead > 0 {
 						t.Errorf("%s has closed %d working connections", m, dead)
 					}
 				}
@@ -120,7 +120,7 @@ func TestWrongGzipListCostsOnlyTime(t *testing.T) {
 			t.Errorf("the wrong list was not used: %d bytes up, %d down", p.BytesSent, got.BytesFromPeers)
 		}
 		user.Skopeo().Pull(p.Name).WantImage(img)
-		if score := user.Node.Services().Peers.PeerScore(x.server.Node.Host().ID()); score < 0 {
+		if score := user.Node.Primary().Peers.PeerScore(x.server.Node.Primary().Host.ID()); score < 0 {
 			t.Errorf("the holder's score is %v", score)
 		}
 	})

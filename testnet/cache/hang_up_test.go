@@ -25,7 +25,7 @@ func TestHangingUpIsNormal(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		containerd.InRanges(4).Pull(app.Name).WantImage(app)
 		time.Sleep(time.Minute)
-		pulls, err := m.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
+		pulls, err := m.Node.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
 		if err != nil || pulls[0].State != api.PullDone || pulls[0].FromDisk < 4<<20 || pulls[0].FromDisk > app.Size() {
 			t.Errorf("a cached pull of %d bytes is listed as %+v, %v", app.Size(), pulls, err)
 		}

@@ -50,7 +50,7 @@ func TestKeeperGetsTheSameEntriesFromProofs(t *testing.T) {
 func (x *team) runPipeline(repo string, usesProofs bool) (results []string) {
 	x.server.Follow(x.laptop, repo+":*")
 	ctx, key, author := x.t.Context(), x.laptop.CIKey(), ledger.AuthorID(x.laptop.Author())
-	log := x.server.Node.Services().Deps.Ledger
+	log := x.server.Node.Primary().Ledger
 	before, _ := log.Head(author)
 	one, two := x.image(100), x.image(100)
 	for _, step := range []struct {

@@ -22,7 +22,7 @@ import (
 // backUp returns a function that replaces the data of a machine with the server's present data, and leaves it stopped.
 func (x *team) backUp() (restore func(*world.Member)) {
 	var archive bytes.Buffer
-	x.must(nil, x.server.Node.Backup(x.t.Context(), &archive, api.AllImages))
+	x.must(nil, x.server.Node.Primary().Backup(x.t.Context(), &archive, api.AllImages))
 	return func(m *world.Member) {
 		m.LoseData()
 		x.must(datadir.Restore(x.t.Context(), &archive, m.Config.Home, false, slog.New(slog.DiscardHandler)))
@@ -102,7 +102,7 @@ func TestPresumedKeeperFailsNoCheck(t *testing.T) {
 				x.must(nil, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 			}
 			var archive bytes.Buffer
-			x.must(nil, x.server.Node.Backup(t.Context(), &archive, api.NoImages))
+			x.must(nil, x.server.Node.Primary().Backup(t.Context(), &archive, api.NoImages))
 			x.server.LoseData()
 			x.must(datadir.Restore(t.Context(), &archive, x.server.Config.Home, false, slog.New(slog.DiscardHandler)))
 			x.server.Start()
@@ -176,7 +176,7 @@ func TestCloneWhoseOnlyPeerIsItsOriginal(t *testing.T) {
 					x.laptop.CIKey()
 				}
 				x.laptop.Stop()
-				id, clone := x.server.Node.Host().ID(), x.clone(x.server)
+				id, clone := x.server.Node.Primary().Host.ID(), x.clone(x.server)
 				clone.Config.Bootstrap = x.server.Config.Peer
 				if c.namesID {
 					clone.Config.Bootstrap = x.server.Node.Addresses().Peer
@@ -184,7 +184,7 @@ func TestCloneWhoseOnlyPeerIsItsOriginal(t *testing.T) {
 				clone.Start()
 				clone.Supervise(time.Minute)
 				retired, _ := filepath.Glob(filepath.Join(clone.Config.Home, "peer.key.retired-*"))
-				if got := clone.Node.Host().ID(); (got == id) != c.isKeeper || (len(retired) == 0) != c.isKeeper {
+				if got := clone.Node.Primary().Host.ID(); (got == id) != c.isKeeper || (len(retired) == 0) != c.isKeeper {
 					t.Errorf("%s became %s; renamed keys: %v", id, got, retired)
 				}
 			})

@@ -84,7 +84,7 @@ func TestKeeperRefusalsComeAtOnce(t *testing.T) {
 			time.Sleep(time.Second)
 			began := time.Now()
 			x.wantError(c.by.StartPublish(c.name, c.image).Wait().Err, c.want)
-			if _, err := c.by.Node.Services().Deps.Ledger.Tagged(c.by.Node.Services().Deps.Me.ID, "app", "1"); err == nil || time.Since(began) > time.Second {
+			if _, err := c.by.Node.Primary().Ledger.Tagged(c.by.Node.Primary().Me.ID, "app", "1"); err == nil || time.Since(began) > time.Second {
 				t.Errorf("%s: after %v, the tag has the error %v", c.want, time.Since(began), err)
 			}
 			if len(x.server.Logged(c.want)) == 0 {
@@ -158,7 +158,7 @@ func TestKeeperUnansweredEntryIsNotSignedOver(t *testing.T) {
 		x.laptop.Host.SetLink(simnet.Link{Latency: 500 * time.Millisecond})
 		p := x.laptop.StartPublish("app:2", x.image(100))
 		testnet.AwaitNil(t, "the append", func() error {
-			_, err := x.server.Node.Services().Deps.Ledger.Tagged(x.laptop.Node.Services().Deps.Me.ID, "app", "2")
+			_, err := x.server.Node.Primary().Ledger.Tagged(x.laptop.Node.Primary().Me.ID, "app", "2")
 			return err
 		})
 		p.Cancel()
@@ -231,7 +231,7 @@ func TestKeeperGivesReceipt(t *testing.T) {
 		x.must(x.server.API().Pin(t.Context(), api.PinRequest{Target: x.laptop.Author() + "/tool:*", Follow: true, Keep: 1}, nil))
 		x.publish(x.laptop, "tool:1", x.image(100))
 		p := x.publish(x.laptop, "tool:2", x.image(100))
-		if p.Displaced != "tool:1" || !strings.Contains(p.Magnet, x.server.Node.Host().ID().String()) {
+		if p.Displaced != "tool:1" || !strings.Contains(p.Magnet, x.server.Node.Primary().Host.ID().String()) {
 			t.Errorf("got %+v", p.Published)
 		}
 		x.laptop.Stop()

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/services"
+	"github.com/dockchains/dockchain/node/network"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
@@ -26,7 +26,7 @@ func TestFirstPullWaitsForLongLog(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				w := world.New(t)
 				site := w.Site(1, world.NoSecret)
-				appendReleases(t, site[0].Node.Services(), 700)
+				appendReleases(t, site[0].Node.Primary(), 700)
 				img := site[0].Publish("app:1", 1000)
 				stranger := site.Add(world.NoSecret, func(cfg *node.Config) {
 					cfg.Quota.Base = quota.Room{Entries: 10, Bytes: 1 << 20}
@@ -49,9 +49,9 @@ func TestFirstPullWhileLogIsIndexed(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
 		site := w.Site(2, world.NoSecret)
-		catalog := site[1].Node.Services().Catalog
+		catalog := site[1].Node.Primary().Catalog
 		catalog.Subscribe(func([]*ledger.Entry) { time.Sleep(5 * time.Second) })
-		appendReleases(t, site[0].Node.Services(), 1100)
+		appendReleases(t, site[0].Node.Primary(), 1100)
 		img := site[0].Publish("app:1", 1000)
 		time.Sleep(time.Second)
 		site[1].Pull(img.Name).WantImage(img)
@@ -69,7 +69,7 @@ func TestShortNameWaitsForSearchIndex(t *testing.T) {
 		n, err := node.New(reader.Config, slog.New(slog.DiscardHandler))
 		x.must(nil, err)
 		defer n.Close()
-		c, catalog := api.NewLocalClient(n.Handler()), n.Services().Catalog
+		c, catalog := api.NewLocalClient(n.Handler()), n.Primary().Catalog
 		catalog.SetBacklogThreshold(0)
 		x.must(c.ImportStick(t.Context(), api.StickImportRequest{Source: stick}, nil))
 		if catalog.Lag().Total == 0 {
@@ -81,13 +81,13 @@ func TestShortNameWaitsForSearchIndex(t *testing.T) {
 	})
 }
 
-func appendReleases(t *sim.T, x *services.Services, n int) {
+func appendReleases(t *sim.T, x *network.Network, n int) {
 	drafts := make([]ledger.Draft, n)
 	for i := range drafts {
 		r := ledgertest.Release("old", fmt.Sprint(i%10), i)
-		drafts[i] = ledger.Draft{Statement: &r, Keys: []ledger.Key{x.Deps.Me.Key}}
+		drafts[i] = ledger.Draft{Statement: &r, Keys: []ledger.Key{x.Me.Key}}
 	}
-	if _, err := x.Deps.Ledger.AppendUnguarded(t.Context(), x.Deps.Me.ID, drafts); err != nil {
+	if _, err := x.Ledger.AppendUnguarded(t.Context(), x.Me.ID, drafts); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -226,7 +226,7 @@ func TestOutageListsCachedTags(t *testing.T) {
 		private := w.Registry.PushPrivate("charts/pay:1.0", "ann")
 		site[1].Pull(private.Name).WantImage(private)
 		list := func(repo string) []string {
-			tags, _, _ := site[0].Node.Services().Puller.ListTags(t.Context(), access.As(access.Local), w.Registry.Name+"/"+repo, nil)
+			tags, _, _ := site[0].Node.Primary().Puller.ListTags(t.Context(), access.As(access.Local), w.Registry.Name+"/"+repo, nil)
 			return tags
 		}
 		mend := w.Registry.Fail(http.StatusServiceUnavailable)

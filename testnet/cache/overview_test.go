@@ -129,7 +129,7 @@ func TestOverviewOfSite(t *testing.T) {
 
 		neighbour := site.Add(world.NoSecret)
 		ask := []byte(`{"now":"2026-12-21T00:00:00Z"}`)
-		if b, err := neighbour.Node.Host().Request(t.Context(), withLogin.Node.Host().ID(), "report", ask); err == nil {
+		if b, err := neighbour.Node.Primary().Host.Request(t.Context(), withLogin.Node.Primary().Host.ID(), "report", ask); err == nil {
 			t.Errorf("a neighbour without the secret gets %s", b)
 		}
 		overviewOf(t, neighbour, "").wantAtRisk()

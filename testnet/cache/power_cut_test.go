@@ -18,7 +18,7 @@ func pullUnsynced(t *sim.T, w *world.World) (*world.Member, *world.Image) {
 	m := w.Site(1, func(cfg *node.Config) { cfg.Storage.ContainerdContent = t.TempDir() })[0]
 	app := w.Registry.Push("org/app:1", 200_000, 3000)
 	m.Pull(app.Name).WantImage(app)
-	if len(m.Node.Services().Deps.Blobs.Unsynced()) == 0 {
+	if len(m.Node.Primary().Blobs.Unsynced()) == 0 {
 		t.Fatal("the pull has waited for the disk")
 	}
 	return m, app

@@ -60,7 +60,7 @@ func TestSiteCopiesWhenDownloaderFails(t *testing.T) {
 				pulls, downloader := site.StartPull(app.Name), -1
 				testnet.Await(t, "a third of the image", func() bool {
 					downloader = slices.IndexFunc(site, func(m *world.Member) bool {
-						return m.Node.Services().Puller.UpstreamStats().Bytes > 1<<20
+						return m.Node.Primary().Puller.UpstreamStats().Bytes > 1<<20
 					})
 					return downloader >= 0
 				})

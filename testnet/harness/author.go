@@ -290,7 +290,7 @@ func (n *Node) Refuses(target, rule string) string {
 	AwaitNil(n.t, fmt.Sprintf("%s to refuse %s", n, target), func() error {
 		ctx, cancel := Deadline(n.t)
 		defer cancel()
-		_, err := n.Services().Fetch(ctx, api.FetchRequest{Target: target, Timeout: Short}, nil)
+		_, err := n.Primary().Fetch(ctx, api.FetchRequest{Target: target, Timeout: Short}, nil)
 		if err == nil {
 			n.t.Fatalf("%s accepted %s", n, target)
 		}

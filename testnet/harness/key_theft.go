@@ -19,12 +19,12 @@ func (n *Node) Steal() *History {
 	if err != nil {
 		n.t.Fatalf("stealing the key of %s: %v", n, err)
 	}
-	s, err := n.Services().Status(n.t.Context())
+	s, err := n.Primary().Status(n.t.Context())
 	if err != nil {
 		n.t.Fatalf("asking %s: %v", n, err)
 	}
 	author := &Author{ID: ledger.AuthorID(s.Author), Key: key, t: n.t}
-	from := n.Services().Deps.Ledger
+	from := n.Primary().Ledger
 	head, err := from.Head(author.ID)
 	if err != nil {
 		n.t.Fatalf("reading the log of %s: %v", n, err)

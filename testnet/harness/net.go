@@ -131,18 +131,18 @@ const partitionDuration = 24 * time.Hour
 
 // Cut closes all connections between a and b, and blocks new ones.
 func (n *Net) Cut(a, b *Node) {
-	a.Node.Host().Block(b.ID(), partitionDuration)
-	b.Node.Host().Block(a.ID(), partitionDuration)
+	a.Node.Primary().Host.Block(b.ID(), partitionDuration)
+	b.Node.Primary().Host.Block(a.ID(), partitionDuration)
 }
 
 // CutPeer makes a disconnect and block the peer p.
-func (n *Net) CutPeer(a *Node, p peer.ID) { a.Node.Host().Block(p, partitionDuration) }
+func (n *Net) CutPeer(a *Node, p peer.ID) { a.Node.Primary().Host.Block(p, partitionDuration) }
 
 // Heal undoes Cut and reconnects a and b.
 func (n *Net) Heal(a, b *Node) {
 	n.t.Helper()
-	a.Node.Host().Block(b.ID(), 0)
-	b.Node.Host().Block(a.ID(), 0)
+	a.Node.Primary().Host.Block(b.ID(), 0)
+	b.Node.Primary().Host.Block(a.ID(), 0)
 	a.Connect(b)
 }
 

@@ -189,7 +189,7 @@ func InfohashOf(t testing.TB, link string) metainfo.Infohash {
 // Torrents returns the info dict and data of each blob torrent that the node seeds for the image target.
 func (n *Node) Torrents(target string) map[metainfo.Infohash]Torrent {
 	n.t.Helper()
-	shown, err := n.Services().Actions.Images.Show(n.t.Context(), target)
+	shown, err := n.Primary().Actions.Images.Show(n.t.Context(), target)
 	if err != nil {
 		n.t.Fatalf("describing %s on %s: %v", target, n, err)
 	}
@@ -199,7 +199,7 @@ func (n *Node) Torrents(target string) map[metainfo.Infohash]Torrent {
 		if err != nil {
 			continue // an empty blob has no torrent
 		}
-		if info, files, ok := n.Services().Seeder.ResolveTorrent(ih); ok {
+		if info, files, ok := n.Primary().Seeder.ResolveTorrent(ih); ok {
 			out[ih] = Torrent{info, files}
 		}
 	}

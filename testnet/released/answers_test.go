@@ -164,7 +164,7 @@ func TestReleasedAnswers(t *testing.T) {
 		dir := released.Unpack(t, "testdata/"+release)
 		n := start(t, filepath.Join(dir, home), onDayOfData(release))
 		other := start(t, filepath.Join(dir, partners[home]), onDayOfData(release))
-		if err := other.Services().Peers.Connect(t.Context(), n.Addresses().Peer[0]); err != nil {
+		if err := other.Primary().Peers.Connect(t.Context(), n.Addresses().Peer[0]); err != nil {
 			t.Fatal(err)
 		}
 		c := api.NewTCPClient(n.Addresses().API, n.token)

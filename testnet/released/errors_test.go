@@ -76,7 +76,7 @@ func TestReleasedUncachedSentinels(t *testing.T) {
 	defer c.Close()
 	for _, name := range []string{"registry.example/open/app:9", "quay.io/org/uncached:1"} {
 		_, remote := c.Show(t.Context(), name)
-		_, local := n.Services().Actions.Images.Show(t.Context(), name)
+		_, local := n.Primary().Actions.Images.Show(t.Context(), name)
 		for _, err := range []error{remote, local} {
 			if !errors.Is(err, api.ErrNoAlias) || !errors.Is(err, api.ErrNotFound) {
 				t.Errorf("showing %s: %v does not match both", name, err)

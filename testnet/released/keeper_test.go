@@ -63,7 +63,7 @@ func checkReleasedKeeper(t *sim.T, release string) {
 	keeper := w.Site(1, world.NoSecret, func(cfg *node.Config) {
 		cfg.Home, cfg.Peer = home, []string{address}
 	})[0]
-	if got := keeper.Node.Host().ID().String(); got != id {
+	if got := keeper.Node.Primary().Host.ID().String(); got != id {
 		t.Fatalf("the keeper's peer ID is %s, want %s", got, id)
 	}
 	checkKeeper(t, keeper, want)

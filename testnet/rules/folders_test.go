@@ -14,7 +14,8 @@ var folders = []string{
 	"testnet",
 	"cmd",
 	"node",
-	"node/services",
+	"node/network",
+	"node/config",
 	"node/serve",
 	"node/query",
 	"node/private",
@@ -110,7 +111,8 @@ func TestPackageNamesAreUnique(t *testing.T) {
 	}
 }
 
-// Each of this module's types has one exported name, so go doc shows its fields there.
+// Each of this module's types has one exported name, so go doc shows its fields there. The exception is node.Config,
+// which docs/go.md promises, and which the packages below node need.
 func TestNoTypeIsReexported(t *testing.T) {
 	t.Parallel()
 	for _, p := range allPackages(t) {
@@ -121,7 +123,7 @@ func TestNoTypeIsReexported(t *testing.T) {
 			imports := importsByName(file)
 			for n := range ast.Preorder(file) {
 				alias, ok := n.(*ast.TypeSpec)
-				if !ok || !alias.Assign.IsValid() || !alias.Name.IsExported() {
+				if !ok || !alias.Assign.IsValid() || !alias.Name.IsExported() || (p.dir == "node" && alias.Name.Name == "Config") {
 					continue
 				}
 				if from := imports[qualifier(alias.Type)]; strings.HasPrefix(from, module+"/") {

@@ -39,7 +39,7 @@ var socketExceptions = []exception{
 	{"p2p/tcp.go", `NewTCPTransport`, "replaces its dialler and listener"},
 	{"p2p/swarm/config.go", `ResolveTCPAddr`, "validates a listen address"},
 	{"node/serve/ports/socket.go", `ResolveIPAddr`, "compares listen addresses"},
-	{"node/bandwidth.go", `without Sockets`, "opens no swarm with this configuration"},
+	{"node/config/peers.go", `without Sockets`, "opens no swarm with this configuration"},
 	{"ledger", `DefaultClient`, "a default for other programs; the node passes a client"},
 	{"node/transport/registry.go", `without Sockets`, "a default for other programs; the node passes a client"},
 }

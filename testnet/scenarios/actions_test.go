@@ -33,7 +33,7 @@ func TestRotationResetsCopiedPeerID(t *testing.T) {
 		awaitRefused(t, a, 2, api.ErrCopied)
 		for _, cloned := range []bool{true, false} {
 			before := a.ID()
-			if _, err := a.Services().Actions.Keys.RotateKeys(t.Context()); err != nil {
+			if _, err := a.Primary().Actions.Keys.RotateKeys(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			join(hub, a.Restart())
@@ -48,7 +48,7 @@ func TestRotationResetsCopiedPeerID(t *testing.T) {
 func TestReadingFetchesLeftOutLog(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.LogBudget = 1 }).Start().Connect().AwaitPeers(1)
-		laptop, app := net.Node(0).Services(), net.Node(1).Publish("app:1", fixture.TinyImage(1))
+		laptop, app := net.Node(0).Primary(), net.Node(1).Publish("app:1", fixture.TinyImage(1))
 		testnet.Await(t, "the log to be left out", func() bool { return laptop.Quotas.Limits().Partial })
 		if log, err := laptop.Actions.Logs.Log(t.Context(), api.LogRequest{Author: app.Author}); err != nil || log.Size != 2 {
 			t.Errorf("the log has %d entries, want 2: %v", log.Size, err)

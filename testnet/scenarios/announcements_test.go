@@ -16,7 +16,7 @@ import (
 
 // announcesLog reports whether observer finds n among the holders of author's log in the DHT.
 func announcesLog(t *sim.T, observer, n *testnet.Node, author string) (found bool) {
-	for info := range observer.Host().FindProviders(t.Context(), []byte("/log-holder/"+author), 0) {
+	for info := range observer.Primary().Host.FindProviders(t.Context(), []byte("/log-holder/"+author), 0) {
 		found = found || info.ID == n.ID()
 	}
 	return found
@@ -29,17 +29,17 @@ func TestThreatAnnouncementsRevealTrust(t *testing.T) {
 		net, ctx := startWithoutLogSpace(t, 5), t.Context()
 		alice, erin, rita, trusting, other := net.Node(0), net.Node(1), net.Node(2), net.Node(3), net.Node(4)
 		app := alice.Publish("app:1", fixture.TinyImage(1))
-		endorsed, err := erin.Services().Endorse(ctx, api.EndorseRequest{Target: app.Magnet})
+		endorsed, err := erin.Primary().Endorse(ctx, api.EndorseRequest{Target: app.Magnet})
 		if err != nil {
 			t.Fatal(err)
 		}
 		friends := []string{endorsed.Author, rita.Publish("copy:1", fixture.TinyImage(1)).Author}
-		if _, err := trusting.Services().Actions.People.Trust(ctx, api.TrustRequest{Name: "friends", Keys: friends}); err != nil {
+		if _, err := trusting.Primary().Actions.People.Trust(ctx, api.TrustRequest{Name: "friends", Keys: friends}); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range friends {
 			testnet.AwaitNil(t, "a trusted log", func() error {
-				return errorOf(trusting.Services().Deps.Ledger.Head(ledger.AuthorID(id)))
+				return errorOf(trusting.Primary().Ledger.Head(ledger.AuthorID(id)))
 			})
 		}
 		for _, n := range []*testnet.Node{trusting, other} {
@@ -62,10 +62,10 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		alice, erin, bob := net.Node(0), net.Node(1), net.Node(2)
 		held, trusted := alice.Publish("app:1", fixture.TinyImage(1)), erin.Publish("app:1", fixture.TinyImage(2))
 		bob.Fetch(held.Magnet)
-		err := errorOf(bob.Services().Actions.People.Trust(ctx, api.TrustRequest{Name: "erin", Keys: []string{trusted.Author}}))
+		err := errorOf(bob.Primary().Actions.People.Trust(ctx, api.TrustRequest{Name: "erin", Keys: []string{trusted.Author}}))
 		bob.Stop() // so that he does not become a custodian
 		for _, n := range []*testnet.Node{alice, erin} {
-			err = errors.Join(err, errorOf(n.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/app:1"})))
+			err = errors.Join(err, errorOf(n.Primary().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/app:1"})))
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -74,7 +74,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		bob = bob.Start()
 		for _, link := range []string{held.Magnet, trusted.Magnet} {
 			testnet.Await(t, "Bob to catch up", func() bool {
-				return errorOf(bob.Services().Fetch(ctx, api.FetchRequest{Target: link}, nil)) != nil
+				return errorOf(bob.Primary().Fetch(ctx, api.FetchRequest{Target: link}, nil)) != nil
 			})
 			bob.Refuses(link, ledger.RuleUnrevoked)
 		}
@@ -83,7 +83,7 @@ func TestHoldersRepublishRevocations(t *testing.T) {
 		custodian := net.Add(bob.Restart())
 		time.Sleep(noticeInterval / 2)
 		for author, want := range map[string]bool{held.Author: true, trusted.Author: false} {
-			list, err := bob.Host().Request(ctx, custodian.ID(), "notices", fmt.Appendf(nil, `{"author":%q}`, author))
+			list, err := bob.Primary().Host.Request(ctx, custodian.ID(), "notices", fmt.Appendf(nil, `{"author":%q}`, author))
 			if err != nil || strings.Contains(string(list), `"2":`) != want {
 				t.Errorf("got %s, %v; want the revocation: %v", list, err, want)
 			}
@@ -104,7 +104,7 @@ func TestPrivateRecordsStayInside(t *testing.T) {
 		if err = errors.Join(err, errorOf(acme.Revoke(ctx, api.RevokeRequest{Target: p.Digest}))); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Services().Actions.Images.Show(ctx, testnet.BareMagnet(t, p.Magnet)); !errors.Is(err, api.ErrNotFound) {
+		if _, err := n.Primary().Actions.Images.Show(ctx, testnet.BareMagnet(t, p.Magnet)); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("in the public network: %v", err)
 		}
 		time.Sleep(2 * time.Minute)

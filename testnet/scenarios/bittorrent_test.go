@@ -30,7 +30,7 @@ func TestWebSeedServesOnlyPublishedImages(t *testing.T) {
 				t.Errorf("%s: %d, want %d", path, got, want)
 			}
 		}
-		if _, err := n.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
+		if _, err := n.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
 			t.Fatal(err)
 		}
 		for _, path := range []string{name + "/oci-layout", name + root, name + ".torrent"} {

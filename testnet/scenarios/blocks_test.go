@@ -73,7 +73,7 @@ func TestBlockAppliesToEveryEndpoint(t *testing.T) {
 		}
 		still := alice.Torrents(other.Magnet)
 		for infohash := range torrents {
-			if _, _, ok := alice.Services().Seeder.ResolveTorrent(infohash); ok && still[infohash].Info == nil {
+			if _, _, ok := alice.Primary().Seeder.ResolveTorrent(infohash); ok && still[infohash].Info == nil {
 				t.Errorf("peers get the torrent %s", infohash)
 			}
 		}

@@ -60,7 +60,7 @@ func TestCachedImageNamesStayPrivate(t *testing.T) {
 		}
 		holds := func(m *world.Member, name string) string {
 			key := sha256.Sum256([]byte(name))
-			b, _ := m.Node.Host().Request(ctx, holder.Node.Host().ID(), "holds", fmt.Appendf(nil, `{"keys":["%x"]}`, key[:16]))
+			b, _ := m.Node.Primary().Host.Request(ctx, holder.Node.Primary().Host.ID(), "holds", fmt.Appendf(nil, `{"keys":["%x"]}`, key[:16]))
 			return strings.Replace(string(b), `"0":`, img.Name, 1)
 		}
 		for _, tt := range []struct {

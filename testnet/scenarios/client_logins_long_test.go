@@ -33,7 +33,7 @@ func TestClientLoginsColdStart(t *testing.T) {
 				t.Errorf("the registry sent %d bytes of a layer of %d", sent, size)
 			}
 		}
-		pulls, err := nodes[0].Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+		pulls, err := nodes[0].Primary().Transfers.Pulls(t.Context(), api.PullsRequest{})
 		if err != nil || len(pulls) != 1 || pulls[0].State == api.PullFailed {
 			t.Errorf("pulls: %+v, %v", pulls, err)
 		}

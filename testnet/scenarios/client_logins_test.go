@@ -39,7 +39,7 @@ func newRelayingSite(t testing.TB, size int, changes ...func(*node.Config)) []*t
 	})).Nodes()
 	for _, n := range nodes {
 		testnet.Await(t, "all members", func() bool {
-			return n.Services().Site.Status().Members == size-1
+			return n.Primary().Site.Status().Members == size-1
 		})
 	}
 	return nodes
@@ -245,7 +245,7 @@ func TestClientLoginsReleaseListsPrivateLayer(t *testing.T) {
 		hostile.Connect(n)
 		p, name := fixture.NewPuller(t, n), string(author.ID)+"/app"
 		p.Pull(name + ":1")
-		if c, err := n.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: fixture.LargestBlob(l)}, pull.Options{Requester: access.As(access.Local)}); err == nil {
+		if c, err := n.Primary().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: fixture.LargestBlob(l)}, pull.Options{Requester: access.As(access.Local)}); err == nil {
 			t.Errorf("an author who knows only its digest opens a private layer (close: %v)", c.Close())
 		}
 
@@ -264,7 +264,7 @@ func TestClientLoginsSignatures(t *testing.T) {
 		o.Push(signed, "1")
 		o.Push(fixture.TinyImage(646).Lay(t), "unsigned")
 		signer := api.TrustRequest{Name: "ci", Keys: []string{o.Sign(signed)}}
-		if _, err := n.Services().Actions.People.Trust(t.Context(), signer); err != nil {
+		if _, err := n.Primary().Actions.People.Trust(t.Context(), signer); err != nil {
 			t.Fatal(err)
 		}
 		fixture.Trust(t, n, nil).Require(1, o.Host+"/org/app")

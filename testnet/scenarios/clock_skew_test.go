@@ -20,7 +20,7 @@ func TestClocksOfPeers(t *testing.T) {
 			}
 		}).Start().Connect().AwaitPeers(3)
 		for i, nd := range net.Nodes() {
-			s, err := nd.Services().Peers.Clock(t.Context())
+			s, err := nd.Primary().Peers.Clock(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

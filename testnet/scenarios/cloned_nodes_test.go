@@ -38,7 +38,7 @@ func join(hub *testnet.Node, nodes ...*testnet.Node) {
 // publishing tries to publish.
 func publishing(t testing.TB, n *testnet.Node, tag string, seed uint64) error {
 	t.Helper()
-	_, err := n.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + fixture.TinyImage(seed).Lay(t).Dir, As: "me/app:" + tag}, nil)
+	_, err := n.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + fixture.TinyImage(seed).Lay(t).Dir, As: "me/app:" + tag}, nil)
 	return err
 }
 
@@ -112,7 +112,7 @@ func TestCopiesAtOnce(t *testing.T) {
 			t.Errorf("the copy that was first signs: %v", err)
 		}
 		for _, n := range []*testnet.Node{a, b} {
-			s, err := n.Services().Status(t.Context())
+			s, err := n.Primary().Status(t.Context())
 			if err != nil || len(s.Copies) != 1 || !s.Copies[0].Signs || s.Copies[0].SeenBy != hub.ID().String() {
 				t.Errorf("status of %s: %+v, %v", n, s.Copies, err)
 			}
@@ -125,12 +125,12 @@ func TestCopiesAtOnce(t *testing.T) {
 
 		join(hub, b.Start())
 		awaitRefused(t, a, 974, api.ErrCopied) // it may sign once more before it hears of the other, who is yet to sign
-		now, err := a.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: author})
+		now, err := a.Primary().Actions.Logs.Log(t.Context(), api.LogRequest{Author: author})
 		if err != nil {
 			t.Fatal(err)
 		}
 		end := now.Size + 3 // two changes of keys and a release
-		got, err := a.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{Alone: true})
+		got, err := a.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{Alone: true})
 		if err != nil || !got.CanSign || len(got.Dropped) > 0 {
 			t.Fatalf("deciding for one: %+v, %v", got, err)
 		}
@@ -139,7 +139,7 @@ func TestCopiesAtOnce(t *testing.T) {
 		}
 		awaitRefused(t, b, 976, api.ErrReplaced)
 		testnet.AwaitNil(t, "the other one to know that it is replaced", func() error {
-			_, err := b.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{Alone: true})
+			_, err := b.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{Alone: true})
 			if err == nil {
 				t.Fatal("the other one changes the keys too, which would freeze the log for good")
 			}
@@ -175,10 +175,10 @@ func TestCopiesThatForked(t *testing.T) {
 		a.Stop()
 		join(hub, b.Start())
 		awaitRefused(t, b, 983, api.ErrOwnFrozen)
-		if s, err := b.Services().Signer.Author(t.Context(), "me"); err != nil || !s.Thaws {
+		if s, err := b.Primary().Signer.Author(t.Context(), "me"); err != nil || !s.Thaws {
 			t.Errorf("the frozen log: %+v, %v", s, err)
 		}
-		if _, err := b.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{}); err != nil {
+		if _, err := b.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{}); err != nil {
 			t.Fatal(err)
 		}
 		if err := publishing(t, b, "after", 984); err != nil {

@@ -18,7 +18,7 @@ func TestContentStoreOwnCopyReturns(t *testing.T) {
 	pin := func(req api.PinRequest) func(*contentSite) {
 		return func(s *contentSite) {
 			req.Target = s.name
-			_, err := s.nodes[0].Services().Actions.Images.Pin(s.t.Context(), req, nil)
+			_, err := s.nodes[0].Primary().Actions.Images.Pin(s.t.Context(), req, nil)
 			s.must(err)
 			s.wantCopies(1)
 		}
@@ -35,7 +35,7 @@ func TestContentStoreOwnCopyReturns(t *testing.T) {
 			s.must(res.Body.Close())
 		},
 		"share": func(s *contentSite) {
-			_, err := s.nodes[0].Services().Sharer.Share(s.t.Context(), api.ShareRequest{Name: s.name}, nil)
+			_, err := s.nodes[0].Primary().Sharer.Share(s.t.Context(), api.ShareRequest{Name: s.name}, nil)
 			s.must(err)
 			s.wantCopies(1)
 		},

@@ -52,7 +52,7 @@ func newContentSite(t testing.TB, members, others int) *contentSite {
 	})).Nodes()
 	for _, n := range s.nodes[:members] {
 		testnet.Await(t, "all members", func() bool {
-			return n.Services().Site.Status().Members == members-1
+			return n.Primary().Site.Status().Members == members-1
 		})
 	}
 	return s
@@ -102,7 +102,7 @@ func (s *contentSite) wantCopies(n int64) {
 
 func (s *contentSite) wantLinked(layers int) {
 	s.t.Helper()
-	status, err := s.nodes[0].Services().Status(s.t.Context())
+	status, err := s.nodes[0].Primary().Status(s.t.Context())
 	s.must(err)
 	if st := status.Storage; st.Containerd.Layers != layers || st.Used >= contentLayerSize {
 		s.t.Errorf("the node uses %d bytes, and containerd has %+v", st.Used, st.Containerd)
@@ -124,7 +124,7 @@ func TestContentStoreServesDroppedLayer(t *testing.T) {
 		s.wantLinked(1)
 
 		var backup bytes.Buffer
-		s.must(s.nodes[0].Node.Backup(t.Context(), &backup, api.AllImages))
+		s.must(s.nodes[0].Node.Primary().Backup(t.Context(), &backup, api.AllImages))
 		if !bytes.Contains(backup.Bytes(), s.origin.Read(s.image, s.layer)) {
 			t.Error("the backup lacks the layer")
 		}
@@ -224,7 +224,7 @@ func TestThreatEarlierImage(t *testing.T) {
 			c := mirrorClient{n, other, ""}
 			_, _, err := c.do(http.MethodGet, c.url("manifests/1"))
 			s.must(err)
-			_, _ = n.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: other.Host + "/org/app:1"}, nil)
+			_, _ = n.Primary().Actions.Images.Pin(t.Context(), api.PinRequest{Target: other.Host + "/org/app:1"}, nil)
 			_, _, _ = c.do(http.MethodPost, "http://NODE/v2/mine/blobs/uploads/?mount="+s.layer.String())
 			for _, url := range []string{c.url("blobs/" + s.layer.String()), "http://NODE/v2/mine/blobs/" + s.layer.String()} {
 				if _, _, err := c.do(http.MethodGet, url); err == nil || fixture.NewPuller(t, n).Has(s.layer) {

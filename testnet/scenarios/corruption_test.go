@@ -77,7 +77,7 @@ func TestRestOfOwnImageStays(t *testing.T) {
 		if err := os.Remove(layerFile(t, n)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Services().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet}, nil); err == nil {
+		if _, err := n.Primary().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet}, nil); err == nil {
 			t.Fatal("a layer came that nobody has")
 		}
 		fixture.Collect(t, n, -1)

@@ -158,7 +158,7 @@ func (n *crashedNode) becomeAuthor(t *sim.T, group string) {
 	if group == "documents" {
 		n.exchangeDocuments(t)
 	}
-	wantNoError(t, n.Node.Journal().Append(t.Context(), ran(0, 5)))
+	wantNoError(t, n.Node.Primary().Journal.Append(t.Context(), ran(0, 5)))
 	time.Sleep(time.Second)
 	n.Restart()
 	n.own = append(n.own, n.Push("team/app:1", n.w.Registry.Push("org/source:1", 300)))
@@ -167,7 +167,7 @@ func (n *crashedNode) becomeAuthor(t *sim.T, group string) {
 
 // exchangeDocuments leaves the peer running, with the originals.
 func (n *crashedNode) exchangeDocuments(t *sim.T) {
-	n.peer.Config.JournalCopy = []string{n.Node.Host().ID().String()}
+	n.peer.Config.JournalCopy = []string{n.Node.Primary().Host.ID().String()}
 	n.peer.Start()
 	ctx, peer := t.Context(), n.peer.API()
 	wantNoError(t, n.API().SetAlias(ctx, api.Alias{Name: "peer", Author: nodeStatus(t, n.peer).Author}))
@@ -178,7 +178,7 @@ func (n *crashedNode) exchangeDocuments(t *sim.T) {
 	wantNoError(t, err)
 	n.sealed = api.OpenRequest{Author: "peer", Entry: said.Entry}
 	wantNoError(t, onlyError(peer.Say(ctx, api.SayRequest{Repo: n.before.Author + "/own", Text: "Does it run?"})))
-	wantNoError(t, n.peer.Node.Journal().Append(ctx, ran(0, 5)))
+	wantNoError(t, n.peer.Node.Primary().Journal.Append(ctx, ran(0, 5)))
 	n.chunked = n.PublishImage("tar:1", n.w.BuildTar().Layout)
 	wantNoError(t, n.readDocuments(t))
 }

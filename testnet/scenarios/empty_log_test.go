@@ -19,14 +19,14 @@ func TestSilentAuthorsLeaveNothing(t *testing.T) {
 		stays := net.Node(0)
 		runner := net.Add(stays)
 		stays.AwaitPeer(runner.ID())
-		id := runner.Services().Deps.Me.ID
-		brings := func() bool { return stays.Services().Syncer.FetchLog(t.Context(), id) }
+		id := runner.Primary().Me.ID
+		brings := func() bool { return stays.Primary().Syncer.FetchLog(t.Context(), id) }
 		if brings() {
 			t.Error("the log of an author who signed nothing is given")
 		}
 		before := stays.Publish("app:1", fixture.TinyImage(1300)).Author
 		fixture.AwaitSameLog(t, before, 2, stays, runner) // by then they have compared all logs
-		if s, err := stays.Services().Status(t.Context()); err != nil || s.Authors != 1 {
+		if s, err := stays.Primary().Status(t.Context()); err != nil || s.Authors != 1 {
 			t.Errorf("%d authors are known, %v", s.Authors, err)
 		}
 		if got := runner.Publish("app:1", fixture.TinyImage(1301)).Author; got != string(id) {
@@ -41,8 +41,8 @@ func TestSilentAuthorIsRestored(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
 		author, others := net.Node(0), net.Nodes()[1:]
-		id := string(author.Services().Deps.Me.ID)
-		if err := author.Node.Backup(t.Context(), io.Discard, api.NoImages); err != nil {
+		id := string(author.Primary().Me.ID)
+		if err := author.Node.Primary().Backup(t.Context(), io.Discard, api.NoImages); err != nil {
 			t.Fatal(err)
 		}
 		fixture.AwaitSameLog(t, id, 1, others...)
@@ -59,14 +59,14 @@ func TestSilentAuthorLosesItsDatabase(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		author, other := net.Node(0), net.Node(1)
-		id := author.Services().Deps.Me.ID
+		id := author.Primary().Me.ID
 		author.Stop()
 		if err := os.RemoveAll(filepath.Join(author.Home(), "db")); err != nil {
 			t.Fatal(err)
 		}
 		author.Start()
 		join(author, other)
-		if again := author.Services().Deps.Me; again.ID != id || !again.Again {
+		if again := author.Primary().Me; again.ID != id || !again.Again {
 			t.Fatalf("the author is %+v", again)
 		}
 		signs(t, author, "1", 1320)

@@ -111,7 +111,7 @@ func TestFetchIsRefused(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 704, Layers: []int64{100 << 10}})
-		if _, err := net.Node(0).Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app@" + pub.Digest, Reason: "it has a hole"}); err != nil {
+		if _, err := net.Node(0).Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app@" + pub.Digest, Reason: "it has a hole"}); err != nil {
 			t.Fatal(err)
 		}
 		list, _ := fixture.FetchQueueOf(t, net.Node(1))

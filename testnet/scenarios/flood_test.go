@@ -44,14 +44,14 @@ func TestThreatLedgerSpam(t *testing.T) {
 			front.AwaitSearch(fmt.Sprintf("honest%d", i), pub.Digest)
 		}
 		testnet.Await(t, "the flood to be refused", func() bool {
-			return front.Services().Quotas.QuotaStats().Refused[quota.PeerEntries] > 0
+			return front.Primary().Quotas.QuotaStats().Refused[quota.PeerEntries] > 0
 		})
-		s := front.Services().Quotas.QuotaStats()
+		s := front.Primary().Quotas.QuotaStats()
 		// Each of the two peers has its limits: the friend may pass some of the flood on.
 		if s.Heard.Entries > 2*burst || s.Begun > 2*begun {
 			t.Errorf("%d entries were heard and %d logs asked for, two peers may have %d and %d of them", s.Heard.Entries, s.Begun, burst, begun)
 		}
-		if n := front.Services().Quotas.Limits().Authors; n > 2*begun {
+		if n := front.Primary().Quotas.Limits().Authors; n > 2*begun {
 			t.Errorf("%d logs are kept", n)
 		}
 	})
@@ -65,7 +65,7 @@ func TestForgersAreGraylisted(t *testing.T) {
 		for _, tag := range []string{"1", "2", "3"} {
 			l.hostile.Gossip(brokenSignature(t, history.Release(testnet.Invent("app", tag))))
 		}
-		testnet.Await(t, "the forger to be graylisted", func() bool { return l.front.Host().Stats().Graylisted == 1 })
+		testnet.Await(t, "the forger to be graylisted", func() bool { return l.front.Primary().Host.Stats().Graylisted == 1 })
 		pub := l.behind.Publish("honest:1.0", testnet.Image{Seed: 710, Layers: []int64{10}})
 		l.front.AwaitSearch("honest", pub.Digest)
 		if !strings.Contains(metricsOf(t, l.front), "dockchain_gossip_graylisted 1") {
@@ -84,7 +84,7 @@ func TestVouchesOfThoseKnownHereCount(t *testing.T) {
 		defer cancel()
 		take := func(h *testnet.History, a *testnet.Author) error {
 			h.Serve(teller)
-			return front.Services().Syncer.CatchUp(ctx, a.ID, teller.ID())
+			return front.Primary().Syncer.CatchUp(ctx, a.ID, teller.ID())
 		}
 		idler := testnet.Idler(t)
 		release := idler.History()
@@ -105,12 +105,12 @@ func TestVouchesOfThoseKnownHereCount(t *testing.T) {
 			}
 		}
 		refused("after vouches of strangers")
-		if _, err := front.Services().Actions.Logs.Log(ctx, api.LogRequest{Author: string(idler.ID)}); err == nil || !strings.Contains(err.Error(), "over quota") {
+		if _, err := front.Primary().Actions.Logs.Log(ctx, api.LogRequest{Author: string(idler.ID)}); err == nil || !strings.Contains(err.Error(), "over quota") {
 			t.Errorf("a person is told %v", err)
 		}
 
 		friend := testnet.NewAuthor(t)
-		if err := front.Services().Actions.People.SetAlias(ctx, api.Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
+		if err := front.Primary().Actions.People.SetAlias(ctx, api.Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
 			t.Fatal(err)
 		}
 		vouching := friend.History()
@@ -140,11 +140,11 @@ func TestAllLogsAreBounded(t *testing.T) {
 			h := a.History()
 			h.Release(testnet.Invent(repo, "1"))
 			h.Serve(teller)
-			return front.Services().Syncer.CatchUp(ctx, a.ID, teller.ID())
+			return front.Primary().Syncer.CatchUp(ctx, a.ID, teller.ID())
 		}
 		finds := func(repo string) bool { return front.Finds(repo, testnet.Invent(repo, "1").Image.Digest.String()) }
 		named, other, late, worker := testnet.NewAuthor(t), testnet.NewAuthor(t), testnet.NewAuthor(t), testnet.NewWorker(t, quota.DefaultWorkBits+1)
-		if err := front.Services().Actions.People.SetAlias(ctx, api.Alias{Name: "named", Author: string(named.ID)}); err != nil {
+		if err := front.Primary().Actions.People.SetAlias(ctx, api.Alias{Name: "named", Author: string(named.ID)}); err != nil {
 			t.Fatal(err)
 		}
 		for repo, a := range map[string]*testnet.Author{"named": named, "other": other} {
@@ -161,12 +161,12 @@ func TestAllLogsAreBounded(t *testing.T) {
 		if !finds("named") || finds("other") || finds("late") || !finds("worker") {
 			t.Errorf("named %v, other %v, late %v, worker %v", finds("named"), finds("other"), finds("late"), finds("worker"))
 		}
-		got := front.Services().Quotas.Limits()
+		got := front.Primary().Quotas.Limits()
 		if got.Authors != 2 || got.GivenUp != 1 || got.Refused["total_authors"] != 1 {
 			t.Errorf("%+v", got)
 		}
 		restarted := front.Restart()
-		if after := restarted.Services().Quotas.Limits(); after.Authors != 2 || after.Bytes != got.Bytes {
+		if after := restarted.Primary().Quotas.Limits(); after.Authors != 2 || after.Bytes != got.Bytes {
 			t.Errorf("after a restart %+v, before %+v", after, got)
 		}
 		metrics := metricsOf(t, restarted)

@@ -16,7 +16,7 @@ func awaitFrozen(t testing.TB, n *testnet.Node, author ledger.AuthorID) {
 	t.Helper()
 	var f ledger.Fault
 	testnet.AwaitNil(t, n.String()+" to freeze the log", func() (err error) {
-		f, err = n.Services().Deps.Ledger.Fault(author)
+		f, err = n.Primary().Ledger.Fault(author)
 		return err
 	})
 	if f.Kind != ledger.FaultFork {
@@ -61,7 +61,7 @@ func TestThreatEquivocationBelowQuorum(t *testing.T) {
 		liar.Connect(net.Node(size - 1))
 		for _, n := range net.Nodes() {
 			awaitFrozen(t, n, author.ID)
-			if head, err := n.Services().Deps.Ledger.Head(author.ID); err != nil || head.Size != 2 {
+			if head, err := n.Primary().Ledger.Head(author.ID); err != nil || head.Size != 2 {
 				t.Errorf("%s has %d entries of the frozen log (%v)", n, head.Size, err)
 			}
 		}
@@ -105,7 +105,7 @@ func TestThreatFalseForkProofIsRefused(t *testing.T) {
 		accuse(t, l, []byte("garbage"))
 		accuse(t, l, last.Encode()) // the right state
 		for _, n := range []*testnet.Node{l.front, l.behind} {
-			if f, err := n.Services().Deps.Ledger.Fault(author.ID); err == nil {
+			if f, err := n.Primary().Ledger.Fault(author.ID); err == nil {
 				t.Errorf("%s froze an honest log: %s", n, f.Kind)
 			}
 		}
@@ -123,7 +123,7 @@ func accuse(t testing.TB, l *line, b []byte) {
 	t.Helper()
 	h := l.Hostile()
 	l.CutPeer(l.behind, h.ID())
-	before := l.front.Host().Stats().EvidenceRejected
+	before := l.front.Primary().Host.Stats().EvidenceRejected
 	h.Connect(l.front).Accuse(b)
-	testnet.Await(t, "the evidence to be refused", func() bool { return l.front.Host().Stats().EvidenceRejected > before })
+	testnet.Await(t, "the evidence to be refused", func() bool { return l.front.Primary().Host.Stats().EvidenceRejected > before })
 }

@@ -29,7 +29,7 @@ func TestThreatForkUndoesRevocation(t *testing.T) {
 		id, other := ledger.AuthorID(author), alice.Steal()
 		fixture.AwaitSameLog(t, author, 6, net.Nodes()...)
 		deceived.Stop()
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:bad"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:bad"}); err != nil {
 			t.Fatal(err)
 		}
 		alice.Publish("app:moved", fixture.TinyImage(10))
@@ -76,7 +76,7 @@ func TestThreatForkUndoesRevocation(t *testing.T) {
 
 		alice.Start().Connect(server)
 		awaitStands(t, alice, id, 6)
-		got, err := alice.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
+		got, err := alice.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
 		if err != nil || !slices.Equal(got.SignedAgain, []uint64{6, 1006}) {
 			t.Fatalf("recovered %+v, %v", got, err)
 		}

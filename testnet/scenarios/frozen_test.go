@@ -66,7 +66,7 @@ func TestThreatForkUndoesRevocationOfMember(t *testing.T) {
 
 		c.alice.Start().Connect(dave)
 		testnet.Await(t, "the founder to hear of the removal", func() bool { return isRemoved(c.alice) })
-		got, err := c.alice.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
+		got, err := c.alice.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestThreatWithheldRevocationInChurn(t *testing.T) {
 		bad := alice.Publish("app:1", fixture.TinyImage(1))
 		bob.Fetch(bad.Magnet)
 		bob.Stop()
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
 			t.Fatal(err)
 		}
 		alice.Stop()

@@ -17,7 +17,7 @@ func TestFullNodePassesLargeSharedLayerOn(t *testing.T) {
 		site := w.Site(1, world.NoSecret)
 		m := site.Add(world.NoSecret, world.Quota(1), func(cfg *node.Config) { cfg.Site.Off = true })
 		app := w.Registry.Push("org/app:1", streamedLayer)
-		if _, err := site[0].Node.Services().Sharer.Share(t.Context(), api.ShareRequest{Name: app.Name}, nil); err != nil {
+		if _, err := site[0].Node.Primary().Sharer.Share(t.Context(), api.ShareRequest{Name: app.Name}, nil); err != nil {
 			t.Fatal(err)
 		}
 		m.AwaitLog(site[0])

@@ -131,7 +131,7 @@ func TestFullNodeAppliesRules(t *testing.T) {
 		o.Push(signed, "signed")
 		o.Push(lay(931), "unsigned")
 		vendor := api.TrustRequest{Name: "vendor", Keys: []string{o.Sign(signed)}}
-		if _, err := full.Node.Services().Actions.People.Trust(t.Context(), vendor); err != nil {
+		if _, err := full.Node.Primary().Actions.People.Trust(t.Context(), vendor); err != nil {
 			t.Fatal(err)
 		}
 		author.Node.PublishLayout("app:1", lay(932))

@@ -19,7 +19,7 @@ func TestCollectWhatWasDeleted(t *testing.T) {
 			pushLayout(t, n.Addresses().Registry, "me/app", tag, l)
 		}
 		pub := api.PublishRequest{Source: "blobs:" + published.Root.Digest.String(), As: "me/app:2"}
-		p, err := n.Services().Actions.Images.Publish(t.Context(), pub, nil)
+		p, err := n.Primary().Actions.Images.Publish(t.Context(), pub, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func TestCollectWhatWasDeleted(t *testing.T) {
 		if res := fixture.Collect(t, n, 0); res.Images != 0 || res.Freed != 0 {
 			t.Errorf("something of this node's own gave way: %+v", res)
 		}
-		if _, err := n.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
+		if _, err := n.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
 			t.Fatal(err)
 		}
 		if res := fixture.Collect(t, n, 0); res.Images != 1 || layersOn(n, published) != 0 {

@@ -36,7 +36,7 @@ func newLine(t testing.TB) *line {
 
 // heard is how many messages of gossip reached a node.
 func heard(n *testnet.Node) uint64 {
-	s := n.Host().Stats()
+	s := n.Primary().Host.Stats()
 	return s.GossipAccepted + s.GossipIgnored + s.GossipRejected
 }
 
@@ -79,9 +79,9 @@ func TestBrokenSignature(t *testing.T) {
 		l.front.AwaitReason(l.hostile.ID(), "bad signature")
 
 		// Gossiped, it is refused and goes no further.
-		before := l.front.Host().Stats().GossipRejected
+		before := l.front.Primary().Host.Stats().GossipRejected
 		l.hostile.Gossip(broken)
-		testnet.Await(t, "the entry to be refused", func() bool { return l.front.Host().Stats().GossipRejected > before })
+		testnet.Await(t, "the entry to be refused", func() bool { return l.front.Primary().Host.Stats().GossipRejected > before })
 		l.hearNothing(t, release)
 	})
 }
@@ -120,9 +120,9 @@ func TestGarbageGossip(t *testing.T) {
 			// One such message and nobody listens to its sender any more.
 			hostile := l.Hostile()
 			l.CutPeer(l.behind, hostile.ID())
-			before := l.front.Host().Stats().GossipRejected
+			before := l.front.Primary().Host.Stats().GossipRejected
 			hostile.Connect(l.front).Gossip(b)
-			testnet.Await(t, "garbage to be refused", func() bool { return l.front.Host().Stats().GossipRejected > before })
+			testnet.Await(t, "garbage to be refused", func() bool { return l.front.Primary().Host.Stats().GossipRejected > before })
 			if i == 0 { // the others may have been heard through this one
 				l.front.AwaitReason(hostile.ID(), "bad signature")
 			}
@@ -161,7 +161,7 @@ func TestForkedLog(t *testing.T) {
 		second.Release(testnet.Invent("app", "3-forked"))
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID())
+		err := l.front.Primary().Syncer.CatchUp(ctx, author.ID, l.hostile.ID())
 		if !errors.Is(err, ledger.ErrFork) {
 			t.Errorf("catching up with a forked log that is longer: %v", err)
 		}
@@ -174,7 +174,7 @@ func TestForkedLog(t *testing.T) {
 func (l *line) keeps(t testing.TB, a *testnet.Author, size uint64, not ...ledger.Release) {
 	t.Helper()
 	for _, n := range []*testnet.Node{l.front, l.behind} {
-		head, err := n.Services().Deps.Ledger.Head(a.ID)
+		head, err := n.Primary().Ledger.Head(a.ID)
 		if err != nil || head.Size != size {
 			t.Errorf("%s has %d entries of the log (%v), want %d", n, head.Size, err, size)
 		}
@@ -217,7 +217,7 @@ func TestShrinkingLog(t *testing.T) {
 		} {
 			l.hostile.Answer(peers.OpLog, func([]byte) ([]byte, error) { return answer, nil })
 			ctx, cancel := testnet.Deadline(t)
-			err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID())
+			err := l.front.Primary().Syncer.CatchUp(ctx, author.ID, l.hostile.ID())
 			cancel()
 			t.Logf("%s: %v", name, err)
 			l.keeps(t, author, 3)
@@ -256,17 +256,17 @@ func TestEntriesOfAMegabyte(t *testing.T) {
 		})
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		_, err := l.front.Services().Fetch(ctx, api.FetchRequest{
+		_, err := l.front.Primary().Fetch(ctx, api.FetchRequest{
 			Target: "magnet:?xt=urn:btih:" + release.Infohash,
 		}, nil)
 		if !errors.Is(err, api.ErrTimeout) {
 			t.Errorf("fetching what only a huge answer names: %v, want %v", err, api.ErrTimeout)
 		}
 		l.front.AwaitReason(l.hostile.ID(), "did not deliver what it announced")
-		if err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID()); err == nil {
+		if err := l.front.Primary().Syncer.CatchUp(ctx, author.ID, l.hostile.ID()); err == nil {
 			t.Error("a log with an entry of a megabyte was accepted")
 		}
-		if _, err := l.front.Services().Deps.Ledger.Head(author.ID); !errors.Is(err, ledger.ErrUnknownAuthor) {
+		if _, err := l.front.Primary().Ledger.Head(author.ID); !errors.Is(err, ledger.ErrUnknownAuthor) {
 			t.Errorf("something of that log is here: %v", err)
 		}
 		l.hearNothing(t, release)

@@ -55,7 +55,7 @@ func TestCutAndHeal(t *testing.T) {
 		a, b := net.Node(0), net.Node(1)
 		net.Cut(a, b)
 		testnet.Await(t, "the link to be cut", func() bool { return len(a.Members())+len(b.Members()) == 0 })
-		if err := a.Services().Peers.Connect(t.Context(), b.Addr()); err == nil {
+		if err := a.Primary().Peers.Connect(t.Context(), b.Addr()); err == nil {
 			t.Error("connected over a cut link")
 		}
 		net.Heal(a, b)

@@ -78,7 +78,7 @@ func TestHealingOpensNothing(t *testing.T) {
 		public, private := w.Registry.Push("org/app:1", 4<<20), w.Registry.PushPrivate("pay/api:1", "ann")
 		m.Pull(public.Name).WantImage(public)
 		m.Containerd().As("ann").Pull(private.Name).WantImage(private)
-		witness := m.Node.WitnessKey()
+		witness := m.Node.Primary().Witness.Key()
 		stopAndDamage(t, m)
 		partial := filepath.Join(m.Config.Home, "staging", "fetch", "sha256-"+private.Root.Digest.Encoded())
 		wantNoError(t, os.WriteFile(partial, []byte("private"), 0o600))
@@ -91,7 +91,7 @@ func TestHealingOpensNothing(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(m.Config.Home, "blobs", "sha256", private.Root.Digest.Encoded())); err == nil {
 			t.Error("a manifest has outlived its origin, and could be published as an import")
 		}
-		if m.Node.WitnessKey().SameKey(witness) {
+		if m.Node.Primary().Witness.Key().SameKey(witness) {
 			t.Error("the witness has kept its key")
 		}
 		names := append(other.List("eve/app", private), private.Name)
@@ -113,7 +113,7 @@ func TestAuthorContinuesWithoutBackup(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
 		site := w.Site(4)
-		m, witness := site[0], site[0].Node.WitnessKey()
+		m, witness := site[0], site[0].Node.Primary().Witness.Key()
 		pushed := m.Push("team/app:1", w.Registry.Push("org/source:1", 1000))
 		release := m.Publish("app:1", 100)
 		for _, other := range site[1:] {
@@ -128,7 +128,7 @@ func TestAuthorContinuesWithoutBackup(t *testing.T) {
 		m.Start()
 		time.Sleep(time.Minute)
 		collectNow(t, m)
-		if !m.Has(pushed) || !m.Has(release) || isPureCache(m) || m.Node.WitnessKey().SameKey(witness) {
+		if !m.Has(pushed) || !m.Has(release) || isPureCache(m) || m.Node.Primary().Witness.Key().SameKey(witness) {
 			t.Error("want all files, no marker, and a new witness key")
 		}
 		if _, err := m.API().RotateKeys(t.Context()); !errors.Is(err, api.ErrRestored) {
@@ -178,15 +178,15 @@ func TestLostDatabaseSignsNothingOffline(t *testing.T) {
 			for range rotations {
 				wantNoError(t, onlyError(m.API().RotateKeys(t.Context())))
 			}
-			me := m.Node.Services().Deps.Me.ID
+			me := m.Node.Primary().Me.ID
 			m.Stop()
 			wantNoError(t, os.RemoveAll(filepath.Join(m.Config.Home, "db")))
 			n, err := node.OpenOffline(m.Config, slog.New(slog.DiscardHandler))
 			wantNoError(t, err)
-			if got := n.Services().Deps.Me.ID; got != me {
+			if got := n.Primary().Me.ID; got != me {
 				t.Errorf("the author is %s, and was %s", got, me)
 			}
-			if _, err := n.Services().Actions.Keys.RotateKeys(t.Context()); !errors.Is(err, api.ErrBehind) {
+			if _, err := n.Primary().Actions.Keys.RotateKeys(t.Context()); !errors.Is(err, api.ErrBehind) {
 				t.Errorf("got %v, want ErrBehind", err)
 			}
 			wantNoError(t, n.Close())
@@ -201,7 +201,7 @@ func TestCloneTakesANewPeerID(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				w := world.New(t)
 				site := w.Site(3)
-				original, clone, id := site[1], site[2], site[1].Node.Host().ID()
+				original, clone, id := site[1], site[2], site[1].Node.Primary().Host.ID()
 				warm, app := w.Registry.Push("org/warm:1", 1000), w.Registry.Push("org/app:1", 1<<20)
 				wantNoError(t, onlyError(original.API().Pin(t.Context(), api.PinRequest{Target: warm.Name}, nil)))
 				if hasSigned {
@@ -216,7 +216,7 @@ func TestCloneTakesANewPeerID(t *testing.T) {
 				defer clone.Stop() // before its directory is removed
 				clone.Supervise(10 * time.Second)
 				original.Supervise(2 * time.Minute)
-				if a, b := original.Node.Host().ID(), clone.Node.Host().ID(); a != id || (b == id) != hasSigned {
+				if a, b := original.Node.Primary().Host.ID(), clone.Node.Primary().Host.ID(); a != id || (b == id) != hasSigned {
 					t.Fatalf("%s became %s, and %s in the clone", id, a, b)
 				}
 				if !hasSigned {

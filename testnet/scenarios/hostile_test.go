@@ -85,7 +85,7 @@ func TestWrongSmallBlobs(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		b := newBetween(t, testnet.Image{Seed: 11, Layers: []int64{20 << 10, 100}})
 		b.hostile.Mimic(b.publisher)
-		honest := b.publisher.Services().Operations()
+		honest := b.publisher.Primary().Operations()
 		b.hostile.Answer(peers.OpBlob, func(req []byte) ([]byte, error) {
 			for _, op := range honest {
 				if op.Name == peers.OpBlob {
@@ -158,7 +158,7 @@ func TestImageInfoIsServed(t *testing.T) {
 		pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 20, Layers: []int64{1 << 20}})
 		ih := testnet.InfohashOf(t, pub.Magnet)
 		ask := func(ih string) ([]byte, error) {
-			return net.Node(1).Host().Request(t.Context(), net.Node(0).ID(), peers.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
+			return net.Node(1).Primary().Host.Request(t.Context(), net.Node(0).ID(), peers.OpInfo, []byte(`{"infohash":"`+ih+`"}`))
 		}
 		if info, err := ask(ih.String()); err != nil || metainfo.InfohashOf(info) != ih {
 			t.Errorf("the info dict: %d bytes, %v", len(info), err)
@@ -196,19 +196,19 @@ func TestRightPiecesOfAWrongBlob(t *testing.T) {
 				} else {
 					ctx, cancel := testnet.Deadline(t)
 					defer cancel()
-					if _, err := victim.Services().Fetch(ctx, api.FetchRequest{Target: offer.Magnet()}, nil); err == nil {
+					if _, err := victim.Primary().Fetch(ctx, api.FetchRequest{Target: offer.Magnet()}, nil); err == nil {
 						t.Error("accepted a blob that is not what its manifest names")
 					}
 				}
 				testnet.WholeBlobs(t, victim.Home())
 				for d := range layout.Blobs {
 					if layout.Blobs[d] == size {
-						if _, err := victim.Services().Deps.Blobs.Stat(d); err == nil {
+						if _, err := victim.Primary().Blobs.Stat(d); err == nil {
 							t.Errorf("the wrong bytes are kept as %s", d)
 						}
 					}
 				}
-				if s, err := victim.Services().Status(t.Context()); err != nil || s.Images != 0 {
+				if s, err := victim.Primary().Status(t.Context()); err != nil || s.Images != 0 {
 					t.Errorf("the victim holds %d images (%v)", s.Images, err)
 				}
 			})

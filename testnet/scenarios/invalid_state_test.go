@@ -14,7 +14,7 @@ func awaitFault(t testing.TB, n *testnet.Node, author ledger.AuthorID, kind stri
 	t.Helper()
 	var f ledger.Fault
 	testnet.AwaitNil(t, n.String()+" to freeze the log", func() (err error) {
-		f, err = n.Services().Deps.Ledger.Fault(author)
+		f, err = n.Primary().Ledger.Fault(author)
 		return err
 	})
 	if f.Kind != kind {
@@ -50,7 +50,7 @@ func TestWrongStateConvicts(t *testing.T) {
 		var evidence []byte
 		for _, n := range net.Nodes() {
 			evidence = awaitFault(t, n, author.ID, ledger.FaultState).Evidence
-			if head, err := n.Services().Deps.Ledger.Head(author.ID); err != nil || head.Size != 2 {
+			if head, err := n.Primary().Ledger.Head(author.ID); err != nil || head.Size != 2 {
 				t.Errorf("%s has %d entries of the frozen log (%v)", n, head.Size, err)
 			}
 		}
@@ -98,22 +98,22 @@ func TestReplacedKeysAreRefused(t *testing.T) {
 		forged := stolen.Release(testnet.Invent("evil", "2"))
 		stolen.Serve(thief, forged)
 		// Who passes it on may not have heard of the new keys, and is not blamed.
-		before := l.front.Host().Stats().GossipIgnored
+		before := l.front.Primary().Host.Stats().GossipIgnored
 		thief.Connect(l.front).Gossip(forged.Encode())
-		testnet.Await(t, "the entry to be ignored", func() bool { return l.front.Host().Stats().GossipIgnored > before })
+		testnet.Await(t, "the entry to be ignored", func() bool { return l.front.Primary().Host.Stats().GossipIgnored > before })
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		if err := l.front.Services().Syncer.CatchUp(ctx, author.ID, thief.ID()); err == nil {
+		if err := l.front.Primary().Syncer.CatchUp(ctx, author.ID, thief.ID()); err == nil {
 			t.Error("the log goes on under the old key")
 		}
 		for _, n := range []*testnet.Node{l.front, l.behind} {
 			if n.Finds("evil", testnet.Invent("evil", "2").Image.Digest.String()) {
 				t.Errorf("%s has what the old key signed", n)
 			}
-			if head, err := n.Services().Deps.Ledger.Head(author.ID); err != nil || head.Size != 4 {
+			if head, err := n.Primary().Ledger.Head(author.ID); err != nil || head.Size != 4 {
 				t.Errorf("%s has %d entries (%v), want 4", n, head.Size, err)
 			}
-			if f, err := n.Services().Deps.Ledger.Fault(author.ID); err == nil {
+			if f, err := n.Primary().Ledger.Fault(author.ID); err == nil {
 				t.Errorf("%s froze the log of an author whose old key was stolen: %s", n, f.Kind)
 			}
 		}

@@ -34,7 +34,7 @@ func copying(t testing.TB) (net *testnet.Net, keeper, web, db *testnet.Node) {
 
 func callIt(t testing.TB, by *testnet.Node, name string, who *testnet.Node) {
 	t.Helper()
-	if err := by.Services().Actions.People.SetAlias(t.Context(), api.Alias{Name: name, Author: string(who.Services().Deps.Me.ID)}); err != nil {
+	if err := by.Primary().Actions.People.SetAlias(t.Context(), api.Alias{Name: name, Author: string(who.Primary().Me.ID)}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -81,7 +81,7 @@ func TestJournalOfALostMachine(t *testing.T) {
 		awaitCopy(t, keeper, "web", 790, "")
 		awaitCopiedTo(t, web, "")
 		awaitCopiedTo(t, db, "keeps no copy for this author")
-		if _, err := os.Stat(keeper.Home() + "/journal-copies/" + string(db.Services().Deps.Me.ID)); err == nil {
+		if _, err := os.Stat(keeper.Home() + "/journal-copies/" + string(db.Primary().Me.ID)); err == nil {
 			t.Error("something of a stranger is kept")
 		}
 		callIt(t, keeper, "db", db)

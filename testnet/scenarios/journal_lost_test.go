@@ -19,13 +19,13 @@ func TestJournalCopyOutlivesTheKeys(t *testing.T) {
 		_, keeper, web, _ := copying(t)
 		write(t, web, 0, 10)
 		awaitCopy(t, keeper, "web", 10, "")
-		byOldKey, err := web.Journal().Checkpoint(10)
+		byOldKey, err := web.Primary().Journal.Checkpoint(10)
 		wantNoError(t, err)
 		web.Stop()
 		restoreTo(t, web, web.Backup()).Start()
 		join(keeper, web)
-		wantNoError(t, onlyError(web.Services().Signer.Restoration.NobodyElse(t.Context())))
-		wantNoError(t, onlyError(web.Services().Actions.Keys.RotateKeys(t.Context())))
+		wantNoError(t, onlyError(web.Primary().Signer.Restoration.NobodyElse(t.Context())))
+		wantNoError(t, onlyError(web.Primary().Actions.Keys.RotateKeys(t.Context())))
 		prove := func() api.ProvedStretch {
 			req := api.StretchRequest{Host: "web", Since: time.Unix(1, 0)}
 			res, err := fixture.APIOf(keeper).ProveStretch(t.Context(), req)
@@ -37,7 +37,7 @@ func TestJournalCopyOutlivesTheKeys(t *testing.T) {
 		testnet.Await(t, "the proof to report the new keys", func() bool { return prove().KeysReplacedBy > 0 })
 
 		heartbeat := fmt.Appendf(nil, `{"checkpoint":%q,"first":10}`, byOldKey)
-		res, err := web.Host().Request(t.Context(), keeper.ID(), "journal-copy", heartbeat)
+		res, err := web.Primary().Host.Request(t.Context(), keeper.ID(), "journal-copy", heartbeat)
 		if err != nil || !strings.Contains(string(res), `"wrong":"unheard"`) {
 			t.Errorf("a checkpoint by the old key got %s, %v", res, err)
 		}

@@ -41,7 +41,7 @@ func ran(from, to int) (out []runs.Event) {
 func write(t testing.TB, n *testnet.Node, from, to int) {
 	t.Helper()
 	time.Sleep(time.Millisecond) // journals are merged by time
-	if err := n.Journal().Append(t.Context(), ran(from, to)); err != nil {
+	if err := n.Primary().Journal.Append(t.Context(), ran(from, to)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -65,7 +65,7 @@ func TestJournalIsCosigned(t *testing.T) {
 		author, three := journaling(t)
 		write(t, author, 0, 10)
 		awaitSeen(t, author, 10)
-		if _, err := author.Services().Actions.Keys.RotateKeys(t.Context()); err != nil {
+		if _, err := author.Primary().Actions.Keys.RotateKeys(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		write(t, author, 10, 500)
@@ -85,7 +85,7 @@ func TestJournalIsCosigned(t *testing.T) {
 		}
 		author.Publish("app:1", fixture.TinyImage(1100))
 		for _, w := range three {
-			log, err := w.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: string(author.Services().Deps.Me.ID)})
+			log, err := w.Primary().Actions.Logs.Log(t.Context(), api.LogRequest{Author: string(author.Primary().Me.ID)})
 			if err == nil && log.Frozen != "" {
 				t.Errorf("%s froze the log: %s", w, log.Frozen)
 			}
@@ -132,7 +132,7 @@ func TestJournalDeletedWithItsNumber(t *testing.T) {
 		join(author, three...)
 		write(t, author, 0, 100)
 		awaitSeen(t, author, 100)
-		number := author.Journal().Number()
+		number := author.Primary().Journal.Number()
 		author.Stop()
 		author.Restore(blank).Start()
 		join(author, three...)
@@ -163,7 +163,7 @@ func TestRestoredJournal(t *testing.T) {
 		fixture.AwaitSameLog(t, id, 2, three...)
 		write(t, author, 0, 100)
 		awaitSeen(t, author, 100)
-		number := author.Journal().Number()
+		number := author.Primary().Journal.Number()
 		author.Stop()
 		backup := author.Backup()
 		author.Start()

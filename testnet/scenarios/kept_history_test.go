@@ -289,7 +289,7 @@ func (h *keptHistory) check() {
 func (h *keptHistory) checkRestore() {
 	h.note("back up and restore")
 	var archive bytes.Buffer
-	h.must(nil, h.node.Node.Backup(h.t.Context(), &archive, api.KeptImages))
+	h.must(nil, h.node.Node.Primary().Backup(h.t.Context(), &archive, api.KeptImages))
 	h.node.Stop()
 	h.alice.Stop()
 	h.origin.GoOffline()

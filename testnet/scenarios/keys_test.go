@@ -19,7 +19,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
 		author := net.Node(0)
-		before, err := author.Services().Signer.Author(t.Context(), authorlog.SelfAuthor)
+		before, err := author.Primary().Signer.Author(t.Context(), authorlog.SelfAuthor)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,7 +28,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 			layout := testnet.Image{Seed: uint64(700 + i), Layers: []int64{10 << 10}}.Lay(t)
 			wg.Go(func() { author.PublishLayout(fmt.Sprintf("app:%d", i), layout) })
 			wg.Go(func() {
-				if _, err := author.Services().Actions.Keys.RotateKeys(t.Context()); err != nil {
+				if _, err := author.Primary().Actions.Keys.RotateKeys(t.Context()); err != nil {
 					t.Errorf("rotating: %v", err)
 				}
 			})
@@ -40,7 +40,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 		}
 		author.Publish("app:after", testnet.Image{Seed: 710, Layers: []int64{10 << 10}})
 
-		want, err := author.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: authorlog.SelfAuthor})
+		want, err := author.Primary().Actions.Logs.Log(t.Context(), api.LogRequest{Author: authorlog.SelfAuthor})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -49,7 +49,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 		}
 		for _, nd := range net.Nodes() {
 			testnet.AwaitNil(t, nd.String()+" to have the log", func() error {
-				got, err := nd.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: before.Author})
+				got, err := nd.Primary().Actions.Logs.Log(t.Context(), api.LogRequest{Author: before.Author})
 				if err == nil && got.Root != want.Root {
 					err = fmt.Errorf("it has %d entries of %d", got.Size, want.Size)
 				}
@@ -57,7 +57,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 			})
 			for _, tag := range []string{"0", "1", "2", "after"} {
 				testnet.AwaitNil(t, nd.String()+" to accept app:"+tag, func() error {
-					v, err := nd.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: before.Author + "/app:" + tag}, nil)
+					v, err := nd.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: before.Author + "/app:" + tag}, nil)
 					if err == nil && !v.Verdict.Accepted {
 						err = fmt.Errorf("%+v", v.Verdict)
 					}
@@ -65,7 +65,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 				})
 			}
 		}
-		after, err := author.Services().Signer.Author(t.Context(), authorlog.SelfAuthor)
+		after, err := author.Primary().Signer.Author(t.Context(), authorlog.SelfAuthor)
 		if err != nil || !after.CanSign || after.Keys[0] == before.Keys[0] {
 			t.Errorf("after rotations: %+v, %v", after, err)
 		}
@@ -81,19 +81,19 @@ func TestRevocationReachesEverybody(t *testing.T) {
 		for _, nd := range net.Nodes()[1:] {
 			nd.AwaitSearch("weather station", pub.Digest)
 		}
-		if _, err := author.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
+		if _, err := author.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: pub.Digest, Reason: "rain"}); err != nil {
 			t.Fatal(err)
 		}
 		name := pub.Author + "/weather:1.0"
 		for _, nd := range net.Nodes() {
 			testnet.AwaitNil(t, nd.String()+" to refuse it", func() error {
-				v, err := nd.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
+				v, err := nd.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 				if err == nil && v.Verdict.Accepted {
 					err = errors.New("accepted")
 				}
 				return err
 			})
-			if p, err := nd.Services().Actions.Logs.ProveRelease(t.Context(), name); err == nil {
+			if p, err := nd.Primary().Actions.Logs.ProveRelease(t.Context(), name); err == nil {
 				t.Errorf("%s proves %+v", nd, p)
 			}
 			testnet.AwaitNil(t, nd.String()+" not to find it", func() error { return findsNone(t.Context(), nd, "weather station") })
@@ -102,7 +102,7 @@ func TestRevocationReachesEverybody(t *testing.T) {
 		if err := findsNone(t.Context(), author, "weather station"); err != nil {
 			t.Errorf("after a restart: %v", err)
 		}
-		if _, err := author.Services().Catalog.RebuildIndex(t.Context(), nil); err != nil {
+		if _, err := author.Primary().Catalog.RebuildIndex(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
 		if err := findsNone(t.Context(), author, "weather station"); err != nil {

@@ -62,7 +62,7 @@ func testLostLogin(t testing.TB, restarts bool) {
 	holder.Start().Connect(n)
 	check(nil, fixture.APIOf(n).ReadPiece(t.Context(), api.PieceRequest{Digest: layer.String(), Piece: 100}))
 	othersGetNothing()
-	origins := n.Services().Transfers.Origins
+	origins := n.Primary().Transfers.Origins
 	testnet.Await(t, "the layer", func() bool { return origins.Of(layer) != nil })
 	if got, want := fmt.Sprint(origins.Of(layer)), "[member client-login "+o.Host+"/org/app]"; got != want {
 		t.Errorf("origins = %s, want %s", got, want)

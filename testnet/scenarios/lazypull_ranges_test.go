@@ -112,7 +112,7 @@ func testOneDownload(t testing.TB, blob testnet.Blob) {
 			t.Errorf("%s has inflated the layer for a read while the verdict was due", n)
 		}
 		testnet.Await(t, "the holder's index to be adopted", func() bool {
-			saved, ok := n.Services().Tars.SavedTar(layer)
+			saved, ok := n.Primary().Tars.SavedTar(layer)
 			return ok && len(saved.Adopted) > 0
 		})
 		mirrorClient{n, o, ""}.wantNothing(l)

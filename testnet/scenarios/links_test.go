@@ -25,11 +25,11 @@ func TestLinksAreAlike(t *testing.T) {
 			}
 		}
 		ctx := t.Context()
-		shown, err := publisher.Services().Actions.Images.Show(ctx, pub.Ref)
+		shown, err := publisher.Primary().Actions.Images.Show(ctx, pub.Ref)
 		if err != nil {
 			t.Fatal(err)
 		}
-		verified, err := publisher.Services().Verifier.VerifyImage(ctx, api.VerifyRequest{Target: pub.Ref}, nil)
+		verified, err := publisher.Primary().Verifier.VerifyImage(ctx, api.VerifyRequest{Target: pub.Ref}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,11 +48,11 @@ func TestLinksAreAlike(t *testing.T) {
 		if !strings.Contains(link, "&x.dc=/ip4/") || strings.Contains(link, "&x.pe=") || strings.Contains(link, "&ws=") {
 			t.Errorf("who does not have it says so: %s", link)
 		}
-		shown, err = other.Services().Actions.Images.Show(ctx, other.Search("app")[0].Ref)
+		shown, err = other.Primary().Actions.Images.Show(ctx, other.Search("app")[0].Ref)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if holder := publisher.Host().ID().String(); !strings.Contains(shown.Magnet, holder) || len(shown.Holders) != 1 || !strings.Contains(shown.Holders[0], holder) {
+		if holder := publisher.Primary().Host.ID().String(); !strings.Contains(shown.Magnet, holder) || len(shown.Holders) != 1 || !strings.Contains(shown.Holders[0], holder) {
 			t.Errorf("who has it is not told: %s, %v", shown.Magnet, shown.Holders)
 		}
 		if again := other.Search("app")[0].Magnet; again != shown.Magnet {
@@ -70,7 +70,7 @@ func TestLinksAreAlike(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer alone.Close()
-		shown, err = alone.Services().Actions.Images.Show(ctx, pub.Ref)
+		shown, err = alone.Primary().Actions.Images.Show(ctx, pub.Ref)
 		if err != nil || shown.Magnet != pub.Magnet {
 			t.Errorf("without its node show gives %s, %v, want %s", shown.Magnet, err, pub.Magnet)
 		}

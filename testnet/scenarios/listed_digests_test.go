@@ -26,7 +26,7 @@ func TestPublishNeedsListedLayer(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, source := range []string{"oci:" + l.Dir, "docker://" + o.Host + "/org/app:1"} {
-			_, err := n.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: source, As: "me/app:1"}, nil)
+			_, err := n.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: source, As: "me/app:1"}, nil)
 			if err == nil || !strings.Contains(err.Error(), layer.String()) {
 				t.Errorf("%s: got %v, want an error about the layer", source, err)
 			}
@@ -64,7 +64,7 @@ func pushWithout(t testing.TB, o *fixture.Origin, l *testnet.Layout, layer diges
 	t.Helper()
 	o.Push(l, "1")
 	o.Send(http.MethodDelete, o.BlobPath(layer), "", nil)
-	if err := n.Services().Deps.Blobs.Put(t.Context(), layer, l.Blobs[layer], bytes.NewReader(o.Read(l, layer))); err != nil {
+	if err := n.Primary().Blobs.Put(t.Context(), layer, l.Blobs[layer], bytes.NewReader(o.Read(l, layer))); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/p2p"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 	"github.com/dockchains/dockchain/testnet/internal/world"
@@ -57,7 +58,9 @@ func TestLogsAreFoundAtTheirHolders(t *testing.T) {
 			},
 		} {
 			carol := fullMember(w, "private")
-			if slices.Contains(carol.Node.Services().Deps.Net.Connected(), bob.Node.Host().ID()) {
+			if slices.ContainsFunc(carol.Node.Primary().Host.Peers(), func(p p2p.PeerInfo) bool {
+				return p.Member && p.ID == bob.Node.Primary().Host.ID()
+			}) {
 				t.Fatal("Carol has met Bob already")
 			}
 			if err := use(carol); err != nil {

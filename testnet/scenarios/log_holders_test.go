@@ -24,17 +24,17 @@ func fullMember(w *world.World, reach string) *world.Member {
 // endorseAs endorses img, and returns the request that trusts the endorser.
 func endorseAs(t *sim.T, name string, m *world.Member, img *world.Image) api.TrustRequest {
 	t.Helper()
-	if _, err := m.Node.Services().Endorse(t.Context(), api.EndorseRequest{Target: img.Name}); err != nil {
+	if _, err := m.Node.Primary().Endorse(t.Context(), api.EndorseRequest{Target: img.Name}); err != nil {
 		t.Fatal(err)
 	}
-	return api.TrustRequest{Name: name, Keys: []string{string(m.Node.Services().Deps.Me.ID)}}
+	return api.TrustRequest{Name: name, Keys: []string{string(m.Node.Primary().Me.ID)}}
 }
 
 func errorOf[T any](_ T, err error) error { return err }
 
 // pullWithRule pulls app:1 under a rule that needs the signature of the given person.
 func pullWithRule(t *sim.T, m *world.Member, app *world.Image, person api.TrustRequest) error {
-	x, rule := m.Node.Services(), api.TrustRule{Images: strings.TrimSuffix(app.Name, ":1"), Signatures: 1}
+	x, rule := m.Node.Primary(), api.TrustRule{Images: strings.TrimSuffix(app.Name, ":1"), Signatures: 1}
 	err := errors.Join(errorOf(x.Actions.People.Trust(t.Context(), person)), errorOf(x.Approver.Require(t.Context(), rule)))
 	return errors.Join(err, m.Skopeo().Pull(app.Name).Err)
 }
@@ -48,7 +48,7 @@ func TestReputationAtTheFirstLook(t *testing.T) {
 		trustErin := endorseAs(t, "erin", erin, app)
 		carol := fullMember(w, "private")
 		erin.Stop()
-		if _, err := carol.Node.Services().Actions.People.Trust(ctx, trustErin); err != nil {
+		if _, err := carol.Node.Primary().Actions.People.Trust(ctx, trustErin); err != nil {
 			t.Fatal(err)
 		}
 		s, err := carol.API().Show(ctx, app.Name)
@@ -122,7 +122,7 @@ func TestSharersLogIsFoundAtTheImagesHolders(t *testing.T) {
 		if err = errors.Join(err, errorOf(bob.API().Fetch(ctx, api.FetchRequest{Target: shared.Magnet}, nil))); err != nil {
 			t.Fatal(err)
 		}
-		id, carol, dave := string(sam.Node.Services().Deps.Me.ID), fullMember(w, "private"), fullMember(w, "private")
+		id, carol, dave := string(sam.Node.Primary().Me.ID), fullMember(w, "private"), fullMember(w, "private")
 		sam.Stop()
 		if _, err := carol.API().Author(ctx, id); err != nil {
 			t.Errorf("by its author: %v", err)

@@ -33,13 +33,13 @@ func TestThreatRevocationBeyondQuota(t *testing.T) {
 		if publish(3).QuotaWarning == "" {
 			t.Error("the author is not warned")
 		}
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1", Reason: "bug 7"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1", Reason: "bug 7"}); err != nil {
 			t.Fatal(err)
 		}
 		awaitRefusal := func(n *testnet.Node, name, reason string) {
 			t.Helper()
 			testnet.Await(t, n.String()+" to say "+reason, func() bool {
-				v, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
+				v, err := n.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 				return err == nil && !v.Verdict.Accepted && strings.Contains(fmt.Sprint(v.Verdict), reason)
 			})
 		}

@@ -17,10 +17,10 @@ func TestThreatLostMachine(t *testing.T) {
 		author := lost.Publish("app:1", fixture.TinyImage(1070)).Author
 		lost.Stop()
 		join(reader, restoreTo(t, restored, lost.Backup()).Start())
-		if _, err := restored.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil {
+		if _, err := restored.Primary().Signer.Restoration.NobodyElse(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		status, err := restored.Services().Actions.Keys.RotateKeys(t.Context())
+		status, err := restored.Primary().Actions.Keys.RotateKeys(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

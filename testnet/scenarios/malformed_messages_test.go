@@ -104,7 +104,7 @@ func TestGarbageFrames(t *testing.T) {
 				throw(t, h, victim, proto, name, b)
 			}
 		}
-		testnet.Await(t, "garbage to be noticed", func() bool { return victim.Host().Stats().RequestsBroken > 0 })
+		testnet.Await(t, "garbage to be noticed", func() bool { return victim.Primary().Host.Stats().RequestsBroken > 0 })
 
 		layout := testnet.Image{Seed: 600, Layers: []int64{1 << 20}}.Lay(t)
 		pub := victim.PublishLayout("app:1.0", layout)
@@ -165,7 +165,7 @@ func TestGossipOfAMegabyte(t *testing.T) {
 		}
 		pub := front.Publish("app:1.0", testnet.Image{Seed: 601, Layers: []int64{10}})
 		behind.AwaitSearch("app", pub.Digest)
-		if s := front.Host().Stats(); s.GossipAccepted > 0 {
+		if s := front.Primary().Host.Stats(); s.GossipAccepted > 0 {
 			t.Errorf("messages of a megabyte were accepted: %+v", s)
 		}
 	})

@@ -130,13 +130,13 @@ func (a namesAsker) fetch(target string, want modelReleases) {
 }
 
 func (a namesAsker) showAndVerify(target string, want modelReleases) {
-	shown, err := a.n.Services().Actions.Images.Show(a.t.Context(), target)
+	shown, err := a.n.Primary().Actions.Images.Show(a.t.Context(), target)
 	a.must(err)
 	if shown.Revoked != "" {
 		shown.Ref = ""
 	}
 	a.wantRelease("show "+target, shown.Ref, shown.Digest, want)
-	verified, err := a.n.Services().Verifier.VerifyImage(a.t.Context(), api.VerifyRequest{Target: target}, nil)
+	verified, err := a.n.Primary().Verifier.VerifyImage(a.t.Context(), api.VerifyRequest{Target: target}, nil)
 	a.must(err)
 	if !verified.Verdict.Accepted {
 		verified.Ref = ""

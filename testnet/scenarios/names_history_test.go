@@ -64,7 +64,7 @@ func newNamesHistory(t *sim.T, seed uint64) *namesHistory {
 	}
 	if seed%2 == 0 { // names must not depend on the search index
 		for _, n := range h.net.Nodes() {
-			n.Services().Catalog.SetBacklogThreshold(0)
+			n.Primary().Catalog.SetBacklogThreshold(0)
 		}
 	}
 	for i := range uint64(3) {
@@ -92,7 +92,7 @@ func (h *namesHistory) pick(all modelReleases) *modelRelease { return all[h.rand
 // settle waits until the running nodes have both logs.
 func (h *namesHistory) settle(others ...*testnet.Node) {
 	for i, n := range h.authors {
-		head, err := n.Services().Deps.Ledger.Head(ledger.AuthorID(h.ids[i]))
+		head, err := n.Primary().Ledger.Head(ledger.AuthorID(h.ids[i]))
 		h.must(err)
 		if head.Size > 1 {
 			fixture.AwaitSameLog(h.t, h.ids[i], head.Size, append(others, h.net.Nodes()[:3]...)...)

@@ -54,7 +54,7 @@ func (h *namesHistory) publishInJob(image int, req api.PublishRequest) (api.Publ
 	job := h.net.Add()
 	h.ciKey = ""
 	got, publishErr := fixture.APIOf(job).Publish(h.t.Context(), req, nil)
-	head, err := job.Services().Deps.Ledger.Head(ledger.AuthorID(h.ids[0]))
+	head, err := job.Primary().Ledger.Head(ledger.AuthorID(h.ids[0]))
 	h.must(err)
 	job.Stop()
 	if h.jobs++; head.Size > 1 {

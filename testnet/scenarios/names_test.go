@@ -24,7 +24,7 @@ func TestLinkIsNewerThanStoredLog(t *testing.T) {
 		alice, bob := net.Node(0), net.Node(1)
 		old := alice.Publish("app:rc", fixture.TinyImage(1))
 		bob.Fetch(old.Magnet)
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:rc"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:rc"}); err != nil {
 			t.Fatal(err)
 		}
 		fixture.AwaitSameLog(t, old.Author, 3, bob)
@@ -82,7 +82,7 @@ func TestStrangersRevocationOfCopyMarksNothing(t *testing.T) {
 		alice, bob, eve := net.Node(0), net.Node(1), net.Node(2)
 		bob.Fetch(alice.Publish("app:1", fixture.TinyImage(1)).Magnet)
 		copied := eve.Publish("spam:1", fixture.TinyImage(1))
-		if _, err := eve.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/spam:1"}); err != nil {
+		if _, err := eve.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/spam:1"}); err != nil {
 			t.Fatal(err)
 		}
 		fixture.AwaitSameLog(t, copied.Author, 3, alice, bob)

@@ -71,7 +71,7 @@ func TestNestedIndexes(t *testing.T) {
 
 		n.Restart()
 		pull()
-		ctx, x, client := t.Context(), n.Services(), fixture.APIOf(n)
+		ctx, x, client := t.Context(), n.Primary(), fixture.APIOf(n)
 		must(x.Actions.Images.Pin(ctx, api.PinRequest{Target: name + ":8"}, nil))
 		must(x.Pinner.Pins(ctx))
 		must(client.Images(ctx, api.ImagesRequest{}))

@@ -68,7 +68,7 @@ func TestFoundByTheDHTAlone(t *testing.T) {
 		defer cancel()
 		var holders int
 		testnet.Await(t, "the DHT to name the holder", func() bool {
-			for info := range late.Host().FindProviders(ctx, imageKey(ih), 8) {
+			for info := range late.Primary().Host.FindProviders(ctx, imageKey(ih), 8) {
 				if info.ID == publisher.ID() {
 					holders++
 				}
@@ -146,7 +146,7 @@ func TestLinkToNothing(t *testing.T) {
 		link := "magnet:?xt=urn:btih:" + hex.EncodeToString(sum[:])
 		for _, n := range []*testnet.Node{net.Node(0), net.Node(2)} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute+5*time.Second)
-			_, err := n.Services().Fetch(ctx, api.FetchRequest{Target: link}, nil)
+			_, err := n.Primary().Fetch(ctx, api.FetchRequest{Target: link}, nil)
 			if !errors.Is(err, api.ErrTimeout) || ctx.Err() != nil {
 				t.Errorf("%s, with %d peers: %v, want %v", n, len(n.Members()), err, api.ErrTimeout)
 			}
@@ -165,7 +165,7 @@ func TestNobodyHasIt(t *testing.T) {
 		publisher.Stop()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+5*time.Second)
 		defer cancel()
-		_, err := other.Services().Fetch(ctx, api.FetchRequest{Target: pub.Magnet}, nil)
+		_, err := other.Primary().Fetch(ctx, api.FetchRequest{Target: pub.Magnet}, nil)
 		if !errors.Is(err, api.ErrTimeout) || ctx.Err() != nil {
 			t.Errorf("%v, want %v", err, api.ErrTimeout)
 		}
@@ -197,7 +197,7 @@ func TestHangingHolder(t *testing.T) {
 	ended := make(chan error, 1)
 	paused := make(chan struct{})
 	go func() {
-		_, err := fetcher.Services().Fetch(ctx, api.FetchRequest{
+		_, err := fetcher.Primary().Fetch(ctx, api.FetchRequest{
 			Target: testnet.BareMagnet(t, pub.Magnet), Export: "oci:" + out, Timeout: testnet.Patience,
 		}, func(p api.Progress) {
 			if p.Step == "fetch" && !hung {

@@ -68,10 +68,10 @@ func TestNewsReachesEndpoints(t *testing.T) {
 		pub := alice.Publish("app:1.0", testnet.Image{Seed: 11, Layers: []int64{1000}})
 		bob.Fetch("alice/app:1.0")
 		start := runs.Event{At: time.Now(), Kind: runs.Container, Action: runs.Start, ID: "c1", Name: "web-1", Image: "app:1.0", Digest: pub.Digest}
-		if err := bob.Journal().Append(t.Context(), []runs.Event{start}); err != nil {
+		if err := bob.Primary().Journal.Append(t.Context(), []runs.Event{start}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "CVE-2026-1"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "CVE-2026-1"}); err != nil {
 			t.Fatal(err)
 		}
 		i := fixture.AwaitNews(t, bob, "a revoked image that runs", func(i api.NewsItem) bool { return len(i.RunsAs) > 0 })

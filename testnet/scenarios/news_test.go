@@ -46,7 +46,7 @@ func TestNewsOfFetchedImages(t *testing.T) {
 
 		bob.Stop()
 		reason := "CVE-2026-1 " + strings.Repeat("long ", 36)
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: reason}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: reason}); err != nil {
 			t.Fatal(err)
 		}
 		bob.Start()
@@ -82,7 +82,7 @@ func TestNewsOfMany(t *testing.T) {
 			bob.Fetch("alice/app:" + tag)
 		}
 		for _, tag := range []string{"1.0", "1.1", "nightly"} {
-			if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:" + tag}); err != nil {
+			if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:" + tag}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -126,7 +126,7 @@ func TestNewsOfFrozenAuthors(t *testing.T) {
 		liar := net.Hostile()
 		thief.Serve(liar)
 		liar.Connect(bob).Gossip(last.Encode())
-		awaitFrozen(t, bob, alice.Services().Deps.Me.ID)
+		awaitFrozen(t, bob, alice.Primary().Me.ID)
 		testnet.Await(t, "news of the frozen log", func() bool {
 			return slices.ContainsFunc(fixture.NewsOf(t, bob).News, func(i api.NewsItem) bool {
 				return i.Kind == api.NewsFrozen && strings.Contains(i.Ref, "alice") && i.Command != ""

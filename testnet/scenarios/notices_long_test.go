@@ -27,17 +27,17 @@ func TestThreatWithheldRevocation(t *testing.T) {
 		}
 		testnet.AwaitNil(t, "the release's record, which waits for Bob's copy of the log", func() error {
 			infohash := testnet.InfohashOf(t, bad.Magnet).String()
-			return errorOf(entry.Host().GetValue(t.Context(), "/release/"+infohash+"/"+bad.Author))
+			return errorOf(entry.Primary().Host.GetValue(t.Context(), "/release/"+infohash+"/"+bad.Author))
 		})
 		bob.Stop()
-		release, err := alice.Services().Deps.Ledger.Prove(t.Context(), ledger.AuthorID(bad.Author), 1)
+		release, err := alice.Primary().Ledger.Prove(t.Context(), ledger.AuthorID(bad.Author), 1)
 		if err != nil {
 			t.Fatal(err)
 		}
 		alice.Steal().Serve(liar, release) // it withholds all that follows
 		alice.Publish("app:3", testnet.Image{Seed: 3, Layers: []int64{100}})
 		req := api.RevokeRequest{Target: "me/app:1", Reason: "back door"}
-		if _, err := alice.Services().Signer.Revoke(t.Context(), req); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), req); err != nil {
 			t.Fatal(err)
 		}
 		alice.Stop()

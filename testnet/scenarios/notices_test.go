@@ -31,7 +31,7 @@ func startWithoutLogSpace(t *sim.T, n int) *testnet.Net {
 }
 
 func mayServe(t *sim.T, n *testnet.Node, p api.Published) bool {
-	_, err := n.Services().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil)
+	_, err := n.Primary().Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil)
 	return err == nil
 }
 
@@ -61,7 +61,7 @@ func withMissedRevocation(t *testing.T, check func(t *sim.T, bob *testnet.Node, 
 		testnet.Await(t, "Alice's log", func() bool { return bob.Finds("app", bad.Digest) })
 		bob.Publish("copy:1", image)
 		bob.Stop()
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
 			t.Fatal(err)
 		}
 		alice.Stop()

@@ -41,7 +41,7 @@ func officeOutage(t *sim.T, subnet string, findPeers bool) {
 		n.Fetch(app.Magnet)
 	}
 	verify := func(n *testnet.Node) (isAccepted, onlyNeighbours bool) {
-		v, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: app.Author + "/app:1"}, nil)
+		v, err := n.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: app.Author + "/app:1"}, nil)
 		return err == nil && v.Verdict.Accepted, strings.Contains(fmt.Sprint(v.Verdict.Reasons), "Only neighbours")
 	}
 	if isAccepted, onlyNeighbours := verify(office[0]); !isAccepted || onlyNeighbours {
@@ -50,7 +50,7 @@ func officeOutage(t *sim.T, subnet string, findPeers bool) {
 
 	heal := t.Network.Partition(hosts[:1], hosts[1:])
 	time.Sleep(5 * time.Minute)
-	if _, err := author.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
+	if _, err := author.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
 		t.Fatal(err)
 	}
 	if isAccepted, onlyNeighbours := verify(office[0]); !isAccepted || onlyNeighbours != findPeers {
@@ -60,12 +60,12 @@ func officeOutage(t *sim.T, subnet string, findPeers bool) {
 	heal()
 
 	healed := time.Now()
-	want, err := author.Services().Deps.Ledger.Head(author.Services().Deps.Me.ID)
+	want, err := author.Primary().Ledger.Head(author.Primary().Me.ID)
 	if err != nil {
 		t.Fatal(err)
 	}
 	hasRevocation := func(n *testnet.Node) bool { // unlike verify, this asks nobody
-		head, err := n.Services().Deps.Ledger.Head(author.Services().Deps.Me.ID)
+		head, err := n.Primary().Ledger.Head(author.Primary().Me.ID)
 		return err == nil && head.Size >= want.Size
 	}
 	for _, n := range office {
@@ -91,7 +91,7 @@ func TestLastingMemberIsNoVisitor(t *testing.T) {
 		}).Start().Connect().Nodes()
 		for _, want := range []bool{true, false} {
 			time.Sleep(20 * time.Minute)
-			saved, err := nodes[0].Services().Deps.Store.Peers()
+			saved, err := nodes[0].Primary().Store.Peers()
 			if err != nil || len(saved) != 1 || *saved[0].Visitor != want {
 				t.Fatalf("saved peers: %+v, %v; want a visitor: %t", saved, err, want)
 			}

@@ -28,7 +28,7 @@ func TestPinSharedByName(t *testing.T) {
 		try := func(n *testnet.Node, noFetch bool) (api.Pin, error) {
 			ctx, cancel := testnet.Deadline(t)
 			defer cancel()
-			return n.Services().Actions.Images.Pin(ctx, api.PinRequest{Target: name, NoFetch: noFetch}, nil)
+			return n.Primary().Actions.Images.Pin(ctx, api.PinRequest{Target: name, NoFetch: noFetch}, nil)
 		}
 		if p, err := try(friend, true); err == nil {
 			t.Errorf("pinned without being here: %+v", p)
@@ -43,10 +43,10 @@ func TestPinSharedByName(t *testing.T) {
 				t.Errorf("%s pins %+v, %v", n, p, err)
 				continue
 			}
-			if err := n.Services().Pinner.Unpin(t.Context(), name); err != nil {
+			if err := n.Primary().Pinner.Unpin(t.Context(), name); err != nil {
 				t.Errorf("%s: %v", n, err)
 			}
-			if all, err := n.Services().Pinner.Pins(t.Context()); err != nil || len(all.Pins) != 0 {
+			if all, err := n.Primary().Pinner.Pins(t.Context()); err != nil || len(all.Pins) != 0 {
 				t.Errorf("%s has %+v pinned still, %v", n, all.Pins, err)
 			}
 		}

@@ -28,8 +28,8 @@ func TestSiteFollowsTag(t *testing.T) {
 		first := testnet.Image{Seed: 701, Layers: []int64{1000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
 		o.Push(first, "1")
 		for _, n := range net.Nodes() {
-			testnet.Await(t, n.String()+" to meet the others", func() bool { return len(n.Services().Site.Members()) == 2 })
-			p, err := n.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: name, Follow: true, Platform: "linux/arm64"}, nil)
+			testnet.Await(t, n.String()+" to meet the others", func() bool { return len(n.Primary().Site.Members()) == 2 })
+			p, err := n.Primary().Actions.Images.Pin(t.Context(), api.PinRequest{Target: name, Follow: true, Platform: "linux/arm64"}, nil)
 			if err != nil || !p.Whole || p.Platforms != "linux/arm64" || p.Ref != name || p.Digest != first.Root.Digest.String() {
 				t.Fatalf("%s pins %+v, %v", n, p, err)
 			}
@@ -55,7 +55,7 @@ func TestSiteFollowsTag(t *testing.T) {
 			t.Errorf("the registry was asked %d times, and sent %d bytes of a layer of 2 MiB", asked, sent)
 		}
 		testnet.Await(t, "only the new image to be pinned", func() bool {
-			pins, err := net.Node(0).Services().Pinner.Pins(t.Context())
+			pins, err := net.Node(0).Primary().Pinner.Pins(t.Context())
 			return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Whole && pins.Pins[0].Digest == second.Root.Digest.String()
 		})
 
@@ -84,7 +84,7 @@ func TestSiteFollowsTag(t *testing.T) {
 func TestFollowTagMistakes(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o := fixture.NewOrigin(t)
-		x := testnet.New(t, 1).Start().Node(0).Services()
+		x := testnet.New(t, 1).Start().Node(0).Primary()
 		l := testnet.Image{Seed: 703, Layers: []int64{1000}}.Lay(t)
 		o.Push(l, "latest")
 		o.Push(l, "1")

@@ -24,7 +24,7 @@ func pin(t testing.TB, n *testnet.Node, req api.PinRequest) api.Pin {
 	t.Helper()
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	p, err := n.Services().Actions.Images.Pin(ctx, req, nil)
+	p, err := n.Primary().Actions.Images.Pin(ctx, req, nil)
 	if err != nil {
 		t.Fatalf("pinning %s on %s: %v", req.Target, n, err)
 	}
@@ -57,12 +57,12 @@ func TestPinKeepsAnImageAvailable(t *testing.T) {
 		out := filepath.Join(t.TempDir(), "out")
 		late.FetchTo(pub.Magnet, "oci:"+out)
 		testnet.SameLayout(t, layout, out)
-		pins, err := keeper.Services().Pinner.Pins(t.Context())
+		pins, err := keeper.Primary().Pinner.Pins(t.Context())
 		if err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole {
 			t.Errorf("pins %+v (%v)", pins, err)
 		}
 		testnet.Await(t, "the holders to be counted", func() bool {
-			pins, err := keeper.Services().Pinner.Pins(t.Context())
+			pins, err := keeper.Primary().Pinner.Pins(t.Context())
 			return err == nil && pins.Pins[0].Holders != nil
 		})
 	})
@@ -92,7 +92,7 @@ func TestHoldersComeBack(t *testing.T) {
 		holders := func(n *testnet.Node, want int) {
 			t.Helper()
 			testnet.AwaitNil(t, fmt.Sprintf("%s to count %d holders", n, want), func() error {
-				pins, err := n.Services().Pinner.Pins(t.Context())
+				pins, err := n.Primary().Pinner.Pins(t.Context())
 				if err == nil && pins.Pins[0].Holders == nil {
 					err = errors.New("they were not counted")
 				}
@@ -113,7 +113,7 @@ func TestHoldersComeBack(t *testing.T) {
 		if fixture.Holds(t, net.Node(3), pub) {
 			t.Error("a node lends more than it has")
 		}
-		if s, err := lender.Services().Status(t.Context()); err != nil || s.Storage.Lent < 300_000 {
+		if s, err := lender.Primary().Status(t.Context()); err != nil || s.Storage.Lent < 300_000 {
 			t.Errorf("lent: %+v (%v)", s.Storage, err)
 		}
 		// A disk loses a layer.
@@ -139,10 +139,10 @@ func TestFollowNewestRelease(t *testing.T) {
 		first := from.Publish("app:1", small(1, 100))
 		name := first.Author + "/app"
 		pin(t, n, api.PinRequest{Target: first.Magnet}) // which brings the log
-		if err := n.Services().Pinner.Unpin(t.Context(), first.Digest); err != nil {
+		if err := n.Primary().Pinner.Unpin(t.Context(), first.Digest); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: name + ":mistyped", Follow: true}, nil); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "has no tag mistyped") {
+		if _, err := n.Primary().Actions.Images.Pin(t.Context(), api.PinRequest{Target: name + ":mistyped", Follow: true}, nil); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "has no tag mistyped") {
 			t.Errorf("following a tag that there is not: %v", err)
 		}
 		if p := pin(t, n, api.PinRequest{Target: name, Follow: true}); p.Digest != first.Digest || p.Follows != name {
@@ -151,7 +151,7 @@ func TestFollowNewestRelease(t *testing.T) {
 		from.Publish("other:1", small(2, 100))
 		second := from.Publish("app:2", small(3, 100))
 		testnet.AwaitNil(t, "the newest release to be pinned", func() error {
-			pins, err := n.Services().Pinner.Pins(t.Context())
+			pins, err := n.Primary().Pinner.Pins(t.Context())
 			if err == nil && (len(pins.Pins) != 1 || pins.Pins[0].Digest != second.Digest) {
 				err = fmt.Errorf("pins: %+v", pins)
 			}
@@ -164,10 +164,10 @@ func TestFollowNewestRelease(t *testing.T) {
 		if fixture.Holds(t, n, first) || !fixture.Holds(t, n, second) {
 			t.Errorf("the first is held: %t, the second: %t", fixture.Holds(t, n, first), fixture.Holds(t, n, second))
 		}
-		if err := n.Services().Pinner.Unpin(t.Context(), name); err != nil {
+		if err := n.Primary().Pinner.Unpin(t.Context(), name); err != nil {
 			t.Fatal(err)
 		}
-		pins, err := n.Services().Pinner.Pins(t.Context())
+		pins, err := n.Primary().Pinner.Pins(t.Context())
 		if err != nil || len(pins.Pins)+len(pins.Follows) != 0 {
 			t.Errorf("pins: %+v (%v)", pins, err)
 		}
@@ -180,7 +180,7 @@ func TestFollowPattern(t *testing.T) {
 		net := testnet.New(t, 2).Start()
 		author, server := net.Node(0), net.Node(1)
 		onlyHere := func() int {
-			s, err := author.Services().Status(t.Context())
+			s, err := author.Primary().Status(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

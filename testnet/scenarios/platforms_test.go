@@ -94,7 +94,7 @@ func TestPinOnePlatform(t *testing.T) {
 		n.AwaitPeers(1)
 		newer := net.Node(0).PublishLayout("app:2.0", second)
 		testnet.Await(t, "the next release to be pinned", func() bool {
-			pins, err := n.Services().Pinner.Pins(t.Context())
+			pins, err := n.Primary().Pinner.Pins(t.Context())
 			return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Digest == newer.Digest && pins.Pins[0].Whole
 		})
 		fixture.WantPlatforms(t, n, second, "arm64")

@@ -30,7 +30,7 @@ func newPreheatLab(t testing.TB, machines int, change func(i int, cfg *node.Conf
 		all[i] = fixture.NewPuller(t, n)
 	}
 	for _, p := range all {
-		testnet.Await(t, "the members of a site", func() bool { return p.Node.Services().Site.Status().Members == machines-1 })
+		testnet.Await(t, "the members of a site", func() bool { return p.Node.Primary().Site.Status().Members == machines-1 })
 	}
 	return o, all
 }

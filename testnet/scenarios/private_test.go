@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/config"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -123,7 +124,7 @@ func TestPrivateOldListAndClocks(t *testing.T) {
 
 		dave.Connect(bob.Start())
 		fixture.AwaitMember(t, clientOf(bob), "carol", "removed")
-		if err := carol.Services().Peers.Connect(t.Context(), bob.Addr()); err == nil {
+		if err := carol.Primary().Peers.Connect(t.Context(), bob.Addr()); err == nil {
 			testnet.Await(t, "bob to cut carol off", func() bool { return !slices.Contains(bob.Members(), carol.ID()) })
 		}
 		erin := c.join(forErin)
@@ -181,12 +182,12 @@ func TestPrivateRefusedInvitations(t *testing.T) {
 		}{
 			"cut":        {func(cfg *node.Config) { cfg.Invitation = good[:len(good)-20] }, api.ErrBadInvitation, "its end is missing"},
 			"removed":    {func(cfg *node.Config) { cfg.Invitation = removed }, api.ErrNotMember, "carol was removed from acme"},
-			"bittorrent": {func(cfg *node.Config) { cfg.BitTorrent = "127.0.0.1:0" }, node.ErrClosedDoor, "--bittorrent"},
-			"mainline":   {func(cfg *node.Config) { cfg.MainlineDHT = true }, node.ErrClosedDoor, "--mainline-dht"},
-			"tracker":    {func(cfg *node.Config) { cfg.Trackers = []string{"http://127.0.0.1:1/announce"} }, node.ErrClosedDoor, "--tracker"},
-			"guests":     {func(cfg *node.Config) { cfg.Guests.Name = "images.example.org" }, node.ErrClosedDoor, "--guests"},
-			"web seed":   {func(cfg *node.Config) { cfg.WebSeeds = []string{"http://127.0.0.1:1/"} }, node.ErrClosedDoor, "--web-seed"},
-			"discovery":  {func(cfg *node.Config) { cfg.LocalDiscovery = true }, node.ErrClosedDoor, "--local-discovery"},
+			"bittorrent": {func(cfg *node.Config) { cfg.BitTorrent = "127.0.0.1:0" }, config.ErrClosedDoor, "--bittorrent"},
+			"mainline":   {func(cfg *node.Config) { cfg.MainlineDHT = true }, config.ErrClosedDoor, "--mainline-dht"},
+			"tracker":    {func(cfg *node.Config) { cfg.Trackers = []string{"http://127.0.0.1:1/announce"} }, config.ErrClosedDoor, "--tracker"},
+			"guests":     {func(cfg *node.Config) { cfg.Guests.Name = "images.example.org" }, config.ErrClosedDoor, "--guests"},
+			"web seed":   {func(cfg *node.Config) { cfg.WebSeeds = []string{"http://127.0.0.1:1/"} }, config.ErrClosedDoor, "--web-seed"},
+			"discovery":  {func(cfg *node.Config) { cfg.LocalDiscovery = true }, config.ErrClosedDoor, "--local-discovery"},
 		} {
 			cfg := node.Loopback(testnet.Home(t))
 			cfg.Sockets, cfg.BitTorrent, cfg.Invitation = t.Host, "", good
@@ -216,7 +217,7 @@ func TestPrivateBackupAndFormat(t *testing.T) {
 		c := newCompany(t)
 		bob := c.hire("bob")
 		var archive bytes.Buffer
-		if err := c.alice.Node.Backup(t.Context(), &archive, api.NoImages); err != nil {
+		if err := c.alice.Node.Primary().Backup(t.Context(), &archive, api.NoImages); err != nil {
 			t.Fatal(err)
 		}
 		c.alice.Stop()

@@ -13,7 +13,7 @@ func TestUnrecordedReleaseIsSeededAfterRestart(t *testing.T) {
 		nodes := testnet.New(t, 2).Start()
 		author := nodes.Node(0)
 		published := author.Publish("app:1", testnet.Image{Seed: 61, Layers: []int64{300_000}})
-		store := author.Services().Deps.Store
+		store := author.Primary().Store
 		records, err := store.AllHeld()
 		if err != nil || len(records) != 1 {
 			t.Fatalf("got records %v (%v), want one", records, err)

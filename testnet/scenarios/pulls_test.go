@@ -37,7 +37,7 @@ func TestPullsAreRows(t *testing.T) {
 		rows := func(want ...string) {
 			t.Helper()
 			testnet.AwaitNil(t, fmt.Sprint("the rows to be ", want), func() error {
-				list, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+				list, err := p.Node.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{})
 				if err != nil {
 					return err
 				}
@@ -175,7 +175,7 @@ func TestSiteShowsPulls(t *testing.T) {
 		for _, n := range net.Nodes() {
 			fixture.NewPuller(t, n).Get(o.Host+"/org/app/manifests/1.0", 1<<20)
 		}
-		site := net.Node(0).Services().Site
+		site := net.Node(0).Primary().Site
 		testnet.AwaitNil(t, "the pulls of both members", func() error {
 			list, silent, err := site.SitePulls(t.Context(), api.PullsRequest{})
 			if err != nil || len(list) != 2 || len(silent) != 0 || list[0].Member == list[1].Member {

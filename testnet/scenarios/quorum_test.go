@@ -95,7 +95,7 @@ func TestContentWaitsForItsWitnesses(t *testing.T) {
 			if got := testnet.Accused(t, err, ledger.RuleWitnessed); !strings.Contains(got, says) {
 				t.Errorf("refused with %q, want %q in it", got, says)
 			}
-			v, err := reader.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
+			v, err := reader.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 			if err != nil || v.Verdict.Accepted {
 				t.Errorf("verify: %+v, %v", v, err)
 			}
@@ -109,7 +109,7 @@ func TestContentWaitsForItsWitnesses(t *testing.T) {
 		refused(name, "0 of 1 witnesses cosigned the log at size 2, which is not enough")
 		notary.sign(t, history, author.ID, time.Now().Add(-2*time.Hour))
 		testnet.Await(t, "an old cosignature to come", func() bool {
-			v, err := reader.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
+			v, err := reader.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 			return err == nil && strings.Contains(reasonOf(v.Verdict, ledger.RuleWitnessed), "older than")
 		})
 		refused(name, "older than the 1h0m0s allowed")
@@ -234,7 +234,7 @@ func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 		pub := author.Publish("app:1.0", testnet.Image{Seed: 5, Layers: []int64{100}})
 		refused := make(chan error, 1)
 		go func() {
-			_, err := reader.Services().Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet}, nil)
+			_, err := reader.Primary().Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet}, nil)
 			refused <- err
 		}()
 		select {

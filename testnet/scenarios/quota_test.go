@@ -22,11 +22,11 @@ func TestAuthorWithoutWork(t *testing.T) {
 		history := author.History()
 		release := history.Release(testnet.Invent("idle", "1"))
 		history.Serve(l.hostile)
-		before := l.front.Host().Stats().GossipIgnored
+		before := l.front.Primary().Host.Stats().GossipIgnored
 		l.hostile.Gossip(release.Encode())
-		testnet.Await(t, "the entry to be ignored", func() bool { return l.front.Host().Stats().GossipIgnored > before })
+		testnet.Await(t, "the entry to be ignored", func() bool { return l.front.Primary().Host.Stats().GossipIgnored > before })
 		l.hearNothing(t, testnet.Invent("idle", "1"))
-		if n := l.front.Services().Quotas.QuotaStats().Refused[quota.TooLittleWork]; n == 0 {
+		if n := l.front.Primary().Quotas.QuotaStats().Refused[quota.TooLittleWork]; n == 0 {
 			t.Error("no limit refused it")
 		}
 		metrics := metricsOf(t, l.front)
@@ -36,10 +36,10 @@ func TestAuthorWithoutWork(t *testing.T) {
 
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		if err := l.front.Services().Actions.People.SetAlias(ctx, api.Alias{Name: "friend", Author: string(author.ID)}); err != nil {
+		if err := l.front.Primary().Actions.People.SetAlias(ctx, api.Alias{Name: "friend", Author: string(author.ID)}); err != nil {
 			t.Fatal(err)
 		}
-		if err := l.front.Services().Syncer.CatchUp(ctx, author.ID, l.hostile.ID()); err != nil {
+		if err := l.front.Primary().Syncer.CatchUp(ctx, author.ID, l.hostile.ID()); err != nil {
 			t.Errorf("catching up with a friend: %v", err)
 		}
 		l.front.AwaitSearch("idle", digestOf(t, release))
@@ -82,12 +82,12 @@ func TestAuthorQuota(t *testing.T) {
 		history.Release(testnet.Invent("app", "5"))
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
-		if err := net.Node(0).Services().Syncer.CatchUp(ctx, author.ID, hostile.ID()); err == nil || !strings.Contains(err.Error(), "the limit is 5") {
+		if err := net.Node(0).Primary().Syncer.CatchUp(ctx, author.ID, hostile.ID()); err == nil || !strings.Contains(err.Error(), "the limit is 5") {
 			t.Errorf("catching up beyond the room: %v", err)
 		}
 		pub := net.Node(1).Publish("honest:1.0", testnet.Image{Seed: 3, Layers: []int64{10}})
 		net.Node(0).AwaitSearch("honest", pub.Digest)
-		if head, err := net.Node(0).Services().Deps.Ledger.Head(author.ID); err != nil || head.Size != 5 {
+		if head, err := net.Node(0).Primary().Ledger.Head(author.ID); err != nil || head.Size != 5 {
 			t.Errorf("%d entries are kept (%v), want 5", head.Size, err)
 		}
 	})
@@ -106,7 +106,7 @@ func TestRateOfAPeer(t *testing.T) {
 			hostile.Gossip(release.Encode())
 		}
 		testnet.Await(t, "the rest to be ignored", func() bool {
-			return net.Node(0).Services().Quotas.QuotaStats().Refused[quota.PeerEntries] == 2
+			return net.Node(0).Primary().Quotas.QuotaStats().Refused[quota.PeerEntries] == 2
 		})
 	})
 }

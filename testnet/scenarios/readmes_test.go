@@ -22,14 +22,14 @@ func TestReadmeTravels(t *testing.T) {
 		bob.Connect(alice)
 		const text = "# app\n\nTells the time.\n"
 		l := testnet.Image{Seed: 61, Layers: []int64{1 << 20}}.Lay(t)
-		p, err := alice.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
+		p, err := alice.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		reads := func(n *testnet.Node, who string) {
 			t.Helper()
 			testnet.AwaitNil(t, who+" to read it", func() error {
-				r, err := n.Services().Images.Readme(t.Context(), p.Magnet)
+				r, err := n.Primary().Images.Readme(t.Context(), p.Magnet)
 				if err == nil && r.Text != text {
 					t.Fatalf("%s reads %q", who, r.Text)
 				}
@@ -67,12 +67,12 @@ func TestReadmeFromLiars(t *testing.T) {
 		}
 		const text = "what alice wrote ..."
 		l := testnet.Image{Seed: 62, Layers: []int64{100}}.Lay(t)
-		p, err := alice.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
+		p, err := alice.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: "me/app:1", Readme: text}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		bob.AwaitSearch("app", p.Digest)
-		r, err := bob.Services().Images.Readme(t.Context(), p.Magnet)
+		r, err := bob.Primary().Images.Readme(t.Context(), p.Magnet)
 		if err != nil || strings.TrimSpace(r.Text) != text {
 			t.Errorf("got %q, %v", r.Text, err)
 		}
@@ -84,7 +84,7 @@ func TestRepositoryKeepsItsDescription(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		nodes, ctx := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start(), t.Context()
 		alice, bob, carol := nodes.Node(0), nodes.Node(1), nodes.Node(2)
-		first, err := alice.Services().Actions.Images.Publish(ctx, api.PublishRequest{
+		first, err := alice.Primary().Actions.Images.Publish(ctx, api.PublishRequest{
 			Source: "oci:" + fixture.TinyImage(1).Lay(t).Dir, As: "me/app:latest",
 			Title: "Clock", Description: "Shows the time", Readme: "# Clock",
 		}, nil)
@@ -101,20 +101,20 @@ func TestRepositoryKeepsItsDescription(t *testing.T) {
 
 		carol.Connect(bob)
 		carol.AwaitSearch("time", second.Digest)
-		s, err := carol.Services().Actions.Images.Show(ctx, second.Magnet)
+		s, err := carol.Primary().Actions.Images.Show(ctx, second.Magnet)
 		if err != nil || s.Title != "Clock" || s.Description != "Shows the time" || s.Readme == nil {
 			t.Errorf("shown: %+v, %v", s, err)
 		}
-		if r, err := carol.Services().Images.Readme(ctx, second.Magnet); err != nil || r.Text != "# Clock" {
+		if r, err := carol.Primary().Images.Readme(ctx, second.Magnet); err != nil || r.Text != "# Clock" {
 			t.Errorf("the README: %+v, %v", r, err)
 		}
 
 		alice.Start().Connect(carol)
-		if _, err := alice.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: first.Digest}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(ctx, api.RevokeRequest{Target: first.Digest}); err != nil {
 			t.Fatal(err)
 		}
 		testnet.Await(t, "search to drop the revoked text", func() bool { return !carol.Finds("time", second.Digest) })
-		if s, err := carol.Services().Actions.Images.Show(ctx, second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
+		if s, err := carol.Primary().Actions.Images.Show(ctx, second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
 			t.Errorf("after the revocation: %+v, %v", s, err)
 		}
 	})

@@ -16,7 +16,7 @@ import (
 func awaitStands(t testing.TB, n *testnet.Node, author ledger.AuthorID, want uint64) {
 	t.Helper()
 	testnet.AwaitNil(t, n.String()+" to freeze the log", func() error {
-		f, err := n.Services().Deps.Ledger.Fault(author)
+		f, err := n.Primary().Ledger.Fault(author)
 		if err == nil && f.Common != want {
 			err = fmt.Errorf("%d entries stand, want %d", f.Common, want)
 		}
@@ -58,7 +58,7 @@ func TestThreatStolenSigningKey(t *testing.T) {
 		for _, n := range net.Nodes() {
 			awaitStands(t, n, id, 2)
 			testnet.AwaitNil(t, n.String()+" to accept what both histories have", func() error {
-				v, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: first.Author + "/app:1"}, nil)
+				v, err := n.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: first.Author + "/app:1"}, nil)
 				if err == nil && !v.Verdict.Accepted {
 					err = fmt.Errorf("%+v", v.Verdict)
 				}
@@ -80,7 +80,7 @@ func TestThreatStolenSigningKey(t *testing.T) {
 		if _, err := thief.Ledger.Rotate(t.Context(), id, []ledger.Key{testnet.NewAuthor(t).Key}, ledger.KeySet{Keys: []ledger.PublicKey{testnet.NewAuthor(t).Key.Public()}, Threshold: 1}); err == nil {
 			t.Error("the thief changes keys")
 		}
-		got, err := owner.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
+		got, err := owner.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func TestThreatStolenSigningKey(t *testing.T) {
 
 		// The thief goes on, with proofs of the fork too.
 		worst := thief.Release(testnet.Invent("app", "after"))
-		p, err := evidence.FromProved(t.Context(), owner.Services().Deps.Ledger, worst)
+		p, err := evidence.FromProved(t.Context(), owner.Primary().Ledger, worst)
 		if err == nil {
 			if fork, err := p.Verify(); err != nil || !fork.Superseded {
 				t.Errorf("the fork that was decided: %+v, %v", fork, err)

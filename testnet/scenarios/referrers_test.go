@@ -20,7 +20,7 @@ func TestReferrersTravel(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		a, b := net.Node(0), net.Node(1)
-		author, err := a.Services().Signer.Author(t.Context(), "me")
+		author, err := a.Primary().Signer.Author(t.Context(), "me")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +53,7 @@ func TestReferrersTravel(t *testing.T) {
 		}
 		publish := func(existed bool, referrers int) {
 			t.Helper()
-			p, err := a.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1"}, nil)
+			p, err := a.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1"}, nil)
 			if err != nil || p.Existed != existed || p.Referrers != referrers {
 				t.Fatalf("published %+v %v, want %d referrers", p, err, referrers)
 			}
@@ -77,7 +77,7 @@ func TestReferrersTravel(t *testing.T) {
 		theirs.AwaitReferrers(img, signature, later)
 
 		on := true
-		if _, err := a.Registry().SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
+		if _, err := a.Primary().Registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: &on}); err != nil {
 			t.Fatal(err)
 		}
 		last := mine.Attach(img)
@@ -94,7 +94,7 @@ func TestReferrersTravel(t *testing.T) {
 		publish(true, 5)
 		theirs.AwaitReferrers(img, signature, last)
 
-		if err := a.Registry().RemoveRepo(t.Context(), "me/app"); err != nil {
+		if err := a.Primary().Registry.RemoveRepo(t.Context(), "me/app"); err != nil {
 			t.Fatal(err)
 		}
 		mine.AwaitReferrers(img, signature, last)

@@ -17,7 +17,7 @@ func refusedAtOnce(t testing.TB, n *testnet.Node, what, target string, want erro
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	_, err := n.Services().Fetch(ctx, api.FetchRequest{Target: target}, nil)
+	_, err := n.Primary().Fetch(ctx, api.FetchRequest{Target: target}, nil)
 	if !errors.Is(err, want) || errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), says) {
 		t.Errorf("%s, %s: %v, want %v with %q", n, what, err, want, says)
 	}
@@ -33,7 +33,7 @@ func TestRevokedIsRefusedAtOnce(t *testing.T) {
 		away := publisher.Publish("app:away", testnet.Image{Seed: 42, Layers: []int64{200 << 10}})
 		holder.Fetch(here.Magnet)
 		for _, p := range []api.Published{here, away} {
-			if _, err := publisher.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: p.Digest, Reason: "it has a hole"}); err != nil {
+			if _, err := publisher.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: p.Digest, Reason: "it has a hole"}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -50,7 +50,7 @@ func TestRevokedIsRefusedAtOnce(t *testing.T) {
 			}
 		}
 		testnet.AwaitNil(t, "the holder to hear of it", func() error {
-			v, err := holder.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: away.Magnet}, nil)
+			v, err := holder.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: away.Magnet}, nil)
 			if err == nil && v.Verdict.Accepted {
 				err = errors.New("it is accepted")
 			}
@@ -58,7 +58,7 @@ func TestRevokedIsRefusedAtOnce(t *testing.T) {
 		})
 		refuse(holder, "knows the author")
 		name := strings.Replace(here.Digest, ":", "-", 1)
-		if _, err := holder.Services().Seeder.TorrentFile(t.Context(), name); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "it has a hole") {
+		if _, err := holder.Primary().Seeder.TorrentFile(t.Context(), name); !errors.Is(err, api.ErrNotFound) || !strings.Contains(err.Error(), "it has a hole") {
 			t.Errorf("the web seed says %v", err)
 		}
 		refuse(net.Add(publisher), "new")

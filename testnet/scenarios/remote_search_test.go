@@ -165,7 +165,7 @@ func TestThreatLyingIndexNodeSendsSpam(t *testing.T) {
 			return p.Encode()
 		}
 		spam := fmt.Appendf(nil, `{"results":[{"proof":%s},{"proof":%s}]}`,
-			prove(n.alice.Services().Deps.Ledger, ledger.AuthorID(n.app.Author), "2"), prove(madeUp.Ledger, idler.ID, "1"))
+			prove(n.alice.Primary().Ledger, ledger.AuthorID(n.app.Author), "2"), prove(madeUp.Ledger, idler.ID, "1"))
 		n.replaceIndex().Answer("search", func([]byte) ([]byte, error) { return spam, nil })
 		for query, total := range map[string]int{"app": 1, "postgres": 0, "app:1": 0, "app platform:linux/s390x": 0} {
 			n.awaitRemote(api.SearchRequest{Query: query}, total)
@@ -224,7 +224,7 @@ func TestRemoteSearchByInheritedDescription(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		n := newIndexedNet(t)
 		req := api.PublishRequest{Source: "oci:" + smallImage(t, 6504).Dir, As: "me/app:3", Description: "clock"}
-		if _, err := n.alice.Services().Actions.Images.Publish(t.Context(), req, nil); err != nil {
+		if _, err := n.alice.Primary().Actions.Images.Publish(t.Context(), req, nil); err != nil {
 			t.Fatal(err)
 		}
 		n.index.AwaitSearch("clock", n.alice.PublishLayout("app:4", smallImage(t, 6505)).Digest)
@@ -255,7 +255,7 @@ func TestRemoteSearchByDescriptionOfReplacedRelease(t *testing.T) {
 				n.alice, n.index, n.laptop = n.Node(0), n.Node(1), n.Node(2)
 				n.alice.PublishLayout("tool:1", smallImage(t, 6506))
 				req := api.PublishRequest{Source: "oci:" + smallImage(t, 6504).Dir, As: "me/app:latest", Description: "walrus"}
-				if _, err := n.alice.Services().Actions.Images.Publish(t.Context(), req, nil); err != nil {
+				if _, err := n.alice.Primary().Actions.Images.Publish(t.Context(), req, nil); err != nil {
 					t.Fatal(err)
 				}
 				newest := n.alice.PublishLayout("app:latest", smallImage(t, 6505))

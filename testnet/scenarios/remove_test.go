@@ -98,7 +98,7 @@ func TestRemoveFetched(t *testing.T) {
 		n.Restart().Connect(late)
 		n.AwaitPeers(1)
 		check("after a restart")
-		if _, err := late.Services().Fetch(t.Context(), api.FetchRequest{Target: one.Magnet}, nil); err == nil {
+		if _, err := late.Primary().Fetch(t.Context(), api.FetchRequest{Target: one.Magnet}, nil); err == nil {
 			t.Error("others still get it")
 		}
 		out := filepath.Join(t.TempDir(), "out")
@@ -149,7 +149,7 @@ func TestRemovePublished(t *testing.T) {
 		l := small(902, 100).Lay(t)
 		pushLayout(t, n.Addresses().Registry, "me/app", "pushed", l)
 		req := api.PublishRequest{Source: "blobs:" + l.Root.Digest.String(), As: "me/app:1"}
-		pub, err := n.Services().Actions.Images.Publish(t.Context(), req, nil)
+		pub, err := n.Primary().Actions.Images.Publish(t.Context(), req, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -162,7 +162,7 @@ func TestRemovePublished(t *testing.T) {
 		if fixture.Holds(t, n, pub) || len(r.names()) != 0 || layersOn(n, l) != len(l.Blobs) {
 			t.Errorf("after a restart it is given: %t, the images are %q, %d files are here", fixture.Holds(t, n, pub), r.names(), layersOn(n, l))
 		}
-		if _, err := n.Services().Actions.Images.Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
+		if _, err := n.Primary().Actions.Images.Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
 			t.Errorf("published again: %v", err)
 		}
 		if n.Restart(); !fixture.Holds(t, n, pub) {
@@ -185,7 +185,7 @@ func TestRemoveFollowed(t *testing.T) {
 		time.Sleep(holderCheckInterval)
 		second := net.Node(0).Publish("app:2", small(904, 100))
 		testnet.Await(t, "the next release, and its record", func() bool {
-			all, err := n.Services().Deps.Store.AllHeld()
+			all, err := n.Primary().Store.AllHeld()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -68,7 +68,7 @@ func newTwinHistory(t *sim.T, role string, seed uint64) *twinHistory {
 		switch {
 		case i == 17:
 			h.atBackup = h.ask()
-			wantNoError(t, h.m.Node.Backup(t.Context(), &h.backup, api.AllImages))
+			wantNoError(t, h.m.Node.Primary().Backup(t.Context(), &h.backup, api.AllImages))
 		case i == 10 || i == 20:
 			h.stopSomehow()
 			h.m.Start()

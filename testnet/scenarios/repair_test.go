@@ -122,7 +122,7 @@ func TestBackupFillsHoleInNewestWrites(t *testing.T) {
 		time.Sleep(time.Second)
 		moved := m.Push("team/app:1", next)
 		var backup bytes.Buffer
-		wantNoError(t, m.Node.Backup(t.Context(), &backup, api.NoImages))
+		wantNoError(t, m.Node.Primary().Backup(t.Context(), &backup, api.NoImages))
 		m.Kill()
 		destroyRecord(t, m.Config.Home, "*.mem", "registry/tag/team/app:1")
 		wantNoError(t, onlyError(node.Repair(m.Config, true, quietLog)))

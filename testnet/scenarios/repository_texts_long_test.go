@@ -46,7 +46,7 @@ func TestRemoteSearchShowsTextsOfRevokedTag(t *testing.T) {
 						}
 					}
 				}
-				if _, err := n.laptop.Services().Deps.Ledger.Head(ledger.AuthorID(first.Author)); err == nil {
+				if _, err := n.laptop.Primary().Ledger.Head(ledger.AuthorID(first.Author)); err == nil {
 					t.Error("the laptop has the log, so it needed no index node")
 				}
 

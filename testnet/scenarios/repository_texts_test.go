@@ -14,7 +14,7 @@ import (
 // publishWithTexts publishes app:1 with a title, a description and a README.
 func publishWithTexts(t testing.TB, n *testnet.Node) api.Published {
 	t.Helper()
-	p, err := n.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{
+	p, err := n.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{
 		Source: "oci:" + fixture.TinyImage(1).Lay(t).Dir, As: "me/app:1",
 		Title: "Clock", Description: "walrus", Readme: "# Winding",
 	}, nil)
@@ -34,11 +34,11 @@ func revokeOwn(t testing.TB, n *testnet.Node, target string) {
 // wantTexts checks that n shows the texts of publishWithTexts for p.
 func wantTexts(t testing.TB, n *testnet.Node, p api.Published) {
 	t.Helper()
-	s, err := n.Services().Actions.Images.Show(t.Context(), p.Magnet)
+	s, err := n.Primary().Actions.Images.Show(t.Context(), p.Magnet)
 	if err != nil || s.Title != "Clock" || s.Description != "walrus" {
 		t.Errorf("Show = %q, %q, %v; want Clock and walrus", s.Title, s.Description, err)
 	}
-	if r, err := n.Services().Images.Readme(t.Context(), p.Magnet); err != nil || r.Text != "# Winding" {
+	if r, err := n.Primary().Images.Readme(t.Context(), p.Magnet); err != nil || r.Text != "# Winding" {
 		t.Errorf("Readme = %q, %v; want # Winding", r.Text, err)
 	}
 }
@@ -60,7 +60,7 @@ func TestTextsOutlastRevokedTag(t *testing.T) {
 
 		revokeOwn(t, alice, first.Digest)
 		testnet.Await(t, "search to drop the revoked text", func() bool { return !bob.Finds("walrus", second.Digest) })
-		if s, err := bob.Services().Actions.Images.Show(t.Context(), second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
+		if s, err := bob.Primary().Actions.Images.Show(t.Context(), second.Magnet); err != nil || s.Title != "" || s.Readme != nil {
 			t.Errorf("after the digest was revoked: %+v, %v", s, err)
 		}
 	})
@@ -84,7 +84,7 @@ func TestRepositoriesOfOneImageKeepTheirReadmes(t *testing.T) {
 		alice, bob := nodes.Node(0), nodes.Node(1)
 		first := publishWithTexts(t, alice)
 		second := alice.Publish("app:2", fixture.TinyImage(2))
-		legacy, err := alice.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{
+		legacy, err := alice.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{
 			Source: "oci:" + fixture.TinyImage(1).Lay(t).Dir, As: "me/legacy:1", Readme: "# Legacy",
 		}, nil)
 		if err != nil {
@@ -96,7 +96,7 @@ func TestRepositoriesOfOneImageKeepTheirReadmes(t *testing.T) {
 		for _, n := range []*testnet.Node{alice, bob} {
 			wantTexts(t, n, first)
 			wantTexts(t, n, second)
-			if r, err := n.Services().Images.Readme(t.Context(), legacy.Magnet); err != nil || r.Text != "# Legacy" {
+			if r, err := n.Primary().Images.Readme(t.Context(), legacy.Magnet); err != nil || r.Text != "# Legacy" {
 				t.Errorf("Readme = %q, %v; want # Legacy", r.Text, err)
 			}
 		}

@@ -43,7 +43,7 @@ func unsure(t testing.TB, n *testnet.Node, seed uint64, why string) {
 		if !errors.Is(err, api.ErrRestored) {
 			t.Fatalf("%s signs: %v", n, err)
 		}
-		if s, serr := n.Services().Status(t.Context()); serr != nil || !strings.Contains(s.Restored, why) || !strings.Contains(err.Error(), why) {
+		if s, serr := n.Primary().Status(t.Context()); serr != nil || !strings.Contains(s.Restored, why) || !strings.Contains(err.Error(), why) {
 			return fmt.Errorf("it says %q, and %w; %v", s.Restored, err, serr)
 		}
 		return nil
@@ -110,15 +110,15 @@ func TestRestoredAmongStrangers(t *testing.T) {
 		unsure(t, author, 1011, "0 of the 3 peers")
 		signing := map[string]func(context.Context) error{
 			"a revocation": func(ctx context.Context) error {
-				_, err := author.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/app:1"})
+				_, err := author.Primary().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/app:1"})
 				return err
 			},
-			"new keys": func(ctx context.Context) error { _, err := author.Services().Actions.Keys.RotateKeys(ctx); return err },
+			"new keys": func(ctx context.Context) error { _, err := author.Primary().Actions.Keys.RotateKeys(ctx); return err },
 			"a recovery": func(ctx context.Context) error {
-				_, err := author.Services().Actions.Keys.RecoverKeys(ctx, api.RecoverRequest{WithoutMissing: true})
+				_, err := author.Primary().Actions.Keys.RecoverKeys(ctx, api.RecoverRequest{WithoutMissing: true})
 				return err
 			},
-			"the end": func(ctx context.Context) error { _, err := author.Services().Signer.RetireAuthor(ctx); return err },
+			"the end": func(ctx context.Context) error { _, err := author.Primary().Signer.RetireAuthor(ctx); return err },
 		}
 		for what, sign := range signing {
 			if err := sign(t.Context()); !errors.Is(err, api.ErrRestored) {
@@ -130,10 +130,10 @@ func TestRestoredAmongStrangers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := alone.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); !errors.Is(err, api.ErrRestored) {
+		if _, err := alone.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); !errors.Is(err, api.ErrRestored) {
 			t.Errorf("without a node: %v", err)
 		}
-		if got, err := alone.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil || !got.CanSign {
+		if got, err := alone.Primary().Signer.Restoration.NobodyElse(t.Context()); err != nil || !got.CanSign {
 			t.Errorf("the user's word: %+v, %v", got, err)
 		}
 		if err := alone.Close(); err != nil {
@@ -165,7 +165,7 @@ func TestRestoredBesideOriginal(t *testing.T) {
 				awaitRefused(t, back, seed+1, api.ErrCopied)
 				signs(t, original, "2", seed+2)
 				for _, n := range net.Nodes() {
-					s, err := n.Services().Status(t.Context())
+					s, err := n.Primary().Status(t.Context())
 					if err != nil || len(s.Copies) != 1 || s.Copies[0].Signs != (n == back) || (s.Restored != "") != (n == back) {
 						t.Errorf("status of %s: restored %q, copies %+v, %v", n, s.Restored, s.Copies, err)
 					}
@@ -174,18 +174,18 @@ func TestRestoredBesideOriginal(t *testing.T) {
 				if stays == "restored" {
 					one, other = back, original
 				}
-				if got, err := one.Services().Actions.Keys.RotateKeys(t.Context()); err != nil || !got.CanSign {
+				if got, err := one.Primary().Actions.Keys.RotateKeys(t.Context()); err != nil || !got.CanSign {
 					t.Fatalf("changing keys: %+v, %v", got, err)
 				}
 				signs(t, one, "3", seed+3)
 				awaitRefused(t, other, seed+7, api.ErrReplaced) // and not for want of peers to ask
 				if other == back {                              // even on the user's word
-					if _, err := other.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil {
+					if _, err := other.Primary().Signer.Restoration.NobodyElse(t.Context()); err != nil {
 						t.Error(err)
 					}
 				}
 				awaitRefused(t, other, seed+4, ledger.ErrBadSignature)
-				if s, err := other.Services().Status(t.Context()); err != nil || !s.Replaced {
+				if s, err := other.Primary().Status(t.Context()); err != nil || !s.Replaced {
 					t.Errorf("it does not say that its keys were replaced: %+v, %v", s, err)
 				}
 				other.Restart()
@@ -205,7 +205,7 @@ func TestCopiesWithOwnIDs(t *testing.T) {
 		a.Publish("app:1", fixture.TinyImage(1040))
 		a.Stop()
 		restoreTo(t, b, a.Backup()).Start()
-		if _, err := b.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil {
+		if _, err := b.Primary().Signer.Restoration.NobodyElse(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		join(b, a.Start())
@@ -242,10 +242,10 @@ func TestLostSigningKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.Start()
-		if s, err := n.Services().Status(t.Context()); err != nil || s.Replaced {
+		if s, err := n.Primary().Status(t.Context()); err != nil || s.Replaced {
 			t.Errorf("a lost key is taken for a copy elsewhere: %+v, %v", s, err)
 		}
-		if got, err := n.Services().Actions.Keys.RotateKeys(t.Context()); err != nil || !got.CanSign {
+		if got, err := n.Primary().Actions.Keys.RotateKeys(t.Context()); err != nil || !got.CanSign {
 			t.Fatalf("changing keys: %+v, %v", got, err)
 		}
 		signs(t, n, "2", 1061)

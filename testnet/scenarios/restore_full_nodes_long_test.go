@@ -25,7 +25,7 @@ func TestThreatRestoreFromBackupAmongFullNodes(t *testing.T) {
 					if !errors.Is(err, api.ErrRestored) || !strings.Contains(err.Error(), "1 of the 3 peers") {
 						t.Fatalf("with one holder: %v", err)
 					}
-					if s, err := alice.Node.Services().Signer.Restoration.NobodyElse(t.Context()); err != nil || s.Size != 4 {
+					if s, err := alice.Node.Primary().Signer.Restoration.NobodyElse(t.Context()); err != nil || s.Size != 4 {
 						t.Fatalf("following the hint: %+v, %v", s, err)
 					}
 					got, err = publishThird(t, alice)
@@ -51,7 +51,7 @@ func TestThreatRestoreFromBackupWithoutHolder(t *testing.T) {
 				alice, bob, _ := outdatedAuthor(t, how)
 				bob.Stop()
 				alice.Start()
-				x := alice.Node.Services()
+				x := alice.Node.Primary()
 				if _, err := publishThird(t, alice); !errors.Is(err, api.ErrBehind) ||
 					!strings.Contains(err.Error(), "4 entries") {
 					t.Fatalf("publishing: %v", err)

@@ -67,11 +67,11 @@ func outdatedAuthor(t *sim.T, how string) (alice, bob *world.Member, newer *worl
 
 func publishThird(t *sim.T, m *world.Member) (api.Published, error) {
 	req := api.PublishRequest{Source: "oci:" + fixture.TinyImage(3).Lay(t).Dir, As: "me/app:3"}
-	return m.Node.Services().Actions.Images.Publish(t.Context(), req, nil)
+	return m.Node.Primary().Actions.Images.Publish(t.Context(), req, nil)
 }
 
 func fetchThird(t *sim.T, m *world.Member, author string) error {
-	_, err := m.Node.Services().Fetch(t.Context(), api.FetchRequest{Target: author + "/app:3"}, nil)
+	_, err := m.Node.Primary().Fetch(t.Context(), api.FetchRequest{Target: author + "/app:3"}, nil)
 	return err
 }
 
@@ -86,7 +86,7 @@ func TestSignerAsksAgainAfterBeingOffline(t *testing.T) {
 		net.CutPeer(alice, sender.ID())
 		net.Cut(alice, entry)
 		other.Release(testnet.Invent("app", "2"))
-		me := alice.Services().Deps.Me
+		me := alice.Primary().Me
 		revocation, err := other.Append(t.Context(), me.ID, []ledger.Key{me.Key}, &ledger.Revoke{Repo: "app", Tag: "2"})
 		if err != nil {
 			t.Fatal(err)
@@ -95,8 +95,8 @@ func TestSignerAsksAgainAfterBeingOffline(t *testing.T) {
 		time.Sleep(20 * time.Second) // until gossip has forgotten it
 		net.Heal(alice, entry)
 		alice.AwaitPeers(1)
-		vouch := api.VouchRequest{Author: string(entry.Services().Deps.Me.ID), Until: time.Now().Add(time.Hour)}
-		if _, err := alice.Services().Signer.Vouch(t.Context(), vouch); !errors.Is(err, api.ErrBehind) {
+		vouch := api.VouchRequest{Author: string(entry.Primary().Me.ID), Until: time.Now().Add(time.Hour)}
+		if _, err := alice.Primary().Signer.Vouch(t.Context(), vouch); !errors.Is(err, api.ErrBehind) {
 			t.Errorf("signing: %v", err)
 		}
 	})

@@ -31,7 +31,7 @@ func TestThreatRestoreFromBackupFork(t *testing.T) {
 		}
 		author.AwaitPeers(2)
 		author.Publish("app:2", fixture.TinyImage(901))
-		if _, err := author.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
+		if _, err := author.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:2"}); err != nil {
 			t.Fatal(err)
 		}
 		author.Publish("app:3", fixture.TinyImage(902))
@@ -55,7 +55,7 @@ func restored(t testing.TB, seed uint64, remembers bool) (net *testnet.Net, witn
 	t.Helper()
 	net = testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Policy = policy }).Start()
 	witness = net.Node(0)
-	text := fmt.Sprintf("witness w %s http://%s/witness/\nquorum w\n", witness.WitnessKey(), witness.Addresses().API)
+	text := fmt.Sprintf("witness w %s http://%s/witness/\nquorum w\n", witness.Primary().Witness.Key(), witness.Addresses().API)
 	policy = filepath.Join(t.TempDir(), "policy")
 	if err := os.WriteFile(policy, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
@@ -92,24 +92,24 @@ func TestWitnessStopsRestoredBackup(t *testing.T) {
 		layout := fixture.TinyImage(912).Lay(t)
 		signs := map[string]func() error{
 			"a release": func() error {
-				_, err := author.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:3"}, nil)
+				_, err := author.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:3"}, nil)
 				return err
 			},
 			"a revocation": func() error {
-				_, err := author.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"})
+				_, err := author.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"})
 				return err
 			},
 			"a rotation": func() error {
-				_, err := author.Services().Actions.Keys.RotateKeys(t.Context())
+				_, err := author.Primary().Actions.Keys.RotateKeys(t.Context())
 				return err
 			},
 			"a recovery": func() error {
 				from := uint64(1)
-				_, err := author.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{VoidFrom: &from})
+				_, err := author.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{VoidFrom: &from})
 				return err
 			},
 			"the end": func() error {
-				_, err := author.Services().Signer.RetireAuthor(t.Context())
+				_, err := author.Primary().Signer.RetireAuthor(t.Context())
 				return err
 			},
 		}
@@ -142,7 +142,7 @@ func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		net, witness, author, id, policy := restored(t, 930, false)
 		testnet.AwaitNil(t, "the recovery", func() error { // a slow witness has not answered
-			_, err := author.Services().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{WithoutMissing: true})
+			_, err := author.Primary().Actions.Keys.RecoverKeys(t.Context(), api.RecoverRequest{WithoutMissing: true})
 			if err != nil && !errors.Is(err, api.ErrUnwitnessed) {
 				t.Fatalf("recovering: %v", err)
 			}
@@ -164,13 +164,13 @@ func TestNoSigningWithoutWitness(t *testing.T) {
 		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Policy = policy }).Start()
 		witness := net.Node(0)
 		policy = filepath.Join(t.TempDir(), "policy")
-		text := fmt.Sprintf("witness w %s libp2p:%s\nquorum w\n", witness.WitnessKey(), witness.ID())
+		text := fmt.Sprintf("witness w %s libp2p:%s\nquorum w\n", witness.Primary().Witness.Key(), witness.ID())
 		if err := os.WriteFile(policy, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		author := net.Add()
 		layout := fixture.TinyImage(920).Lay(t)
-		_, err := author.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:1"}, nil)
+		_, err := author.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:1"}, nil)
 		if !errors.Is(err, api.ErrUnwitnessed) {
 			t.Errorf("got %v, want ErrUnwitnessed", err)
 		}
@@ -195,7 +195,7 @@ func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 		author.Start()
 		layout := fixture.TinyImage(943).Lay(t)
 		testnet.AwaitNil(t, "the next word to be forbidden", func() error { // a slow witness has not answered
-			_, err := author.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:4"}, nil)
+			_, err := author.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:4"}, nil)
 			switch {
 			case errors.Is(err, api.ErrDiverged):
 				return nil
@@ -207,7 +207,7 @@ func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 		})
 		fixture.AwaitSameLog(t, id, 3, author)
 		testnet.AwaitNil(t, "the witness to have convicted it", func() error {
-			got, err := witness.Services().Actions.Logs.Log(t.Context(), api.LogRequest{Author: id})
+			got, err := witness.Primary().Actions.Logs.Log(t.Context(), api.LogRequest{Author: id})
 			if err == nil && got.Frozen == "" {
 				err = errors.New("it is not frozen")
 			}

@@ -41,7 +41,7 @@ func TestThreatRevokedImageKeepsRunning(t *testing.T) {
 		}
 		publish(old)
 		record := func(action string) {
-			err := n.Journal().Append(t.Context(), []runs.Event{{
+			err := n.Primary().Journal.Append(t.Context(), []runs.Event{{
 				At: time.Now().UTC(), Kind: runs.Container, Action: action, ID: strings.Repeat("c", 64), Name: "db-1",
 				Image: n.Addresses().Registry + "/acme/me/db:1", Digest: old.Root.Digest.String(),
 			}})
@@ -144,7 +144,7 @@ func TestNewsOfRevokedSpareTag(t *testing.T) {
 			n.PublishLayout(name, old)
 		}
 		n.PublishLayout("db:1.0", smallImage(t, 6106))
-		err := n.Journal().Append(t.Context(), []runs.Event{{
+		err := n.Primary().Journal.Append(t.Context(), []runs.Event{{
 			At: time.Now().UTC(), Kind: runs.Container, Action: runs.Start, ID: strings.Repeat("c", 64), Name: "db-1",
 			Image: n.Addresses().Registry + "/me/db:1.0", Digest: old.Root.Digest.String(),
 		}})

@@ -47,7 +47,7 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 		torrents := publisher.Torrents("me/app:bad")
 		fine := publisher.Torrents("me/app:good")
 		given := func(n *testnet.Node, d digest.Digest) error {
-			f, err := n.Services().Gates.OpenBlob(d)
+			f, err := n.Primary().Gates.OpenBlob(d)
 			if err == nil {
 				err = f.Close()
 			}
@@ -58,8 +58,8 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 				t.Fatalf("%s is not given before it is revoked: %v", d, err)
 			}
 		}
-		planned := holder.Host().Stats().Planned
-		if _, err := publisher.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: revoked.Digest, Reason: "broken"}); err != nil {
+		planned := holder.Primary().Host.Stats().Planned
+		if _, err := publisher.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: revoked.Digest, Reason: "broken"}); err != nil {
 			t.Fatal(err)
 		}
 		for _, n := range []*testnet.Node{publisher, holder} {
@@ -68,7 +68,7 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 					continue
 				}
 				testnet.Await(t, n.String()+" to keep a revoked blob for itself", func() bool {
-					_, err := n.Services().Gates.OpenBlob(d)
+					_, err := n.Primary().Gates.OpenBlob(d)
 					return errors.Is(err, api.ErrNotFound)
 				})
 				var remote *p2p.RemoteError
@@ -81,22 +81,22 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 					t.Errorf("%s does not give %s of the image that is good: %v", n, d, err)
 				}
 			}
-			if _, _, ok := n.Services().Seeder.ResolveTorrent(image); ok {
+			if _, _, ok := n.Primary().Seeder.ResolveTorrent(image); ok {
 				t.Errorf("%s seeds the torrent of a revoked image", n)
 			}
 			for ih := range torrents {
 				_, both := fine[ih]
-				if _, _, ok := n.Services().Seeder.ResolveTorrent(ih); ok != both {
+				if _, _, ok := n.Primary().Seeder.ResolveTorrent(ih); ok != both {
 					t.Errorf("%s seeds %s of a revoked image: %v, it is of a good one too: %v", n, ih, ok, both)
 				}
 			}
 			for ih := range fine {
-				if _, _, ok := n.Services().Seeder.ResolveTorrent(ih); !ok {
+				if _, _, ok := n.Primary().Seeder.ResolveTorrent(ih); !ok {
 					t.Errorf("%s does not seed %s of the image that is good", n, ih)
 				}
 			}
 		}
-		testnet.Await(t, "the holder to announce less", func() bool { return holder.Host().Stats().Planned < planned })
+		testnet.Await(t, "the holder to announce less", func() bool { return holder.Primary().Host.Stats().Planned < planned })
 
 		late := net.Add(holder, publisher)
 		late.AwaitPeers(2)
@@ -104,10 +104,10 @@ func TestRevokedImageIsNotServed(t *testing.T) {
 			t.Errorf("fetching the good image: %v", err)
 		}
 		holder.Restart()
-		if _, err := holder.Services().Gates.OpenBlob(digest.Digest(revoked.Digest)); !errors.Is(err, api.ErrNotFound) {
+		if _, err := holder.Primary().Gates.OpenBlob(digest.Digest(revoked.Digest)); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("after a restart the revoked image is given: %v", err)
 		}
-		if _, _, ok := holder.Services().Seeder.ResolveTorrent(image); ok {
+		if _, _, ok := holder.Primary().Seeder.ResolveTorrent(image); ok {
 			t.Error("after a restart the revoked image is seeded")
 		}
 	})

@@ -52,7 +52,7 @@ func pullFrom(t testing.TB, n *testnet.Node, repo, query string, l *testnet.Layo
 // figuresOf are those of all nodes for a registry.
 func figuresOf(t testing.TB, registry string, nodes ...*testnet.Node) (sum api.PullFigures, err error) {
 	for _, n := range nodes {
-		list, err := n.Services().Transfers.Savings.Savings(t.Context(), api.FiguresRequest{})
+		list, err := n.Primary().Transfers.Savings.Savings(t.Context(), api.FiguresRequest{})
 		if err != nil || len(list) != 1 || list[0].Registry != registry {
 			return sum, fmt.Errorf("%s has %+v, %w", n, list, err)
 		}
@@ -106,7 +106,7 @@ func TestSavings(t *testing.T) {
 		if err := same(); err != nil {
 			t.Errorf("after a restart: %v", err)
 		}
-		s, err := nodes[0].Services().Status(t.Context())
+		s, err := nodes[0].Primary().Status(t.Context())
 		if err != nil || s.Today != nil && s.Today.Pulls != 2 { // nil: midnight went by
 			t.Errorf("today it is %+v, %v", s.Today, err)
 		}

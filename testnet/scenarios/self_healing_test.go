@@ -118,7 +118,7 @@ func TestThreatDamagedBlobSentToPeer(t *testing.T) {
 		image, layer := alice.PublishLayout("app:1", l), fixture.LargestBlob(l)
 		damageBlob(t, alice, layer)
 		req := api.FetchRequest{Target: image.Magnet}
-		if _, err := bob.Services().Fetch(t.Context(), req, nil); err == nil {
+		if _, err := bob.Primary().Fetch(t.Context(), req, nil); err == nil {
 			t.Fatal("bob accepts a damaged layer")
 		}
 		testnet.Await(t, "the layer to be set aside", func() bool { return !fixture.NewPuller(t, alice).Has(layer) })
@@ -131,7 +131,7 @@ func TestCollectorKeepsLayersOfDamagedImage(t *testing.T) {
 		n := testnet.New(t, 1).Start().Node(0)
 		l := testnet.Image{Seed: 88, Layers: []int64{90_000}}.Lay(t)
 		n.PublishLayout("app:1", l)
-		layer, store := fixture.LargestBlob(l), n.Services().Deps.Blobs
+		layer, store := fixture.LargestBlob(l), n.Primary().Blobs
 		err := store.Walk(func(d digest.Digest, _ int64) error {
 			if d != layer {
 				damageBlob(t, n, d)

@@ -15,7 +15,7 @@ import (
 // spareImages are those that a node holds for everybody.
 func spareImages(t testing.TB, n *testnet.Node) map[string]bool {
 	t.Helper()
-	here, err := n.Services().Collector.Images(t.Context(), api.ImagesRequest{Kind: "spare"})
+	here, err := n.Primary().Collector.Images(t.Context(), api.ImagesRequest{Kind: "spare"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestSharesUseDonatedSpace(t *testing.T) {
 		if !got[all[1].Root.Digest.String()] || !got[all[2].Root.Digest.String()] {
 			t.Errorf("it is not the rarest that are held: %v", got)
 		}
-		s, err := lender.Services().Status(t.Context())
+		s, err := lender.Primary().Status(t.Context())
 		if err != nil || s.Storage.Spare.Images != 2 || s.Storage.Spare.Bytes > room || s.Storage.Spare.Size != room {
 			t.Errorf("the status says %+v, %v", s.Storage.Spare, err)
 		}

@@ -37,13 +37,13 @@ func TestThreatMadeUpSharers(t *testing.T) {
 			h := a.History()
 			say(h)
 			h.Serve(teller)
-			if err := reader.Services().Syncer.CatchUp(ctx, a.ID, teller.ID()); err != nil {
+			if err := reader.Primary().Syncer.CatchUp(ctx, a.ID, teller.ID()); err != nil {
 				t.Fatal(err)
 			}
 			return a
 		}
 		friend := take(func(h *testnet.History) { h.Share(registry, "library/postgres", "17", "good", day) })
-		if err := reader.Services().Actions.People.SetAlias(ctx, api.Alias{Name: "alice", Author: string(friend.ID)}); err != nil {
+		if err := reader.Primary().Actions.People.SetAlias(ctx, api.Alias{Name: "alice", Author: string(friend.ID)}); err != nil {
 			t.Fatal(err)
 		}
 		for i := range crowd {
@@ -64,7 +64,7 @@ func TestThreatMadeUpSharers(t *testing.T) {
 				t.Errorf("%s is found twice", f.Ref)
 			}
 		}
-		fake, err := reader.Services().Actions.Images.Show(ctx, "docker.io/1ibrary/postgres:17")
+		fake, err := reader.Primary().Actions.Images.Show(ctx, "docker.io/1ibrary/postgres:17")
 		if err != nil || fake.Shared.LooksLike == nil || fake.Shared.LooksLike.Ref != "docker.io/library/postgres" {
 			t.Errorf("the other name is %+v, %+v, %v", fake, fake.Shared, err)
 		}

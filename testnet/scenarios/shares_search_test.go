@@ -38,14 +38,14 @@ func TestSharedImageIsFound(t *testing.T) {
 		sees(true, "")
 		fixture.SetAlias(t, reader, alice, "alice")
 		sees(false, good.Root.Digest.String())
-		shown, err := reader.Services().Actions.Images.Show(t.Context(), name)
+		shown, err := reader.Primary().Actions.Images.Show(t.Context(), name)
 		if err != nil || cmp.Diff([]string{"alice"}, shown.Shared.Trusted) != "" || cmp.Diff([]string{"alice"}, shown.Shared.Digests[0].Trusted) != "" || shown.Shared.Digests[1].Digest != bad.Root.Digest.String() {
 			t.Errorf("shown %+v, %+v, %v", shown, shown.Shared, err)
 		}
 		if got := reader.Fetch(shown.Magnet); got.Digest != good.Root.Digest.String() {
 			t.Errorf("fetched %+v", got)
 		}
-		if _, err := reader.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil); !errors.Is(err, api.ErrNotFound) {
+		if _, err := reader.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("sharing is taken for signing: %v", err)
 		}
 	})

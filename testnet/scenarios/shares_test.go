@@ -51,22 +51,22 @@ func TestShare(t *testing.T) {
 		fixture.SetAlias(t, b, a, "alice")
 
 		by := b.Fetch(got.Magnet)
-		if by.Ref != name || by.Author != "" || by.SharedBy != string(a.Services().Deps.Me.ID) || by.Digest != got.Digest || !isSaidIn(by.Verdict, "shares "+name) || isSaidIn(by.Verdict, "released") {
+		if by.Ref != name || by.Author != "" || by.SharedBy != string(a.Primary().Me.ID) || by.Digest != got.Digest || !isSaidIn(by.Verdict, "shares "+name) || isSaidIn(by.Verdict, "released") {
 			t.Errorf("fetched %+v", by)
 		}
-		alice := a.Services().Deps.Me.ID
+		alice := a.Primary().Me.ID
 		a.Stop()
 		b.Restart().Connect(c)
 		testnet.Await(t, "the third to hear from the second what the first said", func() bool {
-			theirs, err := b.Services().Deps.Ledger.Head(alice)
-			return err == nil && c.Services().Deps.Index.Applied()[alice] >= theirs.Size
+			theirs, err := b.Primary().Ledger.Head(alice)
+			return err == nil && c.Primary().Index.Applied()[alice] >= theirs.Size
 		})
 		testnet.AwaitNil(t, "the one that fetched it to give it on", func() error {
 			_, err := c.TryFetch(got.Magnet, "")
 			return err
 		})
 		a.Start().Connect(b)
-		list, err := a.Services().Sharer.Shares(t.Context())
+		list, err := a.Primary().Sharer.Shares(t.Context())
 		if err != nil || len(list) != 1 || !list[0].Given || list[0].Digest != got.Digest {
 			t.Errorf("after a restart it shares %+v, %v", list, err)
 		}
@@ -104,11 +104,11 @@ func TestSharePlatforms(t *testing.T) {
 		ctx, cancel := testnet.Deadline(t)
 		defer cancel()
 		dir := t.TempDir()
-		arm, err := b.Services().Fetch(ctx, api.FetchRequest{Target: name + "@" + got.Digest, Platform: "linux/arm64", Export: "oci:" + dir}, nil)
+		arm, err := b.Primary().Fetch(ctx, api.FetchRequest{Target: name + "@" + got.Digest, Platform: "linux/arm64", Export: "oci:" + dir}, nil)
 		if err != nil || arm.Digest == got.Digest {
 			t.Fatalf("fetched one platform: %+v, %v", arm, err)
 		}
-		if _, err := b.Services().Gates.OpenBlob(l.Root.Digest); err != nil {
+		if _, err := b.Primary().Gates.OpenBlob(l.Root.Digest); err != nil {
 			t.Errorf("what the tag was is not given on: %v", err)
 		}
 	})
@@ -126,7 +126,7 @@ func TestShareFollowed(t *testing.T) {
 		first := fixture.Share(t, a, api.ShareRequest{Name: name, Follow: true})
 		o.Push(two, "1.0")
 		testnet.AwaitNil(t, "the new image to be shared", func() error {
-			all, err := a.Services().Sharer.Shares(t.Context())
+			all, err := a.Primary().Sharer.Shares(t.Context())
 			if err == nil && (len(all) != 1 || all[0].Digest != two.Root.Digest.String() || !all[0].Follow) {
 				err = errors.New("not yet")
 			}
@@ -160,39 +160,39 @@ func TestUnshare(t *testing.T) {
 		net := fixture.DistantNodes(t, 1)
 		a, name := net.Node(0), o.Host+"/org/app:1.0"
 		got := fixture.Share(t, a, api.ShareRequest{Name: name})
-		if err := a.Services().Sharer.Unshare(t.Context(), name); err != nil {
+		if err := a.Primary().Sharer.Unshare(t.Context(), name); err != nil {
 			t.Fatal(err)
 		}
 		gone := func(when string) {
 			t.Helper()
-			if f, err := a.Services().Gates.OpenBlob(l.Root.Digest); err == nil {
+			if f, err := a.Primary().Gates.OpenBlob(l.Root.Digest); err == nil {
 				_ = f.Close()
 				t.Errorf("%s it is still given", when)
 			}
-			if all, err := a.Services().Sharer.Shares(t.Context()); err != nil || len(all) != 0 {
+			if all, err := a.Primary().Sharer.Shares(t.Context()); err != nil || len(all) != 0 {
 				t.Errorf("%s it shares %+v, %v", when, all, err)
 			}
 		}
 		gone("at once")
 		a.Restart()
 		gone("after a restart")
-		entry, err := a.Services().Actions.Logs.LogEntry(t.Context(), "me", got.Entry)
+		entry, err := a.Primary().Actions.Logs.LogEntry(t.Context(), "me", got.Entry)
 		if err != nil || !strings.HasPrefix(entry.About, "shares "+name) {
 			t.Errorf("the log says %q, %v", entry.About, err)
 		}
-		if err := a.Services().Sharer.Unshare(t.Context(), name); !errors.Is(err, api.ErrNotFound) {
+		if err := a.Primary().Sharer.Unshare(t.Context(), name); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("unshared again: %v", err)
 		}
 		if again := fixture.Share(t, a, api.ShareRequest{Name: name}); !again.Existed || !again.Given {
 			t.Errorf("shared again: %+v", again)
 		}
-		if _, err := a.Services().Actions.Images.Pin(t.Context(), api.PinRequest{Target: got.Magnet}, nil); err != nil {
+		if _, err := a.Primary().Actions.Images.Pin(t.Context(), api.PinRequest{Target: got.Magnet}, nil); err != nil {
 			t.Fatal(err)
 		}
-		if err := a.Services().Sharer.Unshare(t.Context(), name); err != nil {
+		if err := a.Primary().Sharer.Unshare(t.Context(), name); err != nil {
 			t.Fatal(err)
 		}
-		if f, err := a.Services().Gates.OpenBlob(l.Root.Digest); err != nil {
+		if f, err := a.Primary().Gates.OpenBlob(l.Root.Digest); err != nil {
 			t.Errorf("what is pinned is given to nobody any more: %v", err)
 		} else {
 			_ = f.Close()
@@ -213,7 +213,7 @@ func TestPrivateImageIsNotShared(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 		}
-		head, err := a.Services().Deps.Ledger.Head(a.Services().Deps.Me.ID)
+		head, err := a.Primary().Ledger.Head(a.Primary().Me.ID)
 		if err != nil || head.Size != 1 {
 			t.Errorf("the log has %d entries, %v", head.Size, err)
 		}
@@ -231,8 +231,8 @@ func TestShareIsNoSignature(t *testing.T) {
 		got := fixture.Share(t, a, api.ShareRequest{Name: name + ":1.0"})
 		fixture.AwaitLogApplied(t, b, a)
 		fixture.SetAlias(t, b, a, "alice")
-		x := b.Services()
-		if _, err := x.Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{string(a.Services().Deps.Me.ID)}}); err != nil {
+		x := b.Primary()
+		if _, err := x.Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{string(a.Primary().Me.ID)}}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := x.Approver.Require(t.Context(), api.TrustRule{Images: name, Signatures: 1, Of: []string{"alice"}}); err != nil {
@@ -246,7 +246,7 @@ func TestShareIsNoSignature(t *testing.T) {
 		if p, err := x.Actions.Logs.ProveSignatures(t.Context(), name+"@"+got.Digest); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("who signed it: %+v, %v", p, err)
 		}
-		if _, err := a.Services().Endorse(t.Context(), api.EndorseRequest{Target: name + "@" + got.Digest}); err != nil {
+		if _, err := a.Primary().Endorse(t.Context(), api.EndorseRequest{Target: name + "@" + got.Digest}); err != nil {
 			t.Fatal(err)
 		}
 		testnet.AwaitNil(t, b.String()+" to count what alice signed", func() error {
@@ -285,7 +285,7 @@ func TestPullShared(t *testing.T) {
 		p.Pull(name + "@" + index.Manifests[0].Digest.String())
 		p.WantAllBlobs(name, l)
 		for d := range l.Blobs {
-			if f, err := b.Services().Gates.OpenBlob(d); err == nil {
+			if f, err := b.Primary().Gates.OpenBlob(d); err == nil {
 				_ = f.Close()
 				t.Errorf("%s is given on by who pulled it", d)
 			}
@@ -314,7 +314,7 @@ func TestFetchFromRegistry(t *testing.T) {
 		if info, err := os.Stat(file); err != nil || info.Size() < 2<<20 {
 			t.Errorf("exported %v, %v", info, err)
 		}
-		if f, err := b.Services().Gates.OpenBlob(two.Root.Digest); err == nil {
+		if f, err := b.Primary().Gates.OpenBlob(two.Root.Digest); err == nil {
 			_ = f.Close()
 			t.Error("it is given to others")
 		}

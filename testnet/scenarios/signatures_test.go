@@ -21,7 +21,7 @@ func TestSignaturesArePublished(t *testing.T) {
 		s := sim.NewServer(t, fixture.NewMemoryRegistry(registry.WithReferrersSupport(true)))
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		a, b := net.Node(0), net.Node(1)
-		author, err := a.Services().Signer.Author(t.Context(), "me")
+		author, err := a.Primary().Signer.Author(t.Context(), "me")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestSignaturesArePublished(t *testing.T) {
 		}
 		publish := func(existed bool, referrers int) {
 			t.Helper()
-			p, err := a.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "docker://" + source + ":1", As: "me/app:1"}, nil)
+			p, err := a.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "docker://" + source + ":1", As: "me/app:1"}, nil)
 			if err != nil || p.Existed != existed || p.Referrers != referrers {
 				t.Fatalf("published %+v %v, want %d referrers", p, err, referrers)
 			}

@@ -39,7 +39,7 @@ func trustCosignKey(t testing.TB, n *testnet.Node, name string) (sign func(messa
 		t.Fatal(err)
 	}
 	public := string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
-	if _, err := n.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: name, Keys: []string{public}}); err != nil {
+	if _, err := n.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: name, Keys: []string{public}}); err != nil {
 		t.Fatal(err)
 	}
 	return func(message string) string {
@@ -114,7 +114,7 @@ func TestCosignSignaturesOfReleaseCount(t *testing.T) {
 		user.AwaitPull("both formats", name+":1")
 		user.AwaitRefusal("a copied signature", name+":2", "for another image")
 		testnet.Await(t, "show to name the signers", func() bool {
-			s, err := user.Services().Actions.Images.Show(t.Context(), name+":1")
+			s, err := user.Primary().Actions.Images.Show(t.Context(), name+":1")
 			return err == nil && slices.Equal(s.SignedBy, []string{"ci", "qa"})
 		})
 	})
@@ -131,10 +131,10 @@ func TestViewsNameTheSameSigners(t *testing.T) {
 		endorse(t, bob, name)
 		user.AwaitSearch("app", p.Digest)
 		testnet.Await(t, "verify to name bob", func() bool {
-			v, err := user.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
+			v, err := user.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: name}, nil)
 			return err == nil && strings.Contains(fmt.Sprint(v.Verdict), "Signed by bob")
 		})
-		shown, err := user.Services().Actions.Images.Show(t.Context(), name)
+		shown, err := user.Primary().Actions.Images.Show(t.Context(), name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func TestViewsNameTheSameSigners(t *testing.T) {
 func TestUnfulfillableRulesAreRefused(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		n := testnet.New(t, 1).Start().Node(0)
-		x, id := n.Services(), string(testnet.NewAuthor(t).ID)
+		x, id := n.Primary(), string(testnet.NewAuthor(t).ID)
 		require := func(images string) error {
 			_, err := x.Approver.Require(t.Context(), api.TrustRule{Images: images, Signatures: 1, As: "review"})
 			return err

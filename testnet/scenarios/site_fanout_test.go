@@ -17,7 +17,7 @@ import (
 func awaitSiteView(t testing.TB, n *testnet.Node, want string) {
 	t.Helper()
 	testnet.AwaitNil(t, want, func() error {
-		all, err := n.Services().Site.SiteMembers(t.Context())
+		all, err := n.Primary().Site.SiteMembers(t.Context())
 		var got []string
 		for _, m := range all {
 			got = append(got, strings.TrimSuffix(m.Name+":"+m.Reason, ":"))
@@ -83,8 +83,8 @@ func TestPeersCountCachedLayers(t *testing.T) {
 				}
 				isOneCopy := func(n int64) bool { return n >= size && n < size*11/10 }
 				testnet.AwaitNil(t, "the layer to be counted", func() error {
-					bob, _ := m[0].Services().ListPeers(t.Context())
-					alice, _ := m[1].Services().ListPeers(t.Context())
+					bob, _ := m[0].Primary().ListPeers(t.Context())
+					alice, _ := m[1].Primary().ListPeers(t.Context())
 					if len(alice) != 1 || len(bob) != 1 || alice[0].Name != name || alice[0].Address == "" ||
 						!isOneCopy(alice[0].BytesFrom) || !isOneCopy(bob[0].BytesTo) {
 						return fmt.Errorf("alice is %+v, bob is %+v", alice, bob)

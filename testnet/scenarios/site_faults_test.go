@@ -86,7 +86,7 @@ func TestSiteWrongBytes(t *testing.T) {
 // spoil changes a byte of a blob behind the back of a node.
 func spoil(t testing.TB, n *testnet.Node, d digest.Digest) {
 	t.Helper()
-	if err := n.Services().Deps.Blobs.Sync(d); err != nil { // or the file could move
+	if err := n.Primary().Blobs.Sync(d); err != nil { // or the file could move
 		t.Fatal(err)
 	}
 	spoiled := false

@@ -67,7 +67,7 @@ func newTeam(t testing.TB, users ...string) *team {
 // await waits until all members know each other.
 func (m *team) await() {
 	for _, p := range m.members {
-		testnet.Await(m.T, "the members of a site", func() bool { return p.Node.Services().Site.Status().Members == len(m.members)-1 })
+		testnet.Await(m.T, "the members of a site", func() bool { return p.Node.Primary().Site.Status().Members == len(m.members)-1 })
 	}
 }
 
@@ -107,7 +107,7 @@ func refuses(w http.ResponseWriter, r *http.Request, what string) bool {
 // gets has a member read all of an image.
 func (m *team) gets(i int, l *testnet.Layout) error {
 	for d := range l.Blobs {
-		c, err := m.members[i].Node.Services().Pulls.Open(m.T.Context(), pull.Blob{Name: m.name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
+		c, err := m.members[i].Node.Primary().Pulls.Open(m.T.Context(), pull.Blob{Name: m.name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
 		if err != nil {
 			return err
 		}
@@ -158,7 +158,7 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 		}
 		for _, op := range []string{"blob", "layer", "chunks"} { // as for what everybody may have
 			for d := range first.Blobs {
-				if b, err := m.members[stranger].Node.Host().Request(t.Context(), m.members[0].Node.ID(), op, []byte(`{"digest":"`+d.String()+`"}`)); err == nil {
+				if b, err := m.members[stranger].Node.Primary().Host.Request(t.Context(), m.members[0].Node.ID(), op, []byte(`{"digest":"`+d.String()+`"}`)); err == nil {
 					t.Errorf("%s %s is answered with %.100q", op, d, b)
 				}
 			}

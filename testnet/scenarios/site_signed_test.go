@@ -22,7 +22,7 @@ func TestSiteTellsWhoSigned(t *testing.T) {
 		a.Pull(name + ":bare")
 		users := []fixture.TrustingNode{fixture.Trust(t, net.Node(0), nil), fixture.Trust(t, net.Node(1), nil)}
 		for _, user := range users {
-			if _, err := user.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{key}}); err != nil {
+			if _, err := user.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{key}}); err != nil {
 				t.Fatal(err)
 			}
 			user.Require(1, name)

@@ -69,7 +69,7 @@ func TestSiteServesOnlyPublicImages(t *testing.T) {
 		has("after a restart", images[1])
 		now := time.Duration(0)
 		fixture.Settle(t)
-		if _, err := a.Node.Services().Collector.Collect(t.Context(), api.CollectRequest{Grace: &now}, nil); err != nil {
+		if _, err := a.Node.Primary().Collector.Collect(t.Context(), api.CollectRequest{Grace: &now}, nil); err != nil {
 			t.Fatal(err)
 		}
 		has("after a collection", images[2])
@@ -177,7 +177,7 @@ func TestServingCountsAsUse(t *testing.T) {
 		b.WantAllBlobs(name, wanted)
 		now, to := time.Duration(0), int64(3<<20)
 		fixture.Settle(t)
-		res, err := a.Node.Services().Collector.Collect(t.Context(), api.CollectRequest{Grace: &now, To: &to}, nil)
+		res, err := a.Node.Primary().Collector.Collect(t.Context(), api.CollectRequest{Grace: &now, To: &to}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -194,8 +194,8 @@ func TestServingCountsAsUse(t *testing.T) {
 
 // isOfferedTo reports whether any peer tells n that it has blob d, if n asks as a download without a permit does.
 func isOfferedTo(t *sim.T, n *testnet.Node, d digest.Digest) bool {
-	for _, p := range n.Host().Peers() {
-		b, _ := n.Host().Request(t.Context(), p.ID, "seek", fmt.Appendf(nil, `{"digest":%q,"at":-1}`, d))
+	for _, p := range n.Primary().Host.Peers() {
+		b, _ := n.Primary().Host.Request(t.Context(), p.ID, "seek", fmt.Appendf(nil, `{"digest":%q,"at":-1}`, d))
 		if bytes.Contains(b, []byte(`"whole"`)) {
 			return true
 		}

@@ -18,7 +18,7 @@ func TestSiteZones(t *testing.T) {
 		o, members := newPreheatLab(t, 5, func(i int, cfg *node.Config) { cfg.Site.Zone = []string{"east", "west"}[i%2] })
 		for _, m := range members {
 			testnet.Await(t, "the zones of all members", func() bool {
-				all, err := m.Node.Services().Site.SiteMembers(t.Context())
+				all, err := m.Node.Primary().Site.SiteMembers(t.Context())
 				return err == nil && !slices.ContainsFunc(all, func(s api.MemberStatus) bool { return s.Zone == "" })
 			})
 		}

@@ -101,7 +101,7 @@ func TestRecordForSomebodyElsesInfohash(t *testing.T) {
 		testnet.Await(t, "the nodes to refuse the record", func() bool { return refusedRecords(net) >= before+3 })
 
 		testnet.AwaitNil(t, "the publisher's own record to be found", func() error {
-			b, err := net.Node(3).Host().GetValue(t.Context(), key)
+			b, err := net.Node(3).Primary().Host.GetValue(t.Context(), key)
 			if err != nil {
 				return err
 			}
@@ -119,7 +119,7 @@ func TestRecordForSomebodyElsesInfohash(t *testing.T) {
 
 func refusedRecords(net *testnet.Net) (n uint64) {
 	for _, nd := range net.Nodes() {
-		n += nd.Host().Stats().RecordsRefused
+		n += nd.Primary().Host.Stats().RecordsRefused
 	}
 	return n
 }

@@ -34,7 +34,7 @@ func TestStandingByLink(t *testing.T) {
 		endorse(t, ann, target)
 		endorse(t, dan, target)
 		awaitStanding(t, old.Node, target, "33  1 person")
-		if _, err := ann.Services().Rater.TrustJudgement(t.Context(), api.JudgementRequest{Author: fixture.AuthorID(t, dan), Until: time.Now().AddDate(0, 0, 30)}); err != nil {
+		if _, err := ann.Primary().Rater.TrustJudgement(t.Context(), api.JudgementRequest{Author: fixture.AuthorID(t, dan), Until: time.Now().AddDate(0, 0, 30)}); err != nil {
 			t.Fatal(err)
 		}
 		awaitStanding(t, old.Node, target, "38  2 people")
@@ -43,7 +43,7 @@ func TestStandingByLink(t *testing.T) {
 			return len(found) == 1 && found[0].Standing.String() == "38  2 people"
 		})
 		speakers := []string{fixture.AuthorID(t, ann), fixture.AuthorID(t, dan)}
-		shown, err := publisher.Services().Actions.Images.Show(t.Context(), target)
+		shown, err := publisher.Primary().Actions.Images.Show(t.Context(), target)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +52,7 @@ func TestStandingByLink(t *testing.T) {
 			t.Helper()
 			for _, id := range speakers {
 				testnet.AwaitNil(t, "the DHT to have what "+id+" says", func() error {
-					_, err := n.Host().GetValue(t.Context(), "/opinion/"+infohash+"/"+id)
+					_, err := n.Primary().Host.GetValue(t.Context(), "/opinion/"+infohash+"/"+id)
 					return err
 				})
 			}
@@ -97,7 +97,7 @@ func ranFourWeeks(t testing.TB, n *testnet.Node, of runs.Event) {
 		}
 		events = append(events, begin, end)
 	}
-	if err := n.Journal().Append(t.Context(), events); err != nil {
+	if err := n.Primary().Journal.Append(t.Context(), events); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -116,18 +116,18 @@ func TestReportsAreShared(t *testing.T) {
 		const secret = "secret-container"
 		ranFourWeeks(t, ann, runs.Event{ID: secret, Name: secret, Image: "registry." + secret + "/nginx:1", Digest: pub.Digest})
 		testnet.Await(t, "the journal to be counted", func() bool {
-			r, err := ann.Services().Rater.Reports(t.Context())
+			r, err := ann.Primary().Rater.Reports(t.Context())
 			return err == nil && !r.On && len(r.Reports) == 1
 		})
 		target := pub.Author + "/nginx:1"
 		if s := fixture.Standing(t, user.Node, target); s != nil {
 			t.Errorf("before it was shared it stands %s", s)
 		}
-		before, err := ann.Services().Rater.Reports(t.Context())
+		before, err := ann.Primary().Rater.Reports(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := ann.Services().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true})
+		r, err := ann.Primary().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true})
 		if err != nil || !r.On || len(r.Reports) != 1 {
 			t.Fatalf("%+v, %v", r, err)
 		}
@@ -138,12 +138,12 @@ func TestReportsAreShared(t *testing.T) {
 		if r.Reports[0].Entry = 0; r.Reports[0] != before.Reports[0] {
 			t.Errorf("signed %+v, and told before %+v", r.Reports[0], before.Reports[0])
 		}
-		e, err := ann.Services().Actions.Logs.LogEntry(t.Context(), "me", entry)
+		e, err := ann.Primary().Actions.Logs.LogEntry(t.Context(), "me", entry)
 		if err != nil || strings.Contains(e.About+string(e.Statement), secret) {
 			t.Errorf("the entry has names: %+v, %v", e, err)
 		}
 		awaitStanding(t, user.Node, target, "45  1 person")
-		if again, err := ann.Services().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true}); err != nil || again.Reports[0].Entry != entry {
+		if again, err := ann.Primary().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true}); err != nil || again.Reports[0].Entry != entry {
 			t.Errorf("asked for twice: %+v, %v; want the same entry", again, err)
 		}
 	})
@@ -170,10 +170,10 @@ func TestStandingOfUpstreamImage(t *testing.T) {
 		ranFourWeeks(t, ann, runs.Event{ID: "public", Image: repo + ":1.0", Digest: first.Digest})
 		ranFourWeeks(t, ann, runs.Event{ID: "private", Image: repo + "-private:1.0", Digest: next.Root.Digest.String()})
 		testnet.Await(t, "the journal to be counted", func() bool {
-			r, err := ann.Services().Rater.Reports(t.Context())
+			r, err := ann.Primary().Rater.Reports(t.Context())
 			return err == nil && len(r.Reports) == 1 && r.Reports[0].Repo == repo && r.Reports[0].Author == "" && r.Reports[0].Days == ledger.ReportDays
 		})
-		r, err := ann.Services().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true})
+		r, err := ann.Primary().Rater.ShareReports(t.Context(), api.ReportsRequest{On: true})
 		if err != nil || len(r.Reports) != 1 || r.Reports[0].Entry == 0 {
 			t.Fatalf("signed %+v, %v", r, err)
 		}
@@ -184,7 +184,7 @@ func TestStandingOfUpstreamImage(t *testing.T) {
 		infohash := regexp.MustCompile(`[0-9a-f]{40}`).FindString(first.Magnet)
 		for _, n := range []*testnet.Node{ann, bob} {
 			testnet.AwaitNil(t, "the DHT to have what "+n.String()+" says", func() error {
-				_, err := stranger.Host().GetValue(t.Context(), "/opinion/"+infohash+"/"+fixture.AuthorID(t, n))
+				_, err := stranger.Primary().Host.GetValue(t.Context(), "/opinion/"+infohash+"/"+fixture.AuthorID(t, n))
 				return err
 			})
 		}
@@ -193,14 +193,14 @@ func TestStandingOfUpstreamImage(t *testing.T) {
 		second := fixture.Share(t, stranger, api.ShareRequest{Name: repo + ":1.0"})
 		o.GoOffline()
 		fixture.AwaitLogApplied(t, user.Node, stranger)
-		s, err := user.Services().Actions.Images.Show(t.Context(), repo+":1.0")
+		s, err := user.Primary().Actions.Images.Show(t.Context(), repo+":1.0")
 		if err != nil || s.Digest != second.Digest || s.Standing.String() != both || len(s.Standing.Said) != 2 || s.AuthorStanding != nil {
 			t.Errorf("after the tag moved: %s stands %+v, %v", s.Digest, s.Standing, err)
 		}
 		if found := user.Search("app"); len(found) != 1 || found[0].Standing.String() != both {
 			t.Errorf("search finds %+v", found)
 		}
-		all, err := user.Services().Rater.Standings(t.Context(), repo)
+		all, err := user.Primary().Rater.Standings(t.Context(), repo)
 		if err != nil || len(all.Repositories) != 1 || all.Repositories[0].Score != s.Standing.Score {
 			t.Errorf("the repository: %+v, %v", all.Repositories, err)
 		}

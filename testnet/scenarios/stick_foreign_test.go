@@ -126,7 +126,7 @@ func TestStickOfHauler(t *testing.T) {
 			if got.Ref != name || got.Digest != l.Root.Digest.String() || got.Signatures != 1 {
 				t.Errorf("%s: got %+v, want %s with one signature", source, got, l.Root.Digest)
 			}
-			published, err := n.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: source + ":" + name, As: "app:1"}, nil)
+			published, err := n.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: source + ":" + name, As: "app:1"}, nil)
 			if err != nil || published.Digest != l.Root.Digest.String() {
 				t.Errorf("publishing %s: got %s, %v; want %s", source, published.Digest, err, l.Root.Digest)
 			}
@@ -203,7 +203,7 @@ func TestPlainExportOfReleaseNeedsName(t *testing.T) {
 			for chosen, platform := range map[string]string{"": "", ":db:1": "linux/arm64"} {
 				file := kind + filepath.Join(t.TempDir(), "export")
 				req := api.FetchRequest{Target: "me/postgres:17", Export: file + chosen, Platform: platform}
-				if _, err := n.Services().Fetch(t.Context(), req, nil); err != nil {
+				if _, err := n.Primary().Fetch(t.Context(), req, nil); err != nil {
 					t.Fatal(err)
 				}
 				if got := importOne(t, n, file, "").Images[0]; !strings.Contains(got.Error, "--with-signatures") {
@@ -215,7 +215,7 @@ func TestPlainExportOfReleaseNeedsName(t *testing.T) {
 
 		// A folder that is named like the torrent has exactly its files, and so neither a name nor a mark.
 		dir := filepath.Join(t.TempDir(), image.LayoutName(digest.Digest(release.Digest)))
-		_, fetchErr := n.Services().Fetch(t.Context(), api.FetchRequest{Target: "me/postgres:17", Export: "oci:" + dir}, nil)
+		_, fetchErr := n.Primary().Fetch(t.Context(), api.FetchRequest{Target: "me/postgres:17", Export: "oci:" + dir}, nil)
 		index, err := os.ReadFile(filepath.Join(dir, "index.json"))
 		if err := errors.Join(fetchErr, err); err != nil || bytes.Contains(index, []byte("annotations")) {
 			t.Errorf("the torrent's index.json is %s, %v; want no annotations", index, err)

@@ -61,7 +61,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 		if fixture.Holds(t, n, pubs[1]) || layersOn(n, layouts[1]) != 0 {
 			t.Error("the image that was unused the longest is here")
 		}
-		status, err := n.Services().Status(t.Context())
+		status, err := n.Primary().Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 		if !fixture.Holds(t, n, own) || !fixture.Holds(t, n, pubs[0]) || !fixture.Holds(t, n, pubs[1]) || !fixture.Holds(t, n, pubs[2]) {
 			t.Error("something that is to stay is gone")
 		}
-		if err := n.Services().Pinner.Unpin(t.Context(), pubs[0].Magnet); err != nil {
+		if err := n.Primary().Pinner.Unpin(t.Context(), pubs[0].Magnet); err != nil {
 			t.Fatal(err)
 		}
 		testnet.AwaitNil(t, "eviction", func() error { // eviction is retried after a delay
@@ -115,11 +115,11 @@ func TestThirdPartyImagesAreEvicted(t *testing.T) {
 		}
 		name := o.Host + "/org/app:2"
 		pin(t, n, api.PinRequest{Target: name})
-		if err := n.Services().Pinner.Unpin(t.Context(), name); err != nil {
+		if err := n.Primary().Pinner.Unpin(t.Context(), name); err != nil {
 			t.Error(err)
 		}
 		pin(t, n, api.PinRequest{Target: two.Root.Digest.String()})
-		if pins, err := n.Services().Pinner.Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole || pins.Pins[0].Size < 300_000 {
+		if pins, err := n.Primary().Pinner.Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole || pins.Pins[0].Size < 300_000 {
 			t.Errorf("pins %+v (%v)", pins, err)
 		}
 		if res := fixture.Collect(t, n, 0); res.Images != 1 || layersOn(n, one) != 0 || layersOn(n, two) != len(two.Blobs) {
@@ -145,14 +145,14 @@ func TestUntaggedImagesGo(t *testing.T) {
 			images[name] = l
 		}
 		source := api.PublishRequest{Source: "blobs:" + images["released"].Root.Digest.String(), As: "me/other:1"}
-		if _, err := n.Services().Actions.Images.Publish(t.Context(), source, nil); err != nil {
+		if _, err := n.Primary().Actions.Images.Publish(t.Context(), source, nil); err != nil {
 			t.Fatal(err)
 		}
 		pin(t, n, api.PinRequest{Target: images["pinned"].Root.Digest.String()})
 
 		fixture.Settle(t)
 		grace := time.Duration(0)
-		res, err := n.Services().Collector.Collect(t.Context(), api.CollectRequest{Grace: &grace, Untagged: true}, nil)
+		res, err := n.Primary().Collector.Collect(t.Context(), api.CollectRequest{Grace: &grace, Untagged: true}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -57,7 +57,7 @@ func TestPullIsStreamed(t *testing.T) {
 			[]byte(`{"digest":"`+got.Root.Digest.String()+`"}`)); err == nil {
 			t.Error("a document is given to a peer before the image is here")
 		}
-		if _, err := b.victim.Services().Pulls.Open(t.Context(), pull.Blob{Name: b.published.Author + "/other", Digest: layer}, pull.Options{Requester: access.As(access.Local)}); !errors.Is(err, api.ErrNotFound) {
+		if _, err := b.victim.Primary().Pulls.Open(t.Context(), pull.Blob{Name: b.published.Author + "/other", Digest: layer}, pull.Options{Requester: access.As(access.Local)}); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("the layer under a name that nobody pulled: %v", err)
 		}
 
@@ -71,7 +71,7 @@ func TestPullIsStreamed(t *testing.T) {
 		}
 		wg.Wait()
 		ctx, cancel := context.WithCancel(t.Context())
-		waiting, err := b.victim.Services().Pulls.Open(ctx, pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
+		waiting, err := b.victim.Primary().Pulls.Open(ctx, pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +93,7 @@ func TestPullIsStreamed(t *testing.T) {
 		p.WantAllBlobs(name, b.layout)
 		p.WantBytes(content, b.layout.Path(layer), 1<<20, size-1<<20)
 		testnet.Await(t, "the image to be held", func() bool {
-			s, err := b.victim.Services().Status(t.Context())
+			s, err := b.victim.Primary().Status(t.Context())
 			return err == nil && s.Images == 1
 		})
 		if transfers.CompleteFile(p.Open(b.published.Author+"/app", layer)) == nil {
@@ -128,7 +128,7 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 			t.Errorf("read %d of %d wrong bytes: %v", n, size, err)
 		}
 		testnet.AwaitNil(t, "the image to be refused", func() error {
-			_, err := victim.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
+			_, err := victim.Primary().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 			if !errors.Is(err, api.ErrRejected) {
 				return errors.New("it is not")
 			}
@@ -138,7 +138,7 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 			t.Error("the wrong bytes are kept")
 		}
 		testnet.WholeBlobs(t, victim.Home())
-		if s, err := victim.Services().Status(t.Context()); err != nil || s.Images != 0 {
+		if s, err := victim.Primary().Status(t.Context()); err != nil || s.Images != 0 {
 			t.Errorf("the victim holds %d images (%v)", s.Images, err)
 		}
 	})
@@ -196,7 +196,7 @@ func TestPullByDigestAfterHead(t *testing.T) {
 		}
 		p.WantAllBlobs(name, layout)
 		testnet.AwaitNil(t, "the pull to be told", func() error {
-			list, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+			list, err := p.Node.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{})
 			if err != nil {
 				return err
 			}
@@ -208,7 +208,7 @@ func TestPullByDigestAfterHead(t *testing.T) {
 		if _, err := p.Request(transfers.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "again"}); err != nil {
 			t.Fatal(err)
 		}
-		list, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
+		list, err := p.Node.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
 		if err != nil || len(list) != 1 || list[0].FromDisk < size || list[0].FromPeers != 0 {
 			t.Errorf("pulled again, it is told as %+v, %v", list, err)
 		}

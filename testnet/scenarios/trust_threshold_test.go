@@ -13,7 +13,7 @@ func endorse(t testing.TB, n *testnet.Node, target string) api.Said {
 	t.Helper()
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	said, err := n.Services().Endorse(ctx, api.EndorseRequest{Target: target})
+	said, err := n.Primary().Endorse(ctx, api.EndorseRequest{Target: target})
 	if err != nil {
 		t.Fatalf("endorsing %s on %s: %v", target, n, err)
 	}
@@ -56,7 +56,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 			t.Errorf("a new node's first pull: %v", err)
 		}
 
-		if _, err := carol.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: one.Digest, Reason: "overlooked something"}); err != nil {
+		if _, err := carol.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: one.Digest, Reason: "overlooked something"}); err != nil {
 			t.Fatal(err)
 		}
 		user.AwaitRefusal("carol taking it back", app+":1", `revokes it, saying "overlooked something"`)

@@ -26,7 +26,7 @@ func TestCollectWhileUpdating(t *testing.T) {
 			if i > 1 { // each update is disturbed a little later
 				time.Sleep(duration * time.Duration(i-1) / 5)
 				all := api.CollectRequest{Grace: new(time.Duration), To: new(int64)}
-				if got, err := bob.Services().Collector.Collect(t.Context(), all, nil); err != nil || got.Images == 0 {
+				if got, err := bob.Primary().Collector.Collect(t.Context(), all, nil); err != nil || got.Images == 0 {
 					t.Errorf("during update %d, collected %+v, %v", i, got, err)
 				}
 			}
@@ -50,10 +50,10 @@ func TestFollowedUpdateCostsWhatChanged(t *testing.T) {
 		pin(t, bob, api.PinRequest{Target: first.Author + "/app", Follow: true})
 		second := alice.Publish("app:2", fixture.VersionedImage(t, 78, 50))
 		testnet.Await(t, "the new release to be pinned", func() bool {
-			pins, err := bob.Services().Pinner.Pins(t.Context())
+			pins, err := bob.Primary().Pinner.Pins(t.Context())
 			return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Digest == second.Digest && pins.Pins[0].Whole
 		})
-		if n := bob.Services().Updater.ReusedBytes.Load(); n < 7_800_000 {
+		if n := bob.Primary().Updater.ReusedBytes.Load(); n < 7_800_000 {
 			t.Errorf("%d bytes of 8 MB were found here", n)
 		}
 	})

@@ -51,7 +51,7 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 		}
 		p.WantAllBlobs(name, layout)
 		testnet.AwaitNil(t, "the pull to be told", func() error {
-			list, err := bob.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+			list, err := bob.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{})
 			if err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 			}
 			return nil
 		})
-		if n := bob.Services().Updater.ReusedBytes.Load(); n < 7_800_000 {
+		if n := bob.Primary().Updater.ReusedBytes.Load(); n < 7_800_000 {
 			t.Errorf("%d bytes are said to have been found", n)
 		}
 	})
@@ -127,7 +127,7 @@ func TestUpdateResumes(t *testing.T) {
 		second := alice.Publish("app:1", fixture.VersionedImage(t, 75, changed...)).Magnet
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		_, err := bob.Services().Fetch(ctx, api.FetchRequest{Target: second}, func(p api.Progress) {
+		_, err := bob.Primary().Fetch(ctx, api.FetchRequest{Target: second}, func(p api.Progress) {
 			if p.Total > 1<<20 && p.Done > 0 { // the first piece verified
 				cancel()
 			}

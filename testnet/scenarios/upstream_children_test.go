@@ -36,9 +36,9 @@ func TestBlobsOfSkippedManifests(t *testing.T) {
 		}
 		signed, index, configs := push(testnet.Image{Seed: 1}, "signed")
 		_, _, unsigned := push(testnet.Image{Seed: 2}, "unsigned")
-		_, err := n.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{o.Sign(signed)}})
+		_, err := n.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "bob", Keys: []string{o.Sign(signed)}})
 		if err == nil {
-			_, err = n.Services().Approver.Require(t.Context(), api.TrustRule{Images: "*", Signatures: 1})
+			_, err = n.Primary().Approver.Require(t.Context(), api.TrustRule{Images: "*", Signatures: 1})
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ func leave(t testing.TB, o *fixture.Origin, n *testnet.Node, seed uint64) (l *te
 	o.Set(func() { o.Hold[o.BlobPath(layer)] = fixture.ResumeOffset })
 	p := fixture.NewPuller(t, n)
 	p.Pull(name + ":1.0")
-	c, err := n.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
+	c, err := n.Primary().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 	if err != nil {
 		t.Fatal(err)
 	}

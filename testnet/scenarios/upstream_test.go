@@ -33,7 +33,7 @@ func TestThirdPartyImage(t *testing.T) {
 		net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 		layer := fixture.LayerOfSize(t, l, 3<<20)
-		if _, err := net.Node(0).Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)}); !errors.Is(err, api.ErrNotFound) {
+		if _, err := net.Node(0).Primary().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)}); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("a layer that nobody pulled: %v", err)
 		}
 		var wg sync.WaitGroup
@@ -45,7 +45,7 @@ func TestThirdPartyImage(t *testing.T) {
 					return
 				}
 				for d := range l.Blobs {
-					c, err := p.Node.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
+					c, err := p.Node.Primary().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: d}, pull.Options{Requester: access.As(access.Local)})
 					if err != nil {
 						t.Errorf("opening %s: %v", d, err)
 						return
@@ -68,7 +68,7 @@ func TestThirdPartyImage(t *testing.T) {
 			}
 		}
 		testnet.AwaitNil(t, "the list of pulls", func() error { // a client that comes late has a pull of its own
-			all, err := p.Node.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 50})
+			all, err := p.Node.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 50})
 			if err != nil || slices.ContainsFunc(all, func(r api.PullRecord) bool {
 				return r.State == api.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
 			}) {
@@ -76,7 +76,7 @@ func TestThirdPartyImage(t *testing.T) {
 			}
 			return fmt.Errorf("it says %+v", all)
 		})
-		if s, err := net.Node(0).Services().Status(t.Context()); err != nil || s.Images != 0 {
+		if s, err := net.Node(0).Primary().Status(t.Context()); err != nil || s.Images != 0 {
 			t.Errorf("%d images are held that nobody signed (%v)", s.Images, err)
 		}
 		manifests := "/v2/org/app/manifests/" // registries count each that is read as a pull
@@ -122,7 +122,7 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool { return r.FromPeers == size })
 		// Somebody released it: it is held now, and given to others.
 		testnet.Await(t, "the image to be held", func() bool {
-			s, err := net.Node(1).Services().Status(t.Context())
+			s, err := net.Node(1).Primary().Status(t.Context())
 			return err == nil && s.Images == 1
 		})
 	})
@@ -212,7 +212,7 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 		}
 		o.Set(func() { o.Intercept = nil })
 		testnet.AwaitNil(t, "the right bytes", func() error {
-			c, err := p.Node.Services().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
+			c, err := p.Node.Primary().Pulls.Open(t.Context(), pull.Blob{Name: name, Digest: layer}, pull.Options{Requester: access.As(access.Local)})
 			if err != nil {
 				return err
 			}
@@ -251,7 +251,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 		history.Serve(hostile, history.Release(offer.Release))
 		hostile.Connect(net.Node(0))
 		testnet.AwaitNil(t, "the release to be known", func() error {
-			known, err := net.Node(0).Services().Catalog.IsReleased(t.Context(), string(author.ID)+"/trojan:1.0")
+			known, err := net.Node(0).Primary().Catalog.IsReleased(t.Context(), string(author.ID)+"/trojan:1.0")
 			if err == nil && !known {
 				err = errors.New("it is not")
 			}

@@ -33,7 +33,7 @@ func TestVerifyNeedsEveryPlatform(t *testing.T) {
 			"an unsigned platform": {lay("linux/amd64", "linux/s390x"), api.ErrNotFound},
 			"a disguised platform": {markLastAsAttestation(t, lay("linux/amd64", "linux/s390x")), api.ErrNotFound},
 		} {
-			v, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + tt.local.Dir}, nil)
+			v, err := n.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + tt.local.Dir}, nil)
 			if !errors.Is(err, tt.want) || v.Verdict.Accepted != (tt.want == nil) {
 				t.Errorf("%s: accepted = %t, error = %v; want error %v", name, v.Verdict.Accepted, err, tt.want)
 			}
@@ -49,7 +49,7 @@ func TestVerifySavedPlatforms(t *testing.T) {
 		l := testnet.Image{Seed: 2, Layers: []int64{100}, Platforms: []string{"linux/amd64", "linux/arm64", "linux/s390x"}}.Lay(t)
 		pub := alice.PublishLayout("app:1", l)
 		bob.AwaitSearch("app", pub.Digest)
-		if _, err := bob.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{pub.Author}}); err != nil {
+		if _, err := bob.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{pub.Author}}); err != nil {
 			t.Fatal(err)
 		}
 		var index ocispec.Index
@@ -58,7 +58,7 @@ func TestVerifySavedPlatforms(t *testing.T) {
 			t.Fatal(err)
 		}
 		accepted := func() bool {
-			v, err := bob.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + l.Dir}, nil)
+			v, err := bob.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "oci:" + l.Dir}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -69,7 +69,7 @@ func TestVerifySavedPlatforms(t *testing.T) {
 				t.Fatalf("not accepted without %s: %v", m.Platform.Architecture, err)
 			}
 		}
-		if _, err := alice.Services().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
+		if _, err := alice.Primary().Signer.Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1"}); err != nil {
 			t.Fatal(err)
 		}
 		testnet.Await(t, "the layout to be rejected", func() bool { return !accepted() })
@@ -83,11 +83,11 @@ func TestVerifyPlatformDigest(t *testing.T) {
 		l := testnet.Image{Seed: 3, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
 		pub := n.PublishLayout("app:1", l)
 		manifest, layer := fixture.PlatformDigests(t, l, "arm64")
-		v, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "me/app@" + manifest.String()}, nil)
+		v, err := n.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "me/app@" + manifest.String()}, nil)
 		if err != nil || !v.Verdict.Accepted || v.Digest != pub.Digest {
 			t.Errorf("Verify(platform) = %+v, %v; want %s accepted", v, err, pub.Digest)
 		}
-		if _, err := n.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "me/app@" + layer.String()}, nil); !errors.Is(err, api.ErrNotFound) {
+		if _, err := n.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "me/app@" + layer.String()}, nil); !errors.Is(err, api.ErrNotFound) {
 			t.Errorf("Verify(layer) = %v, want %v", err, api.ErrNotFound)
 		}
 	})

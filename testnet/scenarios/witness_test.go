@@ -42,7 +42,7 @@ func TestReleasesAreCosigned(t *testing.T) {
 		required = true
 		late := net.Add(author)
 		testnet.AwaitNil(t, "the release to be accepted", func() error {
-			v, err := late.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: pub.Author + "/app:2.0"}, nil)
+			v, err := late.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: pub.Author + "/app:2.0"}, nil)
 			if err == nil && !v.Verdict.Accepted {
 				err = &api.RejectedError{Verdict: v.Verdict}
 			}
@@ -55,7 +55,7 @@ func TestReleasesAreCosigned(t *testing.T) {
 func awaitCosigned(t testing.TB, n *testnet.Node, author ledger.AuthorID, rule *policy.Policy, size uint64) {
 	t.Helper()
 	testnet.AwaitNil(t, n.String()+" to have a cosigned checkpoint", func() error {
-		head, err := n.Services().Deps.Ledger.Head(author)
+		head, err := n.Primary().Ledger.Head(author)
 		if err != nil {
 			return err
 		}

@@ -117,7 +117,7 @@ type Patient struct {
 	LookUp func(ctx context.Context, host string) ([]string, error)
 	// Now is the clock.
 	Now func() time.Time
-	// InContainer reports whether the program runs in a container. Nil means node.InContainer.
+	// InContainer reports whether the program runs in a container. Nil means listeners.InContainer.
 	InContainer func() bool
 }
 

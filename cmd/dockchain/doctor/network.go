@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/endpoint"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
+	"github.com/dockchains/dockchain/node/serve/listeners"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -206,7 +206,7 @@ func registryName(ctx context.Context, p *Patient) string {
 
 func (p *Patient) inContainer() bool {
 	if p.InContainer == nil {
-		return node.InContainer()
+		return listeners.InContainer()
 	}
 	return p.InContainer()
 }

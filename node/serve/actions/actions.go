@@ -9,7 +9,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/query/views"
 )
 
 // Node gives access to the parts of a node that are not services: its registry, peer ID and other networks.
@@ -24,6 +23,4 @@ type Node interface {
 	ResetPeerID() error
 	// ExportLog writes an author's log to the caller's directory dir.
 	ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (api.ExportedLog, error)
-	// Status returns the status from r, together with that of the node's other parts.
-	Status(ctx context.Context, r *views.StatusReader) (api.Status, error)
 }

@@ -45,3 +45,7 @@ func IsLoopback(addr string) bool {
 func IsThisMachine(client, own netip.Addr) bool {
 	return client.IsLoopback() || client == own || slices.Contains(lan.HostOfContainer(), client)
 }
+
+// InContainer reports whether this program runs in a container with its own network. There, 127.0.0.1 is the
+// container, and the host connects through a gateway.
+func InContainer() bool { return len(lan.HostOfContainer()) > 0 }

@@ -21,6 +21,7 @@ import (
 	"syscall"
 
 	"github.com/dockchains/dockchain/internal/sockets"
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // ServedMirror is the mirror's default address on a node that serves other machines.
@@ -142,4 +143,20 @@ func Check(stack sockets.Stack, listeners, held []Listener) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// ListenersAt returns the addresses in a, each with the name of its setting.
+func ListenersAt(a api.Addresses) []Listener {
+	all := []Listener{
+		{Setting: "registry", Addr: a.Registry},
+		{Setting: "mirror", Addr: a.Mirror},
+		{Setting: "api", Addr: a.API},
+		{Setting: "metrics", Addr: a.Metrics},
+		{Setting: "events", Addr: a.Events},
+		{Setting: "bittorrent", Addr: a.BitTorrent},
+	}
+	for _, addr := range a.Peer {
+		all = append(all, Listener{Setting: "peer", Addr: addr})
+	}
+	return all
 }

@@ -135,3 +135,15 @@ func (s Schedule) next(t time.Time) time.Time {
 	}
 	return time.Time{}
 }
+
+// ParseWindow parses the start, end and weekdays of a bandwidth window, such as "08:00", "18:00" and "mon-fri".
+func ParseWindow(from, to, days string) (w Window, err error) {
+	if w.From, err = ParseClock(from); err != nil {
+		return w, err
+	}
+	if w.To, err = ParseClock(to); err != nil {
+		return w, err
+	}
+	w.Days, err = ParseDays(days)
+	return w, err
+}

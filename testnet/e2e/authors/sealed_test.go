@@ -183,7 +183,7 @@ func TestSealedJournal(t *testing.T) {
 		for i := range times {
 			list = append(list, runs.Event{At: today.AddDate(0, 0, -ago).Add(time.Hour + time.Duration(i)*time.Second), Kind: runs.Container, Action: "start", Name: name})
 		}
-		if err := web.Journal().Append(t.Context(), list); err != nil {
+		if err := web.Primary().Journal.Append(t.Context(), list); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -254,7 +254,7 @@ func TestEncryptedImage(t *testing.T) {
 func sayRaw(t *testing.T, n *testnet.Node, subject, kind, predicate string) uint64 {
 	t.Helper()
 	a := &ledger.Attest{Name: "raw", Subject: digest.FromString(subject), PredicateType: "https://github.com/dockchains/dockchain/" + kind, Predicate: []byte(predicate)}
-	said, err := n.Services().Signer.AppendStatement(t.Context(), a, api.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	said, err := n.Primary().Signer.AppendStatement(t.Context(), a, api.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

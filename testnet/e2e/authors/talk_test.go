@@ -82,7 +82,7 @@ func TestAskAnswerRead(t *testing.T) {
 		t.Error("a stranger's question is on other disks than two")
 	}
 
-	spam, err := testnet.MakeUp(t.Context(), alice.Services()) // it is in the thread when she answers
+	spam, err := testnet.MakeUp(t.Context(), alice.Primary()) // it is in the thread when she answers
 	if err == nil {
 		doc := ledger.TalkText{By: spam.ID, Repo: alice.id() + "/app", Text: "spam"}
 		err = spam.Talks(t.Context(), ledger.Talk{Repo: doc.Repo, Thread: bob.id() + "/1", Reply: bob.id() + "/1"}, doc.Encode())
@@ -179,15 +179,15 @@ func TestPrivateTalk(t *testing.T) {
 	alice, bob, mallory := people[0], people[1], people[2]
 	var mu sync.Mutex
 	var heard []byte
-	mallory.Host().Handle("talk-private", 4096, func(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	mallory.Primary().Host.Handle("talk-private", 4096, func(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 		mu.Lock()
 		heard = append(heard, req...)
 		mu.Unlock()
-		return mallory.Host().Request(ctx, alice.ID(), "talk-private", req) // she passes on what alice answers
+		return mallory.Primary().Host.Request(ctx, alice.ID(), "talk-private", req) // she passes on what alice answers
 	})
 	bob.types("dockchain talk alice/app --private 'a hole'", 0, "a node of alice has it, and nobody else")
 	id := alice.ID()
-	mallory.Host().Handle("talk-private", 4096, func(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	mallory.Primary().Host.Handle("talk-private", 4096, func(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		heard = append(heard, req...)
@@ -218,7 +218,7 @@ type flooder struct {
 
 func floodFrom(n *testnet.Node) *flooder {
 	f := &flooder{texts: map[digest.Digest][]byte{}, asked: map[peer.ID]int{}}
-	n.Host().Handle("talk", 1<<20, func(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+	n.Primary().Host.Handle("talk", 1<<20, func(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 		var q struct{ Digest digest.Digest }
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -239,7 +239,7 @@ func (f *flooder) gives(document []byte) {
 
 // says has a new author sign a document in the logs of some nodes.
 func (f *flooder) says(t *testing.T, at *testnet.Node, repo string, document func(by ledger.AuthorID) []byte) {
-	m, err := testnet.MakeUp(t.Context(), at.Services())
+	m, err := testnet.MakeUp(t.Context(), at.Primary())
 	if err == nil {
 		b := document(m.ID)
 		f.gives(b)
@@ -299,7 +299,7 @@ func TestBadTexts(t *testing.T) {
 	alice.types("dockchain talk me/app", 0, "| abcdef me/app | alice (the image's author)")
 
 	// A stranger holds his second text back, in the hope that the answer to the third publishes it.
-	m, err := testnet.MakeUp(t.Context(), alice.Services())
+	m, err := testnet.MakeUp(t.Context(), alice.Primary())
 	for i, text := range []string{"first", "held back", "third"} {
 		b, said := ledger.TalkText{By: m.ID, Repo: repo, Text: text}.Encode(), ledger.Talk{Repo: repo}
 		if i > 0 {

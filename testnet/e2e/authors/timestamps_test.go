@@ -294,7 +294,7 @@ func TestDatesOfAJournal(t *testing.T) {
 	alice := userOf(t, testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { l.configure(cfg, l.url) }).Start().Node(0))
 	note := func(name string, ago time.Duration) {
 		t.Helper()
-		if err := alice.Journal().Append(t.Context(), []runs.Event{{At: time.Now().Add(-ago), Kind: runs.Container, Action: "start", Name: name}}); err != nil {
+		if err := alice.Primary().Journal.Append(t.Context(), []runs.Event{{At: time.Now().Add(-ago), Kind: runs.Container, Action: "start", Name: name}}); err != nil {
 			t.Fatal(err)
 		}
 		l.pass(time.Hour)
@@ -326,7 +326,7 @@ func TestDatesOfWitnesses(t *testing.T) {
 	}).Start()
 	witness := net.Node(0)
 	policy = filepath.Join(t.TempDir(), "policy")
-	if err := os.WriteFile(policy, fmt.Appendf(nil, "witness bob %s http://%s/witness/\nquorum bob\n", witness.WitnessKey(), witness.Addresses().API), 0o600); err != nil {
+	if err := os.WriteFile(policy, fmt.Appendf(nil, "witness bob %s http://%s/witness/\nquorum bob\n", witness.Primary().Witness.Key(), witness.Addresses().API), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	alice := userOf(t, net.Add(witness))

@@ -132,7 +132,7 @@ func TestAlerts(t *testing.T) {
 // runAndRevoke records the start of a container in n's journal, and revokes its image.
 func runAndRevoke(t *testing.T, n *testnet.Node, name, digest string) {
 	t.Helper()
-	err := n.Journal().Append(t.Context(), []runs.Event{{
+	err := n.Primary().Journal.Append(t.Context(), []runs.Event{{
 		At: time.Now().UTC(), Kind: runs.Container, Action: runs.Start,
 		ID: strings.Repeat("c", 64), Image: name, Digest: digest,
 	}})

@@ -24,7 +24,7 @@ func TestDockerGetsLayersCompressed(t *testing.T) {
 	n, _ := front(t)
 	layout := fixture.CompressibleImage(t, 4, 3<<20)
 	n.PublishLayout("app:1", layout)
-	h := n.Registry().Handler()
+	h := n.Primary().Registry.Handler()
 	var encodings sync.Map
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.RemoteAddr = "192.0.2.7:1234"

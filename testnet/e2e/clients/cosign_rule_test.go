@@ -37,7 +37,7 @@ func TestCosignUnderRule(t *testing.T) {
 		cfg.Upstream.Instead = map[string]string{"example.com": origin.Host}
 	}).Start().Node(0)
 	bob := api.TrustRequest{Name: "bob", Keys: []string{string(public)}}
-	if _, err := n.Services().Actions.People.Trust(t.Context(), bob); err != nil {
+	if _, err := n.Primary().Actions.People.Trust(t.Context(), bob); err != nil {
 		t.Fatal(err)
 	}
 	fixture.Trust(t, n, nil).Require(1, "example.com/org/*")

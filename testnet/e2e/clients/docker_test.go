@@ -77,7 +77,7 @@ func TestDockerPushPullRun(t *testing.T) {
 
 	on := true
 	repo := "me/" + unique
-	if _, err := pusher.Registry().SetRepo(t.Context(), repo, api.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := pusher.Primary().Registry.SetRepo(t.Context(), repo, api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	pushed := pusher.Addresses().Registry + "/" + repo + ":1"
@@ -89,14 +89,14 @@ func TestDockerPushPullRun(t *testing.T) {
 		t.Errorf("docker push again: %s", out)
 	}
 	testnet.AwaitNil(t, "publication", func() error {
-		got, err := pusher.Registry().Repo(t.Context(), repo)
+		got, err := pusher.Primary().Registry.Repo(t.Context(), repo)
 		if err == nil && (got.Waiting > 0 || len(got.Tags) != 1) {
 			err = fmt.Errorf("%+v", got)
 		}
 		return err
 	})
 
-	author := string(pusher.Services().Deps.Me.ID)
+	author := string(pusher.Primary().Me.ID)
 	pulled := puller.Addresses().Registry + "/" + author + "/" + unique + ":1"
 	mustDocker(t, "rmi", pushed)
 	mustDocker(t, "pull", pulled)

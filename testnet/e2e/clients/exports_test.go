@@ -25,7 +25,7 @@ func TestExportsAreTheSameEverywhere(t *testing.T) {
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	const name = "archives-exported:1"
 	hello(t, name)
-	pub, err := net.Node(0).Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "docker-daemon:" + name, As: "me/" + name}, nil)
+	pub, err := net.Node(0).Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: "docker-daemon:" + name, As: "me/" + name}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestExportsAreTheSameEverywhere(t *testing.T) {
 		for n := range 2 {
 			file := filepath.Join(dir, string(rune('a'+i))+string(rune('0'+n))+".tar")
 			export := string(bytes.Replace([]byte(as), []byte("FILE"), []byte(file), 1))
-			if _, err := net.Node(n).Services().Fetch(t.Context(), api.FetchRequest{Target: pub.Author + "/" + name, Export: export, Timeout: testnet.Patience}, nil); err != nil {
+			if _, err := net.Node(n).Primary().Fetch(t.Context(), api.FetchRequest{Target: pub.Author + "/" + name, Export: export, Timeout: testnet.Patience}, nil); err != nil {
 				t.Fatalf("%s: %v", export, err)
 			}
 			b, err := os.ReadFile(file)

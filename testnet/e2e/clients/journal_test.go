@@ -38,16 +38,16 @@ func TestLocalRunsCountForStanding(t *testing.T) {
 	importImage(t, docker, 1000, repo+":made")
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	pub, err := alice.Services().Actions.Images.Publish(ctx, api.PublishRequest{Source: "docker-daemon:" + repo + ":made", As: "me/" + repo + ":1"}, nil)
+	pub, err := alice.Primary().Actions.Images.Publish(ctx, api.PublishRequest{Source: "docker-daemon:" + repo + ":made", As: "me/" + repo + ":1"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	docker.Must("rmi", repo+":made")
 	fixture.SetAlias(t, bob, alice, "alice")
-	if _, err := bob.Services().Actions.People.Trust(ctx, api.TrustRequest{Name: "alice", Keys: []string{string(alice.Services().Deps.Me.ID)}}); err != nil {
+	if _, err := bob.Primary().Actions.People.Trust(ctx, api.TrustRequest{Name: "alice", Keys: []string{string(alice.Primary().Me.ID)}}); err != nil {
 		t.Fatal(err)
 	}
-	got, err := bob.Services().Fetch(ctx, api.FetchRequest{Target: pub.Magnet, Load: true}, nil)
+	got, err := bob.Primary().Fetch(ctx, api.FetchRequest{Target: pub.Magnet, Load: true}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestLocalRunsCountForStanding(t *testing.T) {
 	}
 	bob.Restart()
 	testnet.AwaitNil(t, "its standing to rest on that", func() error {
-		s, err := bob.Services().Actions.Images.Show(ctx, pub.Magnet)
+		s, err := bob.Primary().Actions.Images.Show(ctx, pub.Magnet)
 		if err != nil || s.Standing == nil || s.Standing.People != 1 || s.Standing.Score < 1 {
 			return fmt.Errorf("it stands %+v, %w", s.Standing, err)
 		}

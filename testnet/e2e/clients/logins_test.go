@@ -89,7 +89,7 @@ func TestCtrLogin(t *testing.T) {
 		if !fixture.NewPuller(t, n).HasAll(l) {
 			t.Errorf("the node has not cached the image of %s", registry)
 		}
-		pulls, err := n.Services().Transfers.Pulls(t.Context(), api.PullsRequest{})
+		pulls, err := n.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{})
 		if err != nil || len(pulls) != len(images) || pulls[0].State == api.PullFailed {
 			t.Errorf("pulls: %+v, %v", pulls, err)
 		}

@@ -88,11 +88,11 @@ func TestMovingTag(t *testing.T) {
 			case !s.away && !isNew:
 				t.Errorf("%s, registry %s: it has an image that was replaced: %s", who, s.name, out)
 			case s.away && !isNew:
-				all, err := n.Services().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
+				all, err := n.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 1})
 				if err != nil || len(all) != 1 || !strings.Contains(all[0].Why, "does not answer") {
 					t.Errorf("%s, registry %s: it has an older image, and the list says %+v, %v", who, s.name, all, err)
 				}
-				now, err := n.Services().Status(t.Context())
+				now, err := n.Primary().Status(t.Context())
 				if err != nil || len(now.RegistriesAway) != 1 || now.RegistriesAway[0].Host != "quay.io" || now.RegistriesAway[0].Old == 0 {
 					t.Errorf("%s, registry %s: the node says of registries %+v, %v", who, s.name, now.RegistriesAway, err)
 				}

@@ -31,16 +31,16 @@ func TestNewsOfDocker(t *testing.T) {
 	importSleeper(t, repo+":made")
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
-	if _, err := alice.Services().Actions.Images.Publish(ctx, api.PublishRequest{Source: "docker-daemon:" + repo + ":made", As: "me/" + repo + ":1.0"}, nil); err != nil {
+	if _, err := alice.Primary().Actions.Images.Publish(ctx, api.PublishRequest{Source: "docker-daemon:" + repo + ":made", As: "me/" + repo + ":1.0"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	docker.Must("rmi", repo+":made")
-	got, err := bob.Services().Fetch(ctx, api.FetchRequest{Target: "alice/" + repo + ":1.0", Load: true}, nil)
+	got, err := bob.Primary().Fetch(ctx, api.FetchRequest{Target: "alice/" + repo + ":1.0", Load: true}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	docker.Must("run", "--detach", "--name", container, "--network", "none", got.Loaded)
-	if _, err := alice.Services().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/" + repo + ":1.0", Reason: "a hole"}); err != nil {
+	if _, err := alice.Primary().Signer.Revoke(ctx, api.RevokeRequest{Target: "me/" + repo + ":1.0", Reason: "a hole"}); err != nil {
 		t.Fatal(err)
 	}
 	is := func(i api.NewsItem) bool { return i.Kind == api.NewsRevoked && slices.Contains(i.RunsAs, container) }

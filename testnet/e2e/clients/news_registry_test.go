@@ -161,7 +161,7 @@ func TestNewsInSite(t *testing.T) {
 		cfg.Site.Name, cfg.Site.SecretFile = "office", secret
 	}).Start().Connect().AwaitPeers(1)
 	for _, n := range net.Nodes() {
-		testnet.Await(t, n.String()+" to meet the other member", func() bool { return len(n.Services().Site.Members()) == 1 })
+		testnet.Await(t, n.String()+" to meet the other member", func() bool { return len(n.Primary().Site.Members()) == 1 })
 		registry.pull(n, "org/app", "1")
 	}
 	registry.push("org/app:1", testnet.Image{Seed: 24, Layers: []int64{1000}})

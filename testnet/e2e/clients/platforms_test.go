@@ -47,7 +47,7 @@ func TestSkopeoGetsOnePlatform(t *testing.T) {
 	copied(n, ":1.0")
 	fixture.WantPlatforms(t, n, layout, "arm64")
 	testnet.Await(t, "the platform to be held", func() bool {
-		s, err := n.Services().Status(t.Context())
+		s, err := n.Primary().Status(t.Context())
 		return err == nil && s.Images == 1
 	})
 	fixture.WantOnlyARM64(t, n, pub)

@@ -35,7 +35,7 @@ func TestSharedRanHere(t *testing.T) {
 	fixture.Share(t, n, api.ShareRequest{Name: loaded})
 	docker.Must("rmi", "-f", name, lookalike, loaded)
 	docker.Must("pull", name)
-	if _, err := n.Services().Fetch(t.Context(), api.FetchRequest{Target: loaded, Load: true}, nil); err != nil {
+	if _, err := n.Primary().Fetch(t.Context(), api.FetchRequest{Target: loaded, Load: true}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, as := range []string{name, loaded} {

@@ -65,7 +65,7 @@ func newGuarded(t *testing.T) *guarded {
 func (g *guarded) require(signatures int) {
 	g.T.Helper()
 	const carol = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
-	x, ctx := g.n.Services(), g.T.Context()
+	x, ctx := g.n.Primary(), g.T.Context()
 	_, err := x.Actions.People.Trust(ctx, api.TrustRequest{Name: "carol", Keys: []string{carol}})
 	if err == nil {
 		_, err = x.Approver.Require(ctx, api.TrustRule{Images: "*", Signatures: signatures, Of: []string{"carol"}})

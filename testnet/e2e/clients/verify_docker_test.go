@@ -31,7 +31,7 @@ func TestVerifyDockerImages(t *testing.T) {
 	good, evil := unique+":good", unique+":evil"
 	hello(t, good)
 	hello(t, evil)
-	pub, err := alice.Services().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: good, As: "me/" + unique + ":1"}, nil)
+	pub, err := alice.Primary().Actions.Images.Publish(t.Context(), api.PublishRequest{Source: good, As: "me/" + unique + ":1"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestVerifyDockerImages(t *testing.T) {
 
 	state := func(name string) api.Checked {
 		t.Helper()
-		all, err := bob.Services().Verifier.VerifyAll(t.Context(), nil)
+		all, err := bob.Primary().Verifier.VerifyAll(t.Context(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,15 +57,15 @@ func TestVerifyDockerImages(t *testing.T) {
 	}
 	expect(good, "unknown", "whom you do not trust")
 	expect(evil, "unknown", "no known author")
-	if _, err := bob.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: evil}, nil); !errors.Is(err, api.ErrNotFound) {
+	if _, err := bob.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: evil}, nil); !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("an image that nobody released: %v", err)
 	}
 
-	if _, err := bob.Services().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{pub.Author}}); err != nil {
+	if _, err := bob.Primary().Actions.People.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{pub.Author}}); err != nil {
 		t.Fatal(err)
 	}
 	expect(good, "trusted", "Signed by alice")
-	if v, err := bob.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: good}, nil); err != nil || !v.Verdict.Accepted || v.Digest != pub.Digest {
+	if v, err := bob.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: good}, nil); err != nil || !v.Verdict.Accepted || v.Digest != pub.Digest {
 		t.Errorf("%+v, %v", v, err)
 	}
 
@@ -76,14 +76,14 @@ func TestVerifyDockerImages(t *testing.T) {
 	released := bob.Addresses().Registry + "/" + pub.Author + "/" + unique + ":1"
 	tag(evil, released)
 	expect(released, "altered", "was released as other bytes")
-	if v, err := bob.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: evil}, nil); !errors.Is(err, api.ErrNotFound) {
+	if v, err := bob.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: evil}, nil); !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("by a name that nobody released it is %+v, %v", v, err)
 	}
 
 	// A push compresses the layers, so the release has a digest that docker save never gives.
 	on := true
 	repo := "me/" + unique + "-pushed"
-	if _, err := alice.Registry().SetRepo(t.Context(), repo, api.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := alice.Primary().Registry.SetRepo(t.Context(), repo, api.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	hello(t, unique+":pushed")
@@ -95,14 +95,14 @@ func TestVerifyDockerImages(t *testing.T) {
 	tag(unique+":pushed", byAlice)
 	mustDocker(t, "save", "-o", archive, byAlice)
 	testnet.AwaitNil(t, "the release of what was pushed", func() error {
-		v, err := bob.Services().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "docker-archive:" + archive}, nil)
+		v, err := bob.Primary().Verifier.VerifyImage(t.Context(), api.VerifyRequest{Target: "docker-archive:" + archive}, nil)
 		if err == nil && !v.Verdict.Accepted {
 			err = fmt.Errorf("%+v", v)
 		}
 		return err
 	})
 
-	if _, err := bob.Services().Approver.Require(t.Context(), api.TrustRule{Images: "docker.io/library/" + unique, Signatures: 1}); err != nil {
+	if _, err := bob.Primary().Approver.Require(t.Context(), api.TrustRule{Images: "docker.io/library/" + unique, Signatures: 1}); err != nil {
 		t.Fatal(err)
 	}
 	expect(good, "refused", "No trusted signature")

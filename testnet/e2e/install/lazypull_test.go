@@ -83,7 +83,7 @@ func startEarly(t *testing.T, packed bool) {
 	l.podman.Must("rmi", "-a")
 	l.awaitWhole(0)
 	l.command(bob.Home(), "gc", "--grace", "0s")
-	if _, err := bob.Services().Deps.Blobs.Stat(l.lowest); err == nil {
+	if _, err := bob.Primary().Blobs.Stat(l.lowest); err == nil {
 		t.Error("a layer stays that podman no longer uses")
 	}
 }
@@ -166,7 +166,7 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	bob := l.useNode(1) // first, because the liar would repair its file while this builds the program
 	liar := l.nodes.Node(2)
 	liar.Fetch(fixture.AuthorID(t, l.alice) + "/app:1")
-	path := liar.Services().Deps.Blobs.Path(l.lowest)
+	path := liar.Primary().Blobs.Path(l.lowest)
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -178,7 +178,7 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	if err := os.WriteFile(path, b, 0o600); err != nil || os.Chtimes(path, before.ModTime(), before.ModTime()) != nil {
 		t.Fatal(err)
 	}
-	err = liar.Services().Deps.Store.Storage().Update(func(tx kv.Txn) error {
+	err = liar.Primary().Store.Storage().Update(func(tx kv.Txn) error {
 		return tx.Set("order/"+l.image.Root.Digest.String(), []byte{0, 40, 0, 0xff, 0x7f, 9, 1, 0, 41, 0xff})
 	})
 	if err != nil {

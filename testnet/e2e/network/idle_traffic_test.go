@@ -45,7 +45,7 @@ func TestIdleTrafficOfAFullNode(t *testing.T) {
 		}
 		source.Stop()
 		time.Sleep(30 * time.Minute)
-		if l := user.Services().Quotas.Limits(); !l.Partial || l.Authors != authors {
+		if l := user.Primary().Quotas.Limits(); !l.Partial || l.Authors != authors {
 			t.Fatalf("the user's logs: %+v", l)
 		}
 		total := func() int64 { return (machine.BytesSent() + t.Host.BytesSent()) / 1000 }
@@ -68,7 +68,7 @@ func releaseAsNewAuthor(t *sim.T, n *testnet.Node, seed uint64) string {
 			t.Fatal(err)
 		}
 	}
-	ctx, l, layout := t.Context(), n.Services().Deps.Ledger, fixture.TinyImage(seed).Lay(t)
+	ctx, l, layout := t.Context(), n.Primary().Ledger, fixture.TinyImage(seed).Lay(t)
 	n.PublishLayout(fmt.Sprint("app:", seed), layout)
 	key, err := ledger.GenerateKey(rand.Reader)
 	must(err)
@@ -77,7 +77,7 @@ func releaseAsNewAuthor(t *sim.T, n *testnet.Node, seed uint64) string {
 	must(err)
 	_, err = ledgertest.AppendRelease(ctx, l, author, key, testnet.NewOffer(t, layout, "app:1", nil).Release)
 	must(err)
-	_, err = n.Services().Catalog.IndexLog(ctx, author, 0, 2)
+	_, err = n.Primary().Catalog.IndexLog(ctx, author, 0, 2)
 	must(err)
 	return string(author) + "/app:1"
 }

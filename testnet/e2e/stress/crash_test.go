@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/services"
+	"github.com/dockchains/dockchain/node/network"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -113,7 +113,7 @@ func inspect(t *testing.T, home string) uint64 {
 			t.Errorf("closing the data: %v", err)
 		}
 	}()
-	l := n.Services().Deps.Ledger
+	l := n.Primary().Ledger
 	heads, err := l.Heads("", 100)
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func inspect(t *testing.T, home string) uint64 {
 			}
 		}
 	}
-	status, err := n.Services().Status(t.Context())
+	status, err := n.Primary().Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,16 +137,16 @@ func inspect(t *testing.T, home string) uint64 {
 	if err != nil {
 		t.Fatalf("the node's own log is gone: %v", err)
 	}
-	inspectReleases(t, n.Services(), status.Author)
+	inspectReleases(t, n.Primary(), status.Author)
 	return head.Size
 }
 
 // inspectReleases wants that what the node has signed is in its index, is here
 // whole, and is accepted.
-func inspectReleases(t *testing.T, x *services.Services, author string) {
+func inspectReleases(t *testing.T, x *network.Network, author string) {
 	t.Helper()
 	for i := uint64(1); ; i++ {
-		p, err := x.Deps.Ledger.Prove(t.Context(), ledger.AuthorID(author), i)
+		p, err := x.Ledger.Prove(t.Context(), ledger.AuthorID(author), i)
 		if errors.Is(err, ledger.ErrNotFound) {
 			return
 		}

@@ -71,7 +71,7 @@ func TestCollectWhileFetching(t *testing.T) {
 	for _, n := range net.Nodes()[1:] {
 		testnet.WholeBlobs(t, n.Home())
 		fixture.Collect(t, n, 0)
-		if s, err := n.Services().Status(t.Context()); err != nil || s.Images != 0 || s.Blobs != 0 || s.Storage.Used != 0 || s.Storage.Evicted == 0 {
+		if s, err := n.Primary().Status(t.Context()); err != nil || s.Images != 0 || s.Blobs != 0 || s.Storage.Used != 0 || s.Storage.Evicted == 0 {
 			t.Errorf("%s: %+v, %+v (%v)", n, s, s.Storage, err)
 		}
 	}

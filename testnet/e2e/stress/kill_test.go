@@ -103,15 +103,15 @@ func TestKillWhilePublishingWithWitnesses(t *testing.T) {
 // it was shown no other, and that what it cosigned is of this one.
 func oneHistory(t *testing.T, n *testnet.Node, author ledger.AuthorID, size uint64) {
 	t.Helper()
-	x := n.Services()
+	x := n.Primary()
 	var head ledger.Head
 	testnet.AwaitNil(t, n.String()+" to have the log", func() (err error) {
-		if head, err = x.Deps.Ledger.Head(author); err == nil && head.Size < size {
+		if head, err = x.Ledger.Head(author); err == nil && head.Size < size {
 			err = fmt.Errorf("%d entries of %d", head.Size, size)
 		}
 		return err
 	})
-	if f, err := x.Deps.Ledger.Fault(author); err == nil {
+	if f, err := x.Ledger.Fault(author); err == nil {
 		t.Errorf("%s has seen %s", n, f.Kind)
 	}
 	status, err := x.Witnesses.WitnessStatus(t.Context(), api.CosignedRequest{})
@@ -126,7 +126,7 @@ func oneHistory(t *testing.T, n *testnet.Node, author ledger.AuthorID, size uint
 		if err != nil || len(raw) != tlog.HashSize {
 			t.Fatalf("%s: root %q: %v", n, c.Root, err)
 		}
-		proof, err := x.Deps.Ledger.ProveConsistency(t.Context(), author, c.Size, head.Size)
+		proof, err := x.Ledger.ProveConsistency(t.Context(), author, c.Size, head.Size)
 		if err == nil {
 			err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: c.Size, Root: tlog.Hash(raw)}, ledger.Checkpoint{Size: head.Size, Root: head.Root})
 		}
@@ -291,7 +291,7 @@ func TestKillWhileCatchingUp(t *testing.T) {
 			p = testnet.Run(t, bin, home, "--bootstrap", source.Addr())
 		}
 		for _, a := range authors {
-			want, err := source.Services().Deps.Ledger.Head(a)
+			want, err := source.Primary().Ledger.Head(a)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -328,7 +328,7 @@ func give(t *testing.T, n *testnet.Node, entries int) ledger.AuthorID {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.Services().Deps.Ledger.Extend(t.Context(), author.ID, 0, leaves, head.Checkpoint); err != nil {
+	if _, err := n.Primary().Ledger.Extend(t.Context(), author.ID, 0, leaves, head.Checkpoint); err != nil {
 		t.Fatal(err)
 	}
 	return author.ID
@@ -348,16 +348,16 @@ func prefixes(t *testing.T, home string, source *testnet.Node, authors []ledger.
 		}
 	}()
 	for _, a := range authors {
-		head, err := nd.Services().Deps.Ledger.Head(a)
+		head, err := nd.Primary().Ledger.Head(a)
 		if err != nil {
 			continue
 		}
 		n++
-		whole, err := source.Services().Deps.Ledger.Head(a)
+		whole, err := source.Primary().Ledger.Head(a)
 		if err != nil {
 			t.Fatal(err)
 		}
-		proof, err := source.Services().Deps.Ledger.ProveConsistency(t.Context(), a, head.Size, whole.Size)
+		proof, err := source.Primary().Ledger.ProveConsistency(t.Context(), a, head.Size, whole.Size)
 		if err == nil {
 			err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: head.Size, Root: head.Root}, ledger.Checkpoint{Size: whole.Size, Root: whole.Root})
 		}

@@ -71,11 +71,11 @@ func stagedAfter(t *testing.T, home string, author ledger.AuthorID) ledger.Stage
 			t.Errorf("closing the data: %v", err)
 		}
 	}()
-	st, err := n.Services().Deps.Ledger.Staged(author)
+	st, err := n.Primary().Ledger.Staged(author)
 	if err == nil {
 		return st
 	}
-	if head, herr := n.Services().Deps.Ledger.Head(author); herr == nil { // it was quicker than the kill
+	if head, herr := n.Primary().Ledger.Head(author); herr == nil { // it was quicker than the kill
 		return ledger.Stage{Size: head.Size, Bytes: 0}
 	}
 	t.Fatalf("nothing of the log was kept: %v", err)

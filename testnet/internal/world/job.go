@@ -24,7 +24,7 @@ func (m *Member) Follow(author *Member, pattern string) {
 }
 
 // Author returns the ID of the running node's author.
-func (m *Member) Author() string { return string(m.Node.Services().Deps.Me.ID) }
+func (m *Member) Author() string { return string(m.Node.Primary().Me.ID) }
 
 // Keeper names a node's keeper.
 func Keeper(keeper *Member) Setting {
@@ -58,8 +58,8 @@ func (w *World) Fallbacks() []string { return w.logLines("the job needs the whol
 
 // HasOwnLog reports whether the running node has more than the first entry of its author's log.
 func (m *Member) HasOwnLog() bool {
-	x := m.Node.Services()
-	head, err := x.Deps.Ledger.Head(x.Deps.Me.ID)
+	x := m.Node.Primary()
+	head, err := x.Ledger.Head(x.Me.ID)
 	m.w.must(err)
 	return head.Size > 1
 }
@@ -134,7 +134,7 @@ func (m *Member) startPublish(name string, img *Image, req api.PublishRequest) *
 	ctx, cancel := context.WithCancel(m.w.t.Context())
 	p := &Publication{Image: &Image{Layout: img.Layout, Name: m.Author() + "/" + name}, Cancel: cancel, done: make(chan struct{})}
 	m.w.Logf("%s publishes %s as %.15s", m, name, img.Root.Digest)
-	x := m.Node.Services()
+	x := m.Node.Primary()
 	go func() {
 		defer close(p.done)
 		p.Published, p.Err = x.Actions.Images.Publish(ctx, req, nil)

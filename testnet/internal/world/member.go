@@ -122,7 +122,7 @@ func (m *Member) TryStart() error {
 	if err != nil {
 		return err
 	}
-	m.w.Logf("%s starts as %s", m, n.Host().ID())
+	m.w.Logf("%s starts as %s", m, n.Primary().Host.ID())
 	ctx, cancel := context.WithCancel(context.Background())
 	m.Node, m.cancel, m.done = n, cancel, make(chan error, 1)
 	go func() { m.done <- n.Run(ctx) }()
@@ -181,7 +181,7 @@ func (m *Member) Kill() {
 // CutPower is Kill, but unsynced blobs also lose their content and their records.
 func (m *Member) CutPower() {
 	m.w.t.Helper()
-	unsynced := m.Node.Services().Deps.Blobs.UnsyncedDir()
+	unsynced := m.Node.Primary().Blobs.UnsyncedDir()
 	m.Kill()
 	files, _ := os.ReadDir(unsynced) // it need not exist
 	for _, f := range files {
@@ -223,7 +223,7 @@ func (m *Member) Corrupt(d digest.Digest) {
 	m.w.Logf("%s has a corrupt copy of %.15s", m, d)
 	path := filepath.Join(m.Config.Home, "blobs", d.Algorithm().String(), d.Encoded())
 	if m.Node != nil {
-		m.w.must(m.Node.Services().Deps.Blobs.Sync(d))
+		m.w.must(m.Node.Primary().Blobs.Sync(d))
 	}
 	info, err := os.Stat(path)
 	m.w.must(err)
@@ -244,7 +244,7 @@ func (m *Member) API() *api.Client {
 // Has reports whether the running node stores all blobs of img.
 func (m *Member) Has(img *Image) bool {
 	for d := range img.Blobs {
-		if _, err := m.Node.Services().Deps.Blobs.Stat(d); err != nil {
+		if _, err := m.Node.Primary().Blobs.Stat(d); err != nil {
 			return false
 		}
 	}

@@ -53,14 +53,14 @@ func (m *Member) ProbePeer(holder *Member, img *Image) (found []string) {
 }
 
 func (m *Member) getsAnswer(holder *Member, op string, d digest.Digest) bool {
-	_, err := m.Node.Host().Request(m.w.t.Context(), holder.Node.Host().ID(), op, fmt.Appendf(nil, `{"digest":%q}`, d))
+	_, err := m.Node.Primary().Host.Request(m.w.t.Context(), holder.Node.Primary().Host.ID(), op, fmt.Appendf(nil, `{"digest":%q}`, d))
 	return err == nil
 }
 
 // getsStream sends a request on a side stream, and reports whether the answer has bytes of layer. It skips
 // the tar header, which may be compressed.
 func (m *Member) getsStream(holder *Member, request string, layer digest.Digest) bool {
-	c, err := m.Node.Host().DialStream(m.w.t.Context(), holder.Node.Host().ID())
+	c, err := m.Node.Primary().Host.DialStream(m.w.t.Context(), holder.Node.Primary().Host.ID())
 	return err == nil && bytes.Contains(ask(c, "dcnb"+request), m.w.blob(layer)[1024:][:32])
 }
 

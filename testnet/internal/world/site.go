@@ -88,7 +88,7 @@ func (s Site) AwaitMembers() {
 	for _, m := range running {
 		m.w.t.Helper()
 		testnet.Await(m.w.t, m.name+" to meet its site", func() bool {
-			status := m.Node.Services().Site.Status()
+			status := m.Node.Primary().Site.Status()
 			return status.Neighbours >= len(running)-1 && (m.Config.Site.Name == "" || status.Members >= len(withSecret)-1)
 		})
 	}

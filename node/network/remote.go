@@ -1,0 +1,54 @@
+package network
+
+import (
+	"context"
+	"net"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/author/notices"
+	"github.com/dockchains/dockchain/node/cache/mirror"
+	"github.com/dockchains/dockchain/node/cache/site"
+	"github.com/dockchains/dockchain/node/private/members"
+	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/peers"
+)
+
+// remote has the adapters through which the services reach peers and other registries. It is zero offline.
+type remote struct {
+	Net         peers.Network
+	Router      notices.Router
+	KeeperNet   keeper.Network
+	SiteNetwork site.Network
+	OpenStream  func(context.Context, peer.ID) (net.Conn, error) // a side stream within the rate limits
+	IsHere      func(peer.ID) bool                               // reports whether a peer runs on this machine
+	Copies      identity.Copies
+	Pause       peers.Pause
+	Seeker      peers.Seeker
+	MemberHost  members.Host
+	LayerOpener fetch.LayerOpener
+	Upstream    mirror.Upstream   // for the node's own questions
+	Registries  access.Registries // the same client, for the cache
+}
+
+func (n *Network) newRemote() remote {
+	neighbours := neighbourAdapter{n}
+	return remote{
+		Net:         networkAdapter{n.Host, n},
+		Router:      noticeRouter{n.Host, n.expectsOutside()},
+		KeeperNet:   keeperNetwork{n.Host, n.swarm},
+		SiteNetwork: neighbours,
+		OpenStream:  neighbours.OpenStream,
+		IsHere:      neighbours.IsHere,
+		Copies:      copiesAdapter{n.Host},
+		Pause:       n.swarm.Paused,
+		Seeker:      seeker{n.Host, n.meetingOff()},
+		MemberHost:  n.Host,
+		LayerOpener: n.streamLayer,
+		Upstream:    n.Upstream,
+		Registries:  access.RegistriesOf(n.Upstream),
+	}
+}

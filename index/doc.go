@@ -31,4 +31,11 @@
 // See [Parse] for the query syntax and [Index.Search] for the ranking. Lookups use Bleve's searchers. A search can
 // match millions of documents, so it works on the segments directly: it combines the terms' bitmaps (match.go), scores
 // only the tiers that reach the page (scorer.go), and sorts and groups by cached keys (rank_cache.go).
+//
+// Index nodes, the page, guests and docker search all use this ranking. A word that most images mention says little
+// about which one the user means, so rare words and whole names weigh more than common words (partial.go).
+//
+// A stranger can publish under a name that resembles one that the user knows. So a search marks a name that differs
+// only by one typo, similar characters, punctuation or an ending of two characters. It also marks a stranger's
+// repository with a name such as alice/redis, which looks like an image of alice's (preferred_names.go).
 package index

@@ -86,8 +86,10 @@
 //
 // # State
 //
-// Applying the entries of a log in order yields a key-value map. "state" in an entry is the root of
-// the map's sparse Merkle tree (package statemap) after that entry. The keys and values are
+// A proof that an entry is in a log does not show whether a later entry replaced or revoked it. So each entry commits
+// to the state after it, and "the latest, and not revoked" needs only a small proof ([Current]). Applying the entries
+// of a log in order yields a key-value map. "state" in an entry is the root of the map's sparse Merkle tree (package
+// statemap) after that entry. The keys and values are
 //
 //	keys                    {"keys":[…],"threshold":1,"next":[…],"nextThreshold":1,"events":[0,5],"void":[[3,5]],"spent":7040}
 //	tag/app:1.0             {"digest":"sha256:…","infohash":"<40 hex>","index":1}

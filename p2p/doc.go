@@ -11,6 +11,10 @@
 // (github.com/libp2p/specs, tls). TCP is preferred, because QUIC takes twice the CPU for half the throughput. TLS is
 // preferred to Noise: with hardware AES it costs a third of Noise's ChaCha20, and otherwise it uses ChaCha20 too.
 //
+// yamux loses half of a receive window that it grows, so yamux_window.go grows the windows itself. It writes an
+// unexported field, which it looks up by name. An upgrade of yamux can thus compile and still lose the correction, so
+// run TestWindowsGrow after one.
+//
 // # Discovery
 //
 // A node tries the nodes that it met before, its bootstrap nodes, and mDNS on every interface where it can be reached,
@@ -18,6 +22,25 @@
 // four within seconds, it asks BitTorrent's DHT, where reachable nodes announce their TCP port. The first start enters
 // that DHT through public routers, and later starts through the DHT nodes that answered last. Answers are untrusted, so
 // the node dials only public addresses, one for each subnet, the most often named first (rendezvous.go).
+//
+// Anyone can announce any address there, also that of an uninvolved machine. So a node dials at most 64 such addresses
+// an hour, including 16 retries, and skips a silent one for a day. A node without an outside peer cannot wait that
+// long. It retries after two seconds, and waits four times as long after each failure (rendezvous_probes.go).
+//
+// A node may be reachable over only one of IPv4 and IPv6, so it announces them separately. With public IPv6 and NAT
+// for IPv4, it may be a cloud server, or a machine at home behind a firewall: their addresses look the same. So it
+// announces nothing until a peer has reached it. If it finds no server in 30 seconds, it assumes that it is the
+// network's first, and announces both (rendezvous_announce.go).
+//
+// Nodes on one network can have enough peers among themselves, and yet no connection to the rest. So a node with only
+// neighbours redials the outside nodes that it knows at least every five minutes. A site's members and peers at
+// private addresses count as neighbours here, because they do not show that the node has reached the internet. Five or
+// more such nodes take turns, so that together they search less than twice as often as a lone node (peer_census.go).
+//
+// CI jobs connect once and never return, so redialling them is wasted. A peer counts as a visitor if it opened all its
+// connections itself, and stayed for under half an hour. The node dials visitors only for an hour after its own start
+// or a change of its address. At other times they know where to find it. A site's members are always retried
+// (peer_candidates.go).
 //
 // # Dialling and NAT traversal
 //
@@ -34,7 +57,9 @@
 // A reachable node relays. AutoNAT needs a second public node, so until it has a verdict, a member that dials in from
 // the internet counts as proof. Such members also tell a server behind 1:1 NAT its address (reachability.go).
 //
-// If there is no relay at all, the node of a magnet link and its reader meet through BitTorrent's DHT (meeting.go).
+// If there is no relay at all, the node of a magnet link and its reader meet through BitTorrent's DHT (meeting.go). A
+// router stays open for minutes after such a meeting. So a QUIC connection proves reachability only if the node that
+// accepted it announces a public TCP port.
 //
 // Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces the default congestion control to
 // a few per cent of a link's capacity.

@@ -12,6 +12,14 @@
 //   - The job "configure" is privileged, and prepares containerd for early starts. "configured" is its probe.
 //   - The job "secret" creates the site's secret, and "test" is the chart's test.
 //
+// In strict mode, containerd pulls only through the node, so its files must be restored when dockchain is removed. An
+// uninstall may delete the service account or role first, and the machine's last pod then gets only refusals from
+// Kubernetes. It restores the files after ten seconds of them, because brief refusals also occur while a tool replaces
+// the role (successor.go).
+//
+// Machines take turns at restarting containerd, through a lock for the whole cluster. A machine that dies during its
+// turn would block all others, so the next one goes ahead after five minutes (lease.go).
+//
 // It is a separate program because it runs on every machine, and dockchain's libraries need several times its memory.
 // Its flags belong to the Helm chart, and may change with it.
 package main

@@ -1,6 +1,6 @@
-// Package reconcile implements set reconciliation of log heads. A node finds the logs that are
-// longer or different on a peer, with traffic proportional to the difference. The package does no
-// I/O; the caller transports the frames.
+// Package reconcile implements set reconciliation of log heads. A node finds the logs that are longer or different on
+// a peer, with traffic proportional to the difference. The package does no I/O; the caller transports the frames. Two
+// nodes may have 100,000 logs each, of which only a few differ.
 //
 // The algorithm is range-based set reconciliation (A. Meyer, "Range-Based Set Reconciliation",
 // 2022, https://arxiv.org/abs/2212.13567) in its asymmetric form. The initiator holds the session

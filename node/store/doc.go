@@ -24,4 +24,27 @@
 //
 // [OpenSmall] verifies all checksums. It repairs the damaged database of a pure cache, and returns [ErrCorrupt] for any
 // other, which needs [Repair]. [Store.Verify] finds later damage.
+//
+// # Damage
+//
+// Badger treats a damaged record as a missing one. So package fsck verifies its files before Badger opens them, and
+// callers use [Store.Verify] before any step that cannot be undone. A disk can also fail in between, so a running
+// store verifies its tables every minute. Above 60 MB it does so less often, to limit how much it reads. A crash, a
+// full disk, a lock and a missing permission do not count as damage.
+//
+// A damaged database cannot show whether all its records were disposable, so the file pure-cache does. The store
+// removes it before it writes a record that is not disposable, and each start decides again. On a full disk, a pure
+// cache deletes the damaged database that it had set aside in records/damaged.
+//
+// # Space and tables
+//
+// On a full disk, pulls must still see new releases and revocations. So the logs of trusted and used authors may take
+// half of the reserve (reserve_logs.go). The rest lets the node restart and delete data.
+//
+// Log entries never change, but Badger rewrites its tables in each compaction. So entries are in its value log, where
+// they are written once.
+//
+// On 32-bit machines, Badger overwrites the start of a table that outgrows its first buffer. So these machines write
+// uncompressed tables, whose size is known in advance, and the store compacts them without Badger's background
+// compactors (tables_32bit.go). Every platform reads and repairs both kinds of table.
 package store

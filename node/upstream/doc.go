@@ -8,6 +8,8 @@
 //	GET  /v2/<repo>/blobs/<digest>       Range: bytes=<from>-<to>, for a part
 //
 // A silent request is sent again beside the first (hedge.go), and a failed one is retried for a moment (retries.go).
+// One stuck request would hold up a whole pull, so the repetition comes after 3 seconds, and the first answer wins.
+// Retries end after about 2 seconds, because there are other sources to turn to.
 //
 // Requests use HTTPS. For registries on loopback or in Config.Insecure, the client accepts any certificate and falls
 // back to plain HTTP.

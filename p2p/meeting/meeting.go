@@ -1,5 +1,8 @@
 // Package meeting connects two nodes that are both behind NAT and know no relay. It needs only BitTorrent's DHT.
 //
+// Two such nodes cannot punch a hole without a third party, and a young network has no relay. IPFS's relays would
+// connect faster than the DHT, but their infrastructure has lost its maintainers.
+//
 // The author is the node that a magnet link names, and a caller is a node that fetches by that link. Two keys derive
 // from the network's name and the author's peer ID. They differ in the last bit, so the same DHT nodes store both.
 //

@@ -6,6 +6,10 @@
 // Package metainfo defines torrents, magnet links and .torrent files, and this package re-exports its names. A layer
 // is a single-file torrent that includes intermediate states of the layer's hash. An image is a multi-file torrent.
 //
+// A node often needs only one platform of an image, so nodes use the torrents of layers. Other BitTorrent clients need
+// one torrent for the whole image, which has the shape of an OCI layout. They get it from nodes that have all of the
+// image. Such a node may have taken the piece hashes from a peer, so it hashes each piece before it serves it.
+//
 // SHA-1 piece hashes protect image torrents and transfers to standard BitTorrent clients. Dockchain nodes verify a
 // layer's pieces, in any order, against the hash states, which verifies the digest once all pieces pass. The caller
 // must not expose content unless [swarmdefs.Result].Digest matches its name. A layer's SHA-1 hashes are not checked on download;
@@ -20,8 +24,8 @@
 //
 // It sends 0x02 instead of 0x01 if the content is being read sequentially as it arrives. The other side loads the
 // torrent (Config.Resolve), and BEP 3 follows, with the extension protocol (BEP 10), metadata exchange (BEP 9) and the
-// fast extension (BEP 6). Nodes request 256 KiB blocks, which are sent straight from the file and bypass
-// anacrolix/torrent ("the library" in this package).
+// fast extension (BEP 6). Nodes request 256 KiB blocks, which are sent straight from the file, with sendfile where
+// possible (wire_serve.go), and bypass anacrolix/torrent ("the library" in this package).
 //
 // Standard BitTorrent clients use a TCP listener, the mainline DHT (BEP 5), trackers and peer exchange (BEP 11), each
 // of which is optional. The infohash in their handshake loads a torrent just as a preamble does. uTP is not supported.
@@ -43,11 +47,24 @@
 //
 // A new peer is asked for one piece at a time, and for more as correct pieces arrive (peer_account.go). A wrong piece
 // bans it from all torrents for an hour. Until then it can deliver one bad piece, or a thirty-second of the correct
-// data that it has sent. Distant links have more open requests, so there it can be more. If several peers sent parts of
-// a wrong piece, each may be asked for another piece before it is clear who was wrong.
+// data that it has sent. A distant peer gets more requests at a time, or it would idle for most of each round trip, so
+// there it can be more. If several peers sent parts of a wrong piece, each may be asked for another piece before it is
+// clear who was wrong.
 //
 // If a peer is silent or refuses, others are asked for the same data after two seconds. After three, the peer is
 // skipped and ranked lower, but not banned.
+//
+// # Slow links
+//
+// Downloading a block again is expensive on a slow link, so a broken connection costs only the bytes in flight
+// (fragments.go). Ranges that were reused from local layers stay in the file. The received part of a block stays in
+// memory, because in the file it could overwrite what another peer has sent. That part is not kept if it was
+// compressed, or if the peer is so fast that copying costs more than losing a block. Nodes are then asked for the rest
+// of the block, and standard clients for the whole block.
+//
+// A block can also wait for many seconds behind other streams. Dropping the peer or asking another would transfer the
+// bytes in flight twice. So such a stream does not count as stalled, and a slow peer is not asked for a block that
+// another is sending (busy_link.go).
 //
 // # Compression
 //
@@ -67,4 +84,10 @@
 // A fetch writes the torrent's bytes in order to one file that the caller names. Existing data in that file is
 // verified against the info dict when the fetch starts, not trusted from saved state, so a crash costs at most some
 // pieces. A [LayerReader] needs no file.
+//
+// # Unexported fields of the library
+//
+// request_pacing.go and closed_conn.go correct the library by writing unexported fields of torrent.PeerConn. Each
+// looks its fields up by name, and writes nothing if they are gone. An upgrade of the library can thus compile and
+// still lose the correction, so run TestPeakRequestsIsFound and TestLibraryHasTheClaimsOfPeers after one.
 package swarm

@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 )
 
-// A request for entries accepts a zstd frame as its response if it ends with acceptsZstd. That names a log which cannot
-// exist, so a peer without compression answers as usual, with at most an empty part more.
+// A request for entries accepts a zstd frame as its response if it ends with acceptsZstd. That names a log which
+// cannot exist, so it adds at most an empty part to a plain response.
 var acceptsZstd = reconcile.Want{Author: ledger.AuthorIDOf([]byte("zstd"))}
 
 const (

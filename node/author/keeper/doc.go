@@ -24,8 +24,9 @@
 // refuses offers, leases and entries until a hello or its operator confirms that log. It still fetches the entries that
 // a signer has, such as a change of keys.
 //
-// An offer claims its missing blobs. Another session of that author waits for a claimed blob, for as long as it keeps
-// arriving. A pause or a rate limit of either node applies only to the bytes of an upload.
+// Concurrent jobs of one author would each upload a common layer. So an offer claims its missing blobs, and her other
+// sessions wait for them. A stalled job must not block those, so they wait only while it sends about 50 kB/s or more
+// (claims.go). A pause or a rate limit of either node applies only to the bytes of an upload.
 //
 // Uploads get no origin, so nobody can read them until a release lists them. When their session ends, they are
 // unused files, which garbage collection deletes.

@@ -25,10 +25,10 @@
 // Mazières, 2002, section 2.5). A custodian also makes an offer within seconds to each node that has become one of the
 // 20 closest in its routing table.
 //
-// An author never signs past a head, so a head whose entries are lost blocks her until she changes her keys. A head
-// therefore enters the DHT only once another node than the signer has its entries. Custodians and holders take it from
-// their own copy of the log, and the signer offers one that a peer has proved to it. A head that is a revocation, or
-// has new keys, does not wait.
+// An author never signs past a head, so a head whose entries are lost blocks her until she changes her keys. That
+// would happen if she lost the machine with the only copy, and restored a backup. A head therefore enters the DHT only
+// once another node than the signer has its entries. Custodians and holders take it from their own copy of the log,
+// and the signer offers one that a peer has proved to it. A head that is a revocation, or has new keys, does not wait.
 //
 // A node that is not among the closest adds "far":true. Its answer does not confirm that there is no revocation.
 //

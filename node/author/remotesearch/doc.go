@@ -39,7 +39,8 @@
 // # Trust
 //
 // Index nodes are strangers. Everything in a result derives from a signed entry, except "other_tags" and "more". One
-// bad proof discards the whole answer, and costs its sender reputation.
+// bad proof discards the whole answer, and costs its sender reputation. An index node could still make up the order.
+// So a client asks the first three that respond, and ranks their results itself. It stores no log for a search.
 //
 // A proof holds as of one checkpoint, so an index node can replay one from before a revocation. The client therefore
 // asks each index node for newer heads of the logs in the others' answers, remembers the newest head of each log, and
@@ -47,4 +48,12 @@
 // index node that answers in time has a newer head. It is listed as behind if the log is oversized, or if all of them
 // pretend so. Before a result is used, its log is fetched, also from the author's nodes, and must reach
 // [Client.MinLogSize].
+//
+// --require-witnesses with --witness-max-age limits the age of a replay.
+//
+// An index node could invent people who share an image. So a sharer counts only if the answer proves her entry. She
+// may have withdrawn or replaced it since, which the proof cannot show (result.go).
+//
+// An index node chooses its results by its own ranking, which prefers the people whom its operator trusts. So its
+// answers hint at who they are.
 package remotesearch

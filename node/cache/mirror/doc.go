@@ -45,6 +45,10 @@
 //
 // # Logins
 //
+// Knowing a digest gives no access, because anyone can list a private layer's digest in a manifest of their own. So
+// each blob has an origin. If that is lost, or a client requests the blob under another repository's name, that
+// repository's registry must first prove it (proof.go).
+//
 // A blob that was downloaded with a login counts as private, even if it needed none. So a node with a login also
 // requests each new manifest without it. If that works, the node downloads the layers anonymously. Otherwise the
 // repository counts as private for an hour.

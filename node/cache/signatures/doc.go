@@ -3,4 +3,7 @@
 // whether a signature counts; package trustpolicy does.
 //
 // A Finder also saves the responses of its last search, so that a pin can serve them to cosign without another request.
+//
+// If a registry hangs, each search would wait for the same timeout. So after one timeout, a Finder does not ask that
+// registry for signatures for a minute.
 package signatures

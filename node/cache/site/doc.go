@@ -59,8 +59,10 @@
 //
 // For a private blob, a member first sends a permit ([Permit]), or shows a sample from its registry (sample.go).
 //
-// Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that it is not
-// banned for them at once. Clients that ask for a whole blob get members' bytes as they arrive, except for the end.
+// Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that it is
+// not banned for them at once. Bytes that came unencrypted may have changed in transit, so they prove nothing against
+// their sender. The node then bans nobody, and encrypts later transfers (want_blame.go). Clients that ask for a whole
+// blob get members' bytes as they arrive, except for the end.
 //
 // With eight members or more, a tracker asks them all once about a tag or an image's signatures, and names the few with
 // the best answers:
@@ -69,9 +71,11 @@
 //
 // # Membership
 //
-// A proof of the site's secret is valid for one pair of peers. Only nodes on the local network and bootstrap nodes
-// learn of the site and its name. DHT nodes see that members have something in common, but not what. After a partition
-// of up to 5 minutes, members reconnect within seconds. After a longer one, that takes minutes.
+// Members never send the site's secret, because any peer could ask for it. They send a proof that they know it, which
+// is valid for one pair of peers. Anyone who receives a proof can try to guess the secret, so the key is derived with
+// scrypt: each guess costs about 40 ms of one core (member_key.go). Only nodes on the local network and bootstrap
+// nodes learn of the site and its name. DHT nodes see that members have something in common, but not what. After a
+// partition of up to 5 minutes, members reconnect within seconds. After a longer one, that takes minutes.
 //
 // # Slow neighbours
 //

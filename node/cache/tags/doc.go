@@ -61,4 +61,15 @@
 // from, the registry has not forbidden the image, and the node's own probes show an outage. A member asks with
 // "waive":true, in a download or an answer request. It stores the bytes as private, and gives them to its client only
 // if its own probes fail too.
+//
+// An outage thus changes who may read an image, so the failures of clients and members do not count
+// (outage_prober.go). Each probe fails after 5 seconds of silence. A connection error counts for the whole host, and
+// any other failure for one repository. A registry may fail only behind its login, so probes also ask for a cached
+// manifest. They use the node's login, or the last one that the registry accepted, which stays in memory.
+//
+// # The node's login
+//
+// A refusal does not prove that the node's login has stopped working, because registries also refuse mistyped names
+// and single repositories. So after a refusal, the node tests its login on up to two private images that it has read
+// before. It does so at most once in ten seconds (node_login.go).
 package tags

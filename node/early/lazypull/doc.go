@@ -35,10 +35,11 @@
 //
 // # Unverified layers
 //
-// Clients reuse layers, and until a layer is complete only its author vouches for it. So strangers' images do not start
-// early, and another author's image with that layer waits. With podman it need not wait if both authors signed the same
-// piece hashes. Nothing can mount an image under a signature rule while one of its layers is unverified. A pull on top
-// of an incomplete layer also waits if one of its tars leaves out directories, which it inherits.
+// Clients reuse layers, and until a layer is complete only its author vouches for it. A stranger could thus put her
+// files into somebody else's image. So strangers' images do not start early, and another author's image with that
+// layer waits. With podman it need not wait if both authors signed the same piece hashes. Nothing can mount an image
+// under a signature rule while one of its layers is unverified. A pull on top of an incomplete layer also waits if one
+// of its tars leaves out directories, which it inherits.
 //
 // A member's claim covers a layer's digest, diff ID, index and piece hashes, and is checked against the complete layer.
 // Members index plain tars, gzip, eStargz, zstd and zstd:chunked as they cache them, and older layers after the first

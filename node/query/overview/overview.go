@@ -9,7 +9,8 @@
 // those of the members that pulled the image. It is also at risk if a member's pull would fail in an outage. Each member
 // works that out with [tags.Forecaster].
 //
-// Members remember each other's images and totals in a history, which stands in for the reports of those that are gone.
+// Members remember each other's images and totals in a history, which stands in for the reports of those that are
+// gone. They exchange it every 30 seconds, and it has up to 2,500 records of traffic (history.go).
 package overview
 
 func firstN[T any](all []T, n int) []T { return all[:min(len(all), n)] }

@@ -6,6 +6,10 @@
 //
 // Packages publish and fetch add an image in two steps: they derive its torrents, and then register it.
 //
+// Announcements must not reveal whom the user trusts. A node prefers to keep the logs of trusted people, so announcing
+// every stored log would name them. It announces only the logs of authors from whom the user has fetched an image, and
+// never that of someone who only endorsed or shared one. Peers ask the image's holders for such a log (logs.go).
+//
 // The package uses these terms:
 //
 //   - A torrent map lists an image's blobs with their infohashes. The author signs its digest.

@@ -69,7 +69,8 @@
 // Before it answers 404 for an author's image, the node asks the author's node for news, so that a release can be
 // pulled at once. It searches for 10 seconds only if it lacks the author's log.
 //
-// A response starts only with its first byte, so that a mirror's client can still fall back to the registry:
+// After a status of 200, a mirror's client can no longer fall back to the registry. So a response starts only with its
+// first byte:
 //
 //   - containerd and Docker fall back even for one layer. They get 404 with the reason, or 502 for a manifest whose
 //     registry is unreachable. They are also sent away after 15 seconds without a byte.
@@ -79,6 +80,17 @@
 //
 // No client retries the 403 for a refused image. For HEAD, the reason is in the status line, which containerd shows.
 // The image's layers are refused too, because Docker remembers manifests.
+//
+// Layers may be stored as plain tar files, which take long to send on a slow link. So they are compressed in transit,
+// with a coding that the remote client accepts: zstd for containerd, and gzip for other clients (blob_encoding.go).
+//
+// # Gateways
+//
+// A gateway has the signing key. One host name for pushes and pulls would put that key behind the port that anybody
+// may use. So customers pull from the gateway's keeper, and not from the gateway.
+//
+// Deleting a manifest never revokes a release. Cleanup tools delete the platforms of images that are still in use, and
+// a revocation is permanent (gateway.go).
 //
 // # Referrers
 //

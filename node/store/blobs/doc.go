@@ -16,10 +16,14 @@
 // Blobs appear atomically. The bytes are hashed while they are written to staging. If the digest matches, the file is
 // synced and renamed into place, and its directory is synced. A crash leaves either no blob or a complete one, and at
 // most a file in staging. Open removes torn writes and keeps partial downloads. Once a call has succeeded, the blob
-// survives a power failure.
+// survives a power failure. A large file is synced while more of it arrives, so that the last sync does not limit a
+// fast download (background_sync.go).
 //
 // The exception is [Store.AdoptUnsynced], for caches. Its blobs are read, counted and collected like any other, but
-// stay in staging until [Store.Sync], or until they are stored again. Open hashes those that a crash has left there.
+// stay in staging until [Store.Sync], or until they are stored again. Open hashes those that a crash has left there,
+// and deletes those that do not match. To limit that work, writers wait for the disk once 2 GiB are unsynced. A power
+// cut can thus lose a blob that is in the store, so code that promises to keep a blob that it found there must call
+// [Store.Sync].
 //
 // Reads are not hashed. [Store.Check] detects later damage and sets the file aside, and a [Monitor] decides when to
 // call it. Storing a blob again replaces a damaged file.

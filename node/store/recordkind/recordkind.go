@@ -1,6 +1,9 @@
 // Package recordkind declares each kind of record in the node's database. Repairs, backups and the marker of a pure
 // cache follow these declarations. The package that writes a record describes its format.
 //
+// A lost cache entry can be downloaded again, but a lost block would let the node serve what the user had refused. So
+// each kind has a prefix and a description, and says whether it is disposable or restricts something.
+//
 // Add a new kind to the table in kinds.go. Package store logs each write of an undeclared key, which fails the
 // scenarios in testnet.
 package recordkind

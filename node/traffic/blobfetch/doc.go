@@ -24,6 +24,9 @@
 // An urgent range is one that a running container needs. It is requested at once, beside all this, from the holders that
 // its reader names, or else from the registry (policy_urgent.go). The rest of the download leaves it out.
 //
+// If the registry fails in the middle of a blob, it is retried for 30 seconds, because a client's own download would
+// have continued (policy_retry.go).
+//
 // A [Pool] shares the connections to each registry between downloads, and remembers what extra ones gained.
 // mismatch.go recovers from wrong bytes.
 package blobfetch

@@ -1,5 +1,9 @@
 // Package peers sends requests to other nodes and records their reputation. wire.go defines the requests and their
 // encoding. Responses are untrusted: this package parses them strictly, and the caller must verify them.
+//
+// DHT records outlive their nodes, and a dead connection can look open for a minute. So a fetch asks a connected
+// holder at once, pings all holders, and prefers those that respond ([Sources]). If a peer is late with a document,
+// the next one is asked too ([First]).
 package peers
 
 import (

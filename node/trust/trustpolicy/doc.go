@@ -34,6 +34,9 @@
 // count, even under a registry's name. Local runs count for the first upstream name that an image ran under, once
 // somebody shares it under that name. Each node breaks ties in its own order, so nobody can choose a place.
 //
+// A report says on how many days of four weeks an image ran, but not on which. So the node cannot tell whether two
+// reports by one person overlap. It adds them up, to at most 28 days in four weeks (standings_days.go).
+//
 // Reports are also in the DHT under the image's infohash, where only each author can write. So a new node with the same
 // trust.toml and one magnet link shows the same standing.
 //

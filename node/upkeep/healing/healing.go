@@ -3,9 +3,20 @@
 // A pure cache is a node whose records are all disposable; package store keeps the marker. Such a node repairs what it
 // can by itself, and writes a report. Any other node stops with a [damage.Error] that names the way back.
 //
-// Package store salvages the readable records, and describes the rest as in package loss. A [Mender] then makes records
-// and files fit together again. A doubt is a loss that may make the node serve what it had refused. With one, the node
-// stays offline until the user accepts that.
+// Package store salvages the readable records, and describes the rest as in package loss. A [Mender] then makes
+// records and files fit together again. A doubt is a loss that may make the node serve what it had refused. With one,
+// the node stays offline until the user accepts that, and a pure cache refuses what is in doubt. If you add a record
+// whose loss has that effect, add a doubt to doubts.go.
+//
+// Healing happens only while a data directory is opened, so a running node that finds damage restarts.
+//
+// Garbage collection would delete the files whose records were lost, although they may be the last copies. So the node
+// lists them as unclaimed, and keeps them. A pure cache lists only the files of releases, and keeps other layers
+// without a record for --gc-grace.
+//
+// The original of a copied keeper may have accepted more entries since, so the copy must behave like a restored
+// backup. A keeper recognizes that it was copied while running by the inode and birth time of db/lock (preflight.go).
+// That works on ext4, XFS, Btrfs, ZFS and tmpfs, unless the files were overwritten in place.
 //
 // The package has these files in a data directory:
 //

@@ -74,7 +74,9 @@
 //
 // Computing the whole set takes longer as the logs grow, so a keeper does not do it for each publish. It applies
 // wantedImages to an excerpt instead: the few releases that decide whether the uploaded images are kept. That result
-// can only protect more images. An image leaves the set only when the whole set is computed again.
+// can only protect more images. An image leaves the set only when the whole set is computed again. Above 2,000 images,
+// a status request likewise reports the last result plus the uploads since. An image that a newer one has displaced
+// counts until then (kept_tally.go).
 //
 // When an author moves a tag to a new image, the old image leaves the wanted set. It becomes a replaced release if it
 // is not revoked, and a pattern without a limit matches its tag. Nothing fetches a replaced release. But one that is
@@ -96,6 +98,10 @@
 //
 // If the node uses containerd's store, eviction may only trim an upstream image. The image then loses the node's copies
 // of its large layers, but keeps its records, manifests and config.
+//
+// Evicting images for a push that cannot fit would lose them and gain nothing, so the node evicts none. At a gateway,
+// every build leaves untagged pushes behind, which nobody deletes. They count as cache there, and a platform that
+// waits for its merge is evicted last (gateway_untagged.go).
 //
 // Leased files stay until the command, push or early start that uses them ends, or the node stops. A pull leases its
 // image until the client has all layers, or has sent no request for 30 seconds. A removal by the user waits for only
@@ -119,14 +125,23 @@
 // The node always keeps its own copies of manifests, configs and layers under 128 KiB. It also keeps all layers of
 // releases, of images in its secondary networks, and of pushed, pinned and shared images.
 //
+// containerd writes to the disk without asking the node. So during its pulls, the node checks the free space four
+// times a second (storage_watch.go). If space is short, it first drops the layers that containerd has too, which costs
+// the cache nothing.
+//
+// Even on a nearly full disk, the node needs its own copy of an image's manifest and config. So tags and blobs of up
+// to 1 MiB may use a reserve, also if less than StorageConfig.KeepFree is left. The reserve is the least of 64 MB,
+// 0.5% of the disk and a sixteenth of the quota.
+//
 // # Followed images
 //
 // The node polls followed tags of other registries with HEAD requests, which do not count against Docker Hub's pull
 // limit. It obeys a registry's rate limits. In a site, one member asks the registry on behalf of all, unless the image
 // needs a login.
 //
-// Each network that the node has joined has its own queue of loads, and runs one load at a time. If Docker's disk lacks
-// space for a load, the load is tried again every minute. With Docker's containerd image store, the disk that counts is
-// containerd's. After a load, the loader removes the previous image from Docker, if it had put it there. If a container
-// or another tag still uses it, it stays, and its removal is tried again after the next load.
+// Each network that the node has joined has its own queue of loads, and runs one load at a time. A load can fail, for
+// example while Docker is stopped. It is then retried after a minute, and the delay doubles up to an hour. If Docker's
+// disk lacks space for a load, the load is tried again every minute. With Docker's containerd image store, the disk
+// that counts is containerd's. After a load, the loader removes the previous image from Docker, if it had put it
+// there. If a container or another tag still uses it, it stays, and its removal is tried again after the next load.
 package retention

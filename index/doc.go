@@ -36,6 +36,5 @@
 // about which one the user means, so rare words and whole names weigh more than common words (partial.go).
 //
 // A stranger can publish under a name that resembles one that the user knows. So a search marks a name that differs
-// only by one typo, similar characters, punctuation or an ending of two characters. It also marks a stranger's
-// repository with a name such as alice/redis, which looks like an image of alice's (preferred_names.go).
+// only by one typo, similar characters, punctuation or an ending of two characters (preferred_names.go).
 package index

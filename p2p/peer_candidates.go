@@ -14,7 +14,7 @@ import (
 
 const (
 	maxCandidates = 64 // most remembered addresses in one round of dials; as many again for visitors
-	// maxUnclassifiedBackoff replaces maxBackoff for peers that an earlier release saved, which may be visitors. It
+	// maxUnclassifiedBackoff replaces maxBackoff for peers that an earlier version saved, which may be visitors. It
 	// applies only with a public address: a node behind NAT has dialled its peers, and needs them after an outage.
 	maxUnclassifiedBackoff = 24 * time.Hour
 	// maxVisit tells CI jobs from lasting members, which may rely on this node's calls after it has moved.

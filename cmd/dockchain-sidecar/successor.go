@@ -22,7 +22,7 @@ type successor struct {
 	none      bool
 	image     string
 	needsPull bool // the chart's value prepulled is off
-	takesLock bool // earlier releases do not, so a guard cannot see their sidecars
+	takesLock bool // a guard cannot see a sidecar that takes no lock
 }
 
 // successor returns the pod that a DaemonSet, named as NAMESPACE/NAME, would start now.
@@ -42,8 +42,8 @@ func (a apiServer) successor(ctx context.Context, daemonSet string) (successor, 
 // nextContainers returns the containers of a DaemonSet's next pod, or none if it is deleted.
 func (a apiServer) nextContainers(ctx context.Context, daemonSet string) ([]container, error) {
 	namespace, name, _ := strings.Cut(daemonSet, "/")
-	// A namespace loses its pods before its DaemonSets. The role of an earlier release does not allow this request.
-	// It comes first, so that the next one notices a role that has just been deleted.
+	// A namespace loses its pods before its DaemonSets. This request comes first, so that the next one notices a role
+	// that has just been deleted.
 	parent, _ := a.do(ctx, http.MethodGet, namespacePath(namespace), nil)
 	path := "/apis/apps/v1/namespaces/" + url.PathEscape(namespace) + "/daemonsets/" + url.PathEscape(name)
 	set, err := a.do(ctx, http.MethodGet, path, nil)

@@ -125,7 +125,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 
 // checkBackupComplete returns an error that wraps errPartial if the backup s lacks some of the requested images.
 func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) error {
-	if images != api.NoImages && !s.Images { // version 2027-01-05 includes images only with --images
+	if images != api.NoImages && !s.Images { // a node at revision.Oldest includes them only with --images
 		return &nameError{fmt.Errorf("%w: the backup has no images, because %v", errPartial, errOlderNode),
 			"restart the node and repeat the command, or add --images"}
 	}

@@ -25,7 +25,7 @@ func Normalize(s string) string {
 }
 
 // Variants returns the forms of the passphrase s to try for decryption, starting with the result of [Normalize].
-// Earlier releases encrypted with the raw input, which could include a trailing newline.
+// Earlier versions encrypted with the raw input, which could include a trailing newline.
 func Variants(s string) []string {
 	one := Normalize(s)
 	all := []string{one}

@@ -27,7 +27,7 @@ import (
 //
 //	5577006791947779410 4711 1795190399
 //
-// Older and third-party witnesses respond that the log is unknown.
+// Third-party witnesses respond that the log is unknown.
 
 const (
 	journalsPart = "/journals"

@@ -29,7 +29,7 @@ const (
 var ErrNoClientConn = errors.New("the command opened no connection to its Docker Engine or files")
 
 // Lending returns a client whose requests make the node use the Docker Engine that dial connects to, instead of the
-// node's own. The Engine is proxied until stop is called. Older nodes ignore it.
+// node's own. The Engine is proxied until stop is called.
 func (c *Client) Lending(ctx context.Context, dial func(context.Context) (net.Conn, error)) (_ *Client, stop func()) {
 	if _, ok := c.http.Transport.(inProcessTransport); ok {
 		return c, func() {} // same process, same Engine: no proxy needed

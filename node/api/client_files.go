@@ -30,8 +30,7 @@ type FilesConn struct {
 func (c *FilesConn) Read(b []byte) (int, error) { return c.read.Read(b) }
 
 // LendingFiles returns a client whose requests let the node use the open files that serve passes to it. stop ends this
-// and waits for serve to return. If descriptors cannot be passed (over TCP, or to an older node), the node opens the
-// files by path.
+// and waits for serve to return. If descriptors cannot be passed (as over TCP), the node opens the files by path.
 func (c *Client) LendingFiles(ctx context.Context, serve func(context.Context, *FilesConn)) (_ *Client, stop func()) {
 	t, ok := c.http.Transport.(*http.Transport)
 	if !ok || t.DialContext == nil {

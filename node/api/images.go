@@ -126,7 +126,7 @@ func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, e
 	if req.Yes {
 		q.Set("yes", "true")
 	}
-	if req.DryRun { // earlier releases would ignore a flag, and remove the image
+	if req.DryRun { // without "image", the request cannot remove anything
 		q = url.Values{"preview": {req.Image}}
 	}
 	var res RemovedImage

@@ -50,7 +50,7 @@ type NewsItem struct {
 // earlier [NewsList], and set Wait.
 type NewsRequest struct {
 	Since time.Time // only items noticed at or after this time
-	// From is the Next of an earlier List. Only newer items are returned.
+	// From is the field Next of an earlier [NewsList]. Only newer items are returned.
 	From uint64
 	// Wait is how long to wait for a matching notification if there is none yet.
 	Wait time.Duration

@@ -14,8 +14,8 @@ import (
 // ErrOtherRegistry means that a name refers to an upstream registry where an author's image is required.
 var ErrOtherRegistry = errors.New("a name that begins with a host belongs to another registry")
 
-// ErrNotCached means that an image of another registry was never pulled through this node, or has been removed. It
-// has the code of ErrNotFound, and also matches ErrNoAlias, which earlier releases returned.
+// ErrNotCached means that an image of another registry was never pulled through this node, or has been removed. It has
+// the code of ErrNotFound, and also matches ErrNoAlias.
 var ErrNotCached error = notCachedError{}
 
 // NotCachedHint is the hint for ErrNotCached. A client of the API recognizes the error by it.

@@ -33,7 +33,7 @@ type DRECStats struct {
 // See [Client.Repositories]. The zero value selects the 100 repositories with the most pulls. Set Sort for another
 // order, Query to filter by name, or Last for further pages.
 type StatsRequest struct {
-	Sort   string // what to sort the repositories by; default SortPulls
+	Sort   string // "pulls" (default), "pushes", "stars", "name", "last_pull" or "last_push"
 	Order  string // "asc" or "desc"; default: names ascending, all else descending
 	Limit  int    // repositories per page; default 100, at most 1000
 	Last   string // the name after which the page begins

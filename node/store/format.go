@@ -30,8 +30,8 @@ import (
 const (
 	currentFormat = 1
 	// privateFormat is the format version of a private network's data directory. The layout is the same as for
-	// currentFormat. The higher number makes older programs refuse the data, which they would otherwise treat as
-	// public.
+	// currentFormat. The higher number makes programs without private networks refuse the data, which they would
+	// otherwise treat as public.
 	privateFormat = 2
 	versionKey    = "meta/version"
 	formatFile    = "format"
@@ -148,8 +148,8 @@ type versionRecord struct {
 	Version int `json:"version"`
 }
 
-// MarkPrivate sets the data's format version to the one for private networks. Older programs that do not support
-// private networks then refuse to open it.
+// MarkPrivate sets the data's format version to the one for private networks. Programs that do not support private
+// networks then refuse to open it.
 func (s *Store) MarkPrivate() error {
 	if err := s.UnmarkPureCache(); err != nil {
 		return err

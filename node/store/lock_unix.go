@@ -24,13 +24,13 @@ type dirLock struct {
 }
 
 const (
-	// pidSize is the length of the lock file's first line, which is all that older programs read.
+	// pidSize is the length of the lock file's first line, which has the pid.
 	pidSize = 20
 	// lockStamp is the second line. Programs that do not maintain the pureCacheFile truncate the lock file before they
 	// write a record, and so remove the stamp.
 	lockStamp = "maintains pure-cache\n"
 	// identitySize is the length of the third line. While the database is open, it has the pid and the lock file's own
-	// fileIdentity. Older programs may leave the line as it is, so it counts only if both pids agree.
+	// fileIdentity. An earlier version may have left the line as it was, so it counts only if both pids agree.
 	identitySize = 64
 )
 

@@ -15,7 +15,7 @@ const (
 
 // memTableSizeFor returns the least memtable size with which Badger opens dir. After a crash, Badger replays each
 // write-ahead log into one memtable, and exits the process if the log does not fit. It creates a log at twice the
-// memtable size, so a log of any other size may be from an earlier release.
+// memtable size, so a log of any other size may be from an earlier version.
 func memTableSizeFor(dir string) int64 {
 	files, _ := os.ReadDir(dir) // Badger reports an unreadable directory
 	for _, f := range files {

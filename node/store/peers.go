@@ -30,7 +30,7 @@ type Peer struct {
 	Addrs []string  `json:"addrs"` // multiaddrs, best first; at most 16
 	Seen  time.Time `json:"seen"`  // last seen, accurate to an hour
 	// Visitor is true if the peer has only ever called in. It is nil if that is unknown, as for the peers that earlier
-	// releases saved. A peer that is already saved never becomes a visitor.
+	// versions saved. A peer that is already saved never becomes a visitor.
 	Visitor *bool `json:"visitor,omitempty"`
 }
 
@@ -39,7 +39,8 @@ type peerRecord struct {
 	Seen  time.Time `json:"seen"`
 }
 
-// Peer.Visitor is stored in Badger's user metadata, because earlier releases refuse records with unknown fields.
+// Peer.Visitor is stored in Badger's user metadata, because the record's value is decoded strictly and takes no new
+// fields.
 const (
 	metaUnknown byte = iota
 	metaVisitor

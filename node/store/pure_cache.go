@@ -14,9 +14,9 @@ import (
 	"github.com/dockchains/dockchain/node/store/recordkind"
 )
 
-// pureCacheFile is an empty file. It says that all records are disposable, so that damage is repaired at once.
-// It is removed before any other record is written. Older programs do not do that, so it counts only while the lock
-// file has its stamp.
+// pureCacheFile is an empty file. It says that all records are disposable, so that damage is repaired at once. It is
+// removed before any other record is written. An earlier version may have written records without doing that, so it
+// counts only while the lock file has its stamp.
 const pureCacheFile = "pure-cache"
 
 // A pureCacheMarker is the state of the pureCacheFile.

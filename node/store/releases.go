@@ -136,7 +136,7 @@ func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 		flush()
 		return nil
 	})
-	// Keys of a replaced history remain after a crash, and in data directories of earlier releases.
+	// Keys of a replaced history remain after a crash, and in data directories of earlier versions.
 	return slices.DeleteFunc(all, func(at ReleaseAt) bool { return isReplaced[at.Author] && !s.releases(at, key) }), err
 }
 

@@ -190,8 +190,8 @@ func (s *Store) recoverUnsynced() error {
 	})
 }
 
-// isOutdated reports whether the database was replaced, or the bucket has changed, since c was written. An earlier
-// release ignores the unsyncedFile, and c must not undo a refusal that it has recorded.
+// isOutdated reports whether the database was replaced, or the bucket has changed, since c was written. A version
+// without the unsyncedFile may have run since, and c must not undo a refusal that it has recorded.
 func (c *changeSet) isOutdated(txn *badger.Txn) bool {
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte(upstreamPrefix), AllVersions: true, SinceTs: c.Since})
 	defer it.Close()

@@ -78,8 +78,8 @@ func mergeTables(a, b any) map[string]any {
 	return out
 }
 
-// unpacksInParallel reports whether the snapshotter should get the capability "rebase". Before containerd 2.4, no layer
-// could start early with it. It is left out where nobody asked for it, because older mount services do not support it.
+// unpacksInParallel reports whether the snapshotter should get the capability "rebase". Before containerd 2.4, no
+// layer could start early with it. It is left out unless containerd is configured to unpack in parallel.
 func (c containerdConfig) unpacksInParallel() bool {
 	limit, _ := lookup(c.merged(nil), "plugins", transferPlugin, "max_concurrent_unpacks").(int64)
 	return limit > 1 && versionAtLeast(c.version, 2, 4)
@@ -171,8 +171,7 @@ func snapshotterDropIn(root, path, dir, version string) (string, error) {
 		header = fmt.Sprintf("version = %d\n", c.files[0].version)
 	}
 	doc := c.merged(nil)
-	// After a rollback, the older service runs with this file until the older configurer has replaced it.
-	// So the file never has "rebase". With the differ, pulls merely fail until then.
+	// The file never has "rebase", because it outlasts a rollback of the chart until the configurer replaces it.
 	plugin, err := c.proxyPlugins(doc, dir, false)
 	if err != nil {
 		return "", err

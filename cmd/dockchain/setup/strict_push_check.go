@@ -14,7 +14,8 @@ import (
 type Pushes struct {
 	Client string
 	Fix    string // the command that repeats the setup
-	// Unsafe lists the registries whose pushes can leave without TLS, because of entries of an earlier version.
+	// Unsafe lists the registries whose pushes can leave without TLS, because of entries that an earlier version
+	// wrote.
 	Unsafe []string
 	// LackTLS lists the registries whose pushes go without their TLS settings.
 	LackTLS []string

@@ -43,11 +43,10 @@ type wrappedCheckpoints struct {
 	List []Checkpoint `json:"list"`
 }
 
-// MarshalJSON writes an object. Earlier releases know neither several streams nor compressed windows. They expect an
-// array, so after a downgrade they scan the file again.
+// MarshalJSON writes an object.
 func (c Checkpoints) MarshalJSON() ([]byte, error) { return json.Marshal(wrappedCheckpoints{c}) }
 
-// UnmarshalJSON also accepts the array of earlier releases.
+// UnmarshalJSON also accepts the array that earlier versions stored.
 func (c *Checkpoints) UnmarshalJSON(b []byte) error {
 	if bytes.HasPrefix(b, []byte("[")) {
 		return json.Unmarshal(b, (*[]Checkpoint)(c))

@@ -32,8 +32,8 @@ const (
 	// FallbackHeader has the value "http" for an insecure registry. The node then redirects to plain HTTP if the
 	// registry has no TLS, which the client would otherwise find out by itself.
 	FallbackHeader = "dockchain-push-fallback"
-	// Prefix is prepended to the URL path of a push that the node should redirect to another registry. Without it, an
-	// older node that ignores [Header] would store the pushed image itself.
+	// Prefix is prepended to the URL path of a push that the node should redirect to another registry. It keeps such a
+	// push apart from those that the node stores itself.
 	Prefix = "/_push"
 )
 

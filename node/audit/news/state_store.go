@@ -18,8 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/release/seed"
 )
 
-// Database keys and key prefixes for the state of notifications. They are in the bucket store.Storage, and older
-// versions of this program ignore them.
+// Database keys and key prefixes for the state of notifications. They are in the bucket store.Storage.
 const (
 	itemKey   = "news/item/"
 	mutedKey  = "news/muted/"

@@ -86,7 +86,7 @@ func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, 
 	return err
 }
 
-// signFirstEntry rebuilds the first entry of author id, which earlier releases did not save. It needs the first keys.
+// signFirstEntry rebuilds the first entry of author id, which earlier versions did not save. It needs the first keys.
 func (d Dir) signFirstEntry(id ledger.AuthorID, network string, key ledger.Key) ([]byte, error) {
 	next, err := d.Next()
 	if err != nil {

@@ -42,7 +42,7 @@ type proofDates struct {
 }
 
 // parseProofDates returns the timestamps in a proof file, and the number of malformed ones. They come after the JSON
-// document, where older versions of dockchain ignore them.
+// document.
 func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 	text := toUTF8(proof)
 	if !strings.Contains(text, "dated:") {

@@ -1,7 +1,7 @@
 package authorlog
 
 // A proof file may carry the manifests and indexes of its image, which lead from the signed digest to the configs.
-// Each is one line after the JSON document, where older versions of dockchain ignore it:
+// Each is one line after the JSON document:
 //
 //	manifest:eyJzY2hlbWFWZXJzaW9uIjoy….
 //

@@ -24,8 +24,7 @@ import (
 const maxShares = 8
 
 // HandleReleases answers a peer's request for the log entries about a torrent's infohash. It returns all known
-// releases, then the entries that share the torrent as an upstream image, each with its proof. Older dockchain
-// versions ignore entries that are not releases.
+// releases, then the entries that share the torrent as an upstream image, each with its proof.
 func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.ReleasesRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {

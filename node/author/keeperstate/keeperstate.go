@@ -47,7 +47,7 @@ func (d Dir) IsPresumed() bool { return d.has(presumedFile) }
 // MarkKeeper records that a signer uses this node as its keeper.
 func (d Dir) MarkKeeper() error { return errors.Join(d.create(activeFile), d.remove(presumedFile)) }
 
-// Migrate takes a guess at whether the node was a keeper under a release that did not record it. Only the first call
+// Migrate takes a guess at whether the node was a keeper under a version that did not record it. Only the first call
 // for a directory counts.
 func (d Dir) Migrate(wasKeeper bool) error {
 	if wasKeeper && !d.has(migratedFile) && !d.has(activeFile) {

@@ -273,7 +273,7 @@ func (t *Trust) ruleTexts() []string {
 			}
 			all[i] += "]\n"
 		}
-		if r.As != "" { // earlier releases refuse a file with this key
+		if r.As != "" {
 			all[i] += fmt.Sprintf("as = %q\n", r.As)
 		}
 	}

@@ -46,10 +46,8 @@
 // asks each index node for newer heads of the logs in the others' answers, remembers the newest head of each log, and
 // drops results from older ones. That costs no reputation, because honest nodes lag too. A replay goes unnoticed if no
 // index node that answers in time has a newer head. It is listed as behind if the log is oversized, or if all of them
-// pretend so. Before a result is used, its log is fetched, also from the author's nodes, and must reach
-// [Client.MinLogSize].
-//
-// --require-witnesses with --witness-max-age limits the age of a replay.
+// pretend so. With --require-witnesses, --witness-max-age limits the age of a replay. Before a result is used, its log
+// is fetched, also from the author's nodes, and must reach [Client.MinLogSize].
 //
 // An index node could invent people who share an image. So a sharer counts only if the answer proves her entry. She
 // may have withdrawn or replaced it since, which the proof cannot show (result.go).

@@ -276,7 +276,7 @@ func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 }
 
 // findOwn finds the user's repositories that have discussion messages, and keeps their threads up to date from now on.
-// This picks up questions that arrived while an older dockchain version ran.
+// This picks up the questions that were stored before the node started.
 func (t *Talk) findOwn() {
 	const page = 1000
 	for after := ""; ; {

@@ -257,7 +257,7 @@ func (c *Cache) addTags(byID map[ImageID]*CachedImage) error {
 			}
 			name, tag := key[:colon], key[colon+1:]
 			_, repository := names.lookUp(name)
-			if name != repository { // as in Resolver.Cached, the key of an earlier release is only a fallback
+			if name != repository { // as in Resolver.Cached, the key of an earlier version is only a fallback
 				if _, err := tx.Get(pulled.TagKey + repository + ":" + tag); err == nil {
 					continue
 				}

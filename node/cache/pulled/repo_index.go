@@ -186,7 +186,7 @@ func (r *repoIndex) remove(doc *pulledDocument) (gone []seed.Part) {
 }
 
 // addParts adds root and everything that the stored documents below it list. It reads at most [image.MaxDocuments]
-// bytes, because earlier releases cached images of any size.
+// bytes, because earlier versions cached images of any size.
 func (r *repoIndex) addParts(root seed.Part) {
 	seen, budget := map[seed.Part]bool{}, int64(image.MaxDocuments)
 	for next := []seed.Part{root}; len(next) > 0; next = next[1:] {

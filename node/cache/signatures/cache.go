@@ -39,7 +39,8 @@ type signatureRecord struct {
 	ByManifest map[digest.Digest][]cosign.Signature `json:"from"`
 	// Public is set if the image needs no login, so that its signatures may be sent to neighbours.
 	Public bool `json:"open,omitempty"`
-	// Responses holds what the registry has sent. It is nil if that is too large, or if an earlier release has asked.
+	// Responses holds what the registry has sent. It is nil if that is too large, or if an earlier version saved the
+	// record.
 	Responses *pulled.SignatureResponses `json:"responses,omitempty"`
 
 	size int // bytes of signature data found so far

@@ -95,8 +95,9 @@ func atMember(o access.Origin) access.Origin {
 	return o
 }
 
-// originText returns the text in which this node names its origin o to a member. Earlier versions never name a better
-// source than "member", and read "registry" as "member". So "registry" is free to say that the origin is no old mark.
+// originText returns the text in which this node names its origin o to a member. The source "registry" says that the
+// origin is no old mark. Peers that do not recheck old marks never name a better source than "member", and read
+// "registry" as "member".
 func originText(o access.Origin) string {
 	if o.IsConfirmed() && o.IsChecked() {
 		o.Source = access.FromRegistry

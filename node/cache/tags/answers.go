@@ -135,8 +135,8 @@ func (ts *Resolver) setImage(ref upstream.Ref, rec pulled.TagRecord) (isNewest b
 	return isNewest
 }
 
-// RememberCachedTags copies cached tags into the remembered answers, where those are missing or older. Earlier releases
-// wrote only the cached tags.
+// RememberCachedTags copies cached tags into the remembered answers, where those are missing or older. Earlier
+// versions wrote only the cached tags.
 func (ts *Resolver) RememberCachedTags() {
 	isChanged := false
 	for ref, rec := range ts.CachedTags("") {

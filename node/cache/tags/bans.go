@@ -22,7 +22,7 @@ import (
 // about that image's digest.
 func (a answer) imageBan() *refusal {
 	if a.Ban == nil && a.Anonymous == nil {
-		return a.Node // earlier releases saved only this
+		return a.Node // earlier versions saved only this
 	}
 	return a.Ban
 }

@@ -28,7 +28,7 @@ func (ts *Resolver) Cached(ref upstream.Ref) (a pulled.TagRecord, ok bool) {
 	err := ts.deps.Records.View(func(tx kv.Txn) error {
 		b, err := tx.Get(pulled.TagKey + canonicalTag(ref))
 		if errors.Is(err, kv.ErrNotFound) {
-			b, err = tx.Get(pulled.TagKey + ref.String()) // the key that earlier releases used
+			b, err = tx.Get(pulled.TagKey + ref.String()) // the key that earlier versions used
 		}
 		if err == nil {
 			a, err = pulled.DecodeTagRecord(b)

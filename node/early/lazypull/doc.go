@@ -24,7 +24,7 @@
 // registries, on the signed word of a member of the site. That is decided for each layer (upstream.go); containerd
 // downloads the others, the ordinary layers.
 //
-// The package keeps these keys in the bucket store.Storage, where earlier releases ignore them:
+// The package keeps these keys in the bucket store.Storage:
 //
 //	mounted/sha256:LAYER/ID  layer: a mounted layer, under its ID
 //	loop-held/sha256:LAYER   leftover: an unmounted layer that containers still read

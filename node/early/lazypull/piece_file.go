@@ -27,7 +27,7 @@ func (s *Starter) choosePiecesFile(l *layer) {
 }
 
 // piecesKeyOf returns the digest whose partial file holds the pieces that containers have read of m. A layer that an
-// earlier release has mounted keeps its file, because the mount service has saved the path.
+// earlier version has mounted keeps its file, because the mount service has saved the path.
 func piecesKeyOf(m api.Mount, claim []byte, secretKey digest.Digest) digest.Digest {
 	if secretKey != "" {
 		return secretKey
@@ -90,7 +90,7 @@ func (s *Starter) removePieces(c *pendingLayer) {
 	}
 }
 
-// hasNameableFile reports whether an earlier release has put l's pieces where another blob would be downloaded.
+// hasNameableFile reports whether an earlier version has put l's pieces where another blob would be downloaded.
 func (l *layer) hasNameableFile() bool {
 	return l.isPending() && l.SecretKey == "" && l.piecesKey() != blobOf(l.Mount)
 }

@@ -153,7 +153,7 @@ func (l *layer) admits(use snapshotter.Use) (bool, error) {
 		return false, fmt.Errorf("dockchain cannot mount layer %s: %s; remove the image and pull it again", l.Digest, l.failed)
 	case use.Mapped, l.unplanned && !l.Whole: // its reads would fail until a pull mends it
 		return false, nil
-	case l.Slot == 0 && l.settleErr == nil: // an earlier release has mounted it with shared inode numbers
+	case l.Slot == 0 && l.settleErr == nil: // an earlier version has mounted it with shared inode numbers
 		return false, nil
 	case use.Unpacking && l.Inexact && l.settleErr == nil: // others inherit only from the unpacked layer
 		return false, nil

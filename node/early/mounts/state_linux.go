@@ -27,7 +27,7 @@ type layer struct {
 	Boot    string    `json:"boot,omitempty"` // boot ID for which Loop is valid
 	Plain   bool      `json:"plain"`          // the loop device reads File directly, not through FUSE
 	Created time.Time `json:"created"`
-	// Nested is false for layers of earlier releases, whose EROFS image has the layer's files at its root.
+	// Nested is false for layers that earlier versions mounted, whose EROFS image has the layer's files at its root.
 	Nested bool `json:"nested,omitempty"`
 	// Slot selects its inode numbers; see layerindex.Renumber.
 	Slot int `json:"slot,omitempty"`

@@ -113,7 +113,7 @@ func copyXattrs(to, from string) error {
 }
 
 // resetRootOwner gives the root directory of a new snapshot to root, if its parent is the top of a mounted image. The
-// overlay snapshotter copies the parent's owner, which can be wrong if an earlier release has mounted the image.
+// overlay snapshotter copies the parent's owner, which can be wrong if an earlier version has mounted the image.
 func (s *Snapshotter) resetRootOwner(ctx context.Context, key string, below []lower) error {
 	if !slices.ContainsFunc(below, lower.isMounted) || digest.Digest(below[0].chain).Validate() != nil {
 		return nil

@@ -26,9 +26,8 @@ func (s *snapshot) keeperOf(name string) ledger.AuthorID {
 }
 
 // returningName returns the name under which the founder's log lists key, a new key for the removed member called
-// name. Every release gives a name to the newest member listed under it, so listing name itself would let another
-// author take over the member's images. Earlier releases see a separate member. The suffix is a hash, so that no name
-// that a person chose is mistaken for one of these.
+// name. A name belongs to the newest member listed under it, so listing name itself would let another author take over
+// the member's images. The suffix is a hash, so that no name that a person chose is mistaken for one of these.
 func returningName(name string, key ed25519.PublicKey) string {
 	sum := sha256.Sum256(slices.Concat(key, []byte(name)))
 	return returningStem(name) + "-" + hex.EncodeToString(sum[:suffixSize/2])

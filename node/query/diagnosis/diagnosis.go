@@ -1,7 +1,8 @@
 // Package diagnosis lists the problems that a node knows. It probes nothing.
 //
 // A node puts the list into its status, from which the page, the metrics, "dockchain status" and "dockchain doctor"
-// take it. The commands pass that status through [Problems] again, because an older node lists less.
+// take it. The commands pass that status through [Problems] again, because a running node may know fewer problems than
+// the command.
 package diagnosis
 
 import (

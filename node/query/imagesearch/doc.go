@@ -12,4 +12,7 @@
 //
 // A hit is a match from one of these sources. A result is a hit with what this node knows about it: aliases, trusted
 // signatures, and whether the image is on the disk.
+//
+// A result has the index's mark for lookalike names. A stranger's repository with a name such as alice/redis gets that
+// mark too, because it looks like an image of alice's.
 package imagesearch

@@ -24,7 +24,7 @@ func emptyPeriods(end time.Time) (hours, days []api.PeriodBytes) {
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
 // sumByDay returns the sum of the rows for each of days. hourly begins with the first day, and adds only the
-// prefetched bytes, because earlier releases kept no hours.
+// prefetched bytes, because the days that earlier versions stored have no hours.
 func sumByDay(
 	days []api.PeriodBytes, rows []api.RegistryFigures, hourly []transfers.HourFigures,
 ) []transfers.HourFigures {

@@ -22,7 +22,7 @@ import (
 //	KIND/IMAGE/AUTHOR/REPO -> the digest of another one, which the image has in that repository
 //	KIND-copy/IMAGE        -> a backup of a document that this node's author signed
 //
-// The backup exists because there may be no other copy, and older versions garbage-collect the blob.
+// The backup exists because there may be no other copy.
 func (k *Kind) recordKey(author ledger.AuthorID, image digest.Digest) string {
 	return k.name + "/" + image.String() + "/" + string(author)
 }

@@ -24,8 +24,7 @@ type PlatformSubset struct {
 	manifests         []digest.Digest
 }
 
-// subsetKey is the key prefix of subsetRecords in store.Storage; the infohash follows it. Older versions ignore these
-// records, and garbage-collect the image's files unless something else needs them.
+// subsetKey is the key prefix of subsetRecords in store.Storage; the infohash follows it.
 const subsetKey = "part/"
 
 // subsetRecord is the database record of a partially stored image. It is written in one step after the blobs, so a

@@ -30,10 +30,10 @@ var errNoCacheDir = errors.New("this node has no directory for layer indexes")
 // MaxTarSize returns the size to which a layer of the given size may unpack. It guards against compression bombs.
 func MaxTarSize(size int64) int64 { return 50*size + 64<<20 }
 
-// Tar describes the uncompressed content of a layer. Computing it takes a full decompression, so it is cached in
-// a file that may be deleted at any time. The file has four parts: the deflate windows that package gzipat needs to
-// seek in the layer, the Tar as JSON, the CRC-32 of both (4 bytes), and the JSON's offset (8 bytes). Files of earlier
-// releases lack the checksum.
+// Tar describes the uncompressed content of a layer. Computing it takes a full decompression, so it is cached in a
+// file that may be deleted at any time. The file has four parts: the deflate windows that package gzipat needs to seek
+// in the layer, the Tar as JSON, the CRC-32 of both (4 bytes), and the JSON's offset (8 bytes). Files of earlier
+// versions lack the checksum.
 type Tar struct {
 	Digest digest.Digest      `json:"digest"`
 	Size   int64              `json:"size"`

@@ -11,7 +11,7 @@ import (
 )
 
 // A checkedCache treats a damaged certificate or account key as missing, so that the node gets a new one. Each file
-// begins with a line that has the digest of the rest, which PEM readers skip. Files of earlier releases lack it.
+// begins with a line that has the digest of the rest, which PEM readers skip. Files of earlier versions lack it.
 type checkedCache struct{ autocert.DirCache }
 
 func (c checkedCache) Put(ctx context.Context, name string, data []byte) error {

@@ -2,8 +2,7 @@ package notify
 
 // A row holds the statistics of one repository of one registry. The first registry to use a repository name keeps it
 // as the name of its row, and the rows of others are called REGISTRY/REPO. A row without an owner, from a star or an
-// earlier version, goes to the next registry that uses its name. Owners have records of their own, which survive when
-// an earlier version rewrites the row.
+// earlier version, goes to the next registry that uses its name. Owners have records of their own.
 
 import (
 	"cmp"

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// unsyncedFolder is in the staging directory, because earlier releases trust every file in blobs/sha256.
+	// unsyncedFolder is in the staging directory, because every file in blobs/sha256 is trusted after a crash.
 	unsyncedFolder = "unsynced"
 	// maxUnsyncedBytes limits what Open must hash after a crash.
 	maxUnsyncedBytes = 2 << 30

@@ -14,7 +14,7 @@ import (
 
 const (
 	linkKey = "containerd/"
-	// ownCopy and ownRecord replace the size of a layer after Keep. Earlier releases skip such a record.
+	// ownCopy and ownRecord replace the size of a layer after Keep.
 	ownCopy, ownRecord = -1, "own"
 	// maxUnlinks is how many deletions fit in one transaction.
 	maxUnlinks = 5000

@@ -7,10 +7,9 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Version 2027-01-02 recorded bytes from a passed-on mirror as if the registry had sent them, and later versions kept
-// those origins and passed them on to members. So an origin from any earlier version may open a private blob to
-// outsiders. Such an origin is called an old mark. It stays valid until the registry refuses an anonymous request for
-// the blob. Package mirror sends those requests.
+// An origin that an earlier version stored, or got from a member, may credit the registry with bytes from a passed-on
+// mirror. It may thus open a private blob to outsiders. Such an origin is called an old mark. It stays valid until the
+// registry refuses an anonymous request for the blob. Package mirror sends those requests.
 //
 // Origins have the same text in all versions. A second record lists the origins of a blob that need no check:
 //

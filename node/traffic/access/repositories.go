@@ -15,8 +15,7 @@ import (
 //	restricted/HOST/REPO    spelled as in the pull; no value, or liftedMark
 const restrictedKey = "restricted/"
 
-// liftedMark is the value of a record whose restriction has ended. Versions without origins ignore the value, so after
-// a downgrade they still keep the repository's earlier images private.
+// liftedMark is the value of a record whose restriction has ended.
 const liftedMark = "lifted"
 
 // maxRepositories limits the restricted names. At the limit, Add fails instead of evicting a name, because the node

@@ -18,8 +18,8 @@ import (
 //	"dockchain ranges"  blob size (8)  count (8)  count × (from (8), to (8))  zeros  CRC-32 of all before (4)
 //
 // Nothing is synced, so after a power cut both the table and the length can cover bytes that were lost. All bytes that
-// a file has when it is opened are therefore untrusted. A file of the blob's full size without a table is BitTorrent's,
-// and counts as empty. Earlier releases treat a file with a table in the same way.
+// a file has when it is opened are therefore untrusted. A file of the blob's full size without a table is
+// BitTorrent's, and counts as empty.
 type File struct {
 	f        *os.File
 	size     int64

@@ -101,7 +101,7 @@ func (p *PullList) NamesIn(repository string) []RecentImage {
 	return append(p.recent.names(repository+":"), p.recent.names(repository+"@")...)
 }
 
-// importNames fills an empty record from the pulls that an earlier release has saved.
+// importNames fills an empty record from the pulls that an earlier version has saved.
 func (p *PullList) importNames() {
 	if len(p.recent.names("")) > 0 {
 		return

@@ -17,7 +17,7 @@ type PartialStore struct {
 	ahead *blobs.Ahead
 }
 
-// OpenStore opens b's partial file, and returns what it has. isUntrusted means that an earlier release has written
+// OpenStore opens b's partial file, and returns what it has. isUntrusted means that an earlier version has written
 // neighbours' bytes to it. The caller holds b's BlobLock, and must call Commit or Close.
 func (b *PartialBlob) OpenStore(store *blobs.Store, isUntrusted bool) (*PartialStore, blobfetch.Progress, error) {
 	f, saved, err := blobfetch.OpenFile(store.Partial(b.digest), b.size)

@@ -47,8 +47,7 @@ type About struct {
 	Unclaimed bool `json:"unclaimed,omitempty"`
 }
 
-// aboutFile is the content of backup.json. The peer key is no file of its own, because earlier releases reject unknown
-// files. It is no field of About, which commands print.
+// aboutFile is the content of backup.json. The peer key is no field of About, which commands print.
 type aboutFile struct {
 	About
 	PeerKey string `json:"peer_key,omitempty"`

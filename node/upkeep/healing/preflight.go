@@ -60,8 +60,8 @@ func (d Dir) GuardCopiedKeeper() error {
 	return keeper.MarkRestored()
 }
 
-// wasMoreThanCache reports whether the files outside the database prove that. A directory that an earlier
-// release has written lacks the marker, but may have other proof.
+// wasMoreThanCache reports whether the files outside the database prove that. A directory that an earlier version has
+// written lacks the marker, but may have other proof.
 func (d Dir) wasMoreThanCache() bool {
 	if d.has(databaseRequiredFile) {
 		return true

@@ -64,6 +64,9 @@
 //
 // Packages seed and publish use the same bucket, such as for access times (used/) and proposed releases (proposed/).
 //
+// pinRecord and followRecord are decoded strictly, so a new field would keep users from going back to the previous
+// version. Further data about a pin or follow therefore has a key of its own, such as pinnames/ and load/.
+//
 // # The wanted set
 //
 // The wanted set holds the images that the node should have, with their referrers. The pure function wantedImages

@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// followPatternKey is the database key prefix for followed patterns. It differs from followKey, because earlier
-// versions of dockchain would mistake a pattern for the name of a repository.
+// followPatternKey is the database key prefix for followed patterns.
 const followPatternKey = "followset/"
 
 // wildcard stands for all repositories of an author, or for any part of a tag.

@@ -19,9 +19,8 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
-// loadKey is the database key prefix of loadRecords; the rest of the key is the followed repository or tag. The data
-// is not part of followRecord, because earlier versions of dockchain reject unknown fields there. The queue of images
-// to load into Docker is derived from both records, so it survives a restart.
+// loadKey is the database key prefix of loadRecords; the rest of the key is the followed repository or tag. The queue
+// of images to load into Docker is derived from these and the followRecords, so it survives a restart.
 const loadKey = "load/"
 
 const (

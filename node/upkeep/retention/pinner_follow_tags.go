@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// followTagKey is the database key prefix for followed upstream tags. Their records have additional fields. They are
-// not under followKey, because earlier versions of dockchain reject unknown fields there.
+// followTagKey is the database key prefix for followed upstream tags. Their records have additional fields.
 const followTagKey = "followtag/"
 
 // isThirdPartyKey reports whether key, the canonical name of a followed repository or tag, is a tag in another

@@ -15,9 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// pinNamesKey is the database key prefix for the names under which the user pinned an image. They are not part of
-// pinRecord, because earlier versions of dockchain reject unknown fields there. Those versions skip all of these names
-// but other registries'.
+// pinNamesKey is the database key prefix for the names under which the user pinned an image.
 const pinNamesKey = "pinnames/"
 
 // A pinName is one reason why an image is pinned. A pin ends with its last name.

@@ -17,8 +17,7 @@ import (
 type platforms []string
 
 // platformsKey is the database key prefix for the comma-separated platforms of a pinned image or followed repository.
-// They have their own record because earlier versions of dockchain reject unknown fields. Those versions keep all
-// platforms.
+// Without such a record, all platforms are kept.
 const platformsKey = "platforms/"
 
 var errAllPlatforms = fmt.Errorf("%w: only an author's or another registry's image can be pinned for one platform",

@@ -16,7 +16,7 @@ type source struct {
 	folders   []string // in certs.d; nil if unknown
 	daemon    string   // the daemon.json, hoststoml.DaemonFlags, or "" if nothing was inherited
 	inUse     string   // the folder that the client now reads, or "" if unknown
-	isGuessed bool     // the copy is that of an earlier release, which named no files
+	isGuessed bool     // an earlier version wrote the copy, and named no files
 }
 
 // sourceOf returns the source of text, the copy for registry in dir.

@@ -8,7 +8,7 @@
 //
 // To restart, the process executes its program again. It thereby keeps its pid, user, arguments, directory and
 // terminal. The new program inherits the connection, and responds when the node is ready or has failed. It may be a
-// newer release, so fields may only be added.
+// newer version, so fields may only be added.
 package nodectl
 
 import (

@@ -33,7 +33,7 @@ func (n actionsAdapter) CheckAlias(ctx context.Context, a api.Alias) error {
 	return n.Registry.MayName(ctx, a)
 }
 
-func (n actionsAdapter) SharesPeerID() bool { return n.Host != nil && len(n.Host.Copies()) > 0 }
+func (n actionsAdapter) SharesPeerID() bool { return len(n.remote.Copies.Copies()) > 0 }
 
 func (n actionsAdapter) ResetPeerID() error {
 	if err := os.Remove(n.cfg.PeerKeyFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -75,7 +75,7 @@ func (n *Network) checkNotPaused(op string) error {
 type limitsAPI struct{ n *Network }
 
 func (n *Network) apiLimits() httpapi.Limits {
-	if n.bandwidth == nil {
+	if !n.online {
 		return nil
 	}
 	return limitsAPI{n}

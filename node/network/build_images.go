@@ -90,7 +90,7 @@ func (n *Network) buildMirror() (err error) {
 		Index:        n.Index,
 		Clock:        n.Clock,
 		Net:          n.remote.Net,
-		Swarm:        n.swarm,
+		Swarm:        n.remote.Swarm,
 		Pause:        n.remote.Pause,
 		Registries:   n.remote.Registries,
 		RelaysLogins: n.cfg.RegistryCA != "",

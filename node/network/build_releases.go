@@ -57,7 +57,7 @@ func (n *Network) buildImages() (err error) {
 		Ledger:      n.Ledger,
 		Reputation:  n.reputation,
 		Net:         n.remote.Net,
-		Swarm:       n.swarm,
+		Swarm:       n.remote.Swarm,
 		Seeker:      n.remote.Seeker,
 		Pause:       n.remote.Pause,
 		Engine:      imageio.Engine{},

@@ -43,7 +43,7 @@ func (n *Network) buildSeeding() (err error) {
 		Blobs:       n.Blobs,
 		Ledger:      n.Ledger,
 		Net:         n.remote.Net,
-		Swarm:       n.swarm,
+		Swarm:       n.remote.Swarm,
 		Pause:       n.remote.Pause,
 		Validator:   n.Validator,
 		Catalog:     n.Catalog,

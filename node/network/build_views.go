@@ -8,7 +8,7 @@ import (
 
 // buildViews builds the queries that combine several services.
 func (n *Network) buildViews() error {
-	search := imagesearch.Config{NoRemoteSearch: n.cfg.NoRemoteSearch, Offline: n.remote.Net == nil, FullIndex: n.cfg.FullIndex}
+	search := imagesearch.Config{NoRemoteSearch: n.cfg.NoRemoteSearch, Offline: !n.online, FullIndex: n.cfg.FullIndex}
 	n.Images = imagesearch.New(search, imagesearch.Deps{
 		Ledger:      n.Ledger,
 		Index:       n.Index,

@@ -18,6 +18,7 @@ import (
 // openHost opens the libp2p host and the swarm, which the services need at construction.
 func (n *Network) openHost() (err error) {
 	if !n.online {
+		n.remote = offlineRemote()
 		return nil
 	}
 	n.peerKey, err = p2p.LoadOrCreateKey(n.cfg.PeerKeyFile())
@@ -40,7 +41,7 @@ func (n *Network) openHost() (err error) {
 	if err := n.openSwarm(); err != nil {
 		return err
 	}
-	n.remote = n.newRemote()
+	n.remote = n.onlineRemote()
 	return n.openBandwidth()
 }
 

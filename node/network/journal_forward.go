@@ -34,7 +34,7 @@ func (n *Network) openForwarding() (err error) {
 
 // journalEndpoints returns the backlog and last error of each journal forwarding endpoint.
 func (n *Network) journalEndpoints() (out []api.JournalEndpoint) {
-	if n.forwarding == nil {
+	if !n.online {
 		return nil
 	}
 	for _, s := range n.forwarding.Stats() {

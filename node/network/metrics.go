@@ -25,12 +25,10 @@ func (n *Network) openMetrics() error {
 		Savings:       n.Transfers.Savings.Totals,
 		Mirror:        n.Puller.UpstreamStats,
 		RateLimits:    n.rateLimits,
+		Upstream:      n.Upstream.Stats,
 		Unreachable:   n.Tags.Unreachable,
 		Notifications: n.Notify.Stats,
 		Journal:       n.journalStats,
-	}
-	if n.Upstream != nil {
-		src.Upstream = n.Upstream.Stats
 	}
 	if n.Guests != nil {
 		src.Guests = n.guestStats
@@ -38,10 +36,8 @@ func (n *Network) openMetrics() error {
 	if n.watcher != nil {
 		src.Watcher = n.watcher.Stats
 	}
-	if n.forwarding != nil {
+	if n.online {
 		src.JournalEndpoints = n.forwarding.Stats
-	}
-	if n.Host != nil {
 		src.Host = n.Host.Stats
 		src.Swarm = n.swarm.Stats
 		src.Bandwidth = n.bandwidth.Status

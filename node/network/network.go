@@ -87,11 +87,12 @@ type Network struct {
 	forwarding    *forward.Service // nil offline
 	watcher       *watch.Watcher   // nil unless the Docker Engine is watched
 
+	remote remote
+
 	// These are zero offline.
 	peerKey   crypto.PrivKey
 	swarm     bitTorrent
 	bandwidth *bandwidth.Governor
-	remote    remote
 	records   *recordGate
 	copyFound chan struct{} // signals another node with this peer ID
 

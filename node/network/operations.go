@@ -55,11 +55,8 @@ func (n *Network) Operations() []peers.Operation {
 	}
 	ops = slices.Concat(ops, n.Site.Operations(), n.IndexServer.Operations())
 	ops = slices.Concat(ops, n.Sealer.Operations(), n.Talk.Operations())
-	if n.remote.KeeperNet != nil {
-		ops = append(ops, n.Keeper.Operation())
-	}
-	if n.Overview != nil {
-		ops = append(ops, n.Overview.Operations()...)
+	if n.online {
+		ops = slices.Concat(ops, []peers.Operation{n.Keeper.Operation()}, n.Overview.Operations())
 	}
 	return ops
 }

@@ -32,6 +32,8 @@ type networkAdapter struct {
 	n *Network
 }
 
+func (networkAdapter) IsOnline() bool { return true }
+
 // Request sends a request to a peer, and adds the size of the response to the download statistics.
 func (a networkAdapter) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	b, err := a.Host.Request(ctx, to, op, req)

@@ -117,7 +117,7 @@ func (n *Network) State() api.Network {
 		s = n.Members.Network()
 	}
 	s.Network, s.First, s.Location = n.cfg.Network, n.opts.RegistryPrefix == "", n.cfg.Home
-	if n.Host != nil {
+	if n.online {
 		s.Peers, s.Listens = n.Host.Stats().Members, n.Host.Addrs()
 	}
 	return s
@@ -131,7 +131,7 @@ func (n *Network) Rejoin(ctx context.Context, i members.Invitation) error {
 	if err := membership.Write(n.cfg.Home, i, n.PrivateName()); err != nil {
 		return err
 	}
-	if err := n.MemberList.Renew(i); err != nil || n.Host == nil {
+	if err := n.MemberList.Renew(i); err != nil || !n.online {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, rejoinTimeout)

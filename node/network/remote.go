@@ -13,31 +13,43 @@ import (
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/private/members"
 	"github.com/dockchains/dockchain/node/release/fetch"
+	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
-// remote has the adapters through which the services reach peers and other registries. It is zero offline.
+// remote has the adapters through which the services reach peers and other registries.
 type remote struct {
 	Net         peers.Network
-	Router      notices.Router
-	KeeperNet   keeper.Network
+	Swarm       seed.Swarm
 	SiteNetwork site.Network
-	OpenStream  func(context.Context, peer.ID) (net.Conn, error) // a side stream within the rate limits
-	IsHere      func(peer.ID) bool                               // reports whether a peer runs on this machine
 	Copies      identity.Copies
-	Pause       peers.Pause
 	Seeker      peers.Seeker
 	MemberHost  members.Host
+
+	// These are nil offline.
+	Router      notices.Router
+	KeeperNet   keeper.Network
+	OpenStream  func(context.Context, peer.ID) (net.Conn, error) // a side stream within the rate limits
+	IsHere      func(peer.ID) bool                               // reports whether a peer runs on this machine
+	Pause       peers.Pause
 	LayerOpener fetch.LayerOpener
 	Upstream    mirror.Upstream   // for the node's own questions
 	Registries  access.Registries // the same client, for the cache
 }
 
-func (n *Network) newRemote() remote {
+// offlineRemote returns a network without peers.
+func offlineRemote() remote {
+	none := offline.Network{}
+	return remote{Net: none, Swarm: offline.Swarm{}, SiteNetwork: none, Copies: none, Seeker: none, MemberHost: none}
+}
+
+func (n *Network) onlineRemote() remote {
 	neighbours := neighbourAdapter{n}
 	return remote{
 		Net:         networkAdapter{n.Host, n},
+		Swarm:       n.swarm,
 		Router:      noticeRouter{n.Host, n.expectsOutside()},
 		KeeperNet:   keeperNetwork{n.Host, n.swarm},
 		SiteNetwork: neighbours,

@@ -24,7 +24,7 @@ func Loop(run func(context.Context)) Task {
 // Run starts the goroutines of all services and the given tasks, and blocks until ctx ends or a task fails. When all
 // have returned, it saves the remaining state.
 func (n *Network) Run(ctx context.Context, tasks ...Task) error {
-	if n.Overview != nil {
+	if n.online {
 		n.Overview.Start()
 	}
 	g, ctx := errgroup.WithContext(ctx)
@@ -68,6 +68,7 @@ func (n *Network) onlineLoops() []func(context.Context) {
 		n.Seeder.Run, n.Updater.Run, n.Updater.ServeGzip, n.Keeper.Run, n.saveHints,
 		n.SiteCopier.Run, n.Site.Run, n.Puller.Run, n.Tags.Run, n.Sharer.Run,
 		n.Fetches.Run, n.Pinner.Run, n.Donor.Run, n.Scrubber.Run, n.watchForLostBlobs,
+		n.Rater.RunOnline, n.Collector.RunOnline,
 		func(ctx context.Context) { n.Collector.WatchSpace(ctx, n.spaceLog) },
 		n.Overview.Run, n.Stamper.Run, n.Sealer.Run, n.Talk.Run, n.Names.Run, n.Starter.Run, n.News.Run,
 		n.tally.Run, n.pruneJournal, n.journalCopies.Run,

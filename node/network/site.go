@@ -38,9 +38,6 @@ func (n *Network) memberStatus(ctx context.Context) api.MemberStatus {
 
 // rateLimits returns the remaining pull allowance at each upstream registry.
 func (n *Network) rateLimits() (all []api.RateLimit) {
-	if n.Upstream == nil {
-		return nil
-	}
 	for _, a := range n.Upstream.Allowances() {
 		all = append(all, api.RateLimit{
 			Registry:  a.Registry,

@@ -23,7 +23,7 @@ func (n *Network) Status(ctx context.Context) (api.Status, error) {
 	}
 	s.FurtherNetworks, s.Proxy = n.secondaryNames(), upstream.Proxy()
 	s.RefusedUsers = n.process.RefusedUsers()
-	if n.Host != nil {
+	if n.online {
 		s.Joined = string(n.Host.CameBy())
 		stats := n.Host.Stats()
 		s.Reach, s.Relaying = cmp.Or(string(stats.Reach), "unknown"), stats.Relaying
@@ -38,7 +38,7 @@ func (n *Network) briefStatus() (api.Status, error) {
 	s, err := n.StatusReader.Brief()
 	s.Version, s.Network, s.Addresses = n.cfg.Version, n.cfg.Network, n.Addresses()
 	s.MeetingOff = n.meetingOff()
-	if n.Host != nil {
+	if n.online {
 		s.Reach = string(cmp.Or(reachOf(n.cfg.Reach), n.Host.Stats().Reach))
 	}
 	if n.MemberList != nil {
@@ -59,7 +59,7 @@ func (n *Network) readinessChecks() []httpapi.Check {
 			return err
 		}},
 		{Name: "peers", Warning: true, Run: func(context.Context) error {
-			if n.Host == nil || len(n.Host.Peers()) == 0 {
+			if len(n.remote.Net.PeerInfos()) == 0 {
 				return errors.New("no peer is connected")
 			}
 			return nil

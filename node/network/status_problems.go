@@ -17,7 +17,7 @@ func (n *Network) statusWithProblems(ctx context.Context) (api.Status, error) {
 	if s.MissingReleases != nil && publishing != nil && publishing.Keeper != nil {
 		s.MissingReleases.AtKeeper = publishing.Unlocated == 0 && publishing.Keeper.Has > 0
 	}
-	if n.Overview != nil {
+	if n.online {
 		s.Problems = n.Overview.Problems(s)
 	}
 	s.Problems = health.Append(s.Problems, "own keeper", views.KeeperProblem(publishing))

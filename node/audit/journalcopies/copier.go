@@ -64,7 +64,7 @@ type Deps struct {
 	Me      *identity.Author
 	Ledger  *ledger.Ledger
 	Clock   clock.Source
-	Net     peers.Network // the peer-to-peer network; nil if the node is offline
+	Net     peers.Network
 	Catalog *authorlog.Catalog
 	Syncer  *authorlog.Syncer
 }

@@ -28,7 +28,7 @@ type Deps struct {
 	Index     *index.Index
 	Clock     clock.Source
 	Pause     peers.Pause
-	Net       requester   // the peer-to-peer network; nil if the node is offline
+	Net       requester
 	Upstream  tagResolver // looks up tags in other registries; nil if they are not used
 	Site      site
 	Catalog   catalog
@@ -68,6 +68,7 @@ type Pin struct {
 
 // A requester sends direct requests to peers.
 type requester interface {
+	IsOnline() bool
 	Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error)
 }
 

@@ -342,6 +342,8 @@ type fakeSite struct {
 	leader *News
 }
 
+func (*fakeSite) IsOnline() bool { return true }
+
 func (s *fakeSite) Leader(context.Context, upstream.Ref) peer.ID {
 	if s.leader == nil {
 		return ""

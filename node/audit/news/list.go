@@ -65,7 +65,7 @@ func (n *News) Counts(ctx context.Context) (*api.NewsCounts, error) {
 	n.mu.Lock()
 	looked := n.current != nil
 	n.mu.Unlock()
-	if !looked && n.deps.Net == nil {
+	if !looked && !n.deps.Net.IsOnline() {
 		if err := n.scan(ctx); err != nil {
 			return nil, err
 		}

@@ -122,7 +122,7 @@ func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 		return n, nil
 	}
 	deps.Catalog.Subscribe(n.watched.onEntries)
-	if deps.Net == nil {
+	if !deps.Net.IsOnline() {
 		return n, nil // offline commands send nothing to endpoints
 	}
 	return n, n.openEndpoints()

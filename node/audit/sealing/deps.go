@@ -23,7 +23,7 @@ type Deps struct {
 	Store   kv.Bucket
 	Ledger  *ledger.Ledger
 	Clock   clock.Source
-	Net     peers.Network // the peer-to-peer network; nil if the node is offline
+	Net     peers.Network
 	Pause   peers.Pause
 	Peers   *peers.Peers
 	Catalog catalog

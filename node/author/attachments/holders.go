@@ -47,11 +47,9 @@ func (s *Store) Holders(key []byte) *Holders {
 
 // Announce advertises this node as a provider of key in the DHT until the node stops.
 func (s *Store) Announce(ctx context.Context, key []byte) {
-	if net := s.deps.Net; net != nil {
-		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-		defer cancel()
-		_ = net.Provide(ctx, key) // the network retries
-	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	_ = s.deps.Net.Provide(ctx, key) // the network retries
 }
 
 // lookup pings the providers in parallel, and adds those that respond to h.found.
@@ -96,7 +94,7 @@ func shuffled(all []peer.ID, most int) []peer.ID {
 // providers. As a last resort it asks again with the "insist" flag, which overrides the limit on how often the
 // author's node serves the attachment.
 func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
-	if h.store.deps.Net == nil {
+	if !h.store.deps.Net.IsOnline() {
 		return nil, api.ErrOffline
 	}
 	if h.store.deps.Pause.Active() {

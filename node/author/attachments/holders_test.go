@@ -32,6 +32,8 @@ type crowd struct {
 	cost    int  // bytes of papers that the writer gave
 }
 
+func (*crowd) IsOnline() bool { return true }
+
 func (c *crowd) Connected() []peer.ID { return []peer.ID{"writer"} }
 
 func (c *crowd) FindProviders(_ context.Context, _ []byte, most int) <-chan peer.AddrInfo {

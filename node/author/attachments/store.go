@@ -46,7 +46,7 @@ type Config struct {
 
 // Deps are the dependencies of [Store].
 type Deps struct {
-	Net   peers.Network // the connection to the peer network; nil if the node is offline
+	Net   peers.Network
 	Pause peers.Pause
 	Peers *peers.Peers
 }

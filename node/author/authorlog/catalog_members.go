@@ -53,9 +53,6 @@ func (syncer *Syncer) OnMembersChanged() {
 	if err := syncer.deps.Catalog.updateRanking(); err != nil {
 		syncer.log.Warn("search results still follow the earlier list of members", "err", err)
 	}
-	if syncer.deps.Net == nil {
-		return
-	}
 	peers := syncer.deps.Net.Connected()
 	for _, p := range peers[:min(len(peers), memberResyncPeers)] {
 		syncer.enqueue(syncJob{from: p})

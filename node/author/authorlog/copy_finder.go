@@ -38,8 +38,8 @@ const (
 type CopyFinderDeps struct {
 	HasKeeper bool // so other nodes of this author are expected
 	Me        *identity.Author
-	Net       peers.Network   // the connection to the peer network; nil if the node is offline
-	Copies    identity.Copies // detects other nodes with this node's peer ID; nil if the node is offline
+	Net       peers.Network
+	Copies    identity.Copies // detects other nodes with this node's peer ID
 }
 
 // CopyFinder detects other nodes that run with this node's keys. It implements identity.Copies.
@@ -82,10 +82,7 @@ func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
 
 // Copies returns the other nodes that are known to run with this node's keys. It implements identity.Copies.
 func (f *CopyFinder) Copies() []api.Copy {
-	var all []api.Copy
-	if f.deps.Copies != nil {
-		all = f.deps.Copies.Copies()
-	}
+	all := f.deps.Copies.Copies()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b api.Copy) int { return a.Seen.Compare(b.Seen) })...)
@@ -94,13 +91,8 @@ func (f *CopyFinder) Copies() []api.Copy {
 // SeekCopies searches for other nodes that run with this node's keys, and returns them. It asks the connected peers,
 // and the peers that had the keys before. It implements identity.Copies.
 func (f *CopyFinder) SeekCopies(ctx context.Context) []api.Copy {
-	if f.deps.Net == nil {
-		return nil
-	}
 	var wg sync.WaitGroup
-	if f.deps.Copies != nil {
-		wg.Go(func() { f.deps.Copies.SeekCopies(ctx) })
-	}
+	wg.Go(func() { f.deps.Copies.SeekCopies(ctx) })
 	connected := f.deps.Net.Connected()
 	f.Query(ctx, append(f.known(), connected[:min(len(connected), maxCopyQueryPeers)]...)...)
 	wg.Wait()
@@ -227,9 +219,7 @@ func (f *CopyFinder) Run(ctx context.Context) {
 				f.Query(ctx, known...)
 			}
 		case <-f.grew:
-			if f.deps.Copies != nil {
-				f.deps.Copies.SeekCopies(ctx)
-			}
+			f.deps.Copies.SeekCopies(ctx)
 			f.Query(ctx, append(f.deps.Net.Connected(), f.LogProviders(ctx)...)...)
 		}
 	}

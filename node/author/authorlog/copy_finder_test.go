@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/identity"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -66,7 +67,7 @@ func TestCopyFinderForgets(t *testing.T) {
 			other := NewCopyFinder(CopyFinderDeps{Net: &copyNetwork{id: "other"}}, authortest.DiscardLogger)
 			other.SetKey(key, true)
 			net := &copyNetwork{id: "me", other: other}
-			f := NewCopyFinder(CopyFinderDeps{Net: net}, authortest.DiscardLogger)
+			f := NewCopyFinder(CopyFinderDeps{Net: net, Copies: offline.Network{}}, authortest.DiscardLogger)
 			f.SetKey(key, true)
 			if f.Query(t.Context(), "other"); len(f.Copies()) != 1 {
 				t.Fatalf("found %+v, want one copy", f.Copies())

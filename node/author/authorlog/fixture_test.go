@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/notices"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -48,6 +49,9 @@ type fixture struct {
 func open(t testing.TB, stores *authortest.Stores, cfg fixtureConfig) *fixture {
 	t.Helper()
 	s, log := &fixture{Stores: stores}, authortest.DiscardLogger
+	if cfg.Net == nil {
+		cfg.Net = offline.Network{}
+	}
 	var err error
 	s.Peers = peers.New(peers.Deps{
 		Reputation: s.Reputation,
@@ -123,8 +127,9 @@ func open(t testing.TB, stores *authortest.Stores, cfg fixtureConfig) *fixture {
 		Quotas:     s.Quotas,
 	}, log)
 	s.CopyFinder = NewCopyFinder(CopyFinderDeps{
-		Me:  s.Me,
-		Net: cfg.Net,
+		Me:     s.Me,
+		Net:    cfg.Net,
+		Copies: offline.Network{},
 	}, log)
 	s.Syncer = NewSyncer(SyncerDeps{
 		Me:         s.Me,

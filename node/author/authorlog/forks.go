@@ -23,7 +23,7 @@ type ForksDeps struct {
 	Store      *store.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
-	Net        peers.Network // the connection to the peer network; nil if the node is offline
+	Net        peers.Network
 	Peers      *peers.Peers
 	Validator  *Validator
 	Catalog    *Catalog
@@ -111,9 +111,6 @@ func (forks *Forks) proveAndFreeze(ctx context.Context, prove func() (*evidence.
 
 // PublishEvidence gossips encoded evidence against an author.
 func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
-	if forks.deps.Net == nil {
-		return
-	}
 	if err := forks.deps.Net.PublishEvidence(ctx, data); err != nil {
 		forks.log.Debug("cannot gossip evidence", "err", err)
 	}

@@ -17,6 +17,8 @@ type deadConnection struct {
 	onRequest func(op string)
 }
 
+func (deadConnection) IsOnline() bool { return true }
+
 func (deadConnection) ID() peer.ID          { return "self" }
 func (deadConnection) Connected() []peer.ID { return []peer.ID{"gone"} }
 

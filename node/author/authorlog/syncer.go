@@ -26,7 +26,7 @@ type SyncerDeps struct {
 	Store      *store.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Net        peers.Network
 	Peers      *peers.Peers
 	Transfers  *transfers.Transfers
 	Validator  *Validator

@@ -67,7 +67,7 @@ func (syncer *Syncer) Enqueue(author ledger.AuthorID, from peer.ID) {
 
 // enqueueAnywhere schedules c, with a random peer if it names none.
 func (syncer *Syncer) enqueueAnywhere(c syncJob) {
-	if c.from == "" && syncer.deps.Net != nil {
+	if c.from == "" {
 		if connected := syncer.deps.Net.Connected(); len(connected) > 0 {
 			c.from = connected[rand.IntN(len(connected))]
 		}

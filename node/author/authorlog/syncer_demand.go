@@ -19,7 +19,7 @@ const requireTTL = time.Minute
 
 // FetchLog fetches an unknown author's log from peers, and reports whether it succeeded.
 func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
-	if syncer.deps.Net == nil || !syncer.fetchLog(ctx, author, nil) {
+	if !syncer.fetchLog(ctx, author, nil) {
 		return false
 	}
 	syncer.updateLog(ctx, author) // the fastest peer may have an old copy
@@ -34,6 +34,9 @@ func (syncer *Syncer) FetchAwaitedLog(ctx context.Context, author ledger.AuthorI
 
 // fetchLog searches for author's log until it is stored. giveUp, if not nil, can end the search after each round.
 func (syncer *Syncer) fetchLog(ctx context.Context, author ledger.AuthorID, giveUp func() bool) bool {
+	if !syncer.deps.Net.IsOnline() {
+		return false
+	}
 	syncer.deps.Quotas.State.MarkRequested(author)
 	ctx, cancel := syncer.withFetchTimeout(ctx, Target{Author: author})
 	defer cancel()
@@ -86,7 +89,7 @@ func (syncer *Syncer) CatchUpOnDemand(ctx context.Context, author ledger.AuthorI
 // stored log, if any.
 func (syncer *Syncer) Require(ctx context.Context, author ledger.AuthorID) {
 	q := syncer.deps.Quotas
-	if syncer.deps.Net == nil || author == "" || author == syncer.deps.Me.ID || q.IsInUse(author) {
+	if !syncer.deps.Net.IsOnline() || author == "" || author == syncer.deps.Me.ID || q.IsInUse(author) {
 		return
 	}
 	if !q.Partial() { // it has its peers' logs, but they may have left this one out

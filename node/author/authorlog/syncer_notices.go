@@ -133,7 +133,6 @@ func (syncer *Syncer) catchUpAfter(ctx context.Context, author ledger.AuthorID, 
 	store := syncer.deps.Validator.notices
 	syncer.catchUpFrom(ctx, author, staticPeers(l.Sources(store.Status(author).Log)))
 	switch st := store.Status(author); {
-	case syncer.deps.Net == nil:
 	case st.Head.After(st.Log):
 		syncer.searchLog(ctx, author, syncer.logHolders(author))
 	case author == syncer.deps.Me.ID && syncer.usesDHT() && syncer.HasPeers() && !l.FoundLog():

@@ -41,18 +41,13 @@ func (o *outages) check(hasPeers, hasOutside bool) int {
 
 // OnlinePeriod identifies the time since the latest outage. It is never 0.
 func (syncer *Syncer) OnlinePeriod() int {
-	var connected []peer.ID
-	if syncer.deps.Net != nil {
-		connected = syncer.deps.Net.Connected()
-	}
+	connected := syncer.deps.Net.Connected()
 	hasOutside := syncer.deps.Router != nil && slices.ContainsFunc(connected, syncer.deps.Router.IsOutside)
 	return syncer.outages.check(len(connected) > 0, hasOutside)
 }
 
 // HasPeers reports whether any peer is connected.
-func (syncer *Syncer) HasPeers() bool {
-	return syncer.deps.Net != nil && len(syncer.deps.Net.Connected()) > 0
-}
+func (syncer *Syncer) HasPeers() bool { return len(syncer.deps.Net.Connected()) > 0 }
 
 // OnDisconnect records the loss of the last peer, however soon the next one connects.
 func (syncer *Syncer) OnDisconnect(peer.ID) { syncer.OnlinePeriod() }

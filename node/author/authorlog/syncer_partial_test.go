@@ -27,6 +27,8 @@ type logNet struct {
 	hangUpAt          int64 // if positive, requests for entries fail once logBytes reaches it
 }
 
+func (*logNet) IsOnline() bool { return true }
+
 func (*logNet) ID() peer.ID          { return "me" }
 func (*logNet) Connected() []peer.ID { return []peer.ID{"peer"} }
 

@@ -51,7 +51,7 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 	if api.IsNotFound(err) {
 		return author == syncer.deps.Me.ID, nil
 	}
-	if err != nil || author == syncer.deps.Me.ID || syncer.deps.Net == nil {
+	if err != nil || author == syncer.deps.Me.ID || !syncer.deps.Net.IsOnline() {
 		return err == nil, err
 	}
 	was, _ := syncer.refreshes.Get(author)
@@ -199,7 +199,7 @@ func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 // Watch refreshes author's log, calls grown, and calls it again whenever the log grows, until ctx is done.
 func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown func()) {
 	if _, err := syncer.deps.Ledger.Head(author); api.IsNotFound(err) {
-		if syncer.deps.Net != nil && syncer.fetchLog(ctx, author, nil) {
+		if syncer.fetchLog(ctx, author, nil) {
 			grown() // the first copy may already have what the caller waits for
 			syncer.catchUpFromAll(ctx, author)
 		}

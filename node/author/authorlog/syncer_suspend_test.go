@@ -22,6 +22,8 @@ type wakingNet struct {
 	walks  atomic.Int32
 }
 
+func (*wakingNet) IsOnline() bool { return true }
+
 func (n *wakingNet) Walk(context.Context, []byte, func(peer.ID, bool)) { n.walks.Add(1) }
 func (*wakingNet) IsOutside(peer.ID) bool                              { return true }
 func (*wakingNet) ExpectsOutside() bool                                { return false }

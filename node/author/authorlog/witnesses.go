@@ -33,7 +33,7 @@ type WitnessesDeps struct {
 	Ledger    *ledger.Ledger
 	Peers     *peers.Peers
 	Clock     clock.Source
-	Net       peers.Network    // the peer-to-peer network; nil if the node is offline
+	Net       peers.Network
 	Witness   *witness.Witness // cosigns other authors' logs; nil if this node is not a witness
 	Validator *Validator
 	Catalog   *Catalog
@@ -107,7 +107,7 @@ func newWitnessSet() *WitnessSet {
 
 // configure creates a client for each witness in p that has a URL. p may be nil.
 func (w *WitnessSet) configure(p *policy.Policy, net peers.Network, stack sockets.Stack) error {
-	if p == nil || net == nil {
+	if p == nil || !net.IsOnline() {
 		return nil
 	}
 	for _, member := range p.Witnesses {

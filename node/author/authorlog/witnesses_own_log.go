@@ -18,8 +18,6 @@ func (witnesses *Witnesses) ExposeOwnLog(ctx context.Context) error {
 	if err := witnesses.deps.Catalog.ExposeLog(); err != nil {
 		return err
 	}
-	if witnesses.deps.Net != nil {
-		witnesses.gossipLast(ctx, head)
-	}
+	witnesses.gossipLast(ctx, head)
 	return nil
 }

@@ -37,7 +37,7 @@ func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req api.PolicyReq
 	if !req.Ask {
 		return out, nil
 	}
-	if witnesses.deps.Net == nil {
+	if !witnesses.deps.Net.IsOnline() {
 		return api.PolicyStatus{}, api.ErrOffline
 	}
 	return out, witnesses.probeAll(ctx, p, out.Witnesses)

@@ -30,7 +30,7 @@ const (
 // peers. It adds the new cosignatures to c.Proved.
 func (witnesses *Witnesses) Verdict(ctx context.Context, c *ledger.Claim) ledger.Verdict {
 	v := witnesses.deps.Validator.Verdict(ctx, *c)
-	if witnesses.deps.Net == nil || !LacksWitnesses(v) {
+	if !witnesses.deps.Net.IsOnline() || !LacksWitnesses(v) {
 		return v
 	}
 	author := c.Proved.Author()

@@ -28,7 +28,7 @@ func (witnesses *Witnesses) WitnessStatus(ctx context.Context, req api.CosignedR
 		limit = min(req.Limit, maxCosigned)
 	}
 	s.Key = witnesses.deps.Witness.Key().String()
-	if witnesses.deps.Net != nil {
+	if witnesses.deps.Net.IsOnline() {
 		s.Address = PeerScheme + witnesses.deps.Net.ID().String()
 	}
 	if witnesses.deps.Validator.Rule.Policy != nil {

@@ -28,6 +28,8 @@ type witnessNet struct {
 	published atomic.Int32
 }
 
+func (*witnessNet) IsOnline() bool { return true }
+
 func (n *witnessNet) ID() peer.ID { return "me" }
 
 func (n *witnessNet) Publish(context.Context, []byte) error { n.published.Add(1); return nil }

@@ -30,7 +30,7 @@ const (
 
 // ClientDeps are the dependencies of a [Client].
 type ClientDeps struct {
-	Net       network // nil if the node is offline
+	Net       network
 	Peers     scorer
 	Ledger    *ledger.Ledger
 	Validator validator

@@ -80,7 +80,7 @@ func (signer *Signer) openKeeper(ctx context.Context, opts api.Way, nobodyElse b
 		return nil, fmt.Errorf("%w: the keeper: %w", api.ErrBadRequest, err)
 	case address == keeper.NoKeeper || opts.Propose:
 		return nil, nil
-	case signer.deps.KeeperNet == nil:
+	case !signer.deps.Net.IsOnline():
 		return nil, fmt.Errorf("asking the keeper: %w", api.ErrOffline)
 	}
 	me := signer.deps.Me

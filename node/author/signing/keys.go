@@ -127,9 +127,6 @@ func (signer *Signer) indexOwn(ctx context.Context, all ...*ledger.Proved) error
 // Gossip announces p, a new entry of this node's log other than a release, to peers. It is best effort: peers that
 // miss the entry get it through log reconciliation.
 func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
-	if signer.deps.Net == nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), peers.AnnounceWait)
 	defer cancel()
 	if err := signer.deps.Net.Publish(ctx, p.Encode()); err != nil {

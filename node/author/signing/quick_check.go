@@ -76,7 +76,7 @@ type quickResponse struct {
 // entries. It waits at most quickCheckTimeout for answers. If a peer reports such entries after that, the next append
 // first waits for a full check with peers and witnesses.
 func (signer *Signer) quickCheck(ctx context.Context) error {
-	if signer.deps.Net == nil || !signer.quickChecks.begin() {
+	if !signer.quickChecks.begin() {
 		return nil
 	}
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)

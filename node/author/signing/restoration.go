@@ -97,7 +97,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context, opts checkOptions) err
 	if !x.deps.Me.Restored.Unsure() {
 		return nil
 	}
-	if x.deps.Net == nil {
+	if !x.deps.Net.IsOnline() {
 		return fmt.Errorf("%w: only a running node can ask them", api.ErrRestored)
 	}
 	x.awaitKnownPeers(ctx)

@@ -25,7 +25,7 @@ type Deps struct {
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
 	Clock      clock.Source
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Net        peers.Network
 	Validator  *authorlog.Validator
 	Catalog    *authorlog.Catalog
 	Quotas     *authorlog.Quotas
@@ -34,7 +34,7 @@ type Deps struct {
 	Syncer     *authorlog.Syncer
 	Witnesses  *authorlog.Witnesses
 	Keeper     KeeperConfig
-	KeeperNet  keeper.Network // nil if the node is offline
+	KeeperNet  keeper.Network // used only if Net is online
 	// Membership returns the membership statement that this author must append to its log before anything else, if one
 	// is needed. It returns an error if the private network's other members would reject the log. The field is nil in
 	// an open network.

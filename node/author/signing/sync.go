@@ -122,7 +122,7 @@ func (signer *Signer) updateOwnLog(ctx context.Context, opts checkOptions) error
 }
 
 func (signer *Signer) syncOwnLog(ctx context.Context, opts checkOptions) error {
-	if signer.deps.Net == nil {
+	if !signer.deps.Net.IsOnline() {
 		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: only a running node can ask them", api.ErrUnwitnessed)
 		}
@@ -169,7 +169,7 @@ func (signer *Signer) fetchRest(ctx context.Context) error {
 	if err != nil || !signer.deps.Me.Again || head.Size > 1 {
 		return err
 	}
-	if signer.deps.Net == nil {
+	if !signer.deps.Net.IsOnline() {
 		return fmt.Errorf("%w: the database was lost, and only a running node can ask for the rest of the log", api.ErrBehind)
 	}
 	if answered := signer.deps.Syncer.FetchRest(ctx, signer.deps.Me.ID); answered {

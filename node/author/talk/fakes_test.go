@@ -172,6 +172,8 @@ type fakeNet struct {
 	id    peer.ID
 }
 
+func (fakeNet) IsOnline() bool { return true }
+
 func (f fakeNet) ID() peer.ID                         { return f.id }
 func (fakeNet) Connected() []peer.ID                  { return nil }
 func (fakeNet) Provide(context.Context, []byte) error { return nil }

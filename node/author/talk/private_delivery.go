@@ -91,9 +91,6 @@ func (t *Talk) deliver(ctx context.Context) {
 // send delivers the private message doc, whose digest is d, to a node of the repository's owner. It reports whether
 // the message arrived.
 func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) bool {
-	if t.deps.Net == nil {
-		return false
-	}
 	owner, _ := ownerOf(doc.Repo)
 	_, _ = t.deps.Syncer.Refresh(ctx, owner) // the owner may have replaced stolen keys
 	keys, err := t.deps.Ledger.Keys(owner)

@@ -144,9 +144,6 @@ func (t *Talk) missing(all []boardView) []*message {
 
 // fetch downloads the bodies of the discussion messages in missing from peers, best effort.
 func (t *Talk) fetch(ctx context.Context, missing []*message) {
-	if t.deps.Net == nil {
-		return
-	}
 	var g errgroup.Group
 	g.SetLimit(16)
 	holders := map[string]*attachments.Holders{}

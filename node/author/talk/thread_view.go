@@ -27,7 +27,7 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 	}
 	owner, ref := target.Author, target.Ref
 	o, err := t.deps.Ledger.Ownership(owner, ref.Repo)
-	if !o.Owned && o.Transferred == "" && t.deps.Net != nil {
+	if !o.Owned && o.Transferred == "" {
 		ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 		defer cancel()
 		t.requestLogs(ctx, []ledger.AuthorID{owner})

@@ -40,7 +40,7 @@ const (
 // CopierDeps are the dependencies of [Copier].
 type CopierDeps struct {
 	Clock       clock.Source
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Net         peers.Network
 	Pause       peers.Pause
 	Site        *site.Site
 	Pulled      *pulled.Index
@@ -100,7 +100,7 @@ func NewCopier(copies int, deps CopierDeps, log *slog.Logger) *Copier {
 
 // Run plans copies until ctx is done.
 func (c *Copier) Run(ctx context.Context) {
-	if c.copies == 0 || c.deps.Net == nil || !c.deps.Site.HasSecret() {
+	if c.copies == 0 || !c.deps.Site.HasSecret() {
 		return
 	}
 	for retry.Sleep(ctx, retry.Jitter(copyInterval, 0.5, 1)) {

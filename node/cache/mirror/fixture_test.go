@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -36,13 +37,15 @@ func newFixture(t testing.TB) fixture {
 	}, log)
 	layers := contentstore.NewOverlay("", l.Blobs, nil, log)
 	neighbours, err := site.New(site.Config{}, site.Deps{
-		Store:     l.Store,
-		Blobs:     l.Blobs,
-		Layers:    layers,
-		Ledger:    l.Ledger,
-		Transfers: l.Transfers,
-		Content:   seeder.Content,
-		Pulled:    index,
+		Net:         offline.Network{},
+		SiteNetwork: offline.Network{},
+		Store:       l.Store,
+		Blobs:       l.Blobs,
+		Layers:      layers,
+		Ledger:      l.Ledger,
+		Transfers:   l.Transfers,
+		Content:     seeder.Content,
+		Pulled:      index,
 	}, log)
 	if err != nil {
 		t.Fatal(err)
@@ -50,6 +53,8 @@ func newFixture(t testing.TB) fixture {
 	answers, restricted := tags.LoadAnswers(l.Store.Upstream(), time.Now, log), new(access.Repositories)
 	client := NewClient(ClientDeps{Restricted: restricted, Origins: l.Transfers.Origins, Pulled: index, Answers: answers})
 	puller := NewPuller(PullerDeps{
+		Net:       offline.Network{},
+		Swarm:     offline.Swarm{},
 		Me:        l.Me,
 		Store:     l.Store,
 		Blobs:     l.Blobs,
@@ -66,6 +71,7 @@ func newFixture(t testing.TB) fixture {
 		Answers:   answers,
 		Client:    client,
 		Tags: tags.NewResolver(tags.Deps{
+			Net:       offline.Network{},
 			Transfers: l.Transfers, Answers: answers, Restricted: restricted, Source: client,
 		}, log),
 		Waivers:    tags.NewWaivers(nil, tags.WaiversDeps{}),

@@ -248,9 +248,6 @@ func isUpstreamError(err error) bool {
 // holdIfReleased starts seeding the images pulled under name that contain blob d, if they are now complete and an
 // author has released them.
 func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Digest) {
-	if p.deps.Net == nil {
-		return
-	}
 	for _, root := range p.deps.Pulled.ImagesWith(name, d) {
 		records, err := p.deps.Index.ByDigest(root.Digest)
 		if err != nil || len(records) == 0 {

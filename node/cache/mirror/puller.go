@@ -41,8 +41,8 @@ type PullerDeps struct {
 	Ledger       *ledger.Ledger
 	Index        *index.Index
 	Clock        clock.Source
-	Net          peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm        seed.Swarm    // transfers images between peers; nil if the node is offline
+	Net          peers.Network
+	Swarm        seed.Swarm
 	Pause        peers.Pause
 	Registries   access.Registries // client for third-party registries; nil if they are not used
 	Peers        *peers.Peers

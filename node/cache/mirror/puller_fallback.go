@@ -50,10 +50,7 @@ func (p *Puller) isUnreachable(ref upstream.Ref) bool { return p.deps.Tags.IsUnr
 func (p *Puller) fetchDocumentHedged(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (fetchedDocument, error) {
-	var images []metainfo.Infohash
-	if p.deps.Net != nil {
-		images = p.publicImagesWith(ref.Name(), ref.Digest)
-	}
+	images := p.publicImagesWith(ref.Name(), ref.Digest)
 	if len(images) == 0 {
 		return p.requestDocument(ctx, who, ref)
 	}

@@ -62,7 +62,7 @@ func (p *Puller) untilOtherSource(
 // swarmHas reports whether d, a blob of repository name, belongs to a public image and a peer offers it. budget limits
 // the search for a layer.
 func (p *Puller) swarmHas(ctx context.Context, name string, d image.Descriptor, budget time.Duration) bool {
-	if p.deps.Net == nil || p.deps.Swarm == nil || p.deps.Pause.Active() {
+	if p.deps.Pause.Active() {
 		return false
 	}
 	swarms := p.publicImagesWith(name, d.Digest)

@@ -68,7 +68,7 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 		return nil
 	}
 	switch {
-	case p.deps.Swarm == nil || p.deps.Net == nil, max(f.attempts, len(f.badTorrents)) >= maxSwarmAttempts,
+	case !p.deps.Net.IsOnline(), max(f.attempts, len(f.badTorrents)) >= maxSwarmAttempts,
 		!registryDown && (len(f.badTorrents) > 0 || f.isInMemory()):
 		return nil
 	case p.deps.Pause.Active():

@@ -51,7 +51,7 @@ func (h *Finder) Images(roots ...digest.Digest) (images []metainfo.Infohash) {
 // Blob fetches the small blob d from any peer that seeds one of images, the torrents of the images that contain d. The
 // only error is [ErrNoHolders].
 func (h *Finder) Blob(ctx context.Context, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
-	if h.deps.Net == nil || h.deps.Pause.Active() {
+	if h.deps.Pause.Active() {
 		return nil, ErrNoHolders
 	}
 	ctx, cancel := context.WithTimeout(ctx, holderSearchTimeout)

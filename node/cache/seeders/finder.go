@@ -18,7 +18,7 @@ import (
 // Deps are the dependencies of [Finder].
 type Deps struct {
 	Index     *index.Index
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Net       peers.Network
 	Pause     peers.Pause
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers

@@ -53,7 +53,7 @@ type SharedName struct {
 // is always false if the node is offline.
 func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
 	ref, ok, err := s.deps.Catalog.Shares.ParseUpstreamRef(target)
-	if err != nil || !ok || s.deps.Net == nil {
+	if err != nil || !ok || !s.deps.Net.IsOnline() {
 		return SharedName{}, false, nil //nolint:nilerr // parsing it as an author's name reports the error
 	}
 	sharers, more, err := s.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))

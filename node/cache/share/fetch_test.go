@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -22,6 +23,7 @@ func alone(t *testing.T) *Sharer {
 	t.Helper()
 	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{})
 	deps := Deps{Me: l.Me, Store: l.Store, Ledger: l.Ledger, Transfers: l.Transfers, Catalog: l.Catalog}
+	deps.Net = offline.Network{}
 	deps.Puller = mirror.NewPuller(mirror.PullerDeps{
 		Store: l.Store, Transfers: l.Transfers, Gates: seedtest.NewSeeder(t, l),
 	}, authortest.DiscardLogger)

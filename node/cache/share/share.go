@@ -83,7 +83,7 @@ func (s *Sharer) parseTag(name string) (upstream.Ref, error) {
 
 // queryTag resolves a tag in its registry. It returns api.ErrNotOpen if the image requires a login.
 func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
-	if s.deps.Net == nil {
+	if !s.deps.Net.IsOnline() {
 		return root, api.ErrOffline
 	}
 	ref.Digest, err = s.deps.Puller.DigestToSign(ctx, ref)

@@ -34,7 +34,7 @@ type Deps struct {
 	Layers      *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger      *ledger.Ledger
 	Clock       clock.Source
-	Net         peers.Network     // the peer-to-peer network; nil if the node is offline
+	Net         peers.Network
 	Registries  access.Registries // client for third-party registries; nil if they are not used
 	Transfers   *transfers.Transfers
 	Catalog     *authorlog.Catalog

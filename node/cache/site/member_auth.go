@@ -23,7 +23,7 @@ var errNotMember = errors.New("it is not a member of the site")
 // only if p is on the local network, was configured by the user, or has passed the check before. Other peers learn
 // nothing about the site.
 func (s *Site) Connected(p peer.ID) {
-	if s.members.site == "" || s.deps.SiteNetwork == nil || (!s.mayLearnSiteName(p) && !s.members.isKnown(p)) {
+	if s.members.site == "" || (!s.mayLearnSiteName(p) && !s.members.isKnown(p)) {
 		return
 	}
 	select {
@@ -34,7 +34,7 @@ func (s *Site) Connected(p peer.ID) {
 
 // Run finds and authenticates the other nodes of this node's site until ctx ends.
 func (s *Site) Run(ctx context.Context) {
-	if s.members.site == "" || s.deps.SiteNetwork == nil {
+	if s.members.site == "" {
 		return
 	}
 	var wg sync.WaitGroup
@@ -75,10 +75,8 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 
 // Disconnected stops treating p as a node of this site, until p proves again that it knows the site's shared secret.
 func (s *Site) Disconnected(p peer.ID) {
-	if s.deps.SiteNetwork != nil {
-		s.members.remove(p, s.deps.SiteNetwork.Card)
-		s.permits.removePeer(p)
-	}
+	s.members.remove(p, s.deps.SiteNetwork.Card)
+	s.permits.removePeer(p)
 }
 
 // mayLearnSiteName reports whether p may be sent the name of this node's site. With the name, p can warn that its own

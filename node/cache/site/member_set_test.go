@@ -130,6 +130,8 @@ type one struct {
 	id peer.ID
 }
 
+func (one) IsOnline() bool { return true }
+
 func (o one) ID() peer.ID            { return o.id }
 func (o one) IsNear(p peer.ID) bool  { return o.c.near[p] }
 func (o one) IsNamed(p peer.ID) bool { return o.c.named[p] }

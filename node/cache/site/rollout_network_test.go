@@ -63,6 +63,8 @@ func simLatency(ctx context.Context) bool {
 	return retry.Sleep(ctx, time.Millisecond+rand.N(4*time.Millisecond))
 }
 
+func (*simHost) IsOnline() bool { return true }
+
 func (h *simHost) ID() peer.ID                { return h.id }
 func (h *simHost) IsNear(peer.ID) bool        { return false }
 func (h *simHost) IsNamed(peer.ID) bool       { return false }

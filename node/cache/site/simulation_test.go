@@ -116,6 +116,8 @@ func newSimulation(t *testing.T, seed uint64, n, size int) *simulation {
 // some waits for up to so long.
 func (v *simulation) some(d time.Duration) { time.Sleep(time.Duration(v.rand(int(d)))) }
 
+func (*simulatedNode) IsOnline() bool { return true }
+
 func (m *simulatedNode) ID() peer.ID           { return m.id }
 func (m *simulatedNode) IsNear(peer.ID) bool   { return !m.v.sparse }
 func (m *simulatedNode) IsNamed(peer.ID) bool  { return false }

@@ -46,8 +46,8 @@ type Deps struct {
 	Blobs       *blobs.Store
 	Layers      *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Ledger      *ledger.Ledger
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
-	SiteNetwork Network       // identifies and reaches nearby nodes; nil if the node is offline
+	Net         peers.Network
+	SiteNetwork Network // identifies and reaches nearby nodes
 	Pause       peers.Pause
 	Transfers   *transfers.Transfers
 	Content     imageContent
@@ -153,7 +153,7 @@ func (s *Site) Operations() []peers.Operation {
 // isEnabled reports whether this node exchanges blobs with nearby nodes now: the feature is on, the node is online,
 // and transfers are not paused.
 func (s *Site) isEnabled() bool {
-	return !s.cfg.Off && s.deps.SiteNetwork != nil && s.deps.Net != nil && !s.deps.Pause.Active()
+	return !s.cfg.Off && s.deps.Net.IsOnline() && !s.deps.Pause.Active()
 }
 
 // IsNeighbour reports whether connected peer p is on the local network or shares this node's site secret. It is false
@@ -210,8 +210,8 @@ const maxNeighboursQueried = 128
 // HasMembers reports whether a member in scope is connected.
 func (s *Site) HasMembers(scope Scope) bool { return len(s.membersIn(scope)) > 0 }
 
-// IsOnline reports whether the node has a network.
-func (s *Site) IsOnline() bool { return s.deps.Net != nil }
+// IsOnline reports whether the node takes part in the network.
+func (s *Site) IsOnline() bool { return s.deps.Net.IsOnline() }
 
 // Zone returns this node's zone, or "".
 func (s *Site) Zone() string { return s.members.zones.local() }

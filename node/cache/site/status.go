@@ -11,7 +11,7 @@ import (
 // of those belong to the site.
 func (s *Site) Status() api.SiteStatus {
 	out := api.SiteStatus{Off: s.cfg.Off, Name: s.members.site}
-	if s.cfg.Off || s.deps.Net == nil || s.deps.SiteNetwork == nil {
+	if s.cfg.Off {
 		return out
 	}
 	for _, p := range s.deps.Net.Connected() {
@@ -48,7 +48,7 @@ const (
 
 // AnnotatePeers marks the neighbours and members in list, and adds the host names of members.
 func (s *Site) AnnotatePeers(list []api.PeerStatus) {
-	if s.cfg.Off || s.deps.SiteNetwork == nil {
+	if s.cfg.Off {
 		return
 	}
 	for i := range list {

@@ -110,7 +110,7 @@ func (s *Site) LocalStatus(ctx context.Context) api.MemberStatus {
 
 // HasSecret reports whether this node is online and belongs to a site with a shared secret.
 func (s *Site) HasSecret() bool {
-	return !s.cfg.Off && s.deps.Net != nil && s.deps.SiteNetwork != nil && s.members.site != ""
+	return !s.cfg.Off && s.deps.Net.IsOnline() && s.members.site != ""
 }
 
 // queryMembers sends q to all other members. It returns the valid responses, and the members that it missed.

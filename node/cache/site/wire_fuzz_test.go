@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -34,7 +35,8 @@ func FuzzQuestions(f *testing.F) {
 		if a, err := decodeDownloadResponse(b); err == nil && (a.size < 0 || len(a.redirects) > maxDownloaders) {
 			t.Errorf("%q is read as %+v", b, a)
 		}
-		if _, err := (&Site{}).HandleSeek(t.Context(), "", b); (err == nil) != validSeek(b) {
+		s := &Site{deps: Deps{Net: offline.Network{}}}
+		if _, err := s.HandleSeek(t.Context(), "", b); (err == nil) != validSeek(b) {
 			t.Errorf("%q is answered with %v", b, err)
 		}
 	})

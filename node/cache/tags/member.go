@@ -36,9 +36,6 @@ func (ts *Resolver) mayQueryMembers(ref upstream.Ref) bool {
 // rankedMembers returns this node and the responsive members in an order that is the same on every node. The first is
 // the leader, which asks the registry host for all of them.
 func (ts *Resolver) rankedMembers(host string) []peer.ID {
-	if ts.deps.Net == nil {
-		return nil
-	}
 	return peers.Rank(host, append(slices.DeleteFunc(ts.deps.Site.Members(), ts.isLate), ts.deps.Net.ID()))
 }
 

@@ -71,7 +71,7 @@ type Deps struct {
 	Restricted *access.Repositories
 	LoginValid time.Duration // how long an approval counts in an outage
 	Clock      clock.Source
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Net        peers.Network
 	Transfers  *transfers.Transfers
 	Catalog    *authorlog.Catalog
 	Source     Source

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 )
 
 // A bench is a node that gets logs which no honest node would send.
@@ -167,11 +168,11 @@ func TestLateRefusalOfAnEarlierKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Heard(earlier.key, "the invitation expired")
-	if state, why := b.state(nil); state != StateWaiting {
+	if state, why := b.state(offline.Network{}); state != StateWaiting {
 		t.Errorf("after a refusal of the earlier key it is %s: %s", state, why)
 	}
 	b.Heard(renewed.key, "ci was removed")
-	if state, why := b.state(nil); state != StateRefused {
+	if state, why := b.state(offline.Network{}); state != StateRefused {
 		t.Errorf("after a refusal of its key it is %s: %s", state, why)
 	}
 }

@@ -64,8 +64,7 @@ func (l *List) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byt
 }
 
 // Membership returns the proof of membership in the private network that this node's author must add to their log
-// before any other entry, or nil if none is needed. It returns an error if other members would reject that log. host
-// is nil if the node is offline.
+// before any other entry, or nil if none is needed. It returns an error if other members would reject that log.
 func (l *List) Membership(ctx context.Context, host Host) (ledger.Statement, error) {
 	i, me := l.Invitation(), l.cfg.Me
 	if me == i.Founder && !l.left.Load() {

@@ -30,7 +30,7 @@ type signer interface {
 
 // ServiceDeps are the services that a [Service] uses.
 type ServiceDeps struct {
-	Host   Host // reports connected peers' member keys; nil if the node is offline
+	Host   Host // reports connected peers' member keys
 	Signer signer
 	// NameOf returns the user's name for an author.
 	NameOf func(ledger.AuthorID) string
@@ -124,9 +124,6 @@ func (s *Service) Run(ctx context.Context) {
 
 // pollConnected records which members' nodes are connected now, and returns the number of those nodes by member key.
 func (s *Service) pollConnected() map[keyID]int {
-	if s.deps.Host == nil {
-		return nil
-	}
 	online := map[keyID]int{}
 	for p, key := range s.deps.Host.MemberKeys() {
 		online[keyID(key)]++

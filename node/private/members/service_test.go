@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 )
 
 // docs/private-networks.md: inviting and removing need the founder's author.
@@ -254,7 +255,7 @@ func TestPresence(t *testing.T) {
 			}
 			list, err := OpenList(alice.list.cfg, alice.list.deps, authortest.DiscardLogger)
 			w.check(err)
-			got := NewService(list, ServiceDeps{}).Members()[1]
+			got := NewService(list, ServiceDeps{Host: offline.Network{}}).Members()[1]
 			if len(got.Nodes) != tt.recorded || !got.Seen.Equal(seen) {
 				t.Errorf("after a restart: got %+v, want %d nodes, seen at %v", got, tt.recorded, seen)
 			}

@@ -13,7 +13,7 @@ const (
 )
 
 // state returns this node's membership state and, unless that is StateMember, the reason. A peer's refusal of this
-// node is reported only if host is nil or no member is connected.
+// node is reported only if no member is connected.
 func (l *List) state(host Host) (state, why string) {
 	i := l.Invitation()
 	own := l.snapshot.Load().member(i.publicKey())
@@ -27,7 +27,7 @@ func (l *List) state(host Host) (state, why string) {
 		return l.stateOf(own), l.checkActive(own.Member).Error()
 	case isExpired(i.Until, l.deps.SafeNow()):
 		return StateExpired, expiredError(i.Member, i.Network, i.Until).Error()
-	case refusal != "" && (host == nil || len(host.MemberKeys()) == 0):
+	case refusal != "" && len(host.MemberKeys()) == 0:
 		return StateRefused, refusal
 	case own == nil:
 		return StateWaiting, "this node has not met a member of " + i.Network + " who has heard of its invitation"

@@ -35,7 +35,7 @@ import (
 type Deps struct {
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Net       peers.Network
 	Catalog   *authorlog.Catalog
 	Syncer    *authorlog.Syncer
 	Inventory *seed.Inventory
@@ -74,7 +74,7 @@ func (c *Comparer) open(
 	ctx context.Context, lease *blobs.Lease, target string, insecure bool, report func(api.Progress),
 ) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
-	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net != nil && !insecure
+	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net.IsOnline() && !insecure
 	switch {
 	case target == "":
 		return img, fmt.Errorf("%w: an image is missing", api.ErrBadRequest)

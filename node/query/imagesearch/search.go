@@ -43,7 +43,7 @@ type Deps struct {
 	LocalImages imageRecords
 	Seeder      imageSeeder
 	Fetcher     *fetch.Fetcher
-	Seeker      peers.Seeker // nil if the node is offline
+	Seeker      peers.Seeker
 	Documents   *documents.Service
 	Approver    *trustpolicy.Approver
 	Rater       *trustpolicy.Rater
@@ -96,9 +96,7 @@ func (x Service) SearchPage(ctx context.Context, req api.SearchRequest) (api.Sea
 			return api.SearchPage{}, err
 		}
 	}
-	if x.deps.Seeker != nil {
-		x.deps.Seeker.SeekPeers()
-	}
+	x.deps.Seeker.SeekPeers()
 	lag := x.deps.Catalog.Lag() // before the search, which may miss what is indexed meanwhile
 	state := x.remoteState(ctx, q, req.Query)
 	var page api.SearchPage

@@ -27,7 +27,7 @@ type keptImages interface {
 // RoleReaderDeps are the dependencies of a [RoleReader].
 type RoleReaderDeps struct {
 	Pinner    keptImages
-	Net       peers.Network // nil if the node is offline
+	Net       peers.Network
 	OwnKeeper func() signing.KeeperContact
 	IsKeeper  func() bool
 	Refusals  func() []keeper.Refusal

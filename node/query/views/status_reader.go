@@ -27,7 +27,7 @@ type StatusReaderDeps struct {
 	Blobs       *blobs.Store
 	Ledger      *ledger.Ledger
 	Index       *index.Index
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Net         peers.Network
 	Peers       *peers.Peers
 	Transfers   *transfers.Transfers
 	Catalog     *authorlog.Catalog
@@ -86,7 +86,7 @@ func (r *StatusReader) Status(ctx context.Context) (api.Status, error) {
 	s.Restored = r.deps.Me.Restored.Lacks()
 	s.Replaced = r.deps.Signer.Restoration.Replaced()
 	s.UsesCIKey = r.deps.Me.UsesCIKey
-	if r.deps.Net != nil {
+	if r.deps.Net.IsOnline() {
 		l := r.deps.Quotas.Limits()
 		s.Limits = &l
 		site := r.deps.Site.Status()
@@ -99,9 +99,7 @@ func (r *StatusReader) Status(ctx context.Context) (api.Status, error) {
 // Brief returns the part of the status that does not depend on the stored images.
 func (r *StatusReader) Brief() (s api.Status, err error) {
 	s.Author, s.Started = string(r.deps.Me.ID), r.deps.Peers.Started
-	if r.deps.Net != nil {
-		s.Peer, s.Peers = r.deps.Net.ID().String(), len(r.deps.Net.Connected())
-	}
+	s.Peer, s.Peers = r.deps.Net.ID().String(), len(r.deps.Net.Connected())
 	if lag := r.deps.Catalog.Lag(); lag.Total > 0 {
 		s.Indexing = &lag
 	}

@@ -30,7 +30,7 @@ type UpdaterDeps struct {
 	Blobs       *blobs.Store
 	Ledger      *ledger.Ledger
 	Reputation  *reputation.Book
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Net         peers.Network
 	Pause       peers.Pause
 	Inventory   *seed.Inventory
 	Gates       releaseGates

@@ -97,7 +97,7 @@ type documentTask = transfers.Task[*documentResult]
 // startFetch downloads the document s, such as a README, in the background from peers that have the image with the
 // given infohash, or joins a running download of s. The caller must call leave when it stops waiting for t.
 func (r *Service) startFetch(s Signed, infohash string) (t *documentTask, leave func(), err error) {
-	if r.deps.Net == nil {
+	if !r.deps.Net.IsOnline() {
 		return nil, nil, api.ErrOffline
 	}
 	if r.deps.Pause.Active() {

@@ -52,7 +52,7 @@ func (r *Service) prefetch(s Signed, infohash string) (wait func()) {
 func (r *Service) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		s := signedDocumentOf(e)
-		if s == nil || e.Author == r.deps.Me.ID || r.deps.Net == nil {
+		if s == nil || e.Author == r.deps.Me.ID || !r.deps.Net.IsOnline() {
 			continue
 		}
 		releases, err := r.deps.Store.ReleasesOfDigest(s.Image)

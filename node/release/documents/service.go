@@ -31,7 +31,7 @@ type Deps struct {
 	Me        *identity.Author
 	Store     *store.Store
 	Blobs     *blobs.Store
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Net       peers.Network
 	Pause     peers.Pause
 	Peers     *peers.Peers
 	Validator *authorlog.Validator

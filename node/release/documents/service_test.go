@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -33,6 +34,7 @@ func newTestDocuments(t testing.TB) testDocuments {
 		Store:     l.Store,
 		Blobs:     l.Blobs,
 		Peers:     l.Peers,
+		Net:       offline.Network{},
 		Validator: l.Validator,
 		Catalog:   l.Catalog,
 		Inventory: seeder.Inventory,

@@ -246,7 +246,7 @@ func (f *Fetcher) whyRevoked(ctx context.Context, author ledger.AuthorID, r *led
 
 // manifestExists reports whether this node, a connected peer or a holder of author's log has manifest d.
 func (f *Fetcher) manifestExists(ctx context.Context, author ledger.AuthorID, d digest.Digest) (bool, error) {
-	if isLocal := len(f.deps.Inventory.WithBlob(d)) > 0; isLocal || f.deps.Net == nil {
+	if isLocal := len(f.deps.Inventory.WithBlob(d)) > 0; isLocal || !f.deps.Net.IsOnline() {
 		return isLocal, nil
 	}
 	return existenceCheck{
@@ -286,7 +286,7 @@ func (f *Fetcher) IsPartOf(ctx context.Context, author ledger.AuthorID, d digest
 // torrentMap returns the torrent map (the blob list) of r. It fetches a missing map from peers and caches it in the
 // blob store.
 func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
-	if m, err = f.deps.Content.ReadMap(r.Torrents.Digest); err == nil || f.deps.Net == nil {
+	if m, err = f.deps.Content.ReadMap(r.Torrents.Digest); err == nil || !f.deps.Net.IsOnline() {
 		return m, err
 	}
 	ih, err := infohashOf(r)

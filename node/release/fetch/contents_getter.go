@@ -27,7 +27,7 @@ const (
 type documentGetter struct {
 	stored   image.Getter
 	peers    *peers.Peers
-	net      peers.Network // the peer-to-peer network; nil if the node is offline
+	net      peers.Network
 	ih       metainfo.Infohash
 	budget   int64 // bytes that may still be fetched
 	fetched  image.Documents
@@ -62,7 +62,7 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 // request downloads the manifest or config want from peers that have the image. It first asks the peer that sent the
 // previous one.
 func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]byte, error) {
-	if d.net == nil {
+	if !d.net.IsOnline() {
 		return nil, fmt.Errorf("reading %s: %w", want.Digest, image.ErrNotFound)
 	}
 	transfer := time.Duration(want.Size) * time.Second / minDocumentRate

@@ -36,7 +36,7 @@ const (
 type ContentsReaderDeps struct {
 	Blobs   *blobs.Store
 	Ledger  *ledger.Ledger
-	Net     peers.Network // the peer-to-peer network; nil if the node is offline
+	Net     peers.Network
 	Peers   *peers.Peers
 	Catalog *authorlog.Catalog
 	Syncer  *authorlog.Syncer
@@ -184,7 +184,7 @@ func (r *ContentsReader) releaseOf(ctx context.Context, rec index.Record) (*ledg
 // Discover queries peers for an unknown image, such as a pasted magnet link. It syncs the author's log, which adds the
 // image to the local catalog.
 func (r *ContentsReader) Discover(ctx context.Context, target string) error {
-	if r.deps.Net == nil {
+	if !r.deps.Net.IsOnline() {
 		return api.ErrOffline
 	}
 	t, err := r.deps.Catalog.MovedTarget(target)

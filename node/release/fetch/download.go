@@ -76,7 +76,7 @@ func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report 
 	}
 	d.external.done = make(chan struct{})
 	d.report = d.external.trackProgress(report)
-	f.seekPeers()
+	f.deps.Seeker.SeekPeers()
 	d.lookups.Go(func() { d.findHolders(ctx) })
 	return d
 }

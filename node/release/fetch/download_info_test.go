@@ -25,6 +25,8 @@ type scriptedNet struct {
 	asked chan peer.ID
 }
 
+func (*scriptedNet) IsOnline() bool { return true }
+
 func (n *scriptedNet) ID() peer.ID { return "self" }
 
 func (n *scriptedNet) Request(ctx context.Context, to peer.ID, op string, _ []byte) ([]byte, error) {

@@ -171,7 +171,7 @@ func (f *Fetcher) download(
 	ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, onlyCached bool,
 	report func(api.Progress), run func(context.Context, *download) error,
 ) error {
-	if f.deps.Net == nil {
+	if !f.deps.Net.IsOnline() {
 		return api.ErrOffline
 	}
 	if f.deps.Pause.Active() {

@@ -25,9 +25,9 @@ type FetcherDeps struct {
 	Blobs       *blobs.Store
 	Ledger      *ledger.Ledger
 	Reputation  *reputation.Book
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm       seed.Swarm    // the BitTorrent client; nil if the node is offline
-	Seeker      peers.Seeker  // nil if the node is offline
+	Net         peers.Network
+	Swarm       seed.Swarm
+	Seeker      peers.Seeker
 	Pause       peers.Pause
 	Engine      Engine              // loads images into Docker; nil without a Docker Engine
 	Exporters   map[string]Exporter // write images to files; keyed by transport name, such as "oci"

@@ -67,7 +67,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	if !isNewAuthor || t.Magnet == nil {
 		f.deps.Syncer.RequireTarget(ctx, t) // otherwise the link's holders have the log
 	}
-	if f.deps.Net != nil && f.deps.Catalog.LacksLinkName(ctx, t) {
+	if f.deps.Net.IsOnline() && f.deps.Catalog.LacksLinkName(ctx, t) {
 		f.updateLogOfLink(ctx, t)
 	}
 	c, refused, err := f.findLocal(ctx, t)
@@ -77,21 +77,24 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	if c != nil || err != nil {
 		return c, err
 	}
-	f.seekPeers()
+	f.deps.Seeker.SeekPeers()
+	if !f.deps.Net.IsOnline() {
+		if refused != nil {
+			return nil, refused
+		}
+		return nil, f.deps.Catalog.NotFoundError(t)
+	}
 	if !t.IsAnyAuthor() && f.isFinal(t, refused) {
-		if f.deps.Net == nil || !t.IsByTag() {
+		if !t.IsByTag() {
 			return nil, refused
 		}
 		return f.findRenewed(ctx, t, refused)
 	}
-	if t.Magnet != nil && f.deps.Net != nil {
+	if t.Magnet != nil {
 		return f.findLink(ctx, t, refused)
 	}
-	if refused != nil && (f.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
+	if refused != nil && authorlog.LacksWitnesses(refused.Verdict) {
 		return nil, refused // there is no one left to ask
-	}
-	if f.deps.Net == nil {
-		return nil, f.deps.Catalog.NotFoundError(t)
 	}
 	return f.findInNewerLog(ctx, t)
 }

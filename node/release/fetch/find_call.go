@@ -26,13 +26,6 @@ const (
 	silentHolderDelay = 5 * time.Second
 )
 
-// seekPeers tells the host that the user needs the network now.
-func (f *Fetcher) seekPeers() {
-	if f.deps.Seeker != nil {
-		f.deps.Seeker.SeekPeers()
-	}
-}
-
 // callNodeOfLink meets the node of the magnet link t through BitTorrent's DHT, and passes it to fn. It does so only if
 // the link has no open address, and only while lacksHolder returns true and that node is not connected. It watches
 // that until ctx is done, because the node may crash, or lose its line.
@@ -40,7 +33,7 @@ func (f *Fetcher) callNodeOfLink(
 	ctx context.Context, t authorlog.Target, failures *peers.Failures, lacksHolder func() bool, fn func(peer.ID),
 ) {
 	scope, nodes := peeraddr.ScopeOf(t.Magnet.Addrs), slices.Sorted(maps.Keys(peers.GroupByPeer(t.Magnet.Addrs)))
-	if f.deps.Seeker == nil || len(nodes) == 0 || scope == peeraddr.Open || scope == peeraddr.ThisMachine {
+	if len(nodes) == 0 || scope == peeraddr.Open || scope == peeraddr.ThisMachine {
 		return
 	}
 	id, delay := nodes[0], callDelay // a node names only itself in its links

@@ -21,7 +21,7 @@ func (f *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (au
 		if last.Accept > 0 {
 			return t, nil
 		}
-		if _, err := f.deps.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || f.deps.Net == nil {
+		if _, err := f.deps.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) {
 			return t, nil
 		}
 		if !f.deps.Syncer.FetchAwaitedLog(ctx, ledger.AuthorID(last.To)) {

@@ -19,7 +19,7 @@ const probeTimeout = 2400 * time.Millisecond
 // [seed.LocalImages.FillLocalStatus] reports the outcome. A DHT record would prove nothing, because it outlives its node and
 // the node's copy.
 func (f *Fetcher) ProbeHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) {
-	if _, here := f.deps.Inventory.Get(ih); here || f.deps.Net == nil || f.deps.Pause.Active() {
+	if _, here := f.deps.Inventory.Get(ih); here || !f.deps.Net.IsOnline() || f.deps.Pause.Active() {
 		return
 	}
 	probe, cancel := context.WithTimeout(ctx, probeTimeout)

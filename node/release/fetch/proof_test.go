@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/release/seed/seedtest"
 	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -43,6 +44,9 @@ func newListingNode(t *testing.T, l *authorlogtest.Logs) *listingNode {
 	t.Helper()
 	n := &listingNode{t: t, Node: seedtest.NewNode(t, l)}
 	n.Fetcher = NewFetcher(FetcherDeps{
+		Net:         offline.Network{},
+		Swarm:       offline.Swarm{},
+		Seeker:      offline.Network{},
 		Me:          l.Me,
 		Blobs:       l.Blobs,
 		Ledger:      l.Ledger,
@@ -114,7 +118,8 @@ func TestListedBlobNeedsProof(t *testing.T) {
 	for way, opens := range map[string]func(*listingNode, *Candidate, *seed.DerivedTorrents) bool{
 		"config in a preview": func(n *listingNode, c *Candidate, _ *seed.DerivedTorrents) bool { return n.pull(c) == nil },
 		"config in the contents": func(n *listingNode, c *Candidate, _ *seed.DerivedTorrents) bool {
-			reader := ContentsReader{deps: ContentsReaderDeps{Content: n.Seeder.Content, Gates: n.Seeder.Gates}}
+			deps := ContentsReaderDeps{Net: offline.Network{}, Content: n.Seeder.Content, Gates: n.Seeder.Gates}
+			reader := ContentsReader{deps: deps}
 			_, err := reader.documentsOf(c.Release, metainfo.Infohash{}).get(ctx, n.Config)
 			return err == nil
 		},

@@ -52,7 +52,7 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 		return err == nil && size == index.Size && (c.Author == f.deps.Me.ID || f.deps.Gates.IsPublic(ctx, index.Digest))
 	}
 	if !isHere() {
-		if f.deps.Net == nil {
+		if !f.deps.Net.IsOnline() {
 			return api.ErrOffline
 		}
 		ih, err := metainfo.ParseInfohash(c.Release.Infohash)

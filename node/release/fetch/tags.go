@@ -13,7 +13,7 @@ func (f *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]st
 	if err != nil {
 		return nil, err
 	}
-	if author != f.deps.Me.ID && f.deps.Net != nil && after == "" { // sync only for the first page, so pages are consistent
+	if author != f.deps.Me.ID && after == "" { // sync only for the first page, so pages are consistent
 		if _, err := f.deps.Ledger.Head(author); err != nil {
 			f.deps.Syncer.FetchAwaitedLog(ctx, author)
 		} else if _, err := f.deps.Syncer.Refresh(ctx, author); err != nil {

@@ -52,7 +52,7 @@ type PublisherDeps struct {
 	Updater     *delta.Updater
 	Documents   *documents.Service
 	Fetcher     *fetch.Fetcher
-	Net         peers.Network           // nil if the node is offline
+	Net         peers.Network
 	OnKept      func(metainfo.Infohash) // called for each image that a keeper has confirmed
 	Registries  func() TagResolver      // a function, because the cache is built after the Publisher
 }

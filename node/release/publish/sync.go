@@ -83,9 +83,6 @@ func (pub *publication) handOver(ctx context.Context, from uint64) error {
 
 // isCopied reports whether a connected peer says that it has the image root or, if that is "", the log up to head.
 func (p *Publisher) isCopied(ctx context.Context, head ledger.Head, root digest.Digest) bool {
-	if p.deps.Net == nil {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
 	defer cancel()
 	has := func(id peer.ID) bool {

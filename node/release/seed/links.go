@@ -30,17 +30,14 @@ const (
 
 // HoldersOf returns the addresses of up to max other nodes that are known to have image ih.
 func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
-	if s.deps.Net == nil {
-		return nil
-	}
 	return s.deps.Net.Holders(peers.InfohashKey(ih), max)
 }
 
 // FindHolders briefly searches the DHT for nodes that have an image, so that HoldersOf can return them. It does
 // nothing if the image is local or a holder is known.
 func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
-	if _, here := s.deps.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 ||
-		len(s.HoldersOf(ih, 1)) > 0 {
+	_, here := s.deps.Inventory.Complete(ih)
+	if here || len(s.deps.Net.Connected()) == 0 || len(s.HoldersOf(ih, 1)) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, findHoldersTimeout)

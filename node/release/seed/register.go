@@ -24,10 +24,8 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 	part, partly := s.deps.Inventory.Get(ih)
 	s.deps.Inventory.Add(ih, hold)
 	s.deps.LocalImages.UseLocal(ih)
-	if s.deps.Swarm != nil {
-		if err := s.Seed(ctx, hold); err != nil {
-			s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
-		}
+	if err := s.Seed(ctx, hold); err != nil {
+		s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 	}
 	if err := s.deps.Content.SyncBlobs(m); err != nil {
 		return hold, err
@@ -80,9 +78,7 @@ func (s *Seeder) Unregister(ctx context.Context, ih metainfo.Infohash) error {
 		return fmt.Errorf("removing the record of an image: %w", err)
 	}
 	s.deps.Inventory.Remove(ih)
-	if s.deps.Net != nil && s.deps.Swarm != nil {
-		s.Unseed(ctx, ih, hold)
-	}
+	s.Unseed(ctx, ih, hold)
 	return nil
 }
 
@@ -121,7 +117,7 @@ func (s *Seeder) RestoreOwn(ctx context.Context, r *ledger.Release) {
 // and downloads are possible, it reports false so that the caller fetches them.
 func (s *Seeder) UseIntact(ctx context.Context, ih metainfo.Infohash) (*LocalImage, bool) {
 	held, ok := s.deps.LocalImages.UseLocal(ih)
-	if ok && s.deps.Net != nil && !s.deps.Pause.Active() && !s.IsIntact(ctx, ih, held) {
+	if ok && s.deps.Net.IsOnline() && !s.deps.Pause.Active() && !s.IsIntact(ctx, ih, held) {
 		return nil, false
 	}
 	return held, ok
@@ -138,8 +134,6 @@ func (s *Seeder) IsIntact(ctx context.Context, ih metainfo.Infohash, hold *Local
 	s.log.Warn("part of an image is missing on the disk", "infohash", ih, "err", err)
 	s.deps.Inventory.Remove(ih)
 	s.deps.Inventory.SetLost(ih, true)
-	if s.deps.Net != nil && s.deps.Swarm != nil {
-		s.Unseed(ctx, ih, hold)
-	}
+	s.Unseed(ctx, ih, hold)
 	return false
 }

@@ -38,7 +38,7 @@ func (s *Seeder) OnTorrentRequested(ih metainfo.Infohash) {
 // contain d, for fetch.Fetcher.Refetch to repair. Those images stay in the inventory, so their other blobs are still
 // served.
 func (s *Seeder) WithdrawBlob(d digest.Digest) (incomplete []metainfo.Infohash) {
-	if s.deps.Swarm == nil {
+	if !s.deps.Net.IsOnline() {
 		return nil
 	}
 	if t, err := s.deps.Content.KnownLayer(d); err == nil {

@@ -155,7 +155,7 @@ func (s *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalIm
 // WithdrawBlocked stops seeding blocked images at once. The seeder's background review does the same, but is slower
 // because it validates every image.
 func (s *Seeder) WithdrawBlocked(ctx context.Context) {
-	if s.deps.Swarm == nil || s.deps.Net == nil {
+	if !s.deps.Net.IsOnline() {
 		return
 	}
 	for _, hold := range s.deps.Inventory.All() {

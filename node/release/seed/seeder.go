@@ -22,8 +22,8 @@ type SeederDeps struct {
 	Store       *store.Store
 	Blobs       *blobs.Store
 	Ledger      *ledger.Ledger
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm       Swarm         // the BitTorrent client; nil if the node is offline
+	Net         peers.Network
+	Swarm       Swarm
 	Pause       peers.Pause
 	Validator   *authorlog.Validator
 	Catalog     *authorlog.Catalog

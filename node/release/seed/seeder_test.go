@@ -5,6 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 )
 
 // testServices has the services of package seed.
@@ -53,6 +54,9 @@ func newTestSeeder(t testing.TB, l *authorlogtest.Logs) (s testServices) {
 		Store:       l.Store,
 		Blobs:       l.Blobs,
 		Ledger:      l.Ledger,
+		Net:         offline.Network{},
+		Swarm:       offline.Swarm{},
+		Syncer:      l.Syncer,
 		Validator:   l.Validator,
 		Catalog:     l.Catalog,
 		Inventory:   s.Inventory,

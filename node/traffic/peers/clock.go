@@ -54,9 +54,6 @@ func decodeTime(b []byte) (time.Time, error) {
 // Clock asks peers for their time.
 func (ps *Peers) Clock(ctx context.Context) (api.ClockStatus, error) {
 	s := api.ClockStatus{Now: ps.deps.Clock.Now(), Stepped: ps.baseline.drift(ps.deps.Clock.Now()).Seconds()}
-	if ps.deps.Net == nil {
-		return s, nil
-	}
 	peers := ps.deps.Net.Connected()
 	peers = peers[:min(len(peers), maxClockPeers)]
 	ctx, cancel := context.WithTimeout(ctx, clockTimeout)

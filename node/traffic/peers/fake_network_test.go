@@ -36,6 +36,8 @@ type fakeNetwork struct {
 	asked     []peer.ID // by get
 }
 
+func (*fakeNetwork) IsOnline() bool { return true }
+
 func (n *fakeNetwork) peers() *Peers {
 	return New(Deps{Net: n, Reputation: reputation.New(reputation.Config{})}, slog.New(slog.DiscardHandler))
 }

@@ -9,8 +9,12 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Network is the part of the peer-to-peer host that services use.
+// Network is the part of the peer-to-peer host that services use. It is never nil: an offline node has an
+// offline.Network.
 type Network interface {
+	// IsOnline reports whether the node takes part in the network. It never changes, and is true even while no peer is
+	// connected.
+	IsOnline() bool
 	ID() peer.ID
 	Connect(ctx context.Context, addrs ...string) error // addrs must belong to one peer
 	Connected() []peer.ID

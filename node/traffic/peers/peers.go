@@ -18,7 +18,7 @@ import (
 type Deps struct {
 	Reputation *reputation.Book
 	Clock      clock.Source
-	Net        Network // the peer-to-peer network; nil if the node is offline
+	Net        Network
 }
 
 // Peers sends requests to other nodes, and updates their reputation scores according to how they respond.

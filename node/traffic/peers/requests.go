@@ -83,13 +83,11 @@ func (ps *Peers) PeerScore(p peer.ID) float64 { return ps.deps.Reputation.Score(
 func (ps *Peers) Peers(context.Context) ([]api.PeerStatus, error) {
 	var out []api.PeerStatus
 	seen := map[string]bool{}
-	if ps.deps.Net != nil {
-		for _, p := range ps.deps.Net.PeerInfos() {
-			s := ps.deps.Reputation.Standing(PeerSubject(p.ID))
-			p.Status.Score, p.Status.Reasons, p.Status.BytesFrom = s.Score, s.Reasons, s.LastDay
-			seen[p.Status.ID] = true
-			out = append(out, p.Status)
-		}
+	for _, p := range ps.deps.Net.PeerInfos() {
+		s := ps.deps.Reputation.Standing(PeerSubject(p.ID))
+		p.Status.Score, p.Status.Reasons, p.Status.BytesFrom = s.Score, s.Reasons, s.LastDay
+		seen[p.Status.ID] = true
+		out = append(out, p.Status)
 	}
 	for _, s := range ps.deps.Reputation.Standings(reputation.Peer) {
 		if !seen[s.ID] {
@@ -110,9 +108,6 @@ func (ps *Peers) Peers(context.Context) ([]api.PeerStatus, error) {
 
 // Connect connects to a peer by multiaddr.
 func (ps *Peers) Connect(ctx context.Context, addr string) error {
-	if ps.deps.Net == nil {
-		return api.ErrOffline
-	}
 	if _, err := peer.AddrInfoFromString(addr); err != nil {
 		return fmt.Errorf("%w: %q is not an address that ends in /p2p/ID: %w", api.ErrBadRequest, addr, err)
 	}

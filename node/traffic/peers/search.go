@@ -15,6 +15,7 @@ import (
 // EachPeer calls f concurrently for peers that may have the content with the given DHT key. It works in rounds: first
 // connected peers, then those that a DHT lookup finds. f may get the same peer again after QueryTimeout. EachPeer
 // stops when ctx ends, or when the optional callback enough returns true after a round. It waits for all calls of f.
+// On an offline node it returns at once.
 func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enough func() bool) {
 	ps.EachPeerOf(ctx, [][]byte{key}, f, enough)
 }
@@ -23,7 +24,7 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 func (ps *Peers) EachPeerOf(ctx context.Context, keys [][]byte, f func(peer.ID), enough func() bool) {
 	s := ps.newSearch(f)
 	defer s.wg.Wait()
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && ps.deps.Net.IsOnline() {
 		s.round(ctx, keys)
 		retry.Sleep(ctx, LookupInterval)
 		if enough != nil && s.running.Load() == 0 && enough() {

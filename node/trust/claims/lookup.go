@@ -73,7 +73,7 @@ func (r *Resolver) snapshot(text string) nameState {
 
 // syncLog asks peers for an author's log, or for what is new in it.
 func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
-	if n.deps.Net == nil || author == n.deps.Me.ID {
+	if author == n.deps.Me.ID {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, logSyncTimeout)

@@ -20,7 +20,7 @@ type Deps struct {
 	Store    *store.Store
 	Ledger   *ledger.Ledger
 	Clock    clock.Source
-	Net      peers.Network // the peer-to-peer network; nil if the node is offline
+	Net      peers.Network
 	Resolver *Resolver
 	Catalog  *authorlog.Catalog
 	Syncer   *authorlog.Syncer

@@ -52,7 +52,7 @@ type ApproverDeps struct {
 	Blobs      *blobs.Store
 	Ledger     *ledger.Ledger
 	Clock      clock.Source
-	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Net        peers.Network
 	Dates      *authorlog.Dates
 	Catalog    *authorlog.Catalog
 	Syncer     *authorlog.Syncer

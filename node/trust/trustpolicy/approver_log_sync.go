@@ -128,7 +128,7 @@ func (ap *Approver) withMissingLogs(all []people.Person) map[string]bool {
 func (ap *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 	for _, p := range all {
 		for _, author := range p.Authors() {
-			if ap.deps.Net == nil || author == ap.deps.Me.ID {
+			if !ap.deps.Net.IsOnline() || author == ap.deps.Me.ID {
 				continue
 			}
 			if a := ap.syncs.start(author, ap.deps.Clock.Now(), ap.syncLog); a != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 )
 
 // world is a node without a network that has the logs of others.
@@ -25,6 +26,7 @@ func newWorld(t testing.TB) world {
 	path := filepath.Join(t.TempDir(), "trust.toml")
 	file := NewPolicyFile(path, PolicyFileDeps{Store: l.Store}, authortest.DiscardLogger)
 	return world{NewApprover(file, ApproverDeps{
+		Net:     offline.Network{},
 		Me:      l.Me,
 		Store:   l.Store,
 		Blobs:   l.Blobs,

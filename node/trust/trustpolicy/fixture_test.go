@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/author/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/people"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -31,6 +32,7 @@ func newStandingWorld(t testing.TB) *standingWorld {
 	w := &standingWorld{t: t, trusted: &people.Trust{}, applied: map[ledger.AuthorID]uint64{}}
 	l := authorlogtest.Open(t, authortest.OpenStores(t), authorlogtest.Config{Clock: now, IsRegistry: isLocalRegistry})
 	w.Rater = NewRater(RaterDeps{
+		Net:       offline.Network{},
 		Me:        l.Me,
 		Store:     l.Store,
 		Ledger:    l.Ledger,

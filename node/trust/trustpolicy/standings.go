@@ -44,8 +44,8 @@ type RaterDeps struct {
 	Ledger    *ledger.Ledger
 	Index     *index.Index
 	Clock     clock.Source
-	Net       peers.Network // the peer-to-peer network; nil if the node is offline
-	Journal   Journal       // history of the user's container runs; nil if none is recorded
+	Net       peers.Network
+	Journal   Journal // history of the user's container runs; nil if none is recorded
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Syncer    *authorlog.Syncer
@@ -129,17 +129,20 @@ const (
 	rescoreDebounce = 200 * time.Millisecond
 )
 
+// RunOnline looks up other people's ratings and publishes this node's run reports, until ctx is done. An offline node
+// does not call it.
+func (rt *Rater) RunOnline(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { rt.runDiscovery(ctx) })
+	wg.Go(func() { rt.lookups.run(ctx, rt.queryOpinion) })
+	wg.Go(func() { rt.runReports(ctx) })
+	wg.Wait()
+}
+
 // Run keeps the images' reputation scores in the search index up to date until ctx is done.
 func (rt *Rater) Run(ctx context.Context) {
 	ticker := time.NewTicker(trustPollInterval)
 	defer ticker.Stop()
-	if rt.deps.Net != nil {
-		var wg sync.WaitGroup
-		defer wg.Wait()
-		wg.Go(func() { rt.runDiscovery(ctx) })
-		wg.Go(func() { rt.lookups.run(ctx, rt.queryOpinion) })
-		wg.Go(func() { rt.runReports(ctx) })
-	}
 	for unread := 0; ctx.Err() == nil; {
 		if err := rt.Rescore(); err != nil && ctx.Err() == nil {
 			rt.log.Warn("search results still follow the old standing of images", "err", err)

@@ -40,7 +40,7 @@ func (rt *Rater) AwaitOpinions(ctx context.Context, ih metainfo.Infohash) (compl
 	if err := rt.RescoreIfStale(); err != nil {
 		return false, err
 	}
-	if rt.deps.Net == nil {
+	if !rt.deps.Net.IsOnline() {
 		return true, nil
 	}
 	complete = rt.lookups.await(ctx, ih, rt.unsyncedAuthors())

@@ -34,7 +34,7 @@ type Deps struct {
 	Records     kv.Bucket
 	Blobs       *blobs.Store
 	Clock       clock.Source
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	Net         peers.Network
 	Pause       peers.Pause
 	Transfers   interface{ IsBusy(fetches int) bool }
 	Validator   validator

@@ -26,7 +26,7 @@ const (
 
 // Deps are the dependencies of [Preheater].
 type Deps struct {
-	Net   peers.Network // the peer-to-peer network; nil if the node is offline
+	Net   peers.Network
 	Site  siteMembers
 	Pulls pullService
 }

@@ -317,12 +317,10 @@ func (gc *Collector) pruneTorrents(needed map[digest.Digest]bool, idleSince time
 			continue // the blob still exists; leave it to a later collection
 		}
 		going = append(going, t)
-		if gc.deps.Net != nil && t.Kind == store.LayerTorrent {
+		if t.Kind == store.LayerTorrent {
 			gc.deps.Net.StopProvide(peers.BlobKey(t.Digest))
 		}
-		if gc.deps.Swarm != nil {
-			gc.deps.Swarm.Unseed(ih)
-		}
+		gc.deps.Swarm.Unseed(ih)
 	}
 	if err := gc.deps.Store.DeleteTorrents(going...); err != nil {
 		return fmt.Errorf("forgetting torrents: %w", err)

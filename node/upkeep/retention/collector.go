@@ -30,10 +30,10 @@ type CollectorDeps struct {
 	Blobs         *blobs.Store
 	Layers        *contentstore.Overlay // Blobs, and the cached layers that only containerd stores
 	Clock         clock.Source
-	Net           peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm         seed.Swarm    // transfers images between peers; nil if the node is offline
-	LocalRegistry Shelf         // nil without a local registry
-	MustKeep      KeepList      // files that must stay although no record needs them; may be nil
+	Net           peers.Network
+	Swarm         seed.Swarm
+	LocalRegistry Shelf    // nil without a local registry
+	MustKeep      KeepList // files that must stay although no record needs them; may be nil
 	Clients       activePulls
 	Names         usedNames // the image names that count as in use on this node; may be nil
 	Reads         *transfers.ReadLog
@@ -115,17 +115,15 @@ func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
 	return gc
 }
 
-// Run collects periodically until ctx is done. If the node is online, it also keeps pinned images replicated.
-func (gc *Collector) Run(ctx context.Context) {
+// RunOnline keeps pinned images replicated, drops layers that containerd also stores, and runs the cache's background
+// downloads, until ctx is done. An offline node does not call it.
+func (gc *Collector) RunOnline(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { gc.runGC(ctx) })
-	if gc.deps.Net != nil && gc.deps.Layers.IsEnabled() {
+	if gc.deps.Layers.IsEnabled() {
 		wg.Go(func() { gc.duplicates.run(ctx) })
 	}
-	if gc.deps.Net != nil {
-		wg.Go(func() { gc.runReplication(ctx) })
-	}
-	if gc.deps.Net != nil && gc.deps.CacheJobs != nil {
+	wg.Go(func() { gc.runReplication(ctx) })
+	if gc.deps.CacheJobs != nil {
 		wg.Go(func() { gc.runCacheJobs(ctx) })
 	}
 	wg.Wait()

@@ -78,7 +78,7 @@ func (dd *deduplicator) dropAll(ctx context.Context) error {
 	deps := dd.gc.deps
 	dd.mu.Lock()
 	defer dd.mu.Unlock()
-	if deps.Net == nil || !deps.Layers.IsEnabled() || ctx.Err() != nil {
+	if !deps.Net.IsOnline() || !deps.Layers.IsEnabled() || ctx.Err() != nil {
 		return nil
 	}
 	dd.rescue(ctx)

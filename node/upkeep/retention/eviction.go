@@ -216,9 +216,7 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage) error {
 	}
 	gc.deps.Pinner.ForgetReplica(ih)
 	gc.deps.Donor.Forget(ih)
-	if gc.deps.Net != nil && gc.deps.Swarm != nil {
-		gc.deps.Seeder.Unseed(ctx, ih, hold)
-	}
+	gc.deps.Seeder.Unseed(ctx, ih, hold)
 	return nil
 }
 
@@ -274,8 +272,8 @@ func (gc *Collector) reclaimer(forCache bool) blobs.MakeRoom {
 	}
 }
 
-// runGC collects periodically until ctx is done.
-func (gc *Collector) runGC(ctx context.Context) {
+// Run collects periodically until ctx is done.
+func (gc *Collector) Run(ctx context.Context) {
 	every := gc.deps.PinState.Cfg.Every
 	if every <= 0 {
 		return

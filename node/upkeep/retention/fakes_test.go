@@ -228,6 +228,8 @@ type fakeSeeder struct {
 	n *testNode
 }
 
+func (fakeSeeder) Unseed(context.Context, metainfo.Infohash, *seed.LocalImage) {}
+
 func (fakeSeeder) LookupName(string) string            { return "" }
 func (fakeSeeder) NamesOf(string) ([]string, error)    { return nil, nil }
 func (fakeSeeder) RemoveNames(...string) error         { return nil }
@@ -347,6 +349,8 @@ type fakeNet struct {
 	peerScorer
 	n *testNode
 }
+
+func (fakeNet) IsOnline() bool { return true }
 
 func (fakeNet) ID() peer.ID { return "self" }
 func (fakeNet) Connected() []peer.ID {

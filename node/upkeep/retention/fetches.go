@@ -31,7 +31,7 @@ const (
 type FetchesDeps struct {
 	Records kv.Bucket
 	Clock   clock.Source
-	Net     peers.Network // the peer-to-peer network; nil if the node is offline
+	Net     peers.Network
 	Pause   peers.Pause
 	Catalog nameResolver
 	Pulls   pullService

@@ -19,7 +19,7 @@ import (
 // schedule starts the fetches that are due, and returns the time until it should run again. The caller holds mu.
 func (f *Fetches) schedule() time.Duration {
 	_ = f.prune(0) // cannot fail when nothing is added
-	if f.runCtx == nil || f.runCtx.Err() != nil || f.deps.Net == nil {
+	if f.runCtx == nil || f.runCtx.Err() != nil {
 		return maxFetchBackoff
 	}
 	wait := f.startDue(f.list)

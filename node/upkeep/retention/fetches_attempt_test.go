@@ -19,6 +19,8 @@ type met struct {
 	peers int
 }
 
+func (met) IsOnline() bool { return true }
+
 func (m met) Connected() []peer.ID { return make([]peer.ID, m.peers) }
 
 // clockOff is a clock that is wrong, or not.

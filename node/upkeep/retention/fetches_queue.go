@@ -131,7 +131,7 @@ func (f *Fetches) recordOf(e *fetchEntry) api.FetchRecord {
 	}
 	var err error
 	switch {
-	case f.deps.Net == nil:
+	case !f.deps.Net.IsOnline():
 		err = api.ErrOffline
 	case f.deps.Pause.Active():
 		err = api.ErrPaused

@@ -90,7 +90,7 @@ type LoadsDeps struct {
 	Records  kv.Bucket
 	Blobs    *blobs.Store
 	Clock    clock.Source
-	Net      peers.Network // the peer-to-peer network; nil if the node is offline
+	Net      peers.Network
 	Clients  activePulls
 	Catalog  releaseCatalog
 	Content  blobReader
@@ -235,7 +235,7 @@ func (l *Loads) probeEngine(ctx context.Context) *api.LoadProblem {
 	defer cancel()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.records) == 0 || l.deps.Net == nil {
+	if len(l.records) == 0 || !l.deps.Net.IsOnline() {
 		return nil
 	}
 	l.probeWanted = true

@@ -31,6 +31,7 @@ import (
 	"github.com/dockchains/dockchain/node/store/blobs"
 	"github.com/dockchains/dockchain/node/store/contentstore"
 	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upkeep/donation"
@@ -103,6 +104,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 	}, log)
 	n.check(err)
 	n.loads, err = NewLoads(LoadsDeps{
+		Net:     offline.Network{},
 		Records: &n.records, Blobs: n.blobs, Clients: registry, Catalog: cat,
 		Content: seeder, Approver: policy,
 		PinState: state, IsRegistry: func(host string) bool { return host == ownRegistry },
@@ -118,6 +120,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 		BlockOf:      func(string, digest.Digest) *api.Block { return nil },
 	})
 	n.pinner, err = NewPinner(PinnerDeps{
+		Swarm: offline.Swarm{},
 		Store: db, Documents: db,
 		Cache:   cached,
 		Layers:  layers,
@@ -129,7 +132,9 @@ func (n *testNode) restart(cfg StorageConfig) {
 	n.check(err)
 	n.openDonor()
 	n.gc = NewCollector(CollectorDeps{
-		Me: me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
+		Net:   offline.Network{},
+		Swarm: offline.Swarm{},
+		Me:    me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat,
 		Content: seeder, LocalImages: seeder, Tars: seeder, Seeder: seeder,
 		Inventory: n.inventory, Pulled: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),

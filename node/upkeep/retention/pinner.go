@@ -38,8 +38,8 @@ type PinnerDeps struct {
 	Ledger      *ledger.Ledger
 	Reputation  *reputation.Book
 	Clock       clock.Source
-	Net         peers.Network // the peer-to-peer network; nil if the node is offline
-	Swarm       seed.Swarm    // transfers images between peers; nil if the node is offline
+	Net         peers.Network
+	Swarm       seed.Swarm
 	Pause       peers.Pause
 	Peers       peerScorer
 	Catalog     catalog

@@ -319,7 +319,7 @@ func (pn *Pinner) deletePin(root digest.Digest) error {
 		return fmt.Errorf("removing the pin: %w", api.SpaceError(err))
 	}
 	p.remove(root)
-	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && pn.deps.Swarm != nil {
+	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
 		pn.deps.Swarm.Keep(ih, false)
 	}
 	return nil

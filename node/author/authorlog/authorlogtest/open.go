@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/author/authortest"
 	"github.com/dockchains/dockchain/node/author/notices"
 	"github.com/dockchains/dockchain/node/author/signing"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 )
@@ -49,6 +50,9 @@ type Logs struct {
 func Open(t testing.TB, stores *authortest.Stores, cfg Config) *Logs {
 	t.Helper()
 	s, log := &Logs{Stores: stores}, authortest.DiscardLogger
+	if cfg.Net == nil {
+		cfg.Net = offline.Network{}
+	}
 	var err error
 	s.Peers = peers.New(peers.Deps{
 		Reputation: s.Reputation,
@@ -125,8 +129,9 @@ func Open(t testing.TB, stores *authortest.Stores, cfg Config) *Logs {
 		Quotas:     s.Quotas,
 	}, log)
 	s.CopyFinder = authorlog.NewCopyFinder(authorlog.CopyFinderDeps{
-		Me:  s.Me,
-		Net: cfg.Net,
+		Me:     s.Me,
+		Net:    cfg.Net,
+		Copies: offline.Network{},
 	}, log)
 	s.Syncer = authorlog.NewSyncer(authorlog.SyncerDeps{
 		Me:         s.Me,

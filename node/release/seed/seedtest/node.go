@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/traffic/access"
+	"github.com/dockchains/dockchain/node/traffic/offline"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
@@ -69,6 +70,9 @@ func NewSeeder(t testing.TB, l *authorlogtest.Logs) (s Services) {
 		Store:       l.Store,
 		Blobs:       l.Blobs,
 		Ledger:      l.Ledger,
+		Net:         offline.Network{},
+		Swarm:       offline.Swarm{},
+		Syncer:      l.Syncer,
 		Validator:   l.Validator,
 		Catalog:     l.Catalog,
 		Inventory:   s.Inventory,

@@ -4,31 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
-	"sync"
 
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxGroup is the maximum number of concurrent [Ledgers.Commit] calls that are written to the database together.
+// maxGroup is the maximum number of concurrent calls of [Ledgers.Commit] or [Witness.Swap] that share a write.
 const maxGroup = 512
 
 // committer batches concurrent ledger commits into one transaction, to amortize the fsync.
-//
-// It has no goroutine: the first caller writes, and callers that arrive meanwhile form the next group, which one of
-// them writes.
 type committer struct {
-	store *Store
-	sizes sizeCache // cached entry counts of recently written logs
-
-	mu      sync.Mutex
-	idle    sync.Cond // on mu; signalled when busy becomes false
-	waiting []*commit
-	busy    bool // a caller is currently writing a batch of commits to the database
-	closed  bool
+	store  *Store
+	sizes  sizeCache // cached entry counts of recently written logs
+	groups *kv.GroupCommitter[*commit]
 }
 
 // commit is a pending call of Ledgers.Commit.
@@ -42,75 +33,23 @@ type commit struct {
 	changes []ledger.Item // changes to the key-value state derived from the log
 	head    ledger.Head
 
-	err  error
-	wake chan bool // receives true once err holds the result, or false if this caller must write the next batch
+	err error
 }
 
 func newCommitter(s *Store) *committer {
 	c := &committer{store: s, sizes: newSizeCache()}
-	c.idle.L = &c.mu
+	c.groups = kv.NewGroupCommitter(maxGroup, c.write)
 	return c
 }
 
 // commit queues the log append r for a batched write, and returns when it is durable. Once that write has begun, it
 // ignores the cancellation of ctx, so that the result is accurate.
 func (c *committer) commit(ctx context.Context, r *commit) error {
-	r.ctx, r.wake = ctx, make(chan bool, 1)
-	c.mu.Lock()
-	if c.closed {
-		c.mu.Unlock()
-		return ErrClosed
+	r.ctx = ctx
+	if err := c.groups.Commit(r); err != nil {
+		return err
 	}
-	c.waiting = append(c.waiting, r)
-	lead := !c.busy
-	c.busy = true
-	c.mu.Unlock()
-	if !lead && <-r.wake {
-		return r.err
-	}
-	c.lead(r)
 	return r.err
-}
-
-// lead writes r together with the commits queued behind it, as one group. It then wakes the goroutine that must write
-// the next group.
-func (c *committer) lead(r *commit) {
-	c.mu.Lock()
-	if len(c.waiting) < maxGroup/2 {
-		c.mu.Unlock()
-		runtime.Gosched() // let the previous group's callers join this one
-		c.mu.Lock()
-	}
-	n := min(len(c.waiting), maxGroup)
-	group := append([]*commit(nil), c.waiting[:n]...)
-	c.waiting = append([]*commit(nil), c.waiting[n:]...)
-	c.mu.Unlock()
-
-	c.write(group)
-	for _, other := range group {
-		if other != r {
-			other.wake <- true
-		}
-	}
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.waiting) > 0 {
-		c.waiting[0].wake <- false
-		return
-	}
-	c.busy = false
-	c.idle.Broadcast()
-}
-
-// close refuses further commits and waits for those under way.
-func (c *committer) close() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.closed = true
-	for c.busy {
-		c.idle.Wait()
-	}
 }
 
 // write writes a group of commits and sets the err of each.

@@ -14,6 +14,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
@@ -34,7 +35,7 @@ var (
 	// ErrInvalid says that a value cannot be stored: it is out of bounds.
 	ErrInvalid = errors.New("invalid value")
 	// ErrClosed says that the store was closed.
-	ErrClosed = errors.New("store is closed")
+	ErrClosed = kv.ErrClosed
 )
 
 // LockedError is the error of [OpenSmall] when another process has the directory.
@@ -71,8 +72,8 @@ type Store struct {
 
 	profile profile
 
-	commits   *committer            // batches ledger commits
-	witnessed *groupCommitter[swap] // batches writes of the checkpoints that this node cosigns
+	commits   *committer                // batches ledger commits
+	witnessed *kv.GroupCommitter[*swap] // batches writes of the checkpoints that this node cosigns
 
 	useMu   sync.RWMutex // read-locked by acquire, so that db is not closed while in use
 	closed  bool         // the store is closed; guarded by useMu
@@ -167,7 +168,7 @@ func openAs(dir string, p profile, log *slog.Logger, l schema) (_ *Store, err er
 		}
 	}
 	s.commits = newCommitter(s)
-	s.witnessed = newGroupCommitter(func(group []*swap) { writeSwaps(s.updateWitnessed, group) })
+	s.witnessed = kv.NewGroupCommitter(maxGroup, func(group []*swap) { writeSwaps(s.updateWitnessed, group) })
 	return s, nil
 }
 
@@ -270,10 +271,10 @@ func (s *Store) Close() error {
 	var errs []error
 	if s.commits != nil {
 		errs = append(errs, s.Sync())
-		s.commits.close()
+		s.commits.groups.Close()
 	}
 	if s.witnessed != nil {
-		s.witnessed.close()
+		s.witnessed.Close()
 	}
 	s.useMu.Lock() // waits for readers
 	defer s.useMu.Unlock()

@@ -71,7 +71,7 @@ func (w Witness) Swap(ctx context.Context, origin string, old, next witness.Reco
 	if b := old.Encode(); !bytes.Equal(b, witness.Record{}.Encode()) {
 		r.old = b
 	}
-	if err := w.s.witnessed.do(r); err != nil {
+	if err := w.s.witnessed.Commit(r); err != nil {
 		return err
 	}
 	return r.err

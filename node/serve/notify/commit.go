@@ -2,7 +2,6 @@ package notify
 
 import (
 	"fmt"
-	"runtime"
 
 	"github.com/dockchains/dockchain/internal/kv"
 )
@@ -12,59 +11,27 @@ type job struct {
 	items []item
 	odds  []Odd
 	err   error
-	wake  chan bool // receives true once the write is done, or false if the waiter must write the queued jobs
 }
 
 // maxGroup is the maximum number of concurrent commit calls whose registry events are written to the database
 // together.
 const maxGroup = 1024
 
-// commit writes j and returns once it is durable. Because syncs are slow, it uses group commit: the first caller
-// writes, and those who arrive meanwhile form the next group, which one of them writes. Buffered local pulls are
-// written ahead of each group.
+// commit writes j and returns once it is durable. Concurrent calls share a write.
 func (s *Service) commit(j *job) error {
-	j.wake = make(chan bool, 1)
-	s.mu.Lock()
-	s.waiting = append(s.waiting, j)
-	lead := !s.busy
-	s.busy = true
-	s.mu.Unlock()
-	if lead || !<-j.wake {
-		s.lead(j)
+	if err := s.commits.Commit(j); err != nil {
+		return err
 	}
 	return j.err
 }
 
-// lead performs one group commit: it writes j together with the jobs queued behind it. It then wakes the goroutine
-// that must write the next group.
-func (s *Service) lead(j *job) {
-	runtime.Gosched() // let the callers woken by the last group join this one
+// write saves the buffered pulls to the database, followed by the events of each job in group. It sets each job's err.
+// Events written before a failure remain, and are deduplicated on retry.
+func (s *Service) write(group []*job) {
 	s.mu.Lock()
-	n := min(len(s.waiting), maxGroup)
-	group := append([]*job(nil), s.waiting[:n]...)
-	s.waiting = append([]*job(nil), s.waiting[n:]...)
 	pulls := s.pulls.drain()
 	s.mu.Unlock()
 
-	s.write(group, pulls)
-	for _, other := range group {
-		if other != j {
-			other.wake <- true
-		}
-	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.waiting) > 0 {
-		s.waiting[0].wake <- false
-		return
-	}
-	s.busy = false
-}
-
-// write saves the buffered pull events in pulls to the database, followed by the events of each job in group. It sets
-// each job's err. Events written before a failure remain, and are deduplicated on retry.
-func (s *Service) write(group []*job, pulls []item) {
 	early := &job{items: pulls}
 	queue := append([]*job{early}, group...)
 	var failed error

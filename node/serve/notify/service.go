@@ -24,11 +24,10 @@ type Service struct {
 	endpoints []*endpoint
 	instance  string // random Source.InstanceID of local events, new on each start
 	bodies    *semaphore.Weighted
+	commits   *kv.GroupCommitter[*job]
 
-	mu      sync.Mutex
-	waiting []*job // commit calls whose events are not yet being written to the database
-	busy    bool   // a group commit is in progress
-	pulls   pullBuffer
+	mu    sync.Mutex
+	pulls pullBuffer
 
 	counts counts
 }
@@ -47,6 +46,7 @@ func New(cfg Config, bucket kv.Bucket, log *slog.Logger) (*Service, error) {
 		cfg: cfg.withDefaults(), log: log.With("component", "notify"), bucket: bucket, instance: rand.Text(),
 		bodies: semaphore.NewWeighted(8 * MaxBody),
 	}
+	s.commits = kv.NewGroupCommitter(maxGroup, s.write)
 	s.pulls = newPullBuffer(s.cfg)
 	for _, e := range cfg.Endpoints {
 		ep, err := newEndpoint(cfg.Sockets, e.withDefaults())

@@ -1,24 +1,20 @@
 package registry
 
-import (
-	"runtime"
-	"sync"
-
-	"github.com/dockchains/dockchain/internal/kv"
-)
+import "github.com/dockchains/dockchain/internal/kv"
 
 // maxBatch is the maximum number of concurrent repository updates that are committed in one database transaction.
 const maxBatch = 64
 
-// batcher implements group commit: concurrent changes share one transaction, because the sync dominates the cost. It
-// has no goroutine. The first caller writes, and callers that arrive meanwhile form the next batch, which one of them
-// writes.
+// batcher lets concurrent changes share one transaction.
 type batcher struct {
 	bucket kv.Bucket
+	groups *kv.GroupCommitter[*change]
+}
 
-	mu      sync.Mutex
-	waiting []*change
-	busy    bool // a batch is being written
+func newBatcher(bucket kv.Bucket) *batcher {
+	b := &batcher{bucket: bucket}
+	b.groups = kv.NewGroupCommitter(maxBatch, b.write)
+	return b
 }
 
 // change is a pending write in a batch.
@@ -26,7 +22,6 @@ type change struct {
 	do    func(kv.Txn) error
 	frees bool // frees space, so it must work on a full disk
 	err   error
-	wake  chan bool // receives true once the write is done, or false if the waiter must write the queued changes
 }
 
 // update runs do in a shared transaction, and returns once the result is durable. do may be called twice. If it
@@ -37,42 +32,10 @@ func (b *batcher) update(do func(kv.Txn) error) error { return b.run(&change{do:
 func (b *batcher) free(do func(kv.Txn) error) error { return b.run(&change{do: do, frees: true}) }
 
 func (b *batcher) run(c *change) error {
-	c.wake = make(chan bool, 1)
-	b.mu.Lock()
-	b.waiting = append(b.waiting, c)
-	lead := !b.busy
-	b.busy = true
-	b.mu.Unlock()
-	if lead || !<-c.wake {
-		b.lead(c)
+	if err := b.groups.Commit(c); err != nil {
+		return err
 	}
 	return c.err
-}
-
-// lead performs one group commit: it writes c together with the changes queued behind it. It then wakes the goroutine
-// that must write the next batch.
-func (b *batcher) lead(c *change) {
-	runtime.Gosched() // let the callers that the last batch woke join this one
-	b.mu.Lock()
-	n := min(len(b.waiting), maxBatch)
-	batch := append([]*change(nil), b.waiting[:n]...)
-	b.waiting = append([]*change(nil), b.waiting[n:]...)
-	b.mu.Unlock()
-
-	b.write(batch)
-	for _, other := range batch {
-		if other != c {
-			other.wake <- true
-		}
-	}
-
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.waiting) > 0 {
-		b.waiting[0].wake <- false
-		return
-	}
-	b.busy = false
 }
 
 // write commits a batch and sets each change's err. If the commit fails, for example because the batch is too big or

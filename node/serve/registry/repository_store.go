@@ -22,7 +22,7 @@ type repoStore struct {
 }
 
 func newRepoStore(bucket kv.Bucket, now func() time.Time) *repoStore {
-	return &repoStore{bucket: bucket, writes: &batcher{bucket: bucket}, now: now}
+	return &repoStore{bucket: bucket, writes: newBatcher(bucket), now: now}
 }
 
 // The JSON values that a repoStore saves for repositories, tags and manifests.

@@ -104,7 +104,7 @@ func (a *engineClient) inspect(ctx context.Context, id string) (*inspection, err
 		return nil, err
 	}
 	defer drainBody(resp)
-	return readInspection(newScanner(resp.Body, maxInspection), a.seed)
+	return readInspection(resp.Body, a.seed)
 }
 
 // inspectImage returns an image's details, or errGone.
@@ -114,7 +114,7 @@ func (a *engineClient) inspectImage(ctx context.Context, name string) (*imageInf
 		return nil, err
 	}
 	defer drainBody(resp)
-	return readImageInfo(newScanner(resp.Body, maxInspection))
+	return readImageInfo(resp.Body)
 }
 
 // list returns all containers, and the Engine's time of the response.
@@ -124,7 +124,7 @@ func (a *engineClient) list(ctx context.Context) ([]listedContainer, time.Time, 
 		return nil, time.Time{}, err
 	}
 	defer drainBody(resp)
-	all, err := readList(newScanner(resp.Body, maxList), maxContainers)
+	all, err := readList(resp.Body, maxContainers)
 	return all, dateOf(resp), err
 }
 
@@ -139,13 +139,10 @@ func (a *engineClient) listImages(ctx context.Context) (all []*imageInfo, at tim
 	if at = time.Now(); !at.Truncate(time.Second).Equal(dateOf(resp)) {
 		at = dateOf(resp).Add(time.Second)
 	}
-	s := newScanner(resp.Body, maxInspection)
-	err = s.list(func() error {
-		p, err := readImageInfo(s)
+	err = readArray(io.LimitReader(resp.Body, maxInspection), func(i imageJSON) {
 		if len(all) < maxStoredNames {
-			all = append(all, p)
+			all = append(all, i.info())
 		}
-		return err
 	})
 	return all, at, err
 }

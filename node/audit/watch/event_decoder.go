@@ -1,6 +1,10 @@
 package watch
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"hash/maphash"
 	"io"
@@ -13,6 +17,11 @@ import (
 
 // maxLine is the maximum size of an event, in bytes. Labels can make events very large.
 const maxLine = 64 << 20
+
+var (
+	errMalformed = errors.New("malformed JSON from the Engine")
+	errTooLong   = errors.New("the event is too long")
+)
 
 // engineEvent is a decoded Engine event, without labels and command arguments. Attributes that a label could override
 // are in attrs, and are trusted only if the container has no such label.
@@ -73,141 +82,125 @@ func (s *engineEvent) size() int {
 		len(s.containerID) + len(s.attrs.exit) + len(s.attrs.signal)
 }
 
+// eventJSON holds the relevant fields of an event as the Engine sends it.
+type eventJSON struct {
+	Type   string
+	Action string
+	Actor  struct {
+		ID         string
+		Attributes map[string]string // a map, because a struct's field "name" would also match the label "Name"
+	}
+	HealthStatus string // podman's
+	Time         int64
+	TimeNano     int64
+}
+
 // eventDecoder reads the stream of GET /events: a JSON document a line.
 type eventDecoder struct {
-	*scanner
-	sum maphash.Hash
+	lines *bufio.Reader
+	seed  maphash.Seed
 }
 
 func newEventDecoder(r io.Reader, seed maphash.Seed) *eventDecoder {
-	h := &eventDecoder{scanner: newScanner(r, 0)}
-	h.lines = true
-	h.sum.SetSeed(seed)
-	return h
+	return &eventDecoder{lines: bufio.NewReaderSize(r, 32<<10), seed: seed}
 }
 
 // decode reads the next event. After errMalformed or errTooLong, it has skipped the line and can be called again.
 // Other errors come from the stream.
 func (h *eventDecoder) decode() (*engineEvent, error) {
-	for {
-		if err := h.fill(); err != nil {
-			return nil, err
-		}
-		if c := h.buf[h.pos]; c != '\n' && c != '\r' && c != ' ' {
-			break
-		}
-		h.pos++
-	}
-	h.left, h.depth = maxLine, 0
-	s, err := h.event()
-	if errors.Is(err, errMalformed) || errors.Is(err, errTooLong) {
-		if err := h.skipLine(); err != nil {
-			return nil, err
-		}
-	}
-	return s, err
-}
-
-func (h *eventDecoder) event() (*engineEvent, error) {
-	var s engineEvent
-	var seconds int64
-	err := h.object(func(key []byte) (err error) {
-		switch string(key) {
-		case "Type":
-			s.kind, err = h.stringValue(runs.MaxText)
-		case "Action":
-			err = h.action(&s)
-		case "Actor":
-			err = h.actor(&s)
-		case "HealthStatus": // podman's
-			s.health, err = h.stringValue(runs.MaxText)
-		case "time":
-			seconds, err = h.number()
-		case "timeNano":
-			s.at, err = h.number()
-		default:
-			err = h.skipValue()
-		}
-		return err
-	})
+	line, err := h.nextLine()
 	if err != nil {
 		return nil, err
 	}
-	if s.at == 0 && seconds < 1<<33 {
-		s.at = seconds * int64(time.Second)
+	var e eventJSON
+	if err := ignoreWrongTypes(json.Unmarshal(line, &e)); err != nil {
+		return nil, errMalformed
 	}
+	s := e.event(h.seed)
 	if s.at <= 0 || s.kind == "" || s.action == "" {
 		return nil, errMalformed
 	}
-	return &s, nil
+	return s, nil
 }
 
-// action parses the Action field. Of an exec's command line, it keeps only the program's base name and a hash.
-func (h *eventDecoder) action(s *engineEvent) error {
-	h.sum.Reset()
-	var room [2 * runs.MaxText]byte
-	b, err := h.text(room[:0], len(room), &h.sum)
-	if err != nil {
-		return err
+// nextLine returns the next line that is not blank. It skips a line of more than maxLine bytes, and returns errTooLong.
+func (h *eventDecoder) nextLine() ([]byte, error) {
+	var line []byte
+	for {
+		part, err := h.lines.ReadSlice('\n')
+		if len(line) <= maxLine {
+			line = append(line, part...)
+		}
+		switch {
+		case errors.Is(err, bufio.ErrBufferFull):
+		case err != nil:
+			return nil, err
+		case len(line) > maxLine:
+			return nil, errTooLong
+		case len(bytes.TrimSpace(line)) > 0:
+			return line, nil
+		}
 	}
-	action, rest, _ := strings.Cut(string(b), ": ")
-	s.action = strings.Clone(clean(action, runs.MaxText)) // Clone drops the arguments from memory
-	switch s.action {
+}
+
+// event drops the labels of e. Of an exec's command line, it keeps only the program's base name and a hash.
+func (e *eventJSON) event(seed maphash.Seed) *engineEvent {
+	action, detail, _ := strings.Cut(e.Action, ": ")
+	attrs := e.Actor.Attributes
+	s := &engineEvent{
+		at:          e.TimeNano,
+		kind:        clip(e.Type),
+		action:      clip(action),
+		id:          clip(e.Actor.ID),
+		name:        clip(attrs["name"]),
+		image:       clip(attrs["image"]),
+		health:      clip(e.HealthStatus),
+		containerID: clip(attrs["container"]),
+		attrs: untrustedAttrs{
+			exit:   clip(attrs["exitCode"]),
+			signal: clip(attrs["signal"]),
+			has:    attributesIn(attrs),
+		},
+	}
+	if s.at == 0 && e.Time < 1<<33 {
+		s.at = e.Time * int64(time.Second)
+	}
+	if id := attrs["execID"]; id != "" {
+		s.attrs.exec = max(maphash.String(seed, id), 1)
+	}
+	switch action {
 	case "exec_create", "exec_start":
-		s.command, s.program = h.sum.Sum64(), programOf(rest)
+		s.command = maphash.String(seed, e.Action)
+		s.program = programOf(detail)
 	case "health_status":
-		s.health = clean(rest, runs.MaxText)
+		s.health = cmp.Or(s.health, clip(detail))
 	}
-	return nil
+	return s
+}
+
+// attributesIn returns the untrusted attributes that are among the keys of an event's attributes, or of labels.
+func attributesIn(m map[string]string) (found attributes) {
+	if _, ok := m["exitCode"]; ok {
+		found |= exitAttribute
+	}
+	if _, ok := m["signal"]; ok {
+		found |= signalAttribute
+	}
+	if _, ok := m["execID"]; ok {
+		found |= execAttribute
+	}
+	return found
 }
 
 // programOf is the file name of the program that a command line begins with.
 func programOf(line string) string {
 	path, _, _ := strings.Cut(line, " ")
-	return strings.Clone(clean(path[strings.LastIndexAny(path, `/\`)+1:], runs.MaxText))
+	return clip(path[strings.LastIndexAny(path, `/\`)+1:])
 }
 
-func (h *eventDecoder) actor(s *engineEvent) error {
-	return h.object(func(key []byte) (err error) {
-		switch string(key) {
-		case "ID":
-			s.id, err = h.stringValue(runs.MaxText)
-		case "Attributes":
-			err = h.object(func(key []byte) error { return h.attribute(s, string(key)) })
-		default:
-			err = h.skipValue()
-		}
-		return err
-	})
-}
-
-func (h *eventDecoder) attribute(s *engineEvent, key string) (err error) {
-	c := &s.attrs
-	switch key {
-	case "name":
-		s.name, err = h.stringValue(runs.MaxText)
-	case "image":
-		s.image, err = h.stringValue(runs.MaxText)
-	case "container":
-		s.containerID, err = h.stringValue(runs.MaxText)
-	case "exitCode":
-		c.has |= exitAttribute
-		c.exit, err = h.stringValue(maxNumber)
-	case "signal":
-		c.has |= signalAttribute
-		c.signal, err = h.stringValue(maxNumber)
-	case "execID":
-		c.has |= execAttribute
-		var id string
-		if id, err = h.stringValue(runs.MaxText); id != "" {
-			h.sum.Reset()
-			_, _ = h.sum.WriteString(id)
-			c.exec = max(h.sum.Sum64(), 1)
-		}
-	default:
-		err = h.skipValue()
-	}
-	return err
+// clip truncates valid UTF-8 to runs.MaxText bytes. It returns a copy, so that the rest does not stay in memory.
+func clip(text string) string {
+	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), runs.MaxText)], ""))
 }
 
 // exitCode parses the event's exitCode attribute, and reports whether it is a valid number. A container label with the

@@ -69,28 +69,17 @@ func FuzzAnswers(f *testing.F) {
 	f.Add([]byte(`null`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		seed := maphash.MakeSeed()
-		_, err1 := readInspection(newScanner(bytes.NewReader(b), maxInspection), seed)
-		p, err2 := readImageInfo(newScanner(bytes.NewReader(b), maxInspection))
-		_, err3 := readList(newScanner(bytes.NewReader(b), maxInspection), 10)
+		_, err1 := readInspection(bytes.NewReader(b), seed)
+		p, err2 := readImageInfo(bytes.NewReader(b))
+		_, err3 := readList(bytes.NewReader(b), 10)
 		_, _ = p.configDigest(), p.manifestDigest("x")
 		var object map[string]json.RawMessage
-		if json.Unmarshal(b, &object) == nil && bytes.Count(b, []byte{'['})+bytes.Count(b, []byte{'{'}) < maxDepth && plainNumbers(b) {
-			if err := errors.Join(err1, err2); err != nil && !wrongKind(object) {
-				t.Errorf("%q: %v, %v", b, err, err3)
-			}
+		if err := errors.Join(err1, err2); err != nil && json.Unmarshal(b, &object) == nil {
+			t.Errorf("%q: %v", b, err)
+		}
+		var list []map[string]json.RawMessage
+		if err3 != nil && json.Unmarshal(b, &list) == nil {
+			t.Errorf("%q: %v", b, err3)
 		}
 	})
-}
-
-// plainNumbers tells that no number is longer than those of an Engine.
-func plainNumbers(b []byte) bool { return len(b) < maxNumber }
-
-// wrongKind tells that something is no object or list where one should be.
-func wrongKind(object map[string]json.RawMessage) bool {
-	for _, key := range []string{"State", "HostConfig", "Config", "RepoDigests", "Descriptor"} {
-		if _, ok := object[key]; ok {
-			return true
-		}
-	}
-	return false
 }

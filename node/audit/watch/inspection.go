@@ -1,7 +1,12 @@
 package watch
 
 import (
+	"encoding/json"
+	"errors"
 	"hash/maphash"
+	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,7 +17,6 @@ import (
 
 const (
 	maxInspection = 64 << 20 // maximum bytes read from one Docker inspect response
-	maxProbe      = 64 << 10 // maximum bytes kept of a container's health check command
 	maxDigests    = 32       // repository digests kept per image
 	maxNames      = 256      // tags kept per image, and networks per container
 )
@@ -40,135 +44,88 @@ func (i *inspection) matchesExit(end time.Time) bool {
 	return i != nil && !i.started.After(end) && (!i.running || i.restarting)
 }
 
-func readInspection(s *scanner, seed maphash.Seed) (*inspection, error) {
-	var i inspection
-	err := s.object(func(key []byte) (err error) {
-		switch string(key) {
-		case "State":
-			err = s.object(func(key []byte) error { return i.state(s, string(key)) })
-		case "Image":
-			i.image, err = s.stringValue(runs.MaxText)
-		case "HostConfig":
-			err = s.object(func(key []byte) error { return i.hostConfig(s, string(key)) })
-		case "NetworkSettings":
-			err = s.object(func(key []byte) error { return i.networkSetting(s, string(key)) })
-		case "Config":
-			err = i.config(s, seed)
-		default:
-			err = s.skipValue()
-		}
-		return err
-	})
-	return &i, err
+// containerJSON holds the relevant fields of GET /containers/ID/json as the Engine sends them.
+type containerJSON struct {
+	Image string
+	State struct {
+		Status, Error, StartedAt string
+		Running, Restarting      bool
+		ExitCode                 int
+	}
+	HostConfig struct {
+		Privileged  bool
+		NetworkMode string
+	}
+	NetworkSettings struct{ Networks map[string]struct{} }
+	Config          struct {
+		StopSignal     string
+		Tty, OpenStdin bool
+		Shell          []string
+		Healthcheck    struct{ Test []string }
+		Labels         map[string]string
+	}
 }
 
-func (i *inspection) state(s *scanner, key string) (err error) {
-	var text string
-	var n int64
-	switch key {
-	case "Status":
-		i.status, err = s.stringValue(runs.MaxText)
-	case "Running":
-		i.running, err = s.boolean()
-	case "Restarting":
-		i.restarting, err = s.boolean()
-	case "ExitCode":
-		n, err = s.number()
-		i.exit = int(n)
-	case "Error": // do not keep the text: it may quote arguments
-		text, err = s.stringValue(1)
-		i.startFailed = text != ""
-	case "StartedAt":
-		text, err = s.stringValue(maxNumber * 2)
-		i.started, _ = time.Parse(time.RFC3339Nano, text) // zero if invalid
-	default:
-		err = s.skipValue()
+func readInspection(r io.Reader, seed maphash.Seed) (*inspection, error) {
+	var c containerJSON
+	err := ignoreWrongTypes(json.NewDecoder(io.LimitReader(r, maxInspection)).Decode(&c))
+	started, _ := time.Parse(time.RFC3339Nano, c.State.StartedAt) // zero if invalid
+	networks := slices.Sorted(maps.Keys(c.NetworkSettings.Networks))
+	return &inspection{
+		status:        clip(c.State.Status),
+		running:       c.State.Running,
+		restarting:    c.State.Restarting,
+		exit:          c.State.ExitCode,
+		startFailed:   c.State.Error != "", // do not keep the text: it may quote arguments
+		started:       started,
+		networks:      clipAll(networks, maxNames),
+		sharesNetwork: strings.HasPrefix(c.HostConfig.NetworkMode, "container:"),
+		image:         clip(c.Image),
+		privileged:    c.HostConfig.Privileged,
+		tty:           c.Config.Tty,
+		stdin:         c.Config.OpenStdin,
+		stop:          signalNumber(c.Config.StopSignal),
+		labels:        attributesIn(c.Config.Labels),
+		probe:         probeSum(c.Config.Healthcheck.Test, c.Config.Shell, seed),
+	}, err
+}
+
+// ignoreWrongTypes returns err, unless it only says that some fields of a JSON object were left empty. Engines and
+// their versions differ in the types of some fields, and the others are still of use.
+func ignoreWrongTypes(err error) error {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+		return nil
 	}
 	return err
 }
 
-func (i *inspection) hostConfig(s *scanner, key string) (err error) {
-	switch key {
-	case "Privileged":
-		i.privileged, err = s.boolean()
-	case "NetworkMode":
-		var mode string
-		mode, err = s.stringValue(runs.MaxText)
-		i.sharesNetwork = strings.HasPrefix(mode, "container:")
-	default:
-		err = s.skipValue()
+// clipAll returns up to limit texts, each truncated by clip.
+func clipAll(texts []string, limit int) (kept []string) {
+	for _, text := range texts[:min(len(texts), limit)] {
+		kept = append(kept, clip(text))
 	}
-	return err
+	return kept
 }
 
-func (i *inspection) networkSetting(s *scanner, key string) error {
-	if key != "Networks" {
-		return s.skipValue()
-	}
-	return s.object(func(name []byte) error {
-		if len(i.networks) < maxNames {
-			i.networks = append(i.networks, string(name))
-		}
-		return s.skipValue()
-	})
-}
-
-func (i *inspection) config(s *scanner, seed maphash.Seed) error {
-	var probe, shell []string
-	err := s.object(func(key []byte) (err error) {
-		switch string(key) {
-		case "StopSignal":
-			var name string
-			name, err = s.stringValue(maxNumber)
-			i.stop = signalNumber(name)
-		case "Tty":
-			i.tty, err = s.boolean()
-		case "OpenStdin":
-			i.stdin, err = s.boolean()
-		case "Shell":
-			shell, err = readStrings(s, maxProbe)
-		case "Healthcheck":
-			err = s.object(func(key []byte) (err error) {
-				if string(key) != "Test" {
-					return s.skipValue()
-				}
-				probe, err = readStrings(s, maxProbe)
-				return err
-			})
-		case "Labels":
-			err = s.object(func(key []byte) error {
-				switch string(key) {
-				case "exitCode":
-					i.labels |= exitAttribute
-				case "signal":
-					i.labels |= signalAttribute
-				case "execID":
-					i.labels |= execAttribute
-				}
-				return s.skipValue()
-			})
-		default:
-			err = s.skipValue()
-		}
+// readArray calls each with the elements of a JSON array, of which it holds only one in memory. null is an empty array.
+func readArray[T any](r io.Reader, each func(T)) error {
+	dec := json.NewDecoder(r)
+	open, err := dec.Token()
+	if err != nil || open == nil {
 		return err
-	})
-	i.probe = probeSum(probe, shell, seed)
-	return err
-}
-
-// readStrings reads an array of strings. It returns nil if their total size exceeds limit.
-func readStrings(s *scanner, limit int) (texts []string, err error) {
-	err = s.list(func() error {
-		b, err := s.text(nil, limit+1, nil)
-		if limit -= len(b) + 1; limit >= 0 {
-			texts = append(texts, string(b))
-		}
-		return err
-	})
-	if limit < 0 {
-		texts = nil
 	}
-	return texts, err
+	if open != json.Delim('[') {
+		return errMalformed
+	}
+	for dec.More() {
+		var element T
+		if err := ignoreWrongTypes(dec.Decode(&element)); err != nil {
+			return err
+		}
+		each(element)
+	}
+	_, err = dec.Token() // fails if the array is cut short
+	return err
 }
 
 // probeSum returns the hash of the "exec_start: COMMAND" action that Docker reports for a container's health check, or
@@ -199,33 +156,28 @@ type imageInfo struct {
 	tags         []string // the image's names, each as NAME:TAG
 }
 
-func readImageInfo(s *scanner) (*imageInfo, error) {
-	var p imageInfo
-	err := s.object(func(key []byte) (err error) {
-		switch string(key) {
-		case "Id":
-			p.id, err = s.stringValue(runs.MaxText)
-		case "RepoTags":
-			p.tags, err = readStrings(s, maxNames*runs.MaxText)
-		case "RepoDigests":
-			err = s.list(func() error {
-				name, err := s.stringValue(runs.MaxText)
-				if len(p.digests) < maxDigests {
-					p.digests = append(p.digests, name)
-				}
-				return err
-			})
-		case "Descriptor":
-			err = s.object(func([]byte) error { p.inContainerd = true; return s.skipValue() })
-		default:
-			err = s.skipValue()
-		}
-		return err
-	})
+// imageJSON holds the relevant fields of an image as the Engine sends them.
+type imageJSON struct {
+	ID                    string
+	RepoTags, RepoDigests []string
+	Descriptor            map[string]any
+}
+
+func readImageInfo(r io.Reader) (*imageInfo, error) {
+	var i imageJSON
+	err := ignoreWrongTypes(json.NewDecoder(io.LimitReader(r, maxInspection)).Decode(&i))
+	return i.info(), err
+}
+
+func (i imageJSON) info() *imageInfo {
+	p := &imageInfo{id: clip(i.ID), inContainerd: len(i.Descriptor) > 0, digests: clipAll(i.RepoDigests, maxDigests)}
+	if len(strings.Join(i.RepoTags, " ")) < maxNames*runs.MaxText {
+		p.tags = i.RepoTags
+	}
 	for _, name := range p.digests {
 		p.inContainerd = p.inContainerd || (p.id != "" && strings.HasSuffix(name, "@"+p.id))
 	}
-	return &p, err
+	return p
 }
 
 // configDigest returns the digest of the image's config, or "" if the Engine does not report it.
@@ -279,34 +231,21 @@ type listedContainer struct{ id, name, image, status string }
 
 // readList returns the first limit containers, and up to as many further ones that are running. Docker lists the newest
 // first, so old services come after all the jobs that nobody removed.
-func readList(s *scanner, limit int) (all []listedContainer, err error) {
-	err = s.list(func() error {
-		var l listedContainer
-		err := s.object(func(key []byte) (err error) {
-			switch string(key) {
-			case "Id":
-				l.id, err = s.stringValue(runs.MaxText)
-			case "Names":
-				err = s.list(func() error {
-					name, err := s.stringValue(runs.MaxText)
-					if l.name == "" || strings.Contains(l.name, "/") { // a link adds a name such as /web/db
-						l.name = strings.TrimPrefix(name, "/")
-					}
-					return err
-				})
-			case "Image":
-				l.image, err = s.stringValue(runs.MaxText)
-			case "State":
-				l.status, err = s.stringValue(runs.MaxText)
-			default:
-				err = s.skipValue()
+func readList(r io.Reader, limit int) (all []listedContainer, err error) {
+	type listedJSON struct {
+		ID, Image, State string
+		Names            []string
+	}
+	err = readArray(io.LimitReader(r, maxList), func(c listedJSON) {
+		l := listedContainer{id: clip(c.ID), image: clip(c.Image), status: clip(c.State)}
+		for _, name := range c.Names {
+			if l.name == "" || strings.Contains(l.name, "/") { // a link adds a name such as /web/db
+				l.name = clip(strings.TrimPrefix(name, "/"))
 			}
-			return err
-		})
+		}
 		if len(all) < limit || (isUp(statusOf(l.status)) && len(all) < 2*limit) {
 			all = append(all, l)
 		}
-		return err
 	})
 	return all, err
 }

@@ -271,7 +271,7 @@ func TestProbesOfRemovedContainer(t *testing.T) {
 func TestLongListKeepsRunningContainers(t *testing.T) {
 	t.Parallel()
 	list := `[{"Id":"a","State":"exited"},{"Id":"b","State":"exited"},{"Id":"c","State":"running"}]`
-	got, err := readList(newScanner(strings.NewReader(list), maxList), 1)
+	got, err := readList(strings.NewReader(list), 1)
 	if err != nil || len(got) != 2 || got[1].id != "c" {
 		t.Errorf("got %v, %v; want a and c", got, err)
 	}

@@ -1,68 +1,22 @@
 package cosign
 
 import (
-	"bytes"
 	"encoding/base64"
-	"encoding/json"
 	"fmt"
-	"io"
-	"strings"
 	"unicode/utf8"
+
+	"github.com/dockchains/dockchain/internal/strictjson"
 )
 
-const maxNesting = 32
-
-// unmarshal is json.Unmarshal, but rejects duplicate object keys (ignoring case), because parsers disagree about which
-// duplicate wins.
+// unmarshal decodes JSON in UTF-8 that no two parsers can read differently.
 func unmarshal(b []byte, v any) error {
 	if !utf8.Valid(b) {
 		return fmt.Errorf("%w: not UTF-8", ErrUnreadable)
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.UseNumber()
-	if err := checkValue(d, 0); err != nil {
-		return fmt.Errorf("%w: %w", ErrUnreadable, err)
-	}
-	if _, err := d.Token(); err != io.EOF {
-		return fmt.Errorf("%w: more data follows it", ErrUnreadable)
-	}
-	if err := json.Unmarshal(b, v); err != nil {
+	if err := strictjson.Unmarshal(b, v); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	return nil
-}
-
-func checkValue(d *json.Decoder, depth int) error {
-	t, err := d.Token()
-	if err != nil {
-		return err
-	}
-	open, ok := t.(json.Delim)
-	if !ok {
-		return nil
-	}
-	if depth++; depth > maxNesting {
-		return fmt.Errorf("nested deeper than %d", maxNesting)
-	}
-	seen := map[string]bool{}
-	for d.More() {
-		if open == '{' {
-			t, err := d.Token()
-			if err != nil {
-				return err
-			}
-			key, _ := t.(string) // object keys are always strings
-			if key = strings.ToLower(key); seen[key] {
-				return fmt.Errorf("%.60q appears twice", key)
-			}
-			seen[key] = true
-		}
-		if err := checkValue(d, depth); err != nil {
-			return err
-		}
-	}
-	_, err = d.Token()
-	return err
 }
 
 func readSignature(s string) ([]byte, error) {

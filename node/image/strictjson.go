@@ -1,83 +1,29 @@
 package image
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"strings"
 	"unicode/utf8"
-)
 
-const maxNesting = 64
+	"github.com/dockchains/dockchain/internal/strictjson"
+)
 
 // object is a JSON object whose members are still encoded.
 type object map[string]json.RawMessage
 
-// checkJSON accepts one JSON value in UTF-8, of bounded depth, in which no
-// object repeats a key: parsers disagree about which of the two counts.
+// checkJSON accepts one JSON value in UTF-8 in which no object repeats a key. Keys may differ only in case, as the
+// labels "maintainer" and "Maintainer" of real images do; openObject refuses that for the keys that have a meaning.
 func checkJSON(b []byte) error {
 	if !utf8.Valid(b) {
 		return badManifest("not UTF-8")
 	}
-	dec := json.NewDecoder(bytes.NewReader(b))
-	dec.UseNumber()
-	if err := checkValue(dec, 0); err != nil {
-		if errors.Is(err, ErrBadManifest) {
-			return err
-		}
+	switch err := strictjson.Check(b); {
+	case errors.Is(err, strictjson.ErrDuplicateKey):
+		return ambiguous("%w", err)
+	case err != nil:
 		return badManifest("not JSON: %w", err)
 	}
-	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return badManifest("data after the JSON value")
-	}
-	return nil
-}
-
-func checkValue(dec *json.Decoder, depth int) error {
-	tok, err := dec.Token()
-	if err != nil {
-		if errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF
-		}
-		return err
-	}
-	delim, ok := tok.(json.Delim)
-	if !ok {
-		return nil
-	}
-	if depth++; depth > maxNesting {
-		return badManifest("nested deeper than %d", maxNesting)
-	}
-	seen := map[string]struct{}{}
-	for dec.More() {
-		if delim == '{' {
-			if err := checkKey(dec, seen); err != nil {
-				return err
-			}
-		}
-		if err := checkValue(dec, depth); err != nil {
-			return err
-		}
-	}
-	_, err = dec.Token() // the closing delimiter
-	return err
-}
-
-func checkKey(dec *json.Decoder, seen map[string]struct{}) error {
-	tok, err := dec.Token()
-	if err != nil {
-		return err
-	}
-	key, ok := tok.(string)
-	if !ok {
-		return fmt.Errorf("object key is %T", tok)
-	}
-	if _, dup := seen[key]; dup {
-		return ambiguous("key %q is given twice", clip(key))
-	}
-	seen[key] = struct{}{}
 	return nil
 }
 

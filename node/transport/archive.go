@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/strictjson"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -29,7 +30,7 @@ type archiveItem struct {
 // parseArchive reads a manifest.json.
 func parseArchive(b []byte) ([]archiveItem, error) {
 	var items []archiveItem
-	if err := decodeJSON(b, &items); err != nil {
+	if err := strictjson.Unmarshal(b, &items); err != nil {
 		return nil, fmt.Errorf("%w: %w", api.ErrBadArchive, err)
 	}
 	if len(items) == 0 {

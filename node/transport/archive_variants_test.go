@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bytes"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -329,50 +328,16 @@ func TestSplitPath(t *testing.T) {
 	}
 }
 
-// An archive from Docker before 1.10 gets the same image ID as with docker load 20.10.
-func TestArchiveOfOldDocker(t *testing.T) {
+func TestArchiveOfOldDockerIsRefused(t *testing.T) {
 	t.Parallel()
-	r, err := decompress(bytes.NewReader(packed(t, "legacy", nil, xzipped)), xzipped, 1<<20, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	content, err := io.ReadAll(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for ref, id := range map[string]string{
-		"readingtest/a:1":           "sha256:d2ef3bd199c5b8321b8754e30a7940a9ffa8be01173b47276f35fd59dca60291",
-		"docker.io/readingtest/b:2": "sha256:344e079eeb64285688290797ab7662e46750297aba06f1bf6b1d6d288caa74f7",
-	} {
-		root, s, err := readBoth(t, content, ref)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := configFrom(t, builder{t, s}, root); got != id {
-			t.Errorf("%s is %s, and %s to Docker", ref, got, id)
-		}
-		if err := image.CheckLayers(t.Context(), root, Documents(s)); err != nil {
-			t.Error(err)
-		}
-	}
-	path := writeTemp(t, content)
-	if _, err := ReadArchive(t.Context(), path, "", newStore(t), nil); !errors.Is(err, api.ErrSeveralImages) || !strings.Contains(err.Error(), "docker-archive:"+path+":readingtest/b:2") {
-		t.Errorf("without a name: %v", err)
-	}
-	for name, tt := range map[string]struct {
-		files []tarFile
-		want  error
-	}{
-		"no layer":              {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}}, api.ErrIncompleteImage},
-		"leads out":             {[]tarFile{{name: "repositories", body: `{"a":{"1":"../x"}}`}}, api.ErrBadArchive},
-		"no list":               {[]tarFile{{name: "repositories", body: `[]`}}, api.ErrBadArchive},
-		"none":                  {[]tarFile{{name: "repositories", body: `{}`}}, api.ErrBadArchive},
-		"its own child":         {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}, {name: "x/json", body: `{"parent":"x"}`}}, image.ErrTooLarge},
-		"a config that is none": {[]tarFile{{name: "repositories", body: `{"a":{"1":"x"}}`}, {name: "x/json", body: `[]`}}, api.ErrBadArchive},
-	} {
-		if _, _, err := readBoth(t, makeTar(t, tt.files...), ""); !errors.Is(err, tt.want) {
-			t.Errorf("%s: %v", name, err)
-		}
+	archive := makeTar(t,
+		tarFile{name: legacyFile, body: `{"app":{"1":"a"}}`},
+		tarFile{name: "a/json", body: `{"os":"linux","architecture":"amd64"}`},
+		tarFile{name: "a/layer.tar", body: string(layerTar(t, "a"))},
+	)
+	_, _, err := readBoth(t, archive, "")
+	if !errors.Is(err, api.ErrBadArchive) || !strings.Contains(err.Error(), "Docker before 1.10") {
+		t.Errorf("got %v, want a refusal that names the version", err)
 	}
 }
 

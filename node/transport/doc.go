@@ -36,7 +36,7 @@
 //	 "layers":[{"mediaType":"application/vnd.oci.image.layer.v1.tar","digest":D,"size":N}]}
 //
 // A hybrid tar has both index.json and manifest.json (Docker 25 and later, and WriteArchive). It is read as a layout,
-// after a check that both describe the same image. A tar with neither comes from Docker before 1.10; see legacy.go.
+// after a check that both describe the same image. A tar with neither is refused.
 //
 // Common variations are accepted: tars that are compressed, wrap the image in a folder or were unpacked to a
 // directory, names with a leading slash, "./" or backslashes, sparse files, and trailing garbage.

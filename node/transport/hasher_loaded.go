@@ -41,16 +41,6 @@ func (o *Opened) names(p Passed, entries []image.Descriptor, refName string) (al
 			all = append(all, entryNames(d.Annotations)...)
 		}
 	}
-	if b, err := readText(o, legacyFile); err == nil && len(items) == 0 {
-		names, _ := legacyNames(b)
-		selected, _ := selectLegacy(o, refName)
-		for name, id := range names {
-			if refName == "" || id == selected {
-				all = append(all, name)
-			}
-		}
-		slices.Sort(all)
-	}
 	return familiarNames(all)
 }
 

@@ -16,7 +16,7 @@ func TestHashListsOfOtherClients(t *testing.T) {
 		names []string
 		err   error
 	}{
-		"Docker before 1.10": {names: []string{"app:1", "reg.example/app:2"}, files: []tarFile{
+		"Docker before 1.10": {err: api.ErrBadArchive, files: []tarFile{
 			{name: legacyFile, body: `{"app":{"1":"a"},"reg.example/app":{"2":"a"}}`},
 			{name: "a/json", body: `{"os":"linux","architecture":"amd64"}`},
 			{name: "a/layer.tar", body: string(layerTar(t, "a"))},

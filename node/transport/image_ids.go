@@ -8,6 +8,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/strictjson"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -35,7 +36,7 @@ func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 	}
 	if b, ok := l.documents[indexFile]; ok {
 		var index ocispec.Index
-		if err := decodeJSON(b, &index); err != nil {
+		if err := strictjson.Unmarshal(b, &index); err != nil {
 			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, api.ErrBadArchive, err)
 		}
 		for _, d := range index.Manifests {

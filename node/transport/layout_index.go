@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/strictjson"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -46,7 +47,7 @@ func openIndex(r Dir) (*layoutIndex, error) {
 func parseLayoutIndex(b []byte) (*layoutIndex, error) {
 	x := &layoutIndex{}
 	var entries []json.RawMessage
-	err := decodeJSON(b, &x.fields)
+	err := strictjson.Unmarshal(b, &x.fields)
 	if err == nil && x.fields["manifests"] != nil {
 		err = json.Unmarshal(x.fields["manifests"], &entries)
 	}

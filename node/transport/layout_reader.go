@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/strictjson"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -77,7 +78,7 @@ func checkLayoutVersion(t tree) error {
 		return err
 	}
 	var layout ocispec.ImageLayout
-	if err := decodeJSON(b, &layout); err != nil {
+	if err := strictjson.Unmarshal(b, &layout); err != nil {
 		return fmt.Errorf("reading %s: %w: %w", layoutFile, api.ErrBadArchive, err)
 	}
 	if layout.Version != ocispec.ImageLayoutVersion {

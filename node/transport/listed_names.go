@@ -9,8 +9,13 @@ import (
 	"github.com/distribution/reference"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/strictjson"
 	"github.com/dockchains/dockchain/node/api"
 )
+
+// legacyFile lists an archive's names as {"app":{"1.0":"<id of the last layer>"}}. Docker loads images by it if the
+// archive has no manifest.json, so its names count although this package reads no image by it.
+const legacyFile = "repositories"
 
 // entryNames returns the names that clients may give to an entry of index.json. They disagree on which annotation
 // counts, so both do. A bare tag is not a name.
@@ -39,7 +44,7 @@ func familiarNames(names []string) (all []string) {
 // legacyNames returns the names in the file "repositories", each with the id of its top layer.
 func legacyNames(b []byte) (map[string]string, error) {
 	var repositories map[string]map[string]string
-	if err := decodeJSON(b, &repositories); err != nil {
+	if err := strictjson.Unmarshal(b, &repositories); err != nil {
 		return nil, fmt.Errorf("reading %s: %w: %w", legacyFile, api.ErrBadArchive, err)
 	}
 	all := map[string]string{}

@@ -182,7 +182,7 @@ func readUnlisted(ctx context.Context, t tree, refName string, dst Blobs, m *met
 	if ok, err := exists(t, legacyFile); err != nil {
 		return image.Descriptor{}, err
 	} else if ok {
-		return readLegacyTree(ctx, t, refName, dst, m)
+		return image.Descriptor{}, fmt.Errorf("%s is missing%s: %w", archiveFile, tooOld, api.ErrBadArchive)
 	}
 	return image.Descriptor{}, fmt.Errorf("both %s and %s are missing%s: %w", indexFile, archiveFile, notSaved, api.ErrBadArchive)
 }

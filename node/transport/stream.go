@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxBuffered limits the total size of the small files (configs and legacy metadata) that storeStream buffers until
+// maxBuffered limits the total size of the small files (configs and other metadata) that storeStream buffers until
 // manifest.json shows which are needed.
 const maxBuffered = 64 << 20
 

@@ -156,6 +156,9 @@ func (t tarTree) add(h *tar.Header, tr io.Reader, keep tarFileFunc) error {
 // notSaved is a hint appended to errors when a tar looks like docker export output.
 const notSaved = " (an image is written by docker save; docker export writes the files of a container)"
 
+// tooOld is appended to the error for an archive that has only [legacyFile].
+const tooOld = " (Docker before 1.10 wrote this archive; load it with Docker 20.10, and save it again)"
+
 // sameFile reports whether two entries have the same content or link target.
 func sameFile(a, b tarEntry) (bool, error) {
 	if a.size != b.size || a.link != b.link || a.stored != b.stored || (a.content == nil) != (b.content == nil) {

@@ -42,7 +42,7 @@ func TestBuildsAgree(t *testing.T) {
 	const text = "<&> \ufffd \U0001fae9" // the last one is new in Unicode 16
 	for tag, source := range map[string]string{
 		"layout": "oci:" + fixture.CompressibleImage(t, 1, 1<<20).Dir,
-		"legacy": "docker-archive:" + legacyArchive(t, text+" \u2028 \\ud800 \\b \\u007f \\/"),
+		"docker": "docker-archive:" + dockerArchive(t, text+" \u2028 \\ud800 \\b \\u007f \\/"),
 	} {
 		var results []string
 		for i, n := range nodes {
@@ -67,16 +67,18 @@ func TestBuildsAgree(t *testing.T) {
 	}
 }
 
-// legacyArchive writes an archive of Docker 1.9, for which a node must encode both a config and a manifest.
-func legacyArchive(t *testing.T, comment string) string {
-	id := strings.Repeat("a", 64)
-	config := fmt.Sprintf(`{"id":%q,"os":"linux","architecture":"amd64","comment":"%[2]s","%[2]s":1.50e1}`, id, comment)
+// dockerArchive writes an archive of Docker before version 25, for which a node must encode a manifest.
+func dockerArchive(t *testing.T, comment string) string {
+	layer := fixture.TarLayer(t, 1000, "")
+	const format = `{"os":"linux","architecture":"amd64","comment":"%s","rootfs":{"type":"layers","diff_ids":[%q]}}`
+	config := fmt.Appendf(nil, format, comment, digest.FromBytes(layer))
+	configName := digest.FromBytes(config).Encoded() + ".json"
 	var b bytes.Buffer
-	archive, file := tar.NewWriter(&b), filepath.Join(t.TempDir(), "legacy.tar")
+	archive, file := tar.NewWriter(&b), filepath.Join(t.TempDir(), "docker.tar")
 	err := archive.AddFS(fstest.MapFS{
-		"repositories":    {Data: fmt.Appendf(nil, `{"app":{"1":%q}}`, id)},
-		id + "/json":      {Data: []byte(config)},
-		id + "/layer.tar": {Data: fixture.TarLayer(t, 1000, "")},
+		"manifest.json": {Data: fmt.Appendf(nil, `[{"Config":%q,"Layers":["layer.tar"]}]`, configName)},
+		configName:      {Data: config},
+		"layer.tar":     {Data: layer},
 	})
 	if err := errors.Join(err, archive.Close(), os.WriteFile(file, b.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)

@@ -370,12 +370,3 @@ func DecodeProposal(b []byte) (*Proposal, error) {
 	}
 	return p, nil
 }
-
-// Members returns the JSON member names of proofs and proposals in the order that the decoders require. Use it to
-// restore the order in a file that another program has reformatted.
-func Members() []string {
-	return []string{
-		"last", "edge", "inception", "keyEvents", "release", "tag", "repo", "repository", "keys", "digest", "tagRevoked", "signers",
-		"payloadType", "payload", "signatures", "keyid", "sig", "value", "entry", "index", "checkpoint", "proof", "signed", "logs",
-	}
-}

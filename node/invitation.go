@@ -55,7 +55,11 @@ func ReadInvitation(fileOrLine string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, err)
 	}
-	return InvitationText(b)
+	text, err := InvitationText(b)
+	if errors.Is(err, typed.ErrNotText) {
+		return "", fmt.Errorf("%s: %w", fileOrLine, err)
+	}
+	return text, err
 }
 
 // ErrEmptyInvitation means that the file or pipe of an invitation is blank, as it is when a script lacks its secret.
@@ -63,9 +67,12 @@ var ErrEmptyInvitation = fmt.Errorf("%w: it is empty", api.ErrBadInvitation)
 
 // InvitationText converts the bytes of an invitation file or pipe to UTF-8 text. Blank input is an error.
 func InvitationText(b []byte) (string, error) {
-	text, err := typed.Document(b)
+	text, err := typed.Decode(b)
+	if errors.Is(err, filetype.WebPage) {
+		text, err = string(b), nil // it may be an HTML email, which is checked below
+	}
 	if err != nil {
-		text = strings.ToValidUTF8(string(b), " ") // the invitation itself is ASCII
+		return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, err)
 	}
 	if strings.TrimSpace(text) == "" {
 		return "", ErrEmptyInvitation

@@ -28,12 +28,6 @@ const (
 
 var errPredicateTooLarge = errors.New("the predicate is too large for a log entry")
 
-// notJSONError reports a predicate that is not valid JSON. It also matches typed.ErrNotText, to get that error's hint.
-type notJSONError struct{}
-
-func (notJSONError) Error() string   { return api.ErrBadRequest.Error() + ": it is not valid JSON" }
-func (notJSONError) Unwrap() []error { return []error{api.ErrBadRequest, typed.ErrNotText} }
-
 // loadPredicate returns the content of an attested file as one JSON value. Statements on several lines become an array.
 func loadPredicate(file io.Reader) (json.RawMessage, error) {
 	b, err := io.ReadAll(io.LimitReader(file, maxPredicateFile+1))
@@ -43,15 +37,21 @@ func loadPredicate(file io.Reader) (json.RawMessage, error) {
 	if len(b) > maxPredicateFile {
 		return nil, filetype.Explain(b, errPredicateTooLarge)
 	}
-	if b, err = typed.Saved(b); err != nil || json.Valid(b) {
-		return b, err
+	text, err := typed.Decode(b)
+	if err != nil {
+		return nil, err
+	}
+	b = []byte(text)
+	syntaxErr := typed.CheckJSON(b)
+	if syntaxErr == nil {
+		return bytes.TrimSpace(b), nil
 	}
 	statements, err := intoto.Parse(b)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	if len(statements) == 0 {
-		return nil, filetype.Explain(b, notJSONError{})
+		return nil, filetype.Explain(b, fmt.Errorf("%w: it is not valid JSON: %w", api.ErrBadRequest, syntaxErr))
 	}
 	return json.Marshal(statements)
 }

@@ -78,12 +78,10 @@ func (g *global) readCIKey() (k keeper.CIKey, _ error) {
 	}
 	if !strings.Contains(text, keeper.KeyPrefix) {
 		b, err := typed.ReadFile(typed.Word(text), maxCIKey)
-		if err == nil {
-			text, err = typed.Document(b)
-		}
 		if err != nil {
 			return k, &usageError{err: errors.New(ciKeyEnv + " is neither a key for CI nor the name of a readable text file")}
 		}
+		text = string(b)
 	}
 	k, err := keeper.ParseCIKey(text)
 	if err != nil {

@@ -93,7 +93,7 @@ func (g *global) readValue(stdin io.Reader, k configKey) (value string, err erro
 		b, err = typed.ReadRaw(stdin, maxConfigSize)
 	}
 	if err == nil {
-		value, err = typed.Document(b)
+		value, err = typed.Decode(b)
 	}
 	if value = strings.TrimSpace(value); err == nil && value == "" {
 		err = errors.New("it is empty")

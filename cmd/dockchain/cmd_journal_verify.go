@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/journal"
 )
@@ -239,6 +240,13 @@ func runJournalCheck(ctx context.Context, g *global, stdin io.Reader, name strin
 	b, err := loadFile(stdin, name, api.MaxStretch)
 	if err != nil {
 		return err
+	}
+	if len(b) <= api.MaxStretch { // otherwise it is cut short, and the checks below refuse it
+		text, err := typed.Saved(b)
+		if err != nil {
+			return explainFile(name, b, fmt.Errorf("%w: %w", api.ErrBadJournalProof, err))
+		}
+		b = text
 	}
 	if journal.IsStretch(b) {
 		return runCheckRange(ctx, g, b)

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node/api"
@@ -177,9 +178,9 @@ func loadFile(stdin io.Reader, name string, max int64) ([]byte, error) {
 }
 
 // explainFile returns err, the result of parsing the named file. If content is an error page or a similar mistake, the
-// message says so instead.
+// message says so instead. It then names the file, as it does for a wrong encoding.
 func explainFile(name string, content []byte, err error) error {
-	if err == nil || filetype.Detect(content) == "" {
+	if err == nil || (filetype.Detect(content) == "" && !errors.Is(err, typed.ErrNotText)) {
 		return err
 	}
 	return fmt.Errorf("reading %s: %w", name, filetype.Explain(content, err))

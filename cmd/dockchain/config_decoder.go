@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/agnivade/levenshtein"
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/dockchains/dockchain/internal/tomlfile"
@@ -293,7 +294,7 @@ func nearestKey(key, path string, fields map[string]reflect.Type) string {
 	known := slices.Sorted(maps.Keys(fields))
 	best, least := "", 1<<30
 	consider := func(name, as string) {
-		d := typed.Distance(key, name)
+		d := levenshtein.ComputeDistance(key, name)
 		if strings.Contains(name, key) || strings.Contains(key, name) {
 			d = min(d, 2)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -41,8 +42,7 @@ var editors = map[string]func(string) string{
 	"UTF-16 of PowerShell": func(s string) string {
 		return inUTF16("\ufeff"+strings.ReplaceAll(s, "\n", "\r\n"), binary.LittleEndian)
 	},
-	"UTF-16 without a mark": func(s string) string { return inUTF16(s, binary.LittleEndian) },
-	"UTF-16, big-endian":    func(s string) string { return inUTF16("\ufeff"+s, binary.BigEndian) },
+	"UTF-16, big-endian": func(s string) string { return inUTF16("\ufeff"+s, binary.BigEndian) },
 }
 
 func inUTF16(s string, order binary.AppendByteOrder) string {
@@ -53,8 +53,8 @@ func inUTF16(s string, order binary.AppendByteOrder) string {
 	return string(b)
 }
 
-// User-supplied files are read the same way regardless of the editor's encoding and line endings. Add a row for each
-// new kind of file.
+// User-supplied files are read the same way in UTF-8 and UTF-16, whatever their line endings. Other encodings are
+// refused. Add a row for each new kind of file.
 func TestFileEncodings(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -115,6 +115,19 @@ func TestFileEncodings(t *testing.T) {
 					t.Errorf("%s: %v\n%s", editor, err, d)
 				}
 			}
+			if strings.HasPrefix(kind.name, "magnet link") {
+				return // a file without a link is taken for the name of an image
+			}
+			for _, text := range []string{inUTF16(kind.text, binary.LittleEndian), "# f\xfcr uns\n" + kind.text} {
+				file := filepath.Join(dir, "other.key")
+				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				_, err := kind.read(file)
+				if err == nil || !strings.Contains(err.Error(), ".key") || !strings.Contains(err.Error(), "as UTF-8") {
+					t.Errorf("%.20q: got %v, want the file's name and the advice to save it as UTF-8", text, err)
+				}
+			}
 		})
 	}
 }
@@ -150,7 +163,7 @@ func keyIn(t *testing.T) func(string) (any, error) {
 	}
 }
 
-// proposalOf is the first entry of an author, as a formatter leaves it that sorts, too.
+// proposalOf is the first entry of an author, as an editor indents it.
 func proposalOf(t *testing.T) string {
 	t.Helper()
 	cfg := node.DefaultConfig()
@@ -159,15 +172,11 @@ func proposalOf(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var members map[string]any
-	if err := json.Unmarshal([]byte(text), &members); err != nil {
+	var b bytes.Buffer
+	if err := json.Indent(&b, []byte(text), "", "  "); err != nil {
 		t.Fatal(err)
 	}
-	b, err := json.MarshalIndent(members, "", "  ")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(b) + "\n"
+	return b.String() + "\n"
 }
 
 func proofIn(file string) (any, error) {
@@ -177,7 +186,7 @@ func proofIn(file string) (any, error) {
 	}
 	checked, err := authorlog.CheckSignatures(b, authorlog.Checking{})
 	if err != nil {
-		return nil, err
+		return nil, explainFile(file, b, err)
 	}
 	return checked.Release.Root, nil
 }

@@ -55,7 +55,7 @@ func readDocument(stdin io.Reader, name string) (string, error) {
 	if len(b) > maxBytes {
 		return "", filetype.Explain(b, errReadmeTooLarge)
 	}
-	text, err := typed.Document(b)
+	text, err := typed.Decode(b)
 	switch {
 	case err != nil:
 		return "", err

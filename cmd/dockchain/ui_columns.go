@@ -7,6 +7,9 @@ import (
 )
 
 // displayWidth returns the number of terminal columns that s occupies. s must not contain control characters.
+//
+// It adds up runes, as terminals do. Libraries measure grapheme clusters, which a stranger's text can make much wider
+// than they count. That text would then wrap onto a line of its own, where it could pass for dockchain's output.
 func displayWidth(s string) int {
 	n := 0
 	for _, r := range s {

@@ -41,7 +41,7 @@ func TestSignedFor(t *testing.T) {
 
 func TestColumns(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]int{"": 0, "abc": 3, "漢字": 4, "e\u0301": 1, "🙂": 2, "é…": 2} {
+	for text, want := range map[string]int{"": 0, "abc": 3, "漢字": 4, "e\u0301": 1, "🙂": 2, "é…": 2, "भारत": 4} {
 		if got := displayWidth(text); got != want {
 			t.Errorf("%q takes %d, want %d", text, got, want)
 		}

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/agnivade/levenshtein"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
-	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // suggestUsage returns a suggestion for a command line that did not parse: a similar command or flag, or the usage
@@ -67,7 +67,7 @@ func suggestFlag(cmd *cobra.Command, name string) string {
 	near, least := "", min(2, len(name)/2)+1
 	for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.InheritedFlags()} {
 		flags.VisitAll(func(f *pflag.Flag) {
-			if d := typed.Distance(name, f.Name); !f.Hidden && d < least {
+			if d := levenshtein.ComputeDistance(name, f.Name); !f.Hidden && d < least {
 				near, least = f.Name, d
 			}
 		})

@@ -5,6 +5,9 @@ package filetype
 import (
 	"bytes"
 	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // HeadSize is the number of leading bytes that [Detect] examines.
@@ -19,6 +22,7 @@ func (m Mistake) Error() string { return string(m) }
 const (
 	LFSPointer  Mistake = "it is a Git LFS pointer: get the file itself with git lfs pull"
 	WebPage     Mistake = "it is a web page: download the file again from its direct link"
+	RichText    Mistake = "it is an RTF document: save it as plain text"
 	ServerError Mistake = "it is an error message from the server: download the file again"
 	Zip         Mistake = "it is a zip file: unzip it first, and use its content"
 )
@@ -36,6 +40,8 @@ func Detect(content []byte) Mistake {
 		return ""
 	case strings.HasPrefix(text, "versionhttps://git-lfs.github.com/"):
 		return LFSPointer
+	case strings.HasPrefix(text, `{\rtf`):
+		return RichText
 	case hasAnyPrefix(skipProlog(text), "<!doctypehtml", "<html", "<head>"):
 		return WebPage
 	case hasAnyPrefix(skipProlog(text), "<error>", `{"error`, `{"message"`, "notfound", "404:", "404pagenotfound"):
@@ -47,11 +53,8 @@ func Detect(content []byte) Mistake {
 // fold returns ASCII text in lower case, without white space or a byte order mark. It also accepts UTF-16, which
 // Windows PowerShell writes when output is redirected.
 func fold(head []byte) string {
-	text := strings.TrimPrefix(string(head), "\ufeff")
-	if hasAnyPrefix(text, "\xff\xfe", "\xfe\xff") {
-		text = strings.ReplaceAll(text[2:], "\x00", "")
-	}
-	return strings.ToLower(strings.Join(strings.Fields(text), ""))
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), head) // head may end within a character
+	return strings.ToLower(strings.Join(strings.Fields(string(text)), ""))
 }
 
 // skipProlog removes the XML declaration and comments that precede the first element.

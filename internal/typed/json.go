@@ -3,56 +3,44 @@ package typed
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
-// JSON undoes the reformatting of a JSON file by removing white space and unnecessary string escapes. Member order and
-// numbers are preserved, so signatures over the compact form verify again.
-func JSON(b []byte) ([]byte, error) {
-	text, err := Saved(b)
-	if err != nil {
-		return nil, err
-	}
+// CurlyQuotes are the characters that word processors and chat programs put in place of a straight double quote.
+const CurlyQuotes = "“”„‟"
+
+// CompactJSON removes the white space between the tokens of text, so that a signed file that an editor has indented
+// gets its bytes back. Its errors are those of [CheckJSON].
+func CompactJSON(text []byte) ([]byte, error) {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, text); err != nil {
-		return nil, fmt.Errorf("%w: it is not JSON: %w", ErrNotText, err)
+		return nil, CheckJSON(text)
 	}
-	rest := compact.Bytes()
-	out := make([]byte, 0, len(rest))
-	for {
-		from := bytes.IndexByte(rest, '"')
-		if from < 0 {
-			return append(out, rest...), nil
-		}
-		end := from + 1
-		for ; rest[end] != '"'; end++ {
-			if rest[end] == '\\' {
-				end++
-			}
-		}
-		var s string
-		if err := json.Unmarshal(rest[from:end+1], &s); err != nil {
-			return nil, fmt.Errorf("%w: it is not JSON: %w", ErrNotText, err)
-		}
-		out = appendString(append(out, rest[:from]...), s)
-		rest = rest[end+1:]
-	}
+	return compact.Bytes(), nil
 }
 
-// appendString appends s as a JSON string, with only the required escapes.
-func appendString(b []byte, s string) []byte {
-	b = append(b, '"')
-	for i := range len(s) {
-		switch c := s[i]; {
-		case c == '"' || c == '\\':
-			b = append(b, '\\', c)
-		case c == '\n':
-			b = append(b, `\n`...)
-		case c < ' ':
-			b = fmt.Appendf(b, `\u%04x`, c)
-		default:
-			b = append(b, c)
-		}
+// CheckJSON returns an error unless text is one JSON value. The error names the line, and a quote that is at fault.
+func CheckJSON(text []byte) error {
+	err := json.Unmarshal(text, new(json.RawMessage))
+	syntax, ok := errors.AsType[*json.SyntaxError](err)
+	if !ok || syntax.Offset < 1 {
+		return err
 	}
-	return append(b, '"')
+	before, after := text[:syntax.Offset-1], text[syntax.Offset-1:]
+	number := bytes.Count(before, []byte("\n")) + 1
+	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(before, '\n')+1:], []byte("\n"))
+	quotes := bytes.Count(line, []byte(`"`)) - bytes.Count(line, []byte(`\"`))
+	unexpected, _ := utf8.DecodeRune(after)
+	lacksQuote := quotes%2 == 1 || unicode.IsLetter(unexpected) || strings.ContainsRune("'"+CurlyQuotes, unexpected)
+	switch {
+	case lacksQuote && bytes.ContainsAny(line, CurlyQuotes):
+		return fmt.Errorf(`line %d has a curly quote, but JSON needs straight ones (")`, number)
+	case lacksQuote:
+		return fmt.Errorf(`line %d: %w; a quote (") may be missing`, number, err)
+	}
+	return fmt.Errorf("line %d: %w", number, err)
 }

@@ -2,61 +2,51 @@ package typed
 
 import (
 	"encoding/json"
-	"errors"
-	"reflect"
 	"testing"
 )
 
-func TestJSON(t *testing.T) {
+// CompactJSON removes only white space between tokens.
+func TestCompactJSON(t *testing.T) {
 	t.Parallel()
-	const want = `{"b":"— é <\"\\>\n","a":[1.50,{},"\u0001"]}`
-	for _, given := range []string{
-		want, want + "\r\n", "\ufeff" + want,
-		"{\r\n  \"b\" : \"\\u2014 \\u00e9 \\u003c\\\"\\\\\\u003e\\n\",\r\n\t\"a\": [ 1.50, { }, \"\\u0001\" ]\r\n}\r\n",
-	} {
-		if got, err := JSON([]byte(given)); err != nil || string(got) != want {
-			t.Errorf("%q: %s, %v", given, got, err)
-		}
-	}
-	for _, given := range []string{"", "{", `{"a":1} x`, `"`} {
-		if got, err := JSON([]byte(given)); !errors.Is(err, ErrNotText) {
-			t.Errorf("%q: %s, %v", given, got, err)
+	const want = `{"b":"— “é” <\"\\>\n","a":[1.50,{}]}`
+	const indented = "{\r\n  \"b\" : " + `"— “é” <\"\\>\n"` + ",\r\n\t\"a\": [ 1.50, { } ]\r\n}\r\n"
+	for _, given := range []string{want, indented} {
+		if got, err := CompactJSON([]byte(given)); err != nil || string(got) != want {
+			t.Errorf("CompactJSON(%q) = %s, %v; want %s", given, got, err, want)
 		}
 	}
 }
 
-func TestMembers(t *testing.T) {
+func TestCheckJSON(t *testing.T) {
 	t.Parallel()
-	names := []string{"b", "a"}
-	for given, want := range map[string]string{
-		`{"a":[{"a":1,"b":"é"}],"c":0,"b":{}}`: `{"b":{},"a":[{"b":"é","a":1}],"c":0}`,
-		`{"a":1,"b":2`:                         `{"a":1,"b":2`, `"a"`: `"a"`, `{}x`: `{}x`, ``: ``, `[]`: `[]`,
+	const curly = `line 2 has a curly quote, but JSON needs straight ones (")`
+	const missing = `; a quote (") may be missing`
+	for line, want := range map[string]string{
+		`“a”: "b"`:  curly,
+		`"a": “b”`:  curly,
+		`"a": "b”`:  curly,
+		`"a”: "b"`:  curly,
+		`"a": "b`:   `line 2: invalid character '\n' in string literal` + missing,
+		`"a: "b"`:   `line 2: invalid character 'b' after object key` + missing,
+		`a: "b"`:    `line 2: invalid character 'a' looking for beginning of object key string` + missing,
+		`"a": 'b'`:  `line 2: invalid character '\'' looking for beginning of value` + missing,
+		`"a" "“b”"`: `line 2: invalid character '"' after object key`,
+		`"a": 1,`:   `line 3: invalid character '}' looking for beginning of object key string`,
 	} {
-		if got := Members([]byte(given), names); string(got) != want {
-			t.Errorf("%s became %s, want %s", given, got, want)
+		if err := CheckJSON([]byte("{\n  " + line + "\n}\n")); err == nil || err.Error() != want {
+			t.Errorf("%s: got %v, want %s", line, err, want)
 		}
 	}
 }
 
 func FuzzJSON(f *testing.F) {
-	for _, seed := range []string{`{"a":"\ud83d\ude00\/"}`, `"\\"`, `[1e5, "\t"]`, `"\ud800"`, "\"\u2028\""} {
+	for _, seed := range []string{"", "{", `{"a":1} x`, `"`, "\n", `[1e5, "\t"]`, "{\n“a”: 1}"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		got, err := JSON(b)
-		if err != nil {
-			return
-		}
-		var before, after any
-		text, err := Saved(b)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := json.Unmarshal(text, &before); err != nil {
-			return // a number out of range
-		}
-		if err := json.Unmarshal(Members(got, []string{"b", "a"}), &after); err != nil || !reflect.DeepEqual(before, after) {
-			t.Errorf("%q became %q, %v", b, got, err)
+		got, err := CompactJSON(b)
+		if (err == nil) != json.Valid(b) || (err == nil) != json.Valid(got) {
+			t.Errorf("CompactJSON(%q) = %q, %v", b, got, err)
 		}
 	})
 }

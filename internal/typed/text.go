@@ -1,16 +1,16 @@
 package typed
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	textunicode "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/dockchains/dockchain/internal/filetype"
 )
@@ -51,8 +51,8 @@ func ReadRaw(r io.Reader, limit int64) ([]byte, error) {
 	return b, err
 }
 
-// Saved normalizes a text file's contents to UTF-8 with \n line endings. It removes trailing spaces from lines, and
-// blank space around the text. It returns nil for a blank file.
+// Saved decodes a text file with [Decode]. It removes trailing spaces from lines, and blank space around the text. It
+// returns nil for a blank file.
 func Saved(b []byte) ([]byte, error) {
 	s, err := Decode(b)
 	if err != nil {
@@ -73,135 +73,27 @@ func isBlank(r rune) bool {
 	return unicode.IsSpace(r) || r == '\ufeff' || (r >= '\u200b' && r <= '\u200f') || r == '\u2060'
 }
 
-// Decode converts UTF-8 or UTF-16 text, with or without a byte order mark, to UTF-8 with \n line endings. Invalid
-// UTF-8 is tolerated only in # comments, which no program interprets.
-func Decode(b []byte) (string, error) { return decode(b, commentStart) }
-
-// Document converts UTF-8 or UTF-16 text to UTF-8 with \n line endings. Unlike [Decode], it rejects invalid UTF-8 even
-// after a #. Use it for formats such as Markdown, where # starts no comment.
-func Document(b []byte) (string, error) {
-	return decode(b, func(line string) int { return len(line) })
-}
-
-func decode(b []byte, commentOf func(line string) int) (string, error) {
-	s, err := decodeUTF16(b)
+// Decode returns a text file as UTF-8 with \n line endings. It accepts UTF-8, with or without a byte order mark, and
+// UTF-16 with one. For anything else it returns [ErrNotText], to which the caller adds the file's name.
+func Decode(b []byte) (string, error) {
+	decoded, _, err := transform.Bytes(textunicode.BOMOverride(transform.Nop), b)
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("%w: %w", ErrNotText, err)
 	}
-	s = strings.TrimSuffix(strings.TrimPrefix(s, "\ufeff"), "\x1a") // DOS end-of-file marker
-	if strings.ContainsRune(s, '\r') {
-		s = normalizeNewlines(s)
-	}
-	head := []byte(s[:min(len(s), filetype.HeadSize)])
-	if m := filetype.Detect(head); m == filetype.LFSPointer || m == filetype.WebPage {
-		return "", filetype.Explain(head, ErrNotText)
-	}
-	for _, k := range nonTextFormats {
-		begin := s[:min(len(s), len(k.begins))]
-		if begin == k.begins || (utf8.ValidString(begin) && strings.EqualFold(begin, k.begins)) { // EqualFold equates all invalid bytes
-			return "", fmt.Errorf("%w: it is %s; save it as plain text", ErrNotText, k.is)
-		}
-	}
-	if utf8.ValidString(s) && !strings.Contains(s, "\x00") {
-		return s, nil
-	}
-	lines := strings.Split(s, "\n")
-	for i, line := range lines {
-		if strings.Contains(line, "\x00") {
-			return "", fmt.Errorf("%w: line %d has bytes that are not text; save it as UTF-8", ErrNotText, i+1)
-		}
-		if at := commentOf(line); utf8.ValidString(line[:at]) {
-			lines[i] = line[:at] + strings.ToValidUTF8(line[at:], "\ufffd")
-			continue
-		}
-		return "", fmt.Errorf("%w: line %d is not in UTF-8; save the file as UTF-8", ErrNotText, i+1)
-	}
-	return strings.Join(lines, "\n"), nil
-}
+	text := strings.ReplaceAll(strings.ReplaceAll(string(decoded), "\r\n", "\n"), "\r", "\n")
 
-// nonTextFormats lists the magic prefixes of formats that users may save by mistake instead of plain text.
-var nonTextFormats = []struct{ begins, is string }{
-	{`{\rtf`, "an RTF document"}, {"PK\x03\x04", "a document or archive"}, {"%PDF-", "a PDF document"},
-	{"\xd0\xcf\x11\xe0", "a Word document"}, {"\x1f\x8b", "compressed"},
-}
-
-// normalizeNewlines converts \r\n, a lone \r, and the doubly converted \r\r\n to \n.
-func normalizeNewlines(s string) string {
-	var out strings.Builder
-	out.Grow(len(s))
-	for {
-		at := strings.IndexByte(s, '\r')
-		if at < 0 {
-			out.WriteString(s)
-			return out.String()
-		}
-		out.WriteString(s[:at])
-		rest := strings.TrimLeft(s[at:], "\r")
-		if after, ok := strings.CutPrefix(rest, "\n"); ok {
-			out.WriteByte('\n')
-			s = after
-			continue
-		}
-		out.WriteString(strings.Repeat("\n", len(s)-at-len(rest)))
-		s = rest
+	// UTF-16 without a byte order mark has zero bytes. RuneError matches invalid UTF-8, and also the replacement
+	// character that the decoder writes for broken UTF-16.
+	at := strings.IndexByte(text, 0)
+	if at < 0 && !utf8.Valid(b) {
+		at = strings.IndexRune(text, utf8.RuneError)
 	}
-}
-
-// commentStart returns the index of the first unquoted # that starts the line or follows white space, or len(line).
-func commentStart(line string) int {
-	var quote byte
-	for i := range len(line) {
-		switch c := line[i]; {
-		case quote != 0:
-			if c == quote {
-				quote = 0
-			}
-		case c == '"' || c == '\'':
-			quote = c
-		case c == '#' && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t'):
-			return i
-		}
+	if at >= 0 {
+		line := strings.Count(text[:at], "\n") + 1
+		return "", fmt.Errorf("%w: line %d is not in UTF-8; save the file as UTF-8", ErrNotText, line)
 	}
-	return len(line)
-}
-
-// decodeUTF16 converts b to UTF-8 if it is UTF-16, and otherwise returns it unchanged.
-func decodeUTF16(b []byte) (string, error) {
-	order := utf16ByteOrder(b)
-	if order == nil {
-		return string(b), nil
+	if m := filetype.Detect(decoded); m == filetype.LFSPointer || m == filetype.WebPage || m == filetype.RichText {
+		return "", filetype.Explain(decoded, ErrNotText)
 	}
-	if len(b)%2 != 0 {
-		return "", fmt.Errorf("%w: it is in UTF-16 with a part in another encoding; save it as UTF-8", ErrNotText)
-	}
-	units := make([]uint16, len(b)/2)
-	for i := range units {
-		units[i] = order.Uint16(b[2*i:])
-	}
-	return string(utf16.Decode(units)), nil
-}
-
-// utf16ByteOrder returns b's UTF-16 byte order, or nil if b is not UTF-16. Without a byte order mark, it relies on the
-// zero bytes of mostly ASCII text.
-func utf16ByteOrder(b []byte) binary.ByteOrder {
-	switch {
-	case bytes.HasPrefix(b, []byte{0xff, 0xfe}):
-		return binary.LittleEndian
-	case bytes.HasPrefix(b, []byte{0xfe, 0xff}):
-		return binary.BigEndian
-	}
-	var zeros [2]int
-	begin := b[:min(len(b), 1024)]
-	for i, c := range begin {
-		if c == 0 {
-			zeros[i%2]++
-		}
-	}
-	switch most := len(begin) / 4; {
-	case zeros[1] > most && zeros[0] == 0:
-		return binary.LittleEndian
-	case zeros[0] > most && zeros[1] == 0:
-		return binary.BigEndian
-	}
-	return nil
+	return text, nil
 }

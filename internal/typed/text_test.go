@@ -29,16 +29,12 @@ func TestSaved(t *testing.T) {
 		"two of them":            "\ufeff\ufeff" + text,
 		"UTF-16LE":               wide("\ufeff"+crlf, binary.LittleEndian),
 		"UTF-16BE":               wide("\ufeff"+text, binary.BigEndian),
-		"UTF-16LE without mark":  wide(text, binary.LittleEndian),
-		"UTF-16BE without mark":  wide(crlf, binary.BigEndian),
 		"CRLF":                   crlf,
 		"CR":                     strings.ReplaceAll(text, "\n", "\r"),
-		"CRLF converted twice":   strings.ReplaceAll(text, "\n", "\r\r\n"),
 		"no newline at the end":  strings.TrimSuffix(text, "\n"),
 		"empty lines around it":  "\n \r\n" + text + "\n\t\n",
 		"spaces at line ends":    strings.ReplaceAll(text, "\n", " \t\u00a0\n"),
 		"zero-width space after": strings.TrimSuffix(text, "\n") + "\u200b",
-		"end of a DOS text":      crlf + "\x1a",
 	} {
 		if got, err := Saved([]byte(saved)); err != nil || string(got) != text {
 			t.Errorf("%s: %q, %v", name, got, err)
@@ -51,25 +47,29 @@ func TestSaved(t *testing.T) {
 	}
 }
 
+// Other encodings are refused, also in comments, so that nothing is garbled.
 func TestOtherEncodings(t *testing.T) {
 	t.Parallel()
+	utf16LE := wide("\ufeffa\nb", binary.LittleEndian)
 	for given, want := range map[string]string{
-		"# f\xfcr uns\nquorum bob\n":                       "# f\ufffdr uns\nquorum bob\n",
-		"a = 1 # f\xfcr uns\n":                             "a = 1 # f\ufffdr uns\n",
-		`a = "# f` + "\xfcr\"":                             "line 1 is not in UTF-8",
-		"a\nb\xfcro # x\n":                                 "line 2 is not in UTF-8",
-		"a\nb\n\x00c\n":                                    "line 3",
-		wide("abcdef", binary.LittleEndian) + "\r\n" + "x": "part in another encoding",
-		`{\rtf1\ansi a = 1}`:                               "RTF",
-		"PK\x03\x04 …":                                     "document",
-		"<!DOCTYPE html><html>":                            "web page",
+		"a = 1 # f\xfcr uns\n":           "line 1 is not in UTF-8; save the file as UTF-8",
+		"a\r\nb\xfcro\r\n":               "line 2 is not in UTF-8",
+		"\ufeffa\nb\xfcro\n":             "line 2 is not in UTF-8",
+		"\xfc":                           "line 1 is not in UTF-8",
+		"a\nb\n\x00c\n":                  "line 3 is not in UTF-8",
+		wide("a\n", binary.LittleEndian): "line 1 is not in UTF-8",
+		wide("a\n", binary.BigEndian):    "line 1 is not in UTF-8",
+		utf16LE + "x":                    "line 2 is not in UTF-8",
+		utf16LE + "\x00\xd8c\x00":        "line 2 is not in UTF-8", // half of a surrogate pair
+		utf16LE + "\x00\xd8":             "line 2 is not in UTF-8",
+		utf16LE + "\x00\xdc":             "line 2 is not in UTF-8",
+		"\xff\xfe\x00\x00a\x00\x00\x00":  "line 1 is not in UTF-8", // UTF-32
+		"PK\x03\x04\x14\x00":             "line 1 is not in UTF-8",
+		`{\rtf1\ansi a = 1}`:             "RTF",
+		"<!DOCTYPE html><html>":          "web page",
 	} {
-		got, err := Saved([]byte(given))
-		switch {
-		case err == nil && string(got) != want:
-			t.Errorf("%q: %q", given, got)
-		case err != nil && (!errors.Is(err, ErrNotText) || !strings.Contains(err.Error(), want)):
-			t.Errorf("%q: %v, want %s", given, err, want)
+		if got, err := Decode([]byte(given)); !errors.Is(err, ErrNotText) || !strings.Contains(err.Error(), want) {
+			t.Errorf("Decode(%q) = %q, %v; want the error %q", given, got, err, want)
 		}
 	}
 	if _, err := Read(strings.NewReader("12345"), 4); !errors.Is(err, ErrNotText) || !strings.Contains(err.Error(), "more than 4 bytes") {
@@ -99,13 +99,15 @@ func FuzzSaved(f *testing.F) {
 	})
 }
 
-// Document treats # as ordinary text, and reports invalid UTF-8 after it.
-func TestDocument(t *testing.T) {
+// Decode keeps white space, and a replacement character that the file really has.
+func TestDecode(t *testing.T) {
 	t.Parallel()
-	if got, err := Document([]byte("\ufeff# Über  \r\n\r\nx\t\r\n")); got != "# Über  \n\nx\t\n" || err != nil {
-		t.Errorf("read as %q (%v)", got, err)
-	}
-	if got, err := Document([]byte("# \xdcber\n")); !errors.Is(err, ErrNotText) {
-		t.Errorf("a heading in another encoding is read as %q (%v)", got, err)
+	for given, want := range map[string]string{
+		"\ufeff# Über  \r\n\r\n\ufffd\t\r\n":  "# Über  \n\n\ufffd\t\n",
+		wide("\ufeff🙂\r\n", binary.BigEndian): "🙂\n",
+	} {
+		if got, err := Decode([]byte(given)); got != want || err != nil {
+			t.Errorf("Decode(%q) = %q, %v; want %q", given, got, err, want)
+		}
 	}
 }

@@ -2,18 +2,18 @@ package openpgp
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf16"
 
 	"github.com/ProtonMail/go-crypto/openpgp/armor"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 	pgp "github.com/ProtonMail/go-crypto/openpgp/v2"
+
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // MaxKeys bounds a file of keys in bytes. The keyring of Debian's developers has 28 MB.
@@ -70,7 +70,9 @@ func ReadKeys(b []byte) ([]*Key, error) {
 // dearmor returns the OpenPGP packets of all ASCII-armored blocks in b, or b itself if it is not armored. kinds lists
 // the allowed block types. Returned errors wrap the sentinel passed as the none argument.
 func dearmor(b []byte, none error, kinds ...string) ([]byte, error) {
-	b = decodeUTF16(b)
+	if text, err := typed.Decode(b); err == nil && strings.Contains(text, "-----BEGIN PGP ") {
+		b = []byte(text) // PowerShell writes the output of gpg in UTF-16
+	}
 	if !bytes.Contains(b, []byte("-----BEGIN PGP ")) {
 		return b, nil
 	}
@@ -103,23 +105,6 @@ func dearmor(b []byte, none error, kinds ...string) ([]byte, error) {
 		}
 		all, rest = append(all, packets...), rest[end:]
 	}
-}
-
-// decodeUTF16 converts b to UTF-8 if it starts with a UTF-16 byte order mark, as gpg output redirected by PowerShell
-// does.
-func decodeUTF16(b []byte) []byte {
-	var order binary.ByteOrder = binary.LittleEndian
-	switch {
-	case bytes.HasPrefix(b, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	case !bytes.HasPrefix(b, []byte{0xff, 0xfe}):
-		return b
-	}
-	units := make([]uint16, len(b)/2-1)
-	for i := range units {
-		units[i] = order.Uint16(b[2*i+2:])
-	}
-	return []byte(string(utf16.Decode(units)))
 }
 
 // keyGroups splits a packet stream into one group of packets per primary key.

@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filetype"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -81,13 +81,17 @@ func readFile(t tree, name string) ([]byte, error) {
 	return b, nil
 }
 
-// readText is readFile without a leading byte-order mark, for files that have no digest and may be edited by hand.
+// readText is readFile for files that have no digest, and may be edited by hand.
 func readText(t tree, name string) ([]byte, error) {
 	b, err := readFile(t, name)
-	if filetype.Detect(b) == filetype.LFSPointer {
-		return nil, fmt.Errorf("%s: %w", name, filetype.Explain(b, api.ErrBadArchive))
+	if err != nil {
+		return nil, err
 	}
-	return bytes.TrimPrefix(b, []byte("\xef\xbb\xbf")), err
+	text, err := typed.Decode(b)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, filetype.Explain(b, fmt.Errorf("%w: %w", api.ErrBadArchive, err)))
+	}
+	return []byte(text), nil
 }
 
 // exists reports whether t has the named file.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup/started"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // planDocker makes Docker pull through the node. With the containerd image store this works for all registries. The
@@ -153,7 +154,7 @@ func explainJSONError(text []byte, err error) error {
 	if c := text[syntax.Offset-1]; c == '/' || c == '#' {
 		return fmt.Errorf("%w: line %d is a comment, which dockerd does not accept in JSON", ErrUnreadable, line)
 	}
-	return fmt.Errorf("%w: line %d: %w", ErrUnreadable, line, err)
+	return fmt.Errorf("%w: %w", ErrUnreadable, typed.CheckJSON(text))
 }
 
 // editObject applies change to the JSON object in text, preserving a byte order mark.

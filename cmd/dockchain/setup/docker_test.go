@@ -83,12 +83,13 @@ func TestWhereDockerReads(t *testing.T) {
 func TestDaemonJSONAsSaved(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"\ufeff{\r\n  \"mtu\": 1400\r\n}\r\n": "",
-		"\ufeff":                              "",
-		"{\n  // ours\n  \"mtu\": 1400\n}\n":  "line 2 is a comment",
-		"# ours\n{}\n":                        "line 1 is a comment",
-		"{\"mtu\": 1400,}":                    "line 1: ",
-		"\xff\xfe{\x00}\x00":                  "UTF-16",
+		"\ufeff{\r\n  \"mtu\": 1400\r\n}\r\n":             "",
+		"\ufeff":                                          "",
+		"{\n  // ours\n  \"mtu\": 1400\n}\n":              "line 2 is a comment",
+		"{\n  “mtu”: 1400\n}\n":                           "line 2 has a curly quote",
+		"# ours\n{}\n":                                    "line 1 is a comment",
+		"{\"mtu\": 1400,}":                                "line 1: ",
+		"\xff\xfe{\x00}\x00":                              "UTF-16",
 		"{\"insecure-registries\": [\"registry.lan\"]}\n": "",
 	} {
 		root := lay(t, map[string]string{daemonJSON: text})

@@ -37,17 +37,20 @@ func readProposalFile(name string) (*ledger.Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readProposal(text)
+	p, err := readProposal(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return p, nil
 }
 
-// readProposal decodes a proposed log entry that a text editor may have reformatted. That is safe: signatures cover
-// only the contents of its strings, and are verified later.
+// readProposal decodes a proposed log entry that a text editor may have indented.
 func readProposal(text []byte) (*ledger.Proposal, error) {
-	b, err := typed.JSON(text)
+	b, err := typed.CompactJSON(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w; copy the whole file again", err)
+		return nil, fmt.Errorf("it is not JSON: %w; copy the whole file again", err)
 	}
-	p, err := ledger.DecodeProposal(typed.Members(b, ledger.Members()))
+	p, err := ledger.DecodeProposal(b)
 	if err != nil {
 		return nil, fmt.Errorf("%w; if a program has changed the file, copy the original again", err)
 	}

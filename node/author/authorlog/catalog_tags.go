@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/agnivade/levenshtein"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -145,7 +145,7 @@ func similarNames(name string, names []string) []string {
 	names = slices.Clone(names)
 	far := make(map[string]int, len(names))
 	for _, n := range names {
-		far[n] = typed.Distance(name, n)
+		far[n] = levenshtein.ComputeDistance(name, n)
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return far[a] - far[b] })
 	return names[:min(len(names), maxSuggestions)]

@@ -3,11 +3,11 @@ package authorlog
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/policy"
@@ -41,18 +41,13 @@ type proofDates struct {
 	broken int
 }
 
-// parseProofDates returns the timestamps in a proof file, and the number of malformed ones. They come after the JSON
-// document, where older versions of dockchain ignore them.
+// parseProofDates returns the timestamps in a proof file, and the number of malformed ones.
 func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
-	text := toUTF8(proof)
-	if !strings.Contains(text, "dated:") {
-		return nil, 0
+	if text, _ := typed.Decode(proof); !strings.Contains(text, "dated:") {
+		return nil, 0 // most proofs have none, so do not parse the JSON again
 	}
-	var answer api.LedgerProof
-	if json.Unmarshal(repairProofText(proof), &answer) == nil && answer.Dates != "" { // printed with -o json
-		return dated.ParseProofs(answer.Dates)
-	}
-	return dated.ParseProofs(text[strings.LastIndexByte(text, '}')+1:])
+	file, _ := parseProofFile(proof) // a broken file has no timestamps
+	return dated.ParseProofs(file.trailer)
 }
 
 // datesOf verifies the proof file's timestamps for the log entry at index, against that log's checkpoint c. all has

@@ -10,7 +10,6 @@ package authorlog
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
@@ -35,14 +34,8 @@ func AddManifest(p *api.LedgerProof, manifest []byte) {
 
 // ManifestsIn returns the manifests and indexes in a proof file, by digest. It skips damaged lines.
 func ManifestsIn(proof []byte) map[digest.Digest][]byte {
-	text := toUTF8(proof)
-	text = text[strings.LastIndexByte(text, '}')+1:]
-	var answer api.LedgerProof
-	if err := json.Unmarshal(repairProofText(proof), &answer); err == nil && answer.Manifests != "" { // printed with -o json
-		text = answer.Manifests
-	}
-	text = strings.NewReplacer("\r", "", "\n", "", " ", "", "\t", "", ">", "").Replace(text)
-	_, text, _ = strings.Cut(text, manifestPrefix)
+	file, _ := parseProofFile(proof) // a broken file has no manifests
+	_, text, _ := strings.Cut(file.trailer, manifestPrefix)
 	all := map[digest.Digest][]byte{}
 	for line := range strings.SplitSeq(text[:min(len(text), maxManifestsInProof)], manifestPrefix) {
 		line, _, _ = strings.Cut(line, ".")

@@ -3,7 +3,7 @@ package authorlog
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -14,7 +14,6 @@ import (
 func FuzzManifestsIn(f *testing.F) {
 	f.Add([]byte(`{"schemaVersion":2}`))
 	f.Add([]byte("{}\nmanifest:e30=.\nmanifest:?.manifest:"))
-	wrap := regexp.MustCompile(`.{20}`)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for d, manifest := range ManifestsIn(b) {
 			if d.Algorithm().FromBytes(manifest) != d {
@@ -30,7 +29,7 @@ func FuzzManifestsIn(f *testing.F) {
 			t.Fatal(err)
 		}
 		file := p.Proof + "\n" + p.Dates + p.Manifests
-		for _, text := range []string{file, string(asJSON), wrap.ReplaceAllString(file, "$0\r\n> ") + "Regards"} {
+		for _, text := range []string{file, string(asJSON), strings.ReplaceAll(file, "\n", "\r\n")} {
 			if got := ManifestsIn([]byte(text))[digest.FromBytes(b)]; !bytes.Equal(got, b) {
 				t.Errorf("%q has %q, want %q", text, got, b)
 			}

@@ -114,22 +114,23 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return out, nil
 }
 
-// verifySigned decodes and verifies a proof of who signed an image. It returns nil, nil, nil if the input is not that
-// kind of proof.
+// verifySigned decodes and verifies a proof of who signed an image. It returns nil, nil, nil if the input may be
+// another kind of proof.
 func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
 	if len(proof) > MaxSignaturesFile {
 		return nil, nil, fmt.Errorf("%w: %w: a proof has at most %d bytes", api.ErrNoProof, ledger.ErrTooLarge, ledger.MaxSigned)
 	}
 	text := bytes.TrimSpace(proof)
-	if isSigned(text) { // fast path: most proofs need no repair
+	if isSigned(text) { // fast path: most proofs are nothing but compact JSON
 		if p, all, err := parseSignedProof(text); err == nil {
 			return p, all, nil
 		}
 	}
-	if text = proofText(proof); !isSigned(text) {
-		return nil, nil, nil
+	file, err := parseProofFile(proof)
+	if err != nil || !isSigned(file.proof) {
+		return nil, nil, err
 	}
-	return parseSignedProof(text)
+	return parseSignedProof(file.proof)
 }
 
 func parseSignedProof(text []byte) (*ledger.Signed, []ledger.Signature, error) {
@@ -275,7 +276,8 @@ func (by Checking) cosigners(note []byte) (all []CheckedWitness) {
 
 // checkpointIn returns the signed checkpoint in an already verified entry proof.
 func checkpointIn(proof []byte) []byte {
-	p, err := decodeProof(proofText(proof))
+	file, _ := parseProofFile(proof) // it was parsed to be verified
+	p, err := decodeProof(file.proof)
 	if err != nil {
 		return nil // a signature proof
 	}

@@ -2,11 +2,9 @@ package authorlog
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 
-	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/api"
@@ -90,13 +88,16 @@ func decodeTlog(b []byte) (*ledger.Proved, error) {
 }
 
 // CheckProof verifies the output of ProveRelease, or any proved entry, offline. It accepts the dockchain and tlog
-// formats, and repairs damage by mail clients and editors. It cannot tell whether the log has grown since. Truncated
-// input yields ErrNoProof.
+// formats. It cannot tell whether the log has grown since. Truncated input yields ErrNoProof.
 func CheckProof(proof []byte) (CheckedProof, error) {
 	if len(proof) > MaxProofFile {
 		return CheckedProof{}, fmt.Errorf("%w: %w: a proof has at most %d bytes", api.ErrNoProof, ledger.ErrTooLarge, ledger.MaxLatest)
 	}
-	text := proofText(proof)
+	file, err := parseProofFile(proof)
+	if err != nil {
+		return CheckedProof{}, err
+	}
+	text := file.proof
 	if isSigned(text) {
 		return releaseIn(text)
 	}
@@ -124,25 +125,14 @@ func kindOf(latest bool) string {
 	return api.ProofEntry
 }
 
-// proofText recovers the original text of a proof that was re-encoded, reformatted or wrapped in JSON output.
-func proofText(proof []byte) []byte {
-	text := repairProofText(proof)
-	var answer api.LedgerProof
-	if err := json.Unmarshal(text, &answer); err == nil && answer.Proof != "" { // printed with -o json
-		text = repairProofText([]byte(answer.Proof))
-	}
-	if plain, err := typed.JSON(text); err == nil { // undo JSON reformatting
-		text = typed.Members(plain, ledger.Members())
-	}
-	return text
-}
-
-// isCompleteProof reports whether a text has the beginning and the end of a proof.
+// isCompleteProof reports whether a text has the beginning of a proof, and the dash that starts a signature of its
+// checkpoint. A program that mistakes the encoding garbles that dash.
 func isCompleteProof(text []byte) bool {
 	if bytes.HasPrefix(text, []byte(tlogHeader)) {
 		return bytes.Contains(text, []byte("\n\n— "))
 	}
-	return (isLatest(text) || bytes.HasPrefix(text, []byte(`{"inception":`))) && json.Valid(text)
+	return (isLatest(text) || bytes.HasPrefix(text, []byte(`{"inception":`))) &&
+		bytes.Contains(text, []byte(`\n\n— `))
 }
 
 // verifier is a decoded proof about a log entry, of any kind, that can verify itself.

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -138,23 +137,17 @@ func TestTlogProofRefuses(t *testing.T) {
 	}
 }
 
-// A proof still verifies after a mail client, editor or shell has altered its text.
-func TestProofTextIsRepaired(t *testing.T) {
+// A proof still verifies after an editor or shell has saved or indented it. Other damage is not taken for forgery.
+func TestSavedProofs(t *testing.T) {
 	t.Parallel()
 	_, latest, entry := provenRelease(t)
-	lines := func(width int, by string) func(string) string {
-		return func(s string) string {
-			var out []string
-			for line := range strings.SplitSeq(s, "\n") {
-				for r := range slices.Chunk([]rune(line), width) {
-					out = append(out, string(r))
-				}
-				if line == "" {
-					out = append(out, "")
-				}
-			}
-			return strings.Join(out, by)
+	proofs := map[string]string{"latest": string(latest), "entry": string(entry), "tlog": asTlog(t, entry)}
+	indent := func(s string) string {
+		var b bytes.Buffer
+		if json.Indent(&b, []byte(s), "", "\t") != nil {
+			return s // a tlog-proof
 		}
+		return b.String()
 	}
 	wide := func(s string, littleEndian bool) string {
 		var b strings.Builder
@@ -171,51 +164,41 @@ func TestProofTextIsRepaired(t *testing.T) {
 		return func(s string) string { return strings.ReplaceAll(s, old, by) }
 	}
 	for name, change := range map[string]func(string) string{
-		"as printed":              func(s string) string { return s + "\n" },
-		"no newline at the end":   func(s string) string { return strings.TrimSuffix(s, "\n") },
-		"empty lines":             func(s string) string { return "\n\n" + s + "\n\n" },
-		"CRLF":                    func(s string) string { return strings.ReplaceAll(s+"\n", "\n", "\r\n") },
-		"byte-order mark":         func(s string) string { return "\ufeff" + s },
-		"UTF-16 of PowerShell":    func(s string) string { return wide(strings.ReplaceAll(s, "\n", "\r\n"), true) },
-		"UTF-16, big-endian":      func(s string) string { return wide(s, false) },
-		"Windows-1252":            replace("—", "\x97"),
-		"UTF-8 taken for 1252":    replace("—", "â€”"),
-		"UTF-8 taken for 437":     replace("—", "ΓÇö"),
-		"a dash":                  replace("—", "-"),
-		"two dashes":              replace("—", "--"),
-		"no dash in the encoding": replace("—", "?"),
-		"lines of 76":             lines(76, "\n"),
-		"lines of 60, CRLF":       lines(60, "\r\n"),
-		"lines of a reply":        func(s string) string { return "> " + lines(74, "\n> ")(s) },
-		"lines broken at spaces": func(s string) string {
-			return strings.ReplaceAll(strings.ReplaceAll(s, "— ", "—\n"), "extra ", "extra\n")
-		},
-		"text around it":        func(s string) string { return "Here it is:\n\n" + s + "\n\nRegards,\nBob\n" },
+		"as printed":            func(s string) string { return s + "\n" },
+		"no newline at the end": func(s string) string { return strings.TrimSuffix(s, "\n") },
+		"empty lines":           func(s string) string { return "\n\n" + s + "\n\n" },
+		"CRLF":                  func(s string) string { return strings.ReplaceAll(s+"\n", "\n", "\r\n") },
+		"byte-order mark":       func(s string) string { return "\ufeff" + s },
+		"UTF-16 of PowerShell":  func(s string) string { return wide(strings.ReplaceAll(s, "\n", "\r\n"), true) },
+		"UTF-16, big-endian":    func(s string) string { return wide(s, false) },
 		"as JSON":               func(s string) string { return asJSON(t, s, "") },
 		"as JSON, indented":     func(s string) string { return "\ufeff" + asJSON(t, s, "  ") + "\r\n" },
-		"UTF-16 without a mark": func(s string) string { return strings.TrimPrefix(wide(s, true), "\xff\xfe") },
-		"formatted": func(s string) string {
-			var b bytes.Buffer
-			if json.Indent(&b, []byte(s), "", "\t") != nil {
-				return s // a tlog-proof
-			}
-			return strings.ReplaceAll(b.String(), "—", `\u2014`)
-		},
-		"sorted": func(s string) string {
-			var v map[string]any
-			if json.Unmarshal([]byte(s), &v) != nil {
-				return s // a tlog-proof
-			}
-			b, _ := json.MarshalIndent(v, "", "  ")
-			return string(b)
-		},
-		"text after the last line": func(s string) string { return s + "\nRegards,\nBob" },
+		"indented":              indent,
+		"indented, CRLF":        func(s string) string { return strings.ReplaceAll(indent(s), "\n", "\r\n") },
 	} {
-		for kind, proof := range map[string]string{"latest": string(latest), "entry": string(entry), "tlog": asTlog(t, entry)} {
-			if _, err := CheckProof([]byte(change(proof))); err != nil {
+		for kind, proof := range proofs {
+			if _, err := CheckSignatures([]byte(change(proof)), Checking{}); err != nil {
 				t.Errorf("%s, %s: %v", kind, name, err)
 			}
 		}
+	}
+	for name, change := range map[string]func(string) string{
+		"Windows-1252":          replace("—", "\x97"),
+		"UTF-8 taken for 1252":  replace("—", "â€”"),
+		"a dash":                replace("—", "-"),
+		"an escaped dash":       replace("—", `\u2014`),
+		"wrapped":               func(s string) string { return s[:5] + "\n" + s[5:] },
+		"UTF-16 without a mark": func(s string) string { return strings.TrimPrefix(wide(s, true), "\xff\xfe") },
+	} {
+		for kind, proof := range proofs {
+			if _, err := CheckSignatures([]byte(change(proof)), Checking{}); !errors.Is(err, api.ErrNoProof) {
+				t.Errorf("%s, %s: got %v, want %v", kind, name, err, api.ErrNoProof)
+			}
+		}
+	}
+	curly := strings.Replace(indent(string(entry)), `"inception"`, "“inception”", 1)
+	if _, err := CheckProof([]byte(curly)); err == nil || !strings.Contains(err.Error(), "line 2 has a curly quote") {
+		t.Errorf("with curly quotes: %v", err)
 	}
 }
 

@@ -56,7 +56,7 @@ func inUTF16(text string) string {
 // files say what is wrong with each; "": it names alice.
 var files = map[string]string{
 	alice: "", alice + "\n": "", "\ufeff" + alice + "\r\n": "", inUTF16(alice + "\r\n"): "", "\"" + strings.ToUpper(alice) + "\" \r\n": "",
-	"# J\xfcrgen's id\n\n  " + alice + "  # since 2026\n" + alice: "", "# " + bob + "\r" + alice: "",
+	"# Jürgen's id\n\n  " + alice + "  # since 2026\n" + alice: "", "# " + bob + "\r" + alice: "",
 	"": "no author id", "# " + alice: "no author id", alice + "\n" + bob: "several", alice[:20] + "…": "line 1", "put this line\n" + alice: "line 1",
 	"\n<!DOCTYPE html>" + strings.Repeat(" ", MaxFileSize): "web page", alice + strings.Repeat("\n", MaxFileSize): "16 KiB", `{\rtf1 ` + alice: "plain text",
 }

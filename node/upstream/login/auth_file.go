@@ -136,11 +136,14 @@ func readFile(path string) (authFile, error) {
 
 func decodeFile(b []byte) (authFile, error) {
 	var f authFile
-	b, err := typed.Saved(b)
-	if err != nil || len(b) == 0 {
+	text, err := typed.Decode(b)
+	if err != nil || strings.TrimSpace(text) == "" {
 		return f, err // podman creates an empty file before the first login
 	}
-	err = json.Unmarshal(b, &f)
+	if err := typed.CheckJSON([]byte(text)); err != nil {
+		return f, err
+	}
+	err = json.Unmarshal([]byte(text), &f)
 	return f, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
@@ -111,11 +112,14 @@ type daemonSettings struct {
 	Insecure []string `json:"insecure-registries"`
 }
 
+// maxDaemonFile is the maximum size of a daemon.json, in bytes.
+const maxDaemonFile = 4 << 20
+
 // readDaemon reads a daemon.json. ok is false if it is unreadable or invalid.
 func readDaemon(file string) (s daemonSettings, ok bool) {
-	text, err := os.ReadFile(file)
+	text, err := typed.ReadFile(file, maxDaemonFile)
 	if err == nil {
-		err = json.Unmarshal([]byte(strings.TrimPrefix(string(text), "\ufeff")), &s)
+		err = json.Unmarshal(text, &s)
 	}
 	return s, err == nil || errors.Is(err, fs.ErrNotExist)
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // maxDepth limits chains of extends and include, and nested variables. maxOpened limits how often other files are read.
@@ -195,5 +197,5 @@ func (p *parser) read(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return decode(b)
+	return typed.Decode(b)
 }

@@ -76,7 +76,7 @@ func Parse(deps Deps, inputs ...Input) Result {
 	p := &parser{deps: deps}
 	for _, in := range inputs {
 		f := &file{parser: p, path: in.Path, dir: filepath.Dir(in.Path), vars: processVariables(deps.LookupEnv)}
-		switch text, err := decode(in.Content); {
+		switch text, err := typed.Decode(in.Content); {
 		case err != nil:
 			f.problem(0, "%v", err)
 		case isYAML(text):
@@ -120,18 +120,10 @@ func (f *file) skip(line int, format string, args ...any) {
 
 var (
 	comment   = lazyregexp.New(`(^|\s)#.*`)
-	pasted    = lazyregexp.New("(?m)^(```|[ \t]*// ).*")
 	linkLabel = lazyregexp.New(`^[> ]*(\[[^]]*\])?`)
 	knownKey  = lazyregexp.New(`(?m)^[ \t]*(kind|services):(\s|$)|"(kind|services)":`)
 	yamlStart = lazyregexp.New(`^(---|%YAML|-(\s|$)|\{|\[(\s|["'{\]a-z]|$)|\S+\s*:(\s|$))`)
 )
-
-// decode returns content as UTF-8 with the same lines. It drops what copying from a web page adds: no-break spaces,
-// Markdown's fences and the comment lines of JSON examples.
-func decode(content []byte) (string, error) {
-	text, err := typed.Decode(content)
-	return pasted().ReplaceAllString(strings.ReplaceAll(text, "\u00a0", " "), ""), err
-}
 
 func withoutComment(line string) string {
 	return strings.TrimSpace(comment().ReplaceAllString(line, ""))

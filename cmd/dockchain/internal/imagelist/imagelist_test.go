@@ -104,7 +104,9 @@ items:
 - {kind: Prometheus, spec: {image: "d:1"}, status: {image: "no:1"}}
 - {kind: Machine, spec: {image: ubuntu}}
 ...`, want: "8 ~a:1, 9 ~b:1 local, 10 ~c:1, 15 ~d:1, 16 skipped"},
-	"pasted":          {text: "```yaml\nservices:\n a:\n  image:\u00a0a:1\n```", want: "4 ~a:1"},
+	"pasted":          {"```yaml\nservices:\n a:\n  image: a:1\n```", "1 problem", "invalid YAML"},
+	"curly quotes":    {"{\"kind\": \"Pod\",\n“image”: \"a:1\"}", "2 problem", "curly quote"},
+	"missing quote":   {"{\"kind\": \"Pod\",\n\"image\": \"a:1,\n\"a\": \"b\"}", "0 problem", "line 2: "},
 	"stray output":    {"Saving 1 charts\n---\nkind: A\nimage: a:1", "4 ~a:1, 1 problem", "neither"},
 	"broken document": {"kind: A\n---\na: b: c\n---\nkind: B\nimage: a:1", "6 ~a:1, 3 problem", "invalid YAML"},
 	"unknown anchor":  {"services:\n a:\n  image: *gone", "3 problem", "gone"},

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
 const templateHint = "this looks like a template; render it first, for example with helm template"
@@ -22,6 +23,7 @@ var (
 	documentStart = lazyregexp.New(`(?m)^---(\s|$)`)
 	unsupported   = lazyregexp.New(`(?m)^(%YAML .*|\x{FEFF}|[ \t]+$)`)
 	syntaxError   = lazyregexp.New(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)`)
+	jsonStart     = lazyregexp.New(`^\s*\{\s*["` + typed.CurlyQuotes + `]`)
 	unknownAnchor = lazyregexp.New(`unknown anchor '(.*)'`)
 )
 
@@ -41,6 +43,7 @@ func (f *file) documents(text string) iter.Seq[*yaml.Node] {
 					break
 				}
 				shiftLines(&doc, linesBefore)
+				f.reportCurlyKeys(&doc)
 				if len(doc.Content) > 0 && !isNull(doc.Content[0]) && !yield(doc.Content[0]) {
 					return
 				}
@@ -51,6 +54,12 @@ func (f *file) documents(text string) iter.Seq[*yaml.Node] {
 }
 
 func (f *file) syntaxProblem(part string, linesBefore int, err error) {
+	if linesBefore == 0 && jsonStart().MatchString(part) {
+		if err := typed.CheckJSON([]byte(part)); err != nil {
+			f.problem(0, "invalid JSON: %v", err) // YAML's parser blames a later line for a missing quote
+			return
+		}
+	}
 	m := syntaxError().FindStringSubmatch(err.Error())
 	line, _ := strconv.Atoi(m[1]) // the library leaves out line 1, and the lines of unknown anchors
 	why := m[2]
@@ -63,6 +72,17 @@ func (f *file) syntaxProblem(part string, linesBefore int, err error) {
 		why += "; indent with spaces, not tabs"
 	}
 	f.problem(linesBefore+max(line, 1), "invalid YAML: %s", why)
+}
+
+// reportCurlyKeys reports the keys below n that are in curly quotes. They are valid YAML, but would hide an image.
+func (f *file) reportCurlyKeys(n *yaml.Node) {
+	for i, child := range n.Content {
+		isPlainKey := n.Kind == yaml.MappingNode && i%2 == 0 && child.Style == 0
+		if isPlainKey && strings.ContainsAny(child.Value, typed.CurlyQuotes) {
+			f.problem(child.Line, `%.100s has a curly quote; use straight ones (")`, child.Value)
+		}
+		f.reportCurlyKeys(child)
+	}
 }
 
 func shiftLines(n *yaml.Node, by int) {

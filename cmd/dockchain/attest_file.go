@@ -42,9 +42,9 @@ func loadPredicate(file io.Reader) (json.RawMessage, error) {
 		return nil, err
 	}
 	b = []byte(text)
-	syntaxErr := typed.CheckJSON(b)
+	compact, syntaxErr := typed.CompactJSON(b)
 	if syntaxErr == nil {
-		return bytes.TrimSpace(b), nil
+		return compact, nil
 	}
 	statements, err := intoto.Parse(b)
 	if err != nil {

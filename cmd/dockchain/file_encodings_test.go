@@ -79,7 +79,10 @@ func TestFileEncodings(t *testing.T) {
 		{"proof", textOf(t, "../../ledger/testdata/golden/proved.json"), proofIn},
 		{"predicate", "{\n  \"builder\": \"Büro\"\n}\n", func(f string) (any, error) {
 			req, err := attestOptions{file: f}.request(nil, "me/app:1")
-			return string(req.Predicate), err
+			if err != nil {
+				return nil, fmt.Errorf("reading %s: %w", f, err) // as the command does
+			}
+			return string(req.Predicate), nil
 		}},
 		{"users", "alice:$2y$04$dv9.joiXpQgHSZjgLJ6E2ObFJRhVseOYiGkEdXEFSSCm248vsCHRe\n", usersIn},
 		{"token", "s3cret\n", func(f string) (any, error) { return typed.ReadToken(f) }},

@@ -43,7 +43,7 @@ func TestEveryKeyRoundTrips(t *testing.T) {
 func TestSaveKeepsTheFile(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, before, pair, after string }{
-		{"Windows", "\ufeff# B\xfcro\r\n", "mdns=off", "\ufeff# B\xfcro\r\nmdns = false\r\n"},
+		{"Windows", "\ufeff# Büro\r\n", "mdns=off", "\ufeff# Büro\r\nmdns = false\r\n"},
 		{"UTF-16", "\xff\xfe#\x00\n\x00", "mdns=off", "#\nmdns = false\n"},
 		{"another table", "[storage]\nMDNS = true\n", "mdns=off", "[storage]\nMDNS = false\n"},
 		{"short form", "news = 'all'\n", "news.from=off", "news = \"off\"\n"},

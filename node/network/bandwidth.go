@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
 
@@ -27,12 +26,7 @@ func lowWater(b api.LimitsBudget) int { return b.Peers / 3 }
 func (n *Network) openBandwidth() (err error) {
 	c := n.cfg.Bandwidth
 	c.Limits, c.Budget, c.Kept = n.cfg.Limits(), n.cfg.Budget, n.Store.Limits()
-	s := swarm.Config{
-		Conns:           c.Budget.Connections,
-		ConnsPerTorrent: c.Budget.ConnectionsPerTorrent,
-		RequestMemory:   c.Budget.RequestMemory,
-	}
-	c.Budget.Connections, c.Budget.ConnectionsPerTorrent, c.Budget.RequestMemory = s.Budget()
+	c.Budget.Connections, c.Budget.ConnectionsPerTorrent, c.Budget.RequestMemory = n.swarmConfig().Budget()
 	if c.Budget.Peers == 0 {
 		c.Budget.Peers = defaultPeers
 	}

@@ -1,7 +1,8 @@
-package node_test
+package network_test
 
 import (
 	"bytes"
+	"crypto/x509"
 	"errors"
 	"slices"
 	"testing"
@@ -10,11 +11,12 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/authortest"
+	"github.com/dockchains/dockchain/node/config"
 	"github.com/dockchains/dockchain/node/network"
+	"github.com/dockchains/dockchain/node/private/multinet"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -27,15 +29,26 @@ func steadyAuthor(t testing.TB) *authortest.Author {
 	return a
 }
 
-// newListener returns the services of a node that hears and answers peers, and asks nobody.
+// alone is a process without listeners and other networks.
+type alone struct{}
+
+func (alone) Listeners() api.Addresses                   { return api.Addresses{} }
+func (alone) IsRegistry(string) bool                     { return false }
+func (alone) Certificates() map[string]*x509.Certificate { return nil }
+func (alone) RefusedUsers() []api.RefusedUser            { return nil }
+func (alone) OpenNetworks() []*network.Network           { return nil }
+func (alone) AllNetworks() ([]multinet.Network, error)   { return nil, nil }
+
+// newListener returns a network that hears and answers peers, and asks nobody.
 func newListener(t testing.TB) *network.Network {
 	t.Helper()
-	n, err := node.OpenOffline(node.Config{Home: t.TempDir(), Network: "public", WorkBits: -1}, authortest.DiscardLogger)
+	cfg := config.Config{Home: t.TempDir(), Network: "public", WorkBits: -1}
+	n, err := network.Open(cfg, network.Options{Offline: true}, alone{}, authortest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = n.Close() })
-	return n.Primary()
+	return n
 }
 
 // Arbitrary gossip never freezes an honest author's log, and an entry that is in no log is not relayed.

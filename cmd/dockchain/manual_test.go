@@ -78,7 +78,7 @@ func TestManualIndex(t *testing.T) {
 	}
 }
 
-// TestManualNeedsNoSource checks that the pages for users neither link to Go files nor name a release by its commit.
+// TestManualNeedsNoSource checks that the pages for users neither link to Go files nor name a version by its commit.
 func TestManualNeedsNoSource(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("../../docs/*.md")
@@ -86,8 +86,12 @@ func TestManualNeedsNoSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	faults := []string{".go)", ".go#"}
-	releaseHeading := regexp.MustCompile(`(?m)^## [0-9-]+ \(.*-([0-9a-f]{7})[0-9a-f]*\)$`)
-	for _, m := range releaseHeading.FindAllStringSubmatch(readPage(t, "../../CHANGELOG.md"), -1) {
+	version := regexp.MustCompile(`v0\.0\.0-[0-9]{14}-([0-9a-f]{7})`)
+	versions := version.FindAllStringSubmatch(readPage(t, "../../CHANGELOG.md"), -1)
+	if len(versions) == 0 {
+		t.Fatal("the changelog lists no versions")
+	}
+	for _, m := range versions {
 		faults = append(faults, " "+m[1])
 	}
 	for _, page := range append(pages, "../../README.md", "../../CHANGELOG.md") {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
-// docs/ci.md: a served machine gets only manifests from a mirror of Docker Hub, and waits two seconds for each.
+// docs/mirrors.md: a served machine gets only manifests from a mirror of Docker Hub, and waits two seconds for each.
 func TestRunnerGetsOnlyManifestsFromMirror(t *testing.T) {
 	isPull := func(req *http.Request) bool {
 		return req.Method == http.MethodGet && strings.Contains(req.URL.Path, "/manifests/")

@@ -21,7 +21,7 @@ func wantPublished(t *sim.T, m *world.Member, img *world.Image) {
 	}
 }
 
-// docs/docker.md: publish signs the registry's answer, and not that of a mirror that lags.
+// docs/mirrors.md: publish signs the registry's answer, and not that of a mirror that lags.
 func TestPublishSignsRegistrysAnswer(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
@@ -32,7 +32,7 @@ func TestPublishSignsRegistrysAnswer(t *testing.T) {
 	})
 }
 
-// docs/docker.md: publish signs an image that the registry refuses and a mirror has. Its pin still works afterwards.
+// docs/mirrors.md: publish signs an image that the registry refuses and a mirror has. Its pin still works afterwards.
 func TestPublishOfImageThatOnlyMirrorHas(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)
@@ -51,7 +51,7 @@ func TestPublishOfImageThatOnlyMirrorHas(t *testing.T) {
 	})
 }
 
-// docs/docker.md: if the registry does not answer for the tag, publish signs the mirror's answer.
+// docs/mirrors.md: if the registry does not answer for the tag, publish signs the mirror's answer.
 func TestPublishFallsBackToMirror(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)

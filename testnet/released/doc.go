@@ -56,5 +56,5 @@
 //     like those of the other releases. Do the same for a keeper and a stick.
 //   - If its docs/go.md shows new code or names, copy them into the module of Go programs, as a new file.
 //   - Set rollingUpgradeFrom in testnet/e2e/network to the commit.
-//   - Give the commit a heading in CHANGELOG.md, and a row in the table of versions in docs/upgrade.md.
+//   - Add the commit to CHANGELOG.md, as "Release" in CONTRIBUTING.md says.
 package released

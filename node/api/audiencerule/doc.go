@@ -10,5 +10,5 @@
 // command that would start the node but finds it running leaves the signs of that [Start] with the node.
 //
 // The rule only refuses or warns. It never chooses another network, so no command changes its audience unnoticed.
-// Being a member of a private network is no sign. docs/privacy.md states the rule for users.
+// Being a member of a private network is no sign. docs/audience.md states the rule for users.
 package audiencerule

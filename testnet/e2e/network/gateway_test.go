@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	gatewayStep       = "Or push to a gateway"
+	gatewayStep       = "Set up the gateway"
 	referenceRegistry = "localhost:5001"
 	signFlags         = " --yes --key cosign.key --use-signing-config=false --tlog-upload=false "
 )
@@ -45,7 +45,7 @@ func newGatewayLab(t *testing.T) *gatewayLab {
 	l.gateway.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem " +
 		"-subj /CN=gateway -addext subjectAltName=IP:" + place.Addr.String())
 	l.placeholders = append(l.placeholders, "htpasswd -Bc users ci", "true") // it would ask for the password
-	l.remaining = l.gatewayRecipe
+	l.remaining = readTutorial(t, "gateway.md")
 	l.step(gatewayStep)
 
 	oras := tool.Build(t, "oras", "oras.land/oras/cmd/oras").Path
@@ -77,7 +77,7 @@ func (l *gatewayLab) login() string {
 
 // workflow returns a job that runs the script of the manual's workflow in the build context app. It needs cosign.key.
 func (l *gatewayLab) workflow(repository, tag string) string {
-	script := `sed -n '/- run: |/,/^.\{3\}$/s/^ \{10\}//p' ` + testenv.ModulePath("docs", "publish-from-ci.md")
+	script := `sed -n '/- run: |/,/^.\{3\}$/s/^ \{10\}//p' ` + testenv.ModulePath("docs", "gateway.md")
 	return fmt.Sprintf(`export REGISTRY=%s USERNAME=ci PASSWORD=hunter2 GITHUB_REF_NAME=%s COSIGN_KEY="$(cat cosign.key)"
 		%s | sed s,acme/app,%s, | (cd app && bash -ex)`, l.host, tag, script, repository)
 }

@@ -25,10 +25,8 @@ func TestPublishFromCI(t *testing.T) {
 		return
 	}
 	const page = "publish-from-ci.md"
-	tut := newTutorial(t, page)
-	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool {
-		return isPipelineRecipe(c) || c.step == moveKeeperStep || c.step == gatewayStep
-	})
+	tut := newTutorial(t, page, "keeper.md")
+	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool { return c.step == moveKeeperStep })
 	must := func(p *netns.Place, err error) *netns.Place {
 		if err != nil {
 			t.Fatal(err)
@@ -77,7 +75,7 @@ func TestPublishFromCI(t *testing.T) {
 	alice.run("dockchain author ci-key > ci.key")
 	job.run("dockchain publish app --as me/app:4")
 
-	tut.step("7. Keep pull requests apart")
+	tut.step("Keep pull requests apart")
 	// Tags of one image share a pin, which shows only one of them.
 	third := server.run("skopeo inspect --raw --tls-verify=false docker://localhost:8080/alice/app:3 | sha256sum")
 	wantOutput(t, server.run("dockchain pin ls"), "sha256:"+strings.Fields(third)[0])
@@ -90,7 +88,7 @@ func TestMoveKeeper(t *testing.T) {
 		return
 	}
 	steps := []string{"1. Set up the server", "2. Make a key for CI", moveKeeperStep}
-	tut := newTutorial(t, "publish-from-ci.md")
+	tut := newTutorial(t, "publish-from-ci.md", "keeper.md")
 	tut.remaining = slices.DeleteFunc(tut.remaining, func(c tutorialCommand) bool { return !slices.Contains(steps, c.step) })
 	address, err := tut.Public(netns.Link{})
 	if err != nil {

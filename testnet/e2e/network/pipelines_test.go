@@ -20,18 +20,13 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-const recipeHeading = "Pipelines: "
-
-func isPipelineRecipe(c tutorialCommand) bool { return strings.HasPrefix(c.step, recipeHeading) }
-
-// A pipelineLab has the keeper of publish-from-ci.md, and runners with its key for CI.
+// A pipelineLab has the keeper of publish-from-ci.md, the recipes of pipelines.md, and runners with the key for CI.
 type pipelineLab struct {
 	*tutorial
-	recipes       map[string][]string
-	gatewayRecipe []tutorialCommand
-	author        string
-	server        *netns.Place
-	runners       []runner
+	recipes map[string][]string // by heading
+	author  string
+	server  *netns.Place
+	runners []runner
 }
 
 type runner struct {
@@ -48,13 +43,8 @@ func newPipelineLab(t *testing.T, runners int) *pipelineLab {
 	l.placeholders = []string{"bafkrei…", l.author, "server.example", l.server.Addr.String()}
 	l.step("1. Set up the server")
 	l.step("2. Make a key for CI")
-	for _, c := range l.remaining {
-		if recipe, ok := strings.CutPrefix(c.step, recipeHeading); ok {
-			l.recipes[recipe] = append(l.recipes[recipe], c.line)
-		}
-		if c.step == gatewayStep {
-			l.gatewayRecipe = append(l.gatewayRecipe, c)
-		}
+	for _, c := range readTutorial(t, "pipelines.md") {
+		l.recipes[c.step] = append(l.recipes[c.step], c.line)
 	}
 	l.remaining = nil
 	for range runners {
@@ -77,7 +67,7 @@ func (l *pipelineLab) publicPlace() *netns.Place {
 
 // withNode returns the script of a job that runs lines against the reference registry, and then through the keeper.
 func (l *pipelineLab) withNode(variables string, lines ...string) string {
-	script := append([]string{variables}, l.recipes["push from any tool"]...)
+	script := append([]string{variables}, l.recipes["Push from any tool"]...)
 	for _, line := range lines {
 		reference := strings.ReplaceAll(line, ":5000/", ":5001/")
 		if strings.HasPrefix(line, "docker build ") { // two builds would differ in their provenance
@@ -160,19 +150,19 @@ func TestPipelines(t *testing.T) {
 			t.Errorf("want at most %d", most)
 		}
 	}
-	build := func(variables string) string { return l.withNode(variables, l.recipes["build a matrix"]...) }
+	build := func(variables string) string { return l.withNode(variables, l.recipes["Build a matrix"]...) }
 	l.writeContexts(size, "app")
 	l.runners[0].run(`cosign generate-key-pair && echo '{"spdxVersion": "SPDX-2.3"}' >sbom.json`)
 	l.stage(build("ARCH=amd64"), build("ARCH=arm64"))
-	l.stage(l.withNode("", l.recipes["merge platforms"]...))
+	l.stage(l.withNode("", l.recipes["Merge platforms"]...))
 
-	sign, attest := l.recipes["sign and attach"][0], l.recipes["sign and attach"][1]
+	sign, attest := l.recipes["Sign and attach"][0], l.recipes["Sign and attach"][1]
 	atMost("attaching", 1e6, l.stage(l.withNode("", sign), l.withNode("", attest)))
 	const inTag = " --new-bundle-format=false -a job="
 	l.stage(l.withNode("", sign+inTag+"1"), l.withNode("", sign+inTag+"2"))
 	l.stage(l.withNode("", sign+inTag+"3"))
 
-	atMost("promoting", 1e6, l.stage(l.recipes["promote"][0]))
+	atMost("promoting", 1e6, l.stage(l.recipes["Promote"][0]))
 	l.stage("docker buildx imagetools create -t localhost:5001/me/app:v1.2.3 -t localhost:5001/me/app:latest localhost:5001/me/app:rc")
 	l.stage(l.withNode("", "docker buildx imagetools create -t localhost:5000/me/app:stable localhost:5000/me/app:rc"))
 	l.stage("echo again >app/own\n" + build("")) // the client skips the base, which only the keeper has

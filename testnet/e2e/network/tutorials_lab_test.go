@@ -65,13 +65,16 @@ type tutorial struct {
 	placeholders []string // pairs of a text in the page and the value to type instead
 }
 
-func newTutorial(t *testing.T, page string) *tutorial {
+// newTutorial returns a tutorial with the commands of the pages, one page after the other.
+func newTutorial(t *testing.T, pages ...string) *tutorial {
 	t.Helper()
 	tut := &tutorial{
-		serveLab:  newServeLab(t),
-		dir:       t.TempDir(),
-		remaining: readTutorial(t, page),
-		machines:  map[string]*tutorialMachine{},
+		serveLab: newServeLab(t),
+		dir:      t.TempDir(),
+		machines: map[string]*tutorialMachine{},
+	}
+	for _, page := range pages {
+		tut.remaining = append(tut.remaining, readTutorial(t, page)...)
 	}
 	t.Cleanup(func() {
 		if !t.Failed() && len(tut.remaining) > 0 {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/delta"
-	"github.com/dockchains/dockchain/node/serve/httpapi"
 	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 	"github.com/dockchains/dockchain/p2p"
@@ -128,13 +127,6 @@ func (n *Node) checkNotPaused(op string) error {
 
 // limitsAPI implements [httpapi.Limits], which shows and changes the node's bandwidth limits.
 type limitsAPI struct{ n *Node }
-
-func (n *Node) apiLimits() httpapi.Limits {
-	if n.bandwidth == nil {
-		return nil
-	}
-	return limitsAPI{n}
-}
 
 func (a limitsAPI) LimitsStatus(context.Context) (api.LimitsStatus, error) {
 	return a.n.bandwidth.Status(), nil

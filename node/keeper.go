@@ -161,7 +161,7 @@ func (k keeperNetwork) OpenStream(ctx context.Context, p peer.ID) (net.Conn, err
 	return c, err
 }
 
-// keeperAPI implements httpapi.Options.ViaKeeper.
+// keeperAPI serves [httpapi.Mux.ViaKeeper].
 type keeperAPI struct {
 	services *services.Services
 	registry *registry.Registry

@@ -104,7 +104,7 @@ func (all networksAPI) Invite(ctx context.Context, network string, req api.Invit
 	return n.services.Members.Invite(ctx, req)
 }
 
-// MissingImages implements httpapi.MemberImages.
+// MissingImages implements httpapi.Networks.
 func (all networksAPI) MissingImages(ctx context.Context, network, member string) ([]api.MissingImage, error) {
 	n, err := all.private(network)
 	if err != nil {

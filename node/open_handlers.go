@@ -59,9 +59,7 @@ func (n *Node) openRegistry() error {
 func (n *Node) openHandlers() error {
 	n.openPushListener()
 	metrics := n.metrics()
-	options := n.apiOptions()
-	options.Metrics = metrics
-	n.handler = httpapi.Handler(apiBackend(n.services), options)
+	n.handler = httpapi.Dispatch(n.apiRoutes(metrics), n.secondaries.handler, networksAPI{n.secondaries})
 	if !n.online {
 		return nil
 	}
@@ -75,67 +73,79 @@ func (n *Node) openHandlers() error {
 	return n.openMetrics(metrics)
 }
 
-// apiOptions connects each group of routes to its service.
-func (n *Node) apiOptions() httpapi.Options {
+// apiRoutes connects each group of routes to its service.
+func (n *Node) apiRoutes(metrics http.Handler) *httpapi.Mux {
 	s := n.services
-	options := httpapi.Options{
-		Version:      n.cfg.Version,
-		Log:          n.log,
-		Checks:       n.readinessChecks(),
-		Logs:         n.ledger,
-		Shelf:        n.registry,
-		IsRegistry:   n.isRegistry,
-		Witness:      n.witness.Handler(func(err error) { n.log.Warn("cannot cosign a checkpoint", "err", err) }),
-		Page:         &httpapi.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
-		Looker:       lookerAPI{s.Images, s.ContentsReader},
-		BriefStatus:  n.briefStatus,
-		CacheDetails: s.Images.CacheDetails,
-		Journal:      journalAPI{n},
-		Sealer:       s.Sealer,
-		Talk:         s.Talk,
-		Judgements:   s.Rater,
-		FullNames:    s.Rater,
-		Claims:       s.Names,
-		Blocks:       blocksAPI{n},
-		Comparer:     s.Comparer,
-		Networks:     networksAPI{n.secondaries},
-		MemberImages: networksAPI{n.secondaries},
-		Locator:      networksAPI{n.secondaries},
-		Further:      n.secondaries.handler,
-		Audience:     n.checkAudience,
-		WebSeed:      s.Seeder,
-		Trust:        trustAPI{s.Approver, s.Actions.People},
-		Restored:     s.Signer.Restoration,
-		Sync:         s.Publisher.Sync,
-		ViaKeeper:    keeperAPI{s, n.registry},
-		KeptReleases: n.keptReleases,
-		Unpublished:  n.unpublishedPushes,
-		Backups:      n,
-		LostBlobs:    n.missingBlobs,
-		Stop:         n.stopSignal.stopper(n.online),
-		Limits:       n.apiLimits(),
-		Statistics:   n.notify,
-		Savings:      s.Transfers.Savings,
-		Site:         s.Site,
-		Readmes:      s.Images,
-		Fetches:      allFetches{s.Fetches, s.Starter, s.Names, s.Catalog},
-		Mounts:       s.Starter,
-		Preheating:   s.Preheater,
-		Loads:        n.loads(),
-		Shares:       s.Sharer,
-		News:         s.News,
-		Top:          topImages{n.tally, s.Catalog},
-		Stock:        stockAPI{n},
-		Remover:      s.Collector,
-		Events:       n.notify.Handler(""), // the API's middleware checks the token
-	}
+	m := httpapi.NewMux(n.cfg.Version, n.log)
+
+	m.Status(s.Status, n.briefStatus, s.Site)
+	m.Monitoring(n.readinessChecks(), metrics)
+	m.Page(httpapi.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL})
+	m.Backups(n, n.missingBlobs)
+	m.Networks(networksAPI{n.secondaries})
+	m.Peers(s.Peers, s.ListPeers)
+
+	m.Search(s.Actions.Images, s.ContentsReader.Discover)
+	m.Contents(s.Images.Contents)
+	m.Readmes(s.Images)
+	m.FullNames(s.Rater)
+	m.Index(s.Catalog.RebuildIndex)
+	m.Publish(s.Actions.Images.Publish, n.checkAudience)
+	m.Shares(s.Sharer, n.checkAudience)
+	m.Fetch(s.Fetch)
+	m.Fetches(allFetches{s.Fetches, s.Starter, s.Names, s.Catalog})
+	m.Preheating(s.Preheater)
+	m.Verifier(s.Verifier)
+	m.Comparer(s.Comparer)
+
+	m.Stock(stockAPI{n})
+	m.CacheDetails(s.Images.CacheDetails)
+	m.Pins(s.Pinner, s.Actions.Images.Pin)
+	m.Collector(s.Collector)
+	m.RefLists(n.keptReleases, n.unpublishedPushes)
+	m.Blocks(blocksAPI{n})
+	m.Loads(n.loads())
+	m.Mounts(s.Starter)
+
+	m.Repositories(n.registry, n.isRegistry)
+	m.Pulls(s.Transfers, s.Site)
+	m.Savings(s.Transfers.Savings, s.Site)
+	m.Statistics(n.notify)
+	m.Events(n.notify.Handler("")) // the API's middleware checks the token
+
+	m.Signer(s.Signer)
+	m.Keys(s.Actions.Keys)
+	m.Restoration(s.Signer.Restoration.NobodyElse)
+	m.Endorsements(s)
+	m.Sync(s.Publisher.Sync)
+	m.ViaKeeper(keeperAPI{s, n.registry}, s.Actions.Logs)
+	m.Claims(s.Names)
+	m.Sealer(s.Sealer)
+	m.Talk(s.Talk)
+	m.Aliases(s.Actions.People, s.Catalog.Aliases)
+	m.Trust(trustAPI{s.Approver, s.Actions.People})
+	m.Judgements(s.Rater)
+
+	m.Logs(s.Actions.Logs)
+	m.Tiles(n.ledger)
+	m.Witnesses(s.Witnesses)
+	m.Cosigner(n.witness.Handler(func(err error) { n.log.Warn("cannot cosign a checkpoint", "err", err) }))
+	m.Journal(journalAPI{n})
+	m.News(s.News)
+	m.Top(topImages{n.tally, s.Catalog})
+
 	if n.pushListener != nil {
-		options.OpenPushListener = n.pushListener.Open
+		m.PushListener(n.pushListener.Open)
 	}
-	if n.online {
-		options.Turn = n.awaitWebSeed
-		options.Sticks = imageio.Sticks{Service: s.Sticks}
-		options.Overview, options.Forecast = s.Overview.Overview, s.Overview.Forecast
+	if !n.online {
+		m.OfflineLimits()
+		m.WebSeed(s.Seeder, httpapi.Unlimited)
+		return m
 	}
-	return options
+	m.Limits(limitsAPI{n})
+	m.WebSeed(s.Seeder, n.awaitWebSeed)
+	m.Sticks(imageio.Sticks{Service: s.Sticks})
+	m.Overview(s.Overview)
+	m.Stop(n.stopSignal.trigger)
+	return m
 }

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/routedoc"
 )
 
 // apiPage is docs/http-api.md: every route, and the fields of what it reads and answers.
@@ -27,23 +26,11 @@ func apiPage(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var codes [][]string
-	for _, c := range routedoc.ErrorCodes() {
-		codes = append(codes, []string{code(c.Code), fmt.Sprintf("%d %s", c.Status, http.StatusText(c.Status)), p.marked(c.Means)})
-	}
 	p.add(string(text))
-	p.table([]string{"Code", "HTTP status", "Meaning"}, codes)
+	p.table([]string{"Code", "HTTP status", "Meaning"}, p.errorRows())
 	p.kind(reflect.TypeFor[api.Progress]())
 	p.describeNext()
-	for _, g := range routedoc.Routes() {
-		p.add("## " + g.Name)
-		var rows [][]string
-		for _, r := range g.Routes {
-			rows = append(rows, p.route(r))
-		}
-		p.table([]string{"Route", "Description", "Request", "Response"}, rows)
-		p.describeNext()
-	}
+	p.routeSections()
 	return p.text()
 }
 
@@ -61,31 +48,88 @@ type typeComments struct {
 	fields map[string]string
 }
 
-func (p *typesPage) route(r routedoc.Route) []string {
-	var takes []string
-	for _, q := range strings.Fields(r.Query) {
-		takes = append(takes, code(q))
+// errorRows returns the table of error codes.
+func (p *typesPage) errorRows() [][]string {
+	row := func(name string, status int, means string) []string {
+		return []string{code(name), fmt.Sprintf("%d %s", status, http.StatusText(status)), p.marked(means)}
 	}
-	if r.Body != nil {
-		takes = append(takes, p.body(reflect.TypeOf(r.Body)))
+	rows := [][]string{row(api.CodeInternal, http.StatusInternalServerError, "any other error; see the message")}
+	seen := map[string]bool{"": true, api.CodeInternal: true}
+	for _, problem := range api.Problems() {
+		if !seen[problem.Code] {
+			rows = append(rows, row(problem.Code, problem.Status, problem.Err.Error()))
+		}
+		seen[problem.Code] = true
 	}
-	answers := r.Plain
-	switch {
-	case r.Answer != nil:
-		answers = p.body(reflect.TypeOf(r.Answer))
-	case answers == "":
+	return rows
+}
+
+// routeSections writes a section for each block of node/api/routes.go. The first line of a block's comment is the
+// heading.
+func (p *typesPage) routeSections() {
+	f, err := parser.ParseFile(token.NewFileSet(), "../../node/api/routes.go", nil, parser.ParseComments)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	count := 0
+	for _, d := range f.Decls {
+		block, ok := d.(*ast.GenDecl)
+		if !ok || block.Tok != token.VAR {
+			continue
+		}
+		p.add("## " + block.Doc.Text())
+		var rows [][]string
+		for _, s := range block.Specs {
+			rows = append(rows, p.route(s.(*ast.ValueSpec)))
+		}
+		count += len(rows)
+		p.table([]string{"Route", "Description", "Request", "Response"}, rows)
+		p.describeNext()
+	}
+	if count != len(api.Endpoints) {
+		p.t.Errorf("routes.go declares %d routes, but there are %d different patterns", count, len(api.Endpoints))
+	}
+}
+
+// route returns the row for the declaration of a route.
+func (p *typesPage) route(s *ast.ValueSpec) []string {
+	name := s.Names[0].Name
+	if s.Doc == nil {
+		p.t.Fatalf("api.%s has no comment", name)
+	}
+	pattern := s.Values[0].(*ast.CallExpr).Args[0].(*ast.BasicLit).Value
+	r := api.Endpoints[strings.Trim(pattern, `"`)]
+	takes := p.request(r)
+	answers := r.Answer
+	if r.Result == reflect.TypeFor[api.None]() {
 		answers = "204"
+	} else if r.Result != nil {
+		answers = p.body(r.Result)
 	}
-	if r.Or != nil {
-		answers += " or " + p.body(reflect.TypeOf(r.Or))
+	if r.Pattern == api.RouteRepositoryStats.Pattern { // the only route whose whole answer has a second type
+		answers += " or " + p.body(reflect.TypeFor[api.DRECStats]())
 	}
-	if r.Stream {
+	if r.IsStream {
 		answers = "stream of " + answers
 	}
-	does := regexp.MustCompile(`\[(\w+)\]`).ReplaceAllStringFunc(r.Does, func(s string) string {
-		return s + "(" + anchor(s) + ")"
-	})
-	return []string{code(r.Pattern), does, strings.Join(takes, "<br>"), answers}
+	return []string{code(r.Pattern), capital(inJSON(s.Doc.Text(), name)), strings.Join(takes, "<br>"), answers}
+}
+
+// request lists the examples of a route's query parameters, and its body.
+func (p *typesPage) request(r api.Endpoint) (takes []string) {
+	hasParams := false
+	for _, f := range reflect.VisibleFields(r.Request) {
+		hasParams = hasParams || f.Tag.Get("path") != "" || f.Tag.Get("query") != ""
+		if example, _, _ := strings.Cut(f.Tag.Get("query"), ","); strings.Contains(example, "=") {
+			takes = append(takes, code(example))
+		}
+	}
+	if body, ok := r.Request.FieldByName("Body"); ok && hasParams {
+		takes = append(takes, p.body(body.Type))
+	} else if !hasParams && r.Request != reflect.TypeFor[api.None]() {
+		takes = append(takes, p.body(r.Request))
+	}
+	return takes
 }
 
 // body names a type, or shows it where it has no name for others.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api/audiencerule"
 )
@@ -11,7 +10,5 @@ import (
 // dockchain command uses it to combine its own flags and variables with those of the node. Other programs need not
 // call it, because Publish and Share apply the same rule.
 func (c *Client) CheckAudience(ctx context.Context, req audiencerule.Offer) (audiencerule.Ruling, error) {
-	var res audiencerule.Ruling
-	err := c.call(ctx, http.MethodPost, "audience", req, &res)
-	return res, err
+	return call(ctx, c, RouteAudience, req)
 }

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -33,43 +31,31 @@ func (c Copy) Where() string {
 
 // Author returns an author's keys and the state of the author's log.
 func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) {
-	var res AuthorStatus
-	err := c.call(ctx, http.MethodGet, "author?"+url.Values{"author": {name}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteAuthor, AuthorParams{name})
 }
 
 // RotateKeys replaces the signing key of the node's author with the successor key that was prepared in advance.
 func (c *Client) RotateKeys(ctx context.Context) (AuthorStatus, error) {
-	var res AuthorStatus
-	err := c.call(ctx, http.MethodPost, "author/rotate", EmptyRequestBody{}, &res)
-	return res, err
+	return call(ctx, c, RouteRotateKeys, EmptyRequestBody{})
 }
 
 // RecoverKeys rotates the author's keys and revokes log entries, after a key theft or a fork.
 func (c *Client) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
-	var res Recovered
-	err := c.call(ctx, http.MethodPost, "author/recover", req, &res)
-	return res, err
+	return call(ctx, c, RouteRecoverKeys, req)
 }
 
 // NobodyElse confirms that no other node has the author's log, so that a restored node may sign without first checking
 // peers for newer entries.
 func (c *Client) NobodyElse(ctx context.Context) (AuthorStatus, error) {
-	var res AuthorStatus
-	err := c.call(ctx, http.MethodPost, "author/restored", EmptyRequestBody{}, &res)
-	return res, err
+	return call(ctx, c, RouteNobodyElse, EmptyRequestBody{})
 }
 
 // RetireAuthor permanently closes the log of the node's author.
 func (c *Client) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
-	var res AuthorStatus
-	err := c.call(ctx, http.MethodPost, "author/retire", EmptyRequestBody{}, &res)
-	return res, err
+	return call(ctx, c, RouteRetireAuthor, EmptyRequestBody{})
 }
 
 // Revoke revokes a release or a key of the node's author.
 func (c *Client) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
-	var res Revoked
-	err := c.call(ctx, http.MethodPost, "revoke", req, &res)
-	return res, err
+	return call(ctx, c, RouteRevoke, req)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api/health"
 )
@@ -20,9 +19,8 @@ const (
 )
 
 // LostBlobs looks for missing blobs. It hashes none.
-func (c *Client) LostBlobs(ctx context.Context) (lost health.LostBlobs, err error) {
-	err = c.call(ctx, http.MethodGet, "lost-blobs", nil, &lost)
-	return lost, err
+func (c *Client) LostBlobs(ctx context.Context) (health.LostBlobs, error) {
+	return call(ctx, c, RouteLostBlobs, None{})
 }
 
 // Backup is [Client.BackupWith] for [AllImages] if images is set, and otherwise for [KeptImages].
@@ -36,7 +34,7 @@ func (c *Client) Backup(ctx context.Context, images bool) (io.ReadCloser, error)
 // BackupWith streams a backup of the node. The caller must close the stream. A complete archive ends with the file
 // end.json.
 func (c *Client) BackupWith(ctx context.Context, images BackupImages) (io.ReadCloser, error) {
-	res, err := c.do(ctx, http.MethodGet, "backup?images="+string(images), nil)
+	res, err := c.do(ctx, RouteBackup.Pattern, &BackupParams{images})
 	if err != nil {
 		return nil, err
 	}

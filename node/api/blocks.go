@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -41,21 +39,16 @@ type BlockRequest struct {
 
 // Blocks returns the blocklist, newest first.
 func (c *Client) Blocks(ctx context.Context) ([]Block, error) {
-	var res BlocksResponseBody
-	err := c.call(ctx, http.MethodGet, "blocks", nil, &res)
+	res, err := call(ctx, c, RouteBlocks, None{})
 	return res.Blocks, err
 }
 
 // Block stops the node from serving or fetching an image, a repository, or an author's images.
 func (c *Client) Block(ctx context.Context, req BlockRequest) (Block, error) {
-	var res Block
-	err := c.call(ctx, http.MethodPut, "blocks", req, &res)
-	return res, err
+	return call(ctx, c, RouteBlock, req)
 }
 
 // Unblock removes target, an image, repository or author, from the blocklist.
 func (c *Client) Unblock(ctx context.Context, target string) (Block, error) {
-	var res Block
-	err := c.call(ctx, http.MethodDelete, "blocks?"+url.Values{"target": {target}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteUnblock, TargetParams{target})
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 )
 
@@ -37,8 +36,8 @@ const MaxCacheDetails = 2 * MaxHolderQuery
 func (c *Client) CacheDetails(ctx context.Context, names []string) ([]CacheDetails, error) {
 	var all []CacheDetails
 	for batch := range slices.Chunk(names, MaxCacheDetails) {
-		var res CacheDetailsResponseBody
-		if err := c.call(ctx, http.MethodPost, "cache/details", CacheDetailsRequestBody{batch}, &res); err != nil {
+		res, err := call(ctx, c, RouteCacheDetails, CacheDetailsRequestBody{batch})
+		if err != nil {
 			return nil, err
 		}
 		if len(res.Details) != len(batch) {

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -68,34 +66,26 @@ type Name struct {
 
 // Claims lists the domains and accounts that the node's author claims to own.
 func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
-	var res ClaimsResponseBody
-	err := c.call(ctx, http.MethodGet, "author/claims", nil, &res)
+	res, err := call(ctx, c, RouteClaims, ClaimsParams{})
 	return res.Claims, err
 }
 
 // CheckClaim is like [Client.Claims], but first checks the proof of name if the author claims it. It signs nothing.
 func (c *Client) CheckClaim(ctx context.Context, name string) ([]OwnClaim, error) {
-	var res ClaimsResponseBody
-	err := c.call(ctx, http.MethodGet, "author/claims?check="+url.QueryEscape(name), nil, &res)
+	res, err := call(ctx, c, RouteClaims, ClaimsParams{Check: name})
 	return res.Claims, err
 }
 
 // Claim records in the author's log that the author owns a domain or account, unless the log already says so. It then
 // checks the proof of ownership that the domain or account publishes.
 func (c *Client) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
-	var res Claimed
-	err := c.call(ctx, http.MethodPost, "author/claims", req, &res)
-	return res, err
+	return call(ctx, c, RouteClaim, req)
 }
 
 // EndClaim withdraws the author's claim to own a domain or account.
 func (c *Client) EndClaim(ctx context.Context, req ClaimRequest) (Said, error) {
-	var res Said
-	path, err := namePath(req.Name)
-	if err != nil {
-		return res, err
+	if err := checkPathName(req.Name); err != nil {
+		return Said{}, err
 	}
-	path += wayQuery(req.Way)
-	err = c.call(ctx, http.MethodDelete, "author/claims/"+path, nil, &res)
-	return res, err
+	return call(ctx, c, RouteEndClaim, EndClaimParams{req.Name, WayParams(req.Way)})
 }

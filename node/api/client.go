@@ -74,99 +74,100 @@ func DialSocket(ctx context.Context, path string) (net.Conn, error) {
 
 // Publish publishes an image as a signed release in one of the repositories of the node's author.
 func (c *Client) Publish(ctx context.Context, req PublishRequest, progress func(Progress)) (Published, error) {
-	var res Published
-	err := c.stream(ctx, "publish", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RoutePublish, req, progress)
 }
 
 // Fetch downloads and verifies an image. If req asks for it, Fetch also loads the image into Docker or exports it.
 func (c *Client) Fetch(ctx context.Context, req FetchRequest, progress func(Progress)) (Fetched, error) {
-	var res Fetched
-	err := c.stream(ctx, "fetch", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteFetch, req, progress)
 }
 
 // RebuildIndex rebuilds the search index and returns the number of ledger entries read.
 func (c *Client) RebuildIndex(ctx context.Context, progress func(Progress)) (int, error) {
-	var res RebuildResponseBody
-	err := c.stream(ctx, "index/rebuild", RebuildRequestBody{}, progress, &res)
+	res, err := stream(ctx, c, RouteRebuildIndex, RebuildRequestBody{}, progress)
 	return res.Entries, err
 }
 
 // Clock compares the node's clock with those of its peers.
 func (c *Client) Clock(ctx context.Context) (ClockStatus, error) {
-	var res ClockStatus
-	err := c.call(ctx, http.MethodGet, "clock", nil, &res)
-	return res, err
+	return call(ctx, c, RouteClock, None{})
 }
 
 // Show describes one image.
 func (c *Client) Show(ctx context.Context, target string) (Shown, error) {
-	var res Shown
-	err := c.call(ctx, http.MethodGet, "show?"+url.Values{"ref": {target}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteShow, ShowParams{Ref: target})
 }
 
 // Aliases lists the local short names for authors.
 func (c *Client) Aliases(ctx context.Context) ([]Alias, error) {
-	var res AliasesResponseBody
-	err := c.call(ctx, http.MethodGet, "aliases", nil, &res)
+	res, err := call(ctx, c, RouteAliases, None{})
 	return res.Aliases, err
 }
 
 // SetAlias sets a local short name for an author.
 func (c *Client) SetAlias(ctx context.Context, a Alias) error {
-	if a.Name == "" {
-		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
-	}
-	return c.call(ctx, http.MethodPut, "aliases/"+url.PathEscape(a.Name), AliasRequestBody{a.Author, a.Force}, nil)
+	return send(ctx, c, RouteSetAlias, SetAliasParams{a.Name, AliasRequestBody{a.Author, a.Force}})
 }
 
 // RemoveAlias deletes an author's local short name.
 func (c *Client) RemoveAlias(ctx context.Context, name string) error {
-	if name == "" {
-		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
-	}
-	return c.call(ctx, http.MethodDelete, "aliases/"+url.PathEscape(name), nil, nil)
+	return send(ctx, c, RouteRemoveAlias, NameParams{name})
 }
 
 // Peers lists the peers that the node knows.
 func (c *Client) Peers(ctx context.Context) ([]PeerStatus, error) {
-	var res PeersResponseBody
-	err := c.call(ctx, http.MethodGet, "peers", nil, &res)
+	res, err := call(ctx, c, RoutePeers, None{})
 	return res.Peers, err
 }
 
 // Connect dials a peer.
 func (c *Client) Connect(ctx context.Context, multiaddr string) error {
-	return c.call(ctx, http.MethodPost, "connect", ConnectRequestBody{multiaddr}, nil)
+	return send(ctx, c, RouteConnect, ConnectRequestBody{multiaddr})
 }
 
 // Status returns a summary of the node's state.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	var res Status
-	err := c.call(ctx, http.MethodGet, "status", nil, &res)
-	return res, err
+	return call(ctx, c, RouteStatus, StatusParams{})
 }
 
 // BriefStatus returns the part of the status that explains search results: the network, addresses, peers, start time
 // and index. It checks no images, so it is fast on a large node.
 func (c *Client) BriefStatus(ctx context.Context) (Status, error) {
-	var res Status
-	err := c.call(ctx, http.MethodGet, "status?brief=true", nil, &res)
-	return res, err
+	return call(ctx, c, RouteStatus, StatusParams{Brief: true})
 }
 
 // Version returns the node's version, which may differ from the client's.
 func (c *Client) Version(ctx context.Context) (string, error) {
-	var res VersionResponseBody
-	err := c.call(ctx, http.MethodGet, "version", nil, &res)
+	res, err := call(ctx, c, RouteVersion, None{})
 	return res.Version, err
 }
 
-// do sends a request to /api/v1/ followed by path, with body as JSON unless it is nil. A response status of 300 or
-// above becomes an error.
-func (c *Client) do(ctx context.Context, method, path string, body any) (*http.Response, error) {
+// call asks route, and returns its result.
+func call[Req, Res any](ctx context.Context, c *Client, route Route[Req, Res], req Req) (res Res, err error) {
+	err = c.call(ctx, route.Pattern, &req, &res)
+	return res, err
+}
+
+// send asks a route that has no result.
+func send[Req any](ctx context.Context, c *Client, route Route[Req, None], req Req) error {
+	return c.call(ctx, route.Pattern, &req, nil)
+}
+
+// stream asks route, passes its progress lines to progress unless that is nil, and returns its result.
+func stream[Req, Res any](
+	ctx context.Context, c *Client, route Stream[Req, Res], req Req, progress func(Progress),
+) (res Res, err error) {
+	err = c.stream(ctx, route.Pattern, &req, progress, &res)
+	return res, err
+}
+
+// do sends the struct that request points to, to the route with that pattern. A response status of 300 or above
+// becomes an error.
+func (c *Client) do(ctx context.Context, pattern string, request any) (*http.Response, error) {
+	method, target, body, err := encodeParams(pattern, request)
+	if err != nil {
+		return nil, err
+	}
 	var reader io.Reader
 	if body != nil {
 		b, err := json.Marshal(body)
@@ -175,7 +176,7 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 		}
 		reader = bytes.NewReader(b)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.base+"/api/v1/"+path, reader)
+	req, err := http.NewRequestWithContext(ctx, method, c.base+target, reader)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadRequest, err)
 	}
@@ -233,8 +234,8 @@ func responseError(res *http.Response) error {
 	return l.Error
 }
 
-func (c *Client) call(ctx context.Context, method, path string, body, into any) error {
-	res, err := c.do(ctx, method, path, body)
+func (c *Client) call(ctx context.Context, pattern string, request, into any) error {
+	res, err := c.do(ctx, pattern, request)
 	if err != nil {
 		return err
 	}
@@ -249,9 +250,8 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 	return nil
 }
 
-// stream posts body to a streaming route, passes progress lines to progress, and decodes the final result into into.
-func (c *Client) stream(ctx context.Context, path string, body any, progress func(Progress), into any) error {
-	res, err := c.do(ctx, http.MethodPost, path, body)
+func (c *Client) stream(ctx context.Context, pattern string, request any, progress func(Progress), into any) error {
+	res, err := c.do(ctx, pattern, request)
 	if err != nil {
 		return err
 	}

@@ -19,10 +19,7 @@ import (
 //	…the node speaks the Docker Engine's HTTP API, and the client relays the bytes
 //
 // A request that may use the Engine names it in the header Dockchain-Engine: ID.
-const (
-	enginePath   = "engine/"
-	EngineHeader = "Dockchain-Engine"
-)
+const EngineHeader = "Dockchain-Engine"
 
 // ErrNoClientConn means that a request named the client's Engine or files, but the client opened no connection to
 // them.
@@ -52,7 +49,11 @@ func (c *Client) Lending(ctx context.Context, dial func(context.Context) (net.Co
 
 // offerEngine waits until the node needs the client's Docker Engine, and returns the upgraded connection to the node.
 func (c *Client) offerEngine(ctx context.Context) (io.ReadWriteCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+"/api/v1/"+enginePath+c.engine, nil)
+	method, target, _, err := encodeParams(RouteEngine.Pattern, &IDParams{c.engine})
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, c.base+target, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -15,10 +15,7 @@ import (
 // A client provides files to the node in the same way as its Docker Engine (see client_engine.go). A request sets the
 // header Dockchain-Files: ID, and the client offers connections at POST /api/v1/files/ID. These carry the protocol of
 // package lent, which passes file descriptors and so needs a unix socket.
-const (
-	filesPath   = "files/"
-	FilesHeader = "Dockchain-Files"
-)
+const FilesHeader = "Dockchain-Files"
 
 // FilesConn is the client's end of a connection that passes file descriptors to the node.
 type FilesConn struct {
@@ -56,6 +53,10 @@ func (c *Client) LendingFiles(ctx context.Context, serve func(context.Context, *
 // offerFiles waits until the node needs the client's files, and returns the upgraded connection. It writes the request
 // by hand, because http.Client does not expose the unix connection needed to pass descriptors.
 func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesConn, err error) {
+	method, target, _, err := encodeParams(RouteFiles.Pattern, &IDParams{c.files})
+	if err != nil {
+		return nil, err
+	}
 	conn, err := t.DialContext(ctx, "", "")
 	if err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesCon
 		return nil, ErrNoClientConn
 	}
 	defer context.AfterFunc(ctx, func() { _ = u.Close() })()
-	_, err = io.WriteString(u, "POST /api/v1/"+filesPath+c.files+" HTTP/1.1\r\nHost: localhost\r\n"+
+	_, err = io.WriteString(u, method+" "+target+" HTTP/1.1\r\nHost: localhost\r\n"+
 		NetworkHeader+": "+url.PathEscape(c.network)+"\r\n"+
 		"Connection: Upgrade\r\nUpgrade: files\r\nContent-Length: 0\r\n\r\n")
 	if err != nil {

@@ -88,14 +88,10 @@ type Rebuild struct {
 
 // Diff compares two images, file by file. A difference is not an error.
 func (c *Client) Diff(ctx context.Context, req DiffRequest, progress func(Progress)) (Diff, error) {
-	var res Diff
-	err := c.stream(ctx, "diff", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteDiff, req, progress)
 }
 
 // Rebuild writes a script that builds an image again from its source.
 func (c *Client) Rebuild(ctx context.Context, req RebuildRequest, progress func(Progress)) (Rebuild, error) {
-	var res Rebuild
-	err := c.stream(ctx, "rebuild", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteRebuild, req, progress)
 }

@@ -2,7 +2,8 @@
 // whether it runs in another process or was started with [github.com/dockchains/dockchain/node]. docs/go.md has examples.
 //
 // Every type and error that crosses the API is defined here, once, and the services import it. So this folder holds only
-// what is light enough for every client. The handlers are in node/serve/httpapi. Start with [Client] and [Problems].
+// what is light enough for every client. Each route is declared once, as a [Route], and its handler is in
+// node/serve/httpapi. Start with [Client] and [Problems].
 //
 // The API is served on a unix socket (<home>/api.sock, mode 0600, no token needed) and on a loopback TCP address. Over
 // TCP, all routes but /healthz, /readyz, /metrics and the other public ones need the token in

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -69,22 +66,16 @@ type FetchAsked struct {
 
 // AskFetch queues a background fetch, and returns once the node has stored the request.
 func (c *Client) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, error) {
-	var res FetchRecord
-	err := c.call(ctx, http.MethodPost, "fetches", req, &res)
-	return res, err
+	return call(ctx, c, RouteAskFetch, req)
 }
 
 // Fetches lists the background fetches, newest first.
 func (c *Client) Fetches(ctx context.Context) ([]FetchRecord, error) {
-	var res FetchesResponseBody
-	err := c.call(ctx, http.MethodGet, "fetches", nil, &res)
+	res, err := call(ctx, c, RouteFetches, None{})
 	return res.Fetches, err
 }
 
 // StopFetch cancels the background fetch with the given id or target, and removes it from the list.
 func (c *Client) StopFetch(ctx context.Context, which string) error {
-	if which == "" {
-		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
-	}
-	return c.call(ctx, http.MethodDelete, "fetches/"+url.PathEscape(which), nil, nil)
+	return send(ctx, c, RouteStopFetch, IDParams{which})
 }

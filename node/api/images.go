@@ -3,10 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"time"
 )
 
@@ -29,8 +26,9 @@ type RevokedImage struct {
 // See [Client.Images]. The zero value selects the 100 largest. Set Limit and Offset for other pages, or Kind to list
 // only one kind, such as "pinned".
 type ImagesRequest struct {
-	Kind          string // list only images of this kind, such as "pinned"; "" for all
-	Limit, Offset int    // Limit defaults to 100 and is at most 1000
+	Kind   string `query:"kind=KIND"`     // list only images of this kind, such as "pinned"; "" for all
+	Limit  int    `query:"limit=100,lax"` // default 100, at most 1000
+	Offset int    `query:"offset=0,lax"`
 }
 
 // ImageHere is an image on this node.
@@ -122,30 +120,13 @@ func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, e
 	if req.Image == "" {
 		return RemovedImage{}, fmt.Errorf("%w: the name is empty", ErrBadRequest)
 	}
-	q := url.Values{"image": {req.Image}}
-	if req.Yes {
-		q.Set("yes", "true")
+	if req.DryRun {
+		return call(ctx, c, RouteRemove, RemoveParams{Preview: &req.Image})
 	}
-	if req.DryRun { // earlier releases would ignore a flag, and remove the image
-		q = url.Values{"preview": {req.Image}}
-	}
-	var res RemovedImage
-	err := c.call(ctx, http.MethodDelete, "images?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteRemove, RemoveParams{Image: req.Image, Yes: req.Yes})
 }
 
 // Images returns a page of the local images, largest first, with totals for all of them.
 func (c *Client) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
-	q := url.Values{}
-	if req.Kind != "" {
-		q.Set("kind", req.Kind)
-	}
-	for name, value := range map[string]int{"limit": req.Limit, "offset": req.Offset} {
-		if value != 0 {
-			q.Set(name, strconv.Itoa(value))
-		}
-	}
-	var res ImagesHere
-	err := c.call(ctx, http.MethodGet, "images?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteImages, req)
 }

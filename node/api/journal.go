@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -107,14 +104,17 @@ func (s JournalSeen) IsBad() bool { return s.State == JournalAhead || s.State ==
 
 // JournalRequest selects a page of journal entries: the latest, those before Before, or those starting at From.
 type JournalRequest struct {
-	Image     string        // selects entries by image: a name with optional tag, a digest, or an ID
-	Container string        // selects entries by container name or container ID prefix
-	Since     time.Time     // earliest entry time to include; zero means no lower bound
-	Until     time.Time     // latest entry time to include; zero means up to now
-	Limit     int           // maximum number of entries to return; default 100, at most 1,000
-	Before    uint64        // only entries before this index; 0: no limit
-	From      *uint64       // index of the first entry; nil: the latest entries
-	Wait      time.Duration // how long to wait if no entry follows From or Ends yet; at most a minute
+	// Image selects entries by image: a name with optional tag, a digest, or an ID.
+	Image     string    `query:"image=IMAGE"`
+	Container string    `query:"container=CONTAINER"` // selects entries by container name or container ID prefix
+	Since     time.Time `query:"since=TIME"`          // earliest entry time to include; zero means no lower bound
+	Until     time.Time `query:"until=TIME"`          // latest entry time to include; zero means up to now
+	// Limit is the maximum number of entries to return; default 100, at most 1,000.
+	Limit  int     `query:"limit=100"`
+	Before uint64  `query:"before=ENTRY"` // only entries before this index; 0: no limit
+	From   *uint64 `query:"from=ENTRY"`   // index of the first entry; nil: the latest entries
+	// Wait is how long to wait if no entry follows From or Ends yet; at most a minute.
+	Wait time.Duration `query:"wait=20s"`
 
 	// Ends resumes reading the journals of several machines where an earlier AllJournals call stopped. Set it to the
 	// Next field of that call's response. If it is nil, the latest entries are returned.
@@ -154,44 +154,18 @@ type JournalCheck struct {
 	Refused    string         `json:"refused,omitempty"`
 }
 
-func (r JournalRequest) query() url.Values {
-	q := url.Values{}
-	set := func(name, value string, there bool) {
-		if there {
-			q.Set(name, value)
-		}
-	}
-	set("image", r.Image, r.Image != "")
-	set("container", r.Container, r.Container != "")
-	set("since", r.Since.Format(time.RFC3339Nano), !r.Since.IsZero())
-	set("until", r.Until.Format(time.RFC3339Nano), !r.Until.IsZero())
-	set("limit", strconv.Itoa(r.Limit), r.Limit != 0)
-	set("before", strconv.FormatUint(r.Before, 10), r.Before != 0)
-	set("wait", r.Wait.String(), r.Wait != 0)
-	if r.From != nil {
-		set("from", strconv.FormatUint(*r.From, 10), true)
-	}
-	return q
-}
-
 // JournalEntries returns a page of the node's journal.
 func (c *Client) JournalEntries(ctx context.Context, req JournalRequest) (JournalPage, error) {
-	var res JournalPage
-	err := c.call(ctx, http.MethodGet, "journal?"+req.query().Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteJournal, req)
 }
 
 // ProveJournal returns an inclusion proof for a journal entry. The proof can be checked without a node, and reveals no
 // other entry.
 func (c *Client) ProveJournal(ctx context.Context, entry uint64) (JournalProof, error) {
-	var res JournalProof
-	err := c.call(ctx, http.MethodGet, "journal/proof?"+url.Values{"entry": {strconv.FormatUint(entry, 10)}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteProveJournal, JournalProofParams{entry})
 }
 
 // VerifyJournal checks the whole journal, and compares it with the witnesses' records.
 func (c *Client) VerifyJournal(ctx context.Context) (JournalCheck, error) {
-	var res JournalCheck
-	err := c.call(ctx, http.MethodGet, "journal/verify", nil, &res)
-	return res, err
+	return call(ctx, c, RouteVerifyJournal, None{})
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 	"time"
 )
 
@@ -73,15 +72,13 @@ type SealedEntries struct {
 // AllJournals returns the latest entries of the node's event journal and its replicas of other machines' journals. If
 // req.Ends holds the cursor from an earlier call, it returns the entries added since.
 func (c *Client) AllJournals(ctx context.Context, req JournalRequest) (HostEntries, error) {
-	q := req.query()
+	params := AllJournalsParams{JournalRequest: req}
 	if req.Ends != nil {
 		from, err := json.Marshal(req.Ends)
 		if err != nil {
 			return HostEntries{}, err
 		}
-		q.Set("from", string(from))
+		params.From = string(from)
 	}
-	var res HostEntries
-	err := c.call(ctx, http.MethodGet, "journal/all?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteAllJournals, params)
 }

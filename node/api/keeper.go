@@ -3,9 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/url"
-	"strings"
 )
 
 // KeeperStatus describes the releases that a keeper stores for others.
@@ -42,9 +39,8 @@ type Synced struct {
 }
 
 // Sync exchanges the entries of the author's log with the keeper. Without one, it asks whether a peer has them.
-func (c *Client) Sync(ctx context.Context, req SyncRequest) (res Synced, err error) {
-	err = c.call(ctx, http.MethodPost, "author/sync", req, &res)
-	return res, err
+func (c *Client) Sync(ctx context.Context, req SyncRequest) (Synced, error) {
+	return call(ctx, c, RouteSync, req)
 }
 
 // WithKeeper returns a client whose AppendProposal and AttachProof use a keeper, written as in [Way].
@@ -52,18 +48,6 @@ func (c *Client) WithKeeper(address string) *Client {
 	with := *c
 	with.keeper = address
 	return &with
-}
-
-// wayQuery returns the query that carries way in a request without a body.
-func wayQuery(way Way) string {
-	q := url.Values{}
-	if way.Propose {
-		q.Set("propose", "true")
-	}
-	if way.Keeper != "" {
-		q.Set("keeper", way.Keeper)
-	}
-	return strings.TrimSuffix("?"+q.Encode(), "?")
 }
 
 // Errors of signing with a keeper.

@@ -4,9 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
-	"net/url"
-	"strconv"
 )
 
 // LogLag is the progress of an index that is catching up with the logs. Images that it lacks are found by name
@@ -39,9 +36,11 @@ type LimitStatus struct {
 // See [Client.Log]. Set Author to an alias, "me" or an author ID. You get the latest entries, unless you set From.
 // Limit bounds their number.
 type LogRequest struct {
-	Author string  `json:"author"`          // whose log to read: an alias, "me" or an author id
-	From   *uint64 `json:"from,omitempty"`  // index of the first entry; if nil, the last Limit entries
-	Limit  int     `json:"limit,omitempty"` // maximum number of entries to return; default 25, at most 100
+	Author string `json:"author" query:"author=AUTHOR"` // whose log to read: an alias, "me" or an author id
+	// From is the index of the first entry; if nil, the last Limit entries.
+	From *uint64 `json:"from,omitempty" query:"from=INDEX"`
+	// Limit is the maximum number of entries to return; default 25, at most 100.
+	Limit int `json:"limit,omitempty" query:"limit=25"`
 }
 
 // Log is an author's log, as far as this node has it.
@@ -104,43 +103,25 @@ type ExportedLog struct {
 
 // Log reads entries of an author's log.
 func (c *Client) Log(ctx context.Context, req LogRequest) (Log, error) {
-	q := url.Values{"author": {req.Author}}
-	if req.From != nil {
-		q.Set("from", strconv.FormatUint(*req.From, 10))
-	}
-	if req.Limit != 0 {
-		q.Set("limit", strconv.Itoa(req.Limit))
-	}
-	var res Log
-	err := c.call(ctx, http.MethodGet, "ledger/log?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteLog, req)
 }
 
 // LogEntry reads one entry of an author's log.
 func (c *Client) LogEntry(ctx context.Context, author string, index uint64) (LogEntry, error) {
-	q := url.Values{"author": {author}, "index": {strconv.FormatUint(index, 10)}}
-	var res LogEntry
-	err := c.call(ctx, http.MethodGet, "ledger/entry?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteLogEntry, LogEntryParams{author, index})
 }
 
 // ProveRelease returns a proof of a release that anyone can check without a node.
 func (c *Client) ProveRelease(ctx context.Context, target string) (LedgerProof, error) {
-	var res LedgerProof
-	err := c.call(ctx, http.MethodGet, "ledger/prove?"+url.Values{"ref": {target}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteProve, ProveParams{Ref: target})
 }
 
 // ProveReleaseAs is ProveRelease with a choice of format: "dockchain" (the default) or "tlog" (a C2SP tlog-proof).
 func (c *Client) ProveReleaseAs(ctx context.Context, target, format string) (LedgerProof, error) {
-	var res LedgerProof
-	err := c.call(ctx, http.MethodGet, "ledger/prove?"+url.Values{"ref": {target}, "format": {format}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteProve, ProveParams{Ref: target, Format: format})
 }
 
 // ExportLog writes a log as tiles into a directory of the node's machine.
 func (c *Client) ExportLog(ctx context.Context, author, dir string) (ExportedLog, error) {
-	var res ExportedLog
-	err := c.stream(ctx, "ledger/export", ExportRequestBody{author, dir}, nil, &res)
-	return res, err
+	return stream(ctx, c, RouteExportLog, ExportRequestBody{author, dir}, nil)
 }

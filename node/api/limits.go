@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
@@ -92,21 +91,15 @@ var ErrNotKept = errors.New("it applies until the node stops, because it could n
 
 // LimitsStatus returns the current bandwidth limits and traffic.
 func (c *Client) LimitsStatus(ctx context.Context) (LimitsStatus, error) {
-	var res LimitsStatus
-	err := c.call(ctx, http.MethodGet, "limits", nil, &res)
-	return res, err
+	return call(ctx, c, RouteLimits, None{})
 }
 
 // SetLimits changes the running node's bandwidth limits, or pauses or resumes traffic.
 func (c *Client) SetLimits(ctx context.Context, req LimitsRequest) (LimitsStatus, error) {
-	var res LimitsStatus
-	err := c.call(ctx, http.MethodPost, "limits", req, &res)
-	return res, err
+	return call(ctx, c, RouteSetLimits, req)
 }
 
 // Activity returns the node's current transfers and bandwidth use.
 func (c *Client) Activity(ctx context.Context) (Activity, error) {
-	var res Activity
-	err := c.call(ctx, http.MethodGet, "activity", nil, &res)
-	return res, err
+	return call(ctx, c, RouteActivity, None{})
 }

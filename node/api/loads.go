@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 )
 
@@ -106,12 +105,10 @@ type LoadLayer struct {
 // NextLoad waits for the next image that the caller should load into Docker. by holds the address at which that Docker
 // reaches the node's registry. NextLoad returns an empty job if the long poll times out.
 func (c *Client) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
-	var job LoadJob
-	err := c.call(ctx, http.MethodPost, "loads/next", by, &job)
-	return job, err
+	return call(ctx, c, RouteNextLoad, by)
 }
 
 // ReportLoad reports a load job's progress. It returns ErrNotFound if the job was cancelled.
 func (c *Client) ReportLoad(ctx context.Context, r LoadReport) error {
-	return c.call(ctx, http.MethodPost, "loads/report", r, nil)
+	return send(ctx, c, RouteReportLoad, r)
 }

@@ -1,10 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-	"net/url"
-)
+import "context"
 
 // A Locator finds which of the node's networks knows a given image digest or author ID. [Client] implements it.
 type Locator interface {
@@ -28,10 +24,10 @@ const (
 //
 // See [Client.Locate]. Most callers set only Target.
 type LocateRequest struct {
-	Target  string
-	Purpose Purpose // what the caller will do with the target; "" means ToRead
+	Target  string  `query:"target=TARGET"`
+	Purpose Purpose `query:"purpose=PURPOSE"` // what the caller will do with the target; "" means ToRead
 	// Default is the network that the caller would use otherwise. It wins a tie. "" means the primary network.
-	Default string
+	Default string `query:"default=NETWORK"`
 }
 
 // Location is the network that an image, author or discussion thread belongs to.
@@ -45,8 +41,5 @@ type Location struct {
 
 // Locate finds which of the networks that the node has joined contains req.Target, an image digest or an ID.
 func (c *Client) Locate(ctx context.Context, req LocateRequest) (Location, error) {
-	q := url.Values{"target": {req.Target}, "purpose": {string(req.Purpose)}, "default": {req.Default}}
-	var res Location
-	err := c.call(ctx, http.MethodGet, "networks/locate?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteLocate, req)
 }

@@ -1,9 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-)
+import "context"
 
 type MissingImagesResponseBody struct {
 	Images []MissingImage `json:"images"`
@@ -21,11 +18,13 @@ type MissingImage struct {
 // MissingImages lists the valid releases by one member of a private network that the network's founder has not fully
 // downloaded. They could be lost if that member leaves.
 func (c *Client) MissingImages(ctx context.Context, network, member string) ([]MissingImage, error) {
-	path, err := namePath(member)
+	if err := checkPathName(member); err != nil {
+		return nil, err
+	}
+	network, err := networkInPath(network)
 	if err != nil {
 		return nil, err
 	}
-	var res MissingImagesResponseBody
-	err = c.callNetwork(ctx, http.MethodGet, network, "/members/"+path+"/missing", nil, &res)
+	res, err := call(ctx, c, RouteMissingImages, MemberParams{network, member})
 	return res.Images, err
 }

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -151,35 +149,27 @@ type PieceRequest struct {
 
 // Mounts lists the layers that are mounted for early starts.
 func (c *Client) Mounts(ctx context.Context) (MountsStatus, error) {
-	var res MountsStatus
-	err := c.call(ctx, http.MethodGet, "mounts", nil, &res)
-	return res, err
+	return call(ctx, c, RouteMounts, None{})
 }
 
 // SyncMounts sends the node r, the state of the layers that the caller has mounted for early starts. It then waits for the
 // node's next list of layers to mount.
 func (c *Client) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
-	var res MountsPlan
-	err := c.call(ctx, http.MethodPost, "mounts/sync", r, &res)
-	return res, err
+	return call(ctx, c, RouteSyncMounts, r)
 }
 
 // MountSource returns the data needed to mount the layer with the given id.
 func (c *Client) MountSource(ctx context.Context, id string) (MountSource, error) {
-	var res MountSource
-	err := c.call(ctx, http.MethodGet, "mounts/"+url.PathEscape(id), nil, &res)
-	return res, err
+	return call(ctx, c, RouteMountSource, IDParams{id})
 }
 
 // ReadPiece blocks until a piece of a mounted layer has been downloaded to the layer's file.
 func (c *Client) ReadPiece(ctx context.Context, req PieceRequest) error {
-	return c.call(ctx, http.MethodPost, "mounts/read", req, nil)
+	return send(ctx, c, RouteReadPiece, req)
 }
 
 // MountChain starts a lazy pull of a layer that containerd lacks. It returns the layer to mount, or ErrNotFound if
 // containerd should download it.
 func (c *Client) MountChain(ctx context.Context, req ChainRequest) (Mount, error) {
-	var res Mount
-	err := c.call(ctx, http.MethodPost, "mounts/chain", req, &res)
-	return res, err
+	return call(ctx, c, RouteMountChain, req)
 }

@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -132,9 +130,9 @@ type Joined struct {
 
 // LeaveRequest asks to leave a private network.
 type LeaveRequest struct {
-	Name   string
-	Remove bool // also delete the network's images
-	Force  bool // leave even if this node founded the network
+	Name   string `path:"name"`
+	Remove bool   `query:"remove=true,lax"` // also delete the network's images
+	Force  bool   `query:"force=true,lax"`  // leave even if this node founded the network
 }
 
 // Left is a network that the node has left.
@@ -173,61 +171,61 @@ func (c *Client) In(network string) *Client {
 
 // Networks lists the node's networks, starting with the primary one.
 func (c *Client) Networks(ctx context.Context) ([]Network, error) {
-	var res NetworksResponseBody
-	err := c.call(ctx, http.MethodGet, "networks", nil, &res)
+	res, err := call(ctx, c, RouteNetworks, None{})
 	return res.Networks, err
 }
 
 // AddNetwork joins or founds a private network.
 func (c *Client) AddNetwork(ctx context.Context, req NetworkRequest) (Joined, error) {
-	var res Joined
-	err := c.call(ctx, http.MethodPost, "networks", req, &res)
-	return res, err
-}
-
-// callNetwork validates a network name and calls the route "networks/" + name + rest.
-func (c *Client) callNetwork(ctx context.Context, method, name, rest string, body, res any) error {
-	if name = NormalizeNetworkName(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
-		return CheckNetworkName(name)
-	}
-	return c.call(ctx, method, "networks/"+url.PathEscape(name)+rest, body, res)
+	return call(ctx, c, RouteAddNetwork, req)
 }
 
 // Leave has the node leave a private network.
 func (c *Client) Leave(ctx context.Context, req LeaveRequest) (Left, error) {
-	q := url.Values{}
-	for name, is := range map[string]bool{"remove": req.Remove, "force": req.Force} {
-		if is {
-			q.Set(name, "true")
-		}
+	network, err := networkInPath(req.Name)
+	if err != nil {
+		return Left{}, err
 	}
-	var res Left
-	err := c.callNetwork(ctx, http.MethodDelete, req.Name, "?"+q.Encode(), nil, &res)
-	return res, err
+	req.Name = network
+	return call(ctx, c, RouteLeave, req)
 }
 
 // Members lists all who were invited to a private network.
 func (c *Client) Members(ctx context.Context, network string) ([]NetworkMember, error) {
-	var res NetworkMembersResponseBody
-	err := c.callNetwork(ctx, http.MethodGet, network, "/members", nil, &res)
+	network, err := networkInPath(network)
+	if err != nil {
+		return nil, err
+	}
+	res, err := call(ctx, c, RouteMembers, NameParams{network})
 	return res.Members, err
 }
 
 // Invite creates an invitation to a private network that the node founded.
 func (c *Client) Invite(ctx context.Context, network string, req InviteRequest) (Invited, error) {
-	var res Invited
-	err := c.callNetwork(ctx, http.MethodPost, network, "/members", req, &res)
-	return res, err
+	network, err := networkInPath(network)
+	if err != nil {
+		return Invited{}, err
+	}
+	return call(ctx, c, RouteInvite, InviteParams{network, req})
 }
 
 // RemoveMember removes a member from a private network that the node founded.
 func (c *Client) RemoveMember(ctx context.Context, network string, req RemoveMemberRequest) (Said, error) {
-	var res Said
-	path, err := namePath(req.Name)
-	if err != nil {
-		return res, err
+	if err := checkPathName(req.Name); err != nil {
+		return Said{}, err
 	}
-	path += wayQuery(req.Way)
-	err = c.callNetwork(ctx, http.MethodDelete, network, "/members/"+path, nil, &res)
-	return res, err
+	network, err := networkInPath(network)
+	if err != nil {
+		return Said{}, err
+	}
+	return call(ctx, c, RouteRemoveMember, RemoveMemberParams{MemberParams{network, req.Name}, WayParams(req.Way)})
+}
+
+// networkInPath returns the normalized name of a network, or an error if a URL's path cannot hold it.
+func networkInPath(name string) (string, error) {
+	name = NormalizeNetworkName(name)
+	if strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
+		return "", CheckNetworkName(name)
+	}
+	return name, nil
 }

@@ -2,10 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 )
 
@@ -49,11 +45,11 @@ type NewsItem struct {
 // See [Client.News]. The zero value selects all current items. To wait for newer ones, set From to the field Next of an
 // earlier [NewsList], and set Wait.
 type NewsRequest struct {
-	Since time.Time // only items noticed at or after this time
+	Since time.Time `query:"since=TIME"` // only items noticed at or after this time
 	// From is the Next of an earlier List. Only newer items are returned.
-	From uint64
+	From uint64 `query:"from=NEXT"`
 	// Wait is how long to wait for a matching notification if there is none yet.
-	Wait time.Duration
+	Wait time.Duration `query:"wait=20s"`
 }
 
 // NewsList holds the current news items, most urgent first.
@@ -77,38 +73,22 @@ type NewsCounts struct {
 
 // News lists revocations and updates that affect local images.
 func (c *Client) News(ctx context.Context, req NewsRequest) (NewsList, error) {
-	q := url.Values{}
-	if !req.Since.IsZero() {
-		q.Set("since", req.Since.Format(time.RFC3339Nano))
-	}
-	if req.From > 0 {
-		q.Set("from", strconv.FormatUint(req.From, 10))
-	}
-	if req.Wait > 0 {
-		q.Set("wait", req.Wait.String())
-	}
-	var res NewsList
-	err := c.call(ctx, http.MethodGet, "news?"+q.Encode(), nil, &res)
-	return res, err
+	req.Wait = max(req.Wait, 0)
+	return call(ctx, c, RouteNews, req)
 }
 
 // ReadNews marks a news item as read.
 func (c *Client) ReadNews(ctx context.Context, id string) error {
-	if id == "" {
-		return fmt.Errorf("%w: the id is empty", ErrBadRequest)
-	}
-	return c.call(ctx, http.MethodDelete, "news/"+url.PathEscape(id), nil, nil)
+	return send(ctx, c, RouteReadNews, IDParams{id})
 }
 
 // MuteNews mutes news about the repository name if on is true, and unmutes it otherwise.
 func (c *Client) MuteNews(ctx context.Context, name string, on bool) error {
-	path, err := namePath(name)
-	if err != nil {
+	if err := checkPathName(name); err != nil {
 		return err
 	}
-	method := http.MethodDelete
 	if on {
-		method = http.MethodPut
+		return send(ctx, c, RouteMuteNews, NameParams{name})
 	}
-	return c.call(ctx, method, "news/muted/"+path, nil, nil)
+	return send(ctx, c, RouteUnmuteNews, NameParams{name})
 }

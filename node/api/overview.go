@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -164,7 +163,5 @@ type ImageAtRisk struct {
 
 // Forecast returns the forecast for the node and its site. It contacts no registry.
 func (c *Client) Forecast(ctx context.Context, req ForecastRequest) (Forecast, error) {
-	var res Forecast
-	err := c.call(ctx, http.MethodPost, "outage", req, &res)
-	return res, err
+	return call(ctx, c, RouteForecast, req)
 }

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -56,8 +54,8 @@ type ContentsRun struct {
 // See [Client.Contents]. Set Target to the image, and Platform if you want another platform than that of the node's
 // machine.
 type ContentsRequest struct {
-	Target   string
-	Platform string
+	Target   string `query:"ref=TARGET"`
+	Platform string `query:"platform=OS/ARCH"`
 }
 
 // Contents describes the layers and runtime settings of one platform of an image.
@@ -88,25 +86,16 @@ type ContentsLayer struct {
 
 // PageLink creates a one-time login link for the node's web page.
 func (c *Client) PageLink(ctx context.Context) (PageLink, error) {
-	var res PageLink
-	err := c.call(ctx, http.MethodPost, "page/link", nil, &res)
-	return res, err
+	return call(ctx, c, RoutePageLink, None{})
 }
 
 // PageOpened waits until l is opened or expires, and reports whether it was opened.
 func (c *Client) PageOpened(ctx context.Context, l PageLink) (bool, error) {
-	var res PageOpenedBody
-	err := c.call(ctx, http.MethodPost, "page/opened", PageCodeBody{l.Code}, &res)
+	res, err := call(ctx, c, RoutePageOpened, PageCodeBody{l.Code})
 	return res.Opened, err
 }
 
 // Contents describes an image's layers and configuration. The image need not be local.
 func (c *Client) Contents(ctx context.Context, req ContentsRequest) (Contents, error) {
-	var res Contents
-	q := url.Values{"ref": {req.Target}}
-	if req.Platform != "" {
-		q.Set("platform", req.Platform)
-	}
-	err := c.call(ctx, http.MethodGet, "contents?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteContents, req)
 }

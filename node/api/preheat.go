@@ -43,7 +43,6 @@ type Preheated struct {
 
 // Preheat prefetches images on the nodes of the site, and returns their results.
 func (c *Client) Preheat(ctx context.Context, req PreheatRequest, progress func(Progress)) ([]Preheated, error) {
-	var res PreheatResponseBody
-	err := c.stream(ctx, "preheat", req, progress, &res)
+	res, err := stream(ctx, c, RoutePreheat, req, progress)
 	return res.Members, err
 }

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 )
 
@@ -54,9 +51,10 @@ type PullRecord struct {
 // See [Client.Pulls] and [Client.SitePulls]. The zero value selects the latest 20. Set Limit for more, or Running for
 // only those in progress.
 type PullsRequest struct {
-	Limit   int    `json:"limit,omitempty"`   // maximum number of pulls to list; 0 means 20, at most 1000
-	After   uint64 `json:"after,omitempty"`   // only pulls with a higher ID
-	Running bool   `json:"running,omitempty"` // only running pulls, with their progress
+	// Limit is the maximum number of pulls to list; 0 means 20, at most 1000.
+	Limit   int    `json:"limit,omitempty" query:"limit=20"`
+	After   uint64 `json:"after,omitempty" query:"after=ID"`       // only pulls with a higher ID
+	Running bool   `json:"running,omitempty" query:"running=true"` // only running pulls, with their progress
 }
 
 // A PullCause says why a pull failed.
@@ -95,23 +93,8 @@ type PullTimes struct {
 	Peers      float64 `json:"peer_seconds,omitzero"`           // downloading from other peers
 }
 
-func pullsQuery(req PullsRequest) url.Values {
-	q := url.Values{}
-	if req.Limit != 0 {
-		q.Set("limit", strconv.Itoa(req.Limit))
-	}
-	if req.After != 0 {
-		q.Set("after", strconv.FormatUint(req.After, 10))
-	}
-	if req.Running {
-		q.Set("running", "true")
-	}
-	return q
-}
-
 // Pulls lists what clients pulled through the node's registry, the newest first.
 func (c *Client) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, error) {
-	var res PullsResponseBody
-	err := c.call(ctx, http.MethodGet, "pulls?"+pullsQuery(req).Encode(), nil, &res)
+	res, err := call(ctx, c, RoutePulls, PullsParams{PullsRequest: req})
 	return res.Pulls, err
 }

@@ -1,9 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-)
+import "context"
 
 type PushListenerResponseBody struct {
 	Certificate string `json:"certificate"` // as PEM; its common name is the listener's address
@@ -11,7 +8,6 @@ type PushListenerResponseBody struct {
 
 // OpenPushListener makes the node redirect pushes over TLS too, and returns that listener's certificate as PEM.
 func (c *Client) OpenPushListener(ctx context.Context) ([]byte, error) {
-	var res PushListenerResponseBody
-	err := c.call(ctx, http.MethodPost, "push-listener", nil, &res)
+	res, err := call(ctx, c, RoutePushListener, None{})
 	return []byte(res.Certificate), err
 }

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 
 	"github.com/dockchains/dockchain/internal/markdown"
 )
@@ -29,7 +27,6 @@ type Readme struct {
 
 // Readme returns the README of an image, which need not be on the node.
 func (c *Client) Readme(ctx context.Context, target string) (Readme, error) {
-	var res ReadmeResponseBody
-	err := c.call(ctx, http.MethodGet, "readme?"+url.Values{"ref": {target}}.Encode(), nil, &res)
+	res, err := call(ctx, c, RouteReadme, RefParams{target})
 	return res.Readme, err
 }

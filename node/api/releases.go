@@ -79,25 +79,27 @@ type Voucher struct {
 // See [Client.Search] and [Client.SearchPage]. Most callers set Query, and Limit and Offset to choose a page. Author
 // and Platform narrow the search.
 type SearchRequest struct {
-	Query    string `json:"query"`
-	Platform string `json:"platform,omitempty"`
-	Author   string `json:"author,omitempty"` // only find images by this author: an alias, "me" or an author id
-	Limit    int    `json:"limit,omitempty"`  // maximum number of results; default 25, at most 100
-	Offset   int    `json:"offset,omitempty"`
+	Query    string `json:"query" query:"q=WORDS"`
+	Platform string `json:"platform,omitempty" query:"platform=OS/ARCH"`
+	// Author finds only images by this author: an alias, "me" or an author id.
+	Author string `json:"author,omitempty" query:"author=AUTHOR"`
+	// Limit is the maximum number of results; default 25, at most 100.
+	Limit  int `json:"limit,omitempty" query:"limit=25,lax"`
+	Offset int `json:"offset,omitempty" query:"offset=0,lax"`
 	// Signer, if "trusted", limits the results to images signed by you or by someone you trust.
-	Signer string `json:"signer,omitempty"`
+	Signer string `json:"signer,omitempty" query:"signer=trusted"`
 	// Local finds only images of which all or some platforms are on this node.
-	Local bool `json:"local,omitempty"`
+	Local bool `json:"local,omitempty" query:"local=true"`
 	// Group returns one result for each repository: its tag latest, or else its highest matching version.
-	Group bool `json:"group,omitempty"`
+	Group bool `json:"group,omitempty" query:"group=true"`
 	// Line lets NAME:17 find 17.6 in a repository that has no tag 17. Group implies it.
-	Line bool `json:"line,omitempty"`
+	Line bool `json:"line,omitempty" query:"line=true"`
 	// Remote also sends the query to index nodes, if this node has left out logs that could match.
-	Remote bool `json:"remote,omitempty"`
+	Remote bool `json:"remote,omitempty" query:"remote=true"`
 	// Cached also finds the images that this node has pulled from other registries, and lists them first.
-	Cached bool `json:"cached,omitempty"`
+	Cached bool `json:"cached,omitempty" query:"cached=true"`
 	// Site, with Cached, also sends the query to the members of the site, and finds the images that only they have.
-	Site bool `json:"site,omitempty"`
+	Site bool `json:"site,omitempty" query:"site=true"`
 }
 
 // Found is one search result: a release of an author or an image of another registry, which has no

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -48,41 +45,21 @@ type RepositorySettings struct {
 
 // Repos lists the repositories of the local registry.
 func (c *Client) Repos(ctx context.Context) ([]Repository, error) {
-	var res RepositoriesResponseBody
-	err := c.call(ctx, http.MethodGet, "repositories", nil, &res)
+	res, err := call(ctx, c, RouteRepos, None{})
 	return res.Repositories, err
 }
 
 // Repo describes a repository of the local registry, with its tags.
-func (c *Client) Repo(ctx context.Context, name string) (res Repository, err error) {
-	path, err := repositoryPath(name)
-	if err == nil {
-		err = c.call(ctx, http.MethodGet, path, nil, &res)
-	}
-	return res, err
+func (c *Client) Repo(ctx context.Context, name string) (Repository, error) {
+	return call(ctx, c, RouteRepo, NameParams{name})
 }
 
 // SetRepo changes the settings of a repository, which need not exist yet.
-func (c *Client) SetRepo(ctx context.Context, name string, s RepositorySettings) (res Repository, err error) {
-	path, err := repositoryPath(name)
-	if err == nil {
-		err = c.call(ctx, http.MethodPut, path, s, &res)
-	}
-	return res, err
+func (c *Client) SetRepo(ctx context.Context, name string, s RepositorySettings) (Repository, error) {
+	return call(ctx, c, RouteSetRepo, SetRepoParams{name, s})
 }
 
 // RemoveRepo deletes a repository from the local registry. Published images stay published.
 func (c *Client) RemoveRepo(ctx context.Context, name string) error {
-	path, err := repositoryPath(name)
-	if err == nil {
-		err = c.call(ctx, http.MethodDelete, path, nil, nil)
-	}
-	return err
-}
-
-func repositoryPath(name string) (string, error) {
-	if name == "" {
-		return "", fmt.Errorf("%w: the name is empty", ErrBadRequest)
-	}
-	return "repositories/" + url.PathEscape(name), nil
+	return send(ctx, c, RouteRemoveRepo, NameParams{name})
 }

@@ -1,10 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-	"net/url"
-)
+import "context"
 
 type SavingsResponseBody struct {
 	Registries []RegistryFigures `json:"registries"`
@@ -40,9 +36,10 @@ func (f *PullFigures) Add(o PullFigures) {
 // See [Client.Savings] and [Client.SiteFigures]. The zero value selects the last 30 days. Set From and To for other
 // days, and Daily to get one row for each registry and day.
 type FiguresRequest struct {
-	From  string `json:"from,omitempty"`  // the first day, such as 2026-12-21; "": a range of 30 days
-	To    string `json:"to,omitempty"`    // the last day; "": today
-	Daily bool   `json:"daily,omitempty"` // return one row per registry and day
+	// From is the first day, such as 2026-12-21; "": a range of 30 days.
+	From  string `json:"from,omitempty" query:"from=DAY"`
+	To    string `json:"to,omitempty" query:"to=DAY"`        // the last day; "": today
+	Daily bool   `json:"daily,omitempty" query:"daily=true"` // return one row per registry and day
 }
 
 // RegistryFigures counts the pulls from one registry.
@@ -56,22 +53,8 @@ type RegistryFigures struct {
 	PullFigures
 }
 
-func savingsQuery(req FiguresRequest) url.Values {
-	q := url.Values{}
-	for name, value := range map[string]string{"from": req.From, "to": req.To} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	if req.Daily {
-		q.Set("daily", "true")
-	}
-	return q
-}
-
 // Savings returns pull statistics by upstream registry.
 func (c *Client) Savings(ctx context.Context, req FiguresRequest) ([]RegistryFigures, error) {
-	var res SavingsResponseBody
-	err := c.call(ctx, http.MethodGet, "stats/registries?"+savingsQuery(req).Encode(), nil, &res)
+	res, err := call(ctx, c, RouteSavings, SavingsParams{FiguresRequest: req})
 	return res.Registries, err
 }

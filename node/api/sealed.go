@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"net/http"
 	"strings"
 	"time"
 
@@ -174,9 +173,9 @@ type DisclosedShare struct {
 //
 // See [Client.ProveStretch]. Set Since, and Until if the range ends before now. Set Host for another machine's journal.
 type StretchRequest struct {
-	Host  string // a machine whose journal this node has a copy of; default: this machine
-	Since time.Time
-	Until time.Time // end of the time range; default: now
+	Host  string    `query:"host=AUTHOR"` // a machine whose journal this node has a copy of; default: this machine
+	Since time.Time `query:"since=TIME"`
+	Until time.Time `query:"until=TIME"` // end of the time range; default: now
 }
 
 // Stretch is a proof of all journal entries in a time range.
@@ -202,33 +201,26 @@ func (s JournalSpan) String() string {
 
 // ReaderKey generates an encryption key pair for the node's author and publishes the public key, so that others can
 // encrypt documents for this author.
-func (c *Client) ReaderKey(ctx context.Context, req ReaderKeyRequest) (res Said, err error) {
-	err = c.call(ctx, http.MethodPost, "author/reader-key", req, &res)
-	return res, err
+func (c *Client) ReaderKey(ctx context.Context, req ReaderKeyRequest) (Said, error) {
+	return call(ctx, c, RouteReaderKey, req)
 }
 
 // Seal attaches a statement to an image, encrypted for chosen readers.
-func (c *Client) Seal(ctx context.Context, req SealRequest) (res Said, err error) {
-	err = c.call(ctx, http.MethodPost, "seal", req, &res)
-	return res, err
+func (c *Client) Seal(ctx context.Context, req SealRequest) (Said, error) {
+	return call(ctx, c, RouteSeal, req)
 }
 
 // Open decrypts a sealed document.
-func (c *Client) Open(ctx context.Context, req OpenRequest) (res Opened, err error) {
-	err = c.call(ctx, http.MethodPost, "open", req, &res)
-	return res, err
+func (c *Client) Open(ctx context.Context, req OpenRequest) (Opened, error) {
+	return call(ctx, c, RouteOpen, req)
 }
 
 // Disclose gives more people the means to decrypt an encrypted document, or selected days of an encrypted journal.
-func (c *Client) Disclose(ctx context.Context, req DiscloseRequest) (res Disclosed, err error) {
-	err = c.call(ctx, http.MethodPost, "disclose", req, &res)
-	return res, err
+func (c *Client) Disclose(ctx context.Context, req DiscloseRequest) (Disclosed, error) {
+	return call(ctx, c, RouteDisclose, req)
 }
 
 // ProveStretch returns a proof of all journal entries in a time range, which can be checked without a node.
-func (c *Client) ProveStretch(ctx context.Context, req StretchRequest) (res Stretch, err error) {
-	q := JournalRequest{Since: req.Since, Until: req.Until}.query()
-	q.Set("host", req.Host)
-	err = c.call(ctx, http.MethodGet, "journal/stretch?"+q.Encode(), nil, &res)
-	return res, err
+func (c *Client) ProveStretch(ctx context.Context, req StretchRequest) (Stretch, error) {
+	return call(ctx, c, RouteProveStretch, req)
 }

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 )
 
@@ -79,27 +76,5 @@ func (c *Client) Search(ctx context.Context, req SearchRequest) ([]Found, int, e
 
 // SearchPage is like [Client.Search], but also reports whether the results are complete.
 func (c *Client) SearchPage(ctx context.Context, req SearchRequest) (SearchPage, error) {
-	q := url.Values{"q": {req.Query}}
-	for name, value := range map[string]string{"platform": req.Platform, "author": req.Author, "signer": req.Signer} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	switches := map[string]bool{
-		"local": req.Local, "group": req.Group, "remote": req.Remote, "cached": req.Cached, "line": req.Line,
-		"site": req.Site,
-	}
-	for name, value := range switches {
-		if value {
-			q.Set(name, "true")
-		}
-	}
-	for name, value := range map[string]int{"limit": req.Limit, "offset": req.Offset} {
-		if value != 0 {
-			q.Set(name, strconv.Itoa(value))
-		}
-	}
-	var page SearchPage
-	err := c.call(ctx, http.MethodGet, "search?"+q.Encode(), nil, &page)
-	return page, err
+	return call(ctx, c, RouteSearch, req)
 }

@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -61,15 +59,12 @@ type ShareState struct {
 
 // Share seeds an image from another registry to the network, and signs the digest that its tag points to.
 func (c *Client) Share(ctx context.Context, req ShareRequest, progress func(Progress)) (SharedImage, error) {
-	var res SharedImage
-	err := c.stream(ctx, "shares", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteShare, req, progress)
 }
 
 // Shares lists the images from other registries that the node shares.
 func (c *Client) Shares(ctx context.Context) ([]SharedImage, error) {
-	var res SharesResponseBody
-	err := c.call(ctx, http.MethodGet, "shares", nil, &res)
+	res, err := call(ctx, c, RouteShares, None{})
 	return res.Shares, err
 }
 
@@ -78,5 +73,5 @@ func (c *Client) Unshare(ctx context.Context, name string) error {
 	if name == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
 	}
-	return c.call(ctx, http.MethodDelete, "shares?"+url.Values{"name": {name}}.Encode(), nil, nil)
+	return send(ctx, c, RouteUnshare, UnshareParams{name})
 }

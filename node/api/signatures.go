@@ -1,10 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-	"net/url"
-)
+import "context"
 
 // ProofType is the media type and artifact type of a signature proof that is attached to an image as a referrer.
 const ProofType = "application/vnd.dockchain.proof.v1+json"
@@ -15,10 +11,7 @@ const ProofSignatures = "signatures"
 // ProveSignatures returns a proof of who signed an image, which can be checked without a node. format is "dockchain",
 // or "sigstore" for one bundle per line.
 func (c *Client) ProveSignatures(ctx context.Context, target, format string) (LedgerProof, error) {
-	var res LedgerProof
-	q := url.Values{"ref": {target}, "format": {format}, "signatures": {"true"}}
-	err := c.call(ctx, http.MethodGet, "ledger/prove?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteProve, ProveParams{Ref: target, Format: format, Signatures: true})
 }
 
 // AttachedProof is a signature proof that is attached to its image as an OCI referrer.
@@ -36,7 +29,5 @@ type AttachRequestBody struct {
 // AttachProof creates a signature proof for an image of this node's author, and attaches it to the image as a
 // referrer.
 func (c *Client) AttachProof(ctx context.Context, ref string) (AttachedProof, error) {
-	var res AttachedProof
-	err := c.call(ctx, http.MethodPost, "ledger/attach"+wayQuery(Way{Keeper: c.keeper}), AttachRequestBody{ref}, &res)
-	return res, err
+	return call(ctx, c, RouteAttachProof, AttachParams{KeeperParams{Keeper: c.keeper}, AttachRequestBody{ref}})
 }

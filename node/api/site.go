@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/dockchains/dockchain/node/api/podcheck"
@@ -66,26 +65,19 @@ type RateLimit struct {
 // SitePulls lists the image pulls served by all nodes of the site, newest first. It also returns the nodes that did not
 // respond.
 func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord, []SiteMember, error) {
-	q := pullsQuery(req)
-	q.Set("site", "true")
-	var res PullsResponseBody
-	err := c.call(ctx, http.MethodGet, "pulls?"+q.Encode(), nil, &res)
+	res, err := call(ctx, c, RoutePulls, PullsParams{PullsRequest: req, Site: true})
 	return res.Pulls, res.Silent, err
 }
 
 // SiteFigures returns pull statistics by upstream registry, summed over all nodes of the site. It also returns the
 // nodes that did not respond.
 func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]RegistryFigures, []SiteMember, error) {
-	q := savingsQuery(req)
-	q.Set("site", "true")
-	var res SavingsResponseBody
-	err := c.call(ctx, http.MethodGet, "stats/registries?"+q.Encode(), nil, &res)
+	res, err := call(ctx, c, RouteSavings, SavingsParams{FiguresRequest: req, Site: true})
 	return res.Registries, res.Silent, err
 }
 
 // SiteMembers returns the status of each node in the site. The queried node comes first.
 func (c *Client) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
-	var res Status
-	err := c.call(ctx, http.MethodGet, "status?site=true", nil, &res)
+	res, err := call(ctx, c, RouteStatus, StatusParams{Site: true})
 	return res.Members, err
 }

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -75,32 +73,22 @@ type ReportsRequest struct {
 
 // TrustJudgement signs a statement that the node's author trusts another author's opinion of images.
 func (c *Client) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {
-	return c.postStatement(ctx, "judgement", req)
+	return call(ctx, c, RouteTrustJudgement, req)
 }
 
 // Standings lists the people whose opinion of images the user trusts. If author is set, it also returns the scores of
 // that author's images.
 func (c *Client) Standings(ctx context.Context, author string) (Standings, error) {
-	var res Standings
-	path := "standing"
-	if author != "" {
-		path += "?author=" + url.QueryEscape(author)
-	}
-	err := c.call(ctx, http.MethodGet, path, nil, &res)
-	return res, err
+	return call(ctx, c, RouteStandings, AuthorParams{author})
 }
 
 // Reports previews the reports that the node would publish about the images that ran on its machine.
 func (c *Client) Reports(ctx context.Context) (Reports, error) {
-	var res Reports
-	err := c.call(ctx, http.MethodGet, "journal/reports", nil, &res)
-	return res, err
+	return call(ctx, c, RouteReports, None{})
 }
 
 // ShareReports enables or disables publishing, every four weeks, reports about the images that ran on the node's
 // machine.
 func (c *Client) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
-	var res Reports
-	err := c.call(ctx, http.MethodPost, "journal/reports", req, &res)
-	return res, err
+	return call(ctx, c, RouteShareReports, req)
 }

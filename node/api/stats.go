@@ -3,9 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -33,12 +30,12 @@ type DRECStats struct {
 // See [Client.Repositories]. The zero value selects the 100 repositories with the most pulls. Set Sort for another
 // order, Query to filter by name, or Last for further pages.
 type StatsRequest struct {
-	Sort   string // what to sort the repositories by; default SortPulls
-	Order  string // "asc" or "desc"; default: names ascending, all else descending
-	Limit  int    // repositories per page; default 100, at most 1000
-	Last   string // the name after which the page begins
-	Query  string // a substring that names must contain
-	Actors bool   // also list the names of the users who pushed or pulled
+	Sort   string `query:"sort=pulls"`      // what to sort the repositories by; default SortPulls
+	Order  string `query:"order=desc"`      // "asc" or "desc"; default: names ascending, all else descending
+	Limit  int    `query:"n=100,positive"`  // repositories per page; default 100, at most 1000
+	Last   string `query:"last=NAME"`       // the name after which the page begins
+	Query  string `query:"q=PART-OF-NAME"`  // a substring that names must contain
+	Actors bool   `query:"actors=true,lax"` // also list the names of the users who pushed or pulled
 }
 
 // StatsPage is a page of repositories with their statistics.
@@ -126,53 +123,35 @@ func AsDREC(r RepositoryStats) DRECStats {
 
 // Repositories returns a page of repository statistics.
 func (c *Client) Repositories(ctx context.Context, req StatsRequest) (StatsPage, error) {
-	q := url.Values{}
-	for name, value := range map[string]string{"sort": req.Sort, "order": req.Order, "last": req.Last, "q": req.Query} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	if req.Limit > 0 {
-		q.Set("n", strconv.Itoa(req.Limit))
-	}
-	if req.Actors {
-		q.Set("actors", "true")
-	}
-	var page StatsPage
-	err := c.call(ctx, http.MethodGet, "stats/repositories?"+q.Encode(), nil, &page)
-	return page, err
+	req.Limit = max(req.Limit, 0)
+	return call(ctx, c, RouteStats, StatsParams{StatsRequest: req})
 }
 
 // Repository returns the detailed statistics of one repository.
 func (c *Client) Repository(ctx context.Context, name string) (RepositoryDetail, error) {
-	var d RepositoryDetail
-	path, err := namePath(name)
-	if err == nil {
-		err = c.call(ctx, http.MethodGet, "stats/repositories/"+path, nil, &d)
+	if err := checkPathName(name); err != nil {
+		return RepositoryDetail{}, err
 	}
-	return d, err
+	return call(ctx, c, RouteRepositoryStats, RepositoryStatsParams{Name: name})
 }
 
 // Star stars or unstars a repository for the node's user.
 func (c *Client) Star(ctx context.Context, name string, on bool) error {
-	path, err := namePath(name)
-	if err != nil {
+	if err := checkPathName(name); err != nil {
 		return err
 	}
-	method := http.MethodDelete
 	if on {
-		method = http.MethodPut
+		return send(ctx, c, RouteStar, NameParams{name})
 	}
-	return c.call(ctx, method, "stats/stars/"+path, nil, nil)
+	return send(ctx, c, RouteUnstar, NameParams{name})
 }
 
-// namePath escapes a repository name for a URL path. It rejects empty, "." and ".." components, because path cleaning
-// would change the name.
-func namePath(name string) (string, error) {
+// checkPathName rejects a name with an empty, "." or ".." component, which a URL's path cannot have.
+func checkPathName(name string) error {
 	for _, part := range strings.Split(name, "/") {
 		if part == "" || part == "." || part == ".." {
-			return "", fmt.Errorf("%w: %q is not a repository", ErrBadRequest, name)
+			return fmt.Errorf("%w: %q is not a repository", ErrBadRequest, name)
 		}
 	}
-	return (&url.URL{Path: name}).EscapedPath(), nil
+	return nil
 }

@@ -79,15 +79,17 @@ type StickFailure struct {
 }
 
 // ExportStick fetches images, and writes them to a stick. An image that fails is no error, but has one in the result.
-func (c *Client) ExportStick(ctx context.Context, req StickExportRequest, progress func(Progress)) (res StickResult, err error) {
-	err = c.stream(ctx, "sticks/export", req, progress, &res)
-	return res, err
+func (c *Client) ExportStick(
+	ctx context.Context, req StickExportRequest, progress func(Progress),
+) (StickResult, error) {
+	return stream(ctx, c, RouteExportStick, req, progress)
 }
 
 // ImportStick imports the logs of a stick, and pins its images. An image that fails is no error, but has one in the result.
-func (c *Client) ImportStick(ctx context.Context, req StickImportRequest, progress func(Progress)) (res StickResult, err error) {
-	err = c.stream(ctx, "sticks/import", req, progress, &res)
-	return res, err
+func (c *Client) ImportStick(
+	ctx context.Context, req StickImportRequest, progress func(Progress),
+) (StickResult, error) {
+	return stream(ctx, c, RouteImportStick, req, progress)
 }
 
 // Errors from exporting or importing a stick.

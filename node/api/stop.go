@@ -3,12 +3,11 @@ package api
 import (
 	"context"
 	"io"
-	"net/http"
 )
 
 // Stop ends the node, and returns when its process has ended.
 func (c *Client) Stop(ctx context.Context) error {
-	res, err := c.do(ctx, http.MethodPost, "stop", nil)
+	res, err := c.do(ctx, RouteStop.Pattern, &None{})
 	if err != nil {
 		return err
 	}

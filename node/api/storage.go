@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 )
 
@@ -167,9 +165,7 @@ type ContainerdStatus struct {
 
 // Pin protects an image from garbage collection, and fetches it if necessary.
 func (c *Client) Pin(ctx context.Context, req PinRequest, progress func(Progress)) (Pin, error) {
-	var res Pin
-	err := c.stream(ctx, "pins", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RoutePin, req, progress)
 }
 
 // Unpin removes the pin that protects target from garbage collection, or stops fetching a repository's new images.
@@ -177,19 +173,15 @@ func (c *Client) Unpin(ctx context.Context, target string) error {
 	if target == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
 	}
-	return c.call(ctx, http.MethodDelete, "pins?"+url.Values{"target": {target}}.Encode(), nil, nil)
+	return send(ctx, c, RouteUnpin, TargetParams{target})
 }
 
 // Pins lists the pinned images and followed repositories.
 func (c *Client) Pins(ctx context.Context) (Pins, error) {
-	var res Pins
-	err := c.call(ctx, http.MethodGet, "pins", nil, &res)
-	return res, err
+	return call(ctx, c, RoutePins, None{})
 }
 
 // Collect runs garbage collection.
 func (c *Client) Collect(ctx context.Context, req CollectRequest, progress func(Progress)) (Collected, error) {
-	var res Collected
-	err := c.stream(ctx, "gc", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteCollect, req, progress)
 }

@@ -3,9 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 )
 
@@ -22,9 +19,9 @@ const (
 // See [Client.KeptEvents]. Set Kind to [OddEvents] for unreadable ones, or to [DeadEvents] for undeliverable ones. Set
 // After for further pages.
 type KeptEventsRequest struct {
-	Kind  string // OddEvents or DeadEvents
-	After string // the last ID of the previous page; empty to start at the oldest
-	Limit int    // notifications per page; the default and maximum is 100
+	Kind  string `path:"kind"`            // OddEvents or DeadEvents
+	After string `query:"after=ID"`       // the last ID of the previous page; empty to start at the oldest
+	Limit int    `query:"n=100,positive"` // notifications per page; the default and maximum is 100
 }
 
 // KeptEvent is a notification that the node did not understand, or could not deliver.
@@ -46,14 +43,6 @@ type KeptEventsPage struct {
 
 // KeptEvents returns a page of the registry notifications that were not recognized or could not be delivered.
 func (c *Client) KeptEvents(ctx context.Context, req KeptEventsRequest) (KeptEventsPage, error) {
-	q := url.Values{}
-	if req.After != "" {
-		q.Set("after", req.After)
-	}
-	if req.Limit > 0 {
-		q.Set("n", strconv.Itoa(req.Limit))
-	}
-	var page KeptEventsPage
-	err := c.call(ctx, http.MethodGet, "events/"+url.PathEscape(req.Kind)+"?"+q.Encode(), nil, &page)
-	return page, err
+	req.Limit = max(req.Limit, 0)
+	return call(ctx, c, RouteKeptEvents, req)
 }

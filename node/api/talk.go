@@ -3,9 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,10 +14,10 @@ import (
 // See [Client.Threads]. Set Repo for the threads of a repository, or Thread for one thread. The zero value selects your
 // inbox.
 type TalkRequest struct {
-	Repo   string // the repository, as AUTHOR/REPO; a tag may follow
-	Thread string // id of the thread or of a message in it; at least 4 characters
-	After  uint64 // Version of an earlier result; blocks up to Wait for a change
-	Wait   time.Duration
+	Repo   string        `query:"repo=AUTHOR/REPO"` // the repository, as AUTHOR/REPO; a tag may follow
+	Thread string        `query:"thread=ID"`        // id of the thread or of a message in it; at least 4 characters
+	After  uint64        `query:"after=VERSION"`    // Version of an earlier result; blocks up to Wait for a change
+	Wait   time.Duration `query:"wait=30s"`
 }
 
 // Threads lists the threads that you can see, newest first. In the inbox, threads of people you trust come first.
@@ -127,28 +124,24 @@ type ThreadsResponseBody struct {
 }
 
 // Threads returns discussion threads: those about req.Repo, the one named req.Thread, or else the user's inbox.
-func (c *Client) Threads(ctx context.Context, req TalkRequest) (res Threads, err error) {
-	q := url.Values{"repo": {req.Repo}, "thread": {req.Thread}, "after": {strconv.FormatUint(req.After, 10)}, "wait": {req.Wait.String()}}
-	err = c.call(ctx, http.MethodGet, "talk?"+q.Encode(), nil, &res)
-	return res, err
+func (c *Client) Threads(ctx context.Context, req TalkRequest) (Threads, error) {
+	res, err := call(ctx, c, RouteThreads, ThreadsParams{TalkRequest: req})
+	return res.Threads, err
 }
 
 // Say starts a discussion thread about a repository, sends a private message, or changes which messages the user
 // accepts.
-func (c *Client) Say(ctx context.Context, req SayRequest) (res TalkDone, err error) {
-	err = c.call(ctx, http.MethodPost, "talk", req, &res)
-	return res, err
+func (c *Client) Say(ctx context.Context, req SayRequest) (TalkDone, error) {
+	return call(ctx, c, RouteSay, req)
 }
 
 // Reply posts to a thread, marks it as read, closes it or hides it.
-func (c *Client) Reply(ctx context.Context, thread string, req ReplyRequest) (res TalkDone, err error) {
-	err = c.call(ctx, http.MethodPost, "talk/"+url.PathEscape(thread), req, &res)
-	return res, err
+func (c *Client) Reply(ctx context.Context, thread string, req ReplyRequest) (TalkDone, error) {
+	return call(ctx, c, RouteReply, ReplyParams{thread, req})
 }
 
 // TakeBack retracts the user's messages in a thread. Nodes delete the messages when they receive the retraction. If
 // way.Propose is set, the retraction is only drafted, for the author's other key holders to sign.
-func (c *Client) TakeBack(ctx context.Context, thread string, way Way) (res TalkDone, err error) {
-	err = c.call(ctx, http.MethodDelete, "talk/"+url.PathEscape(thread)+wayQuery(way), nil, &res)
-	return res, err
+func (c *Client) TakeBack(ctx context.Context, thread string, way Way) (TalkDone, error) {
+	return call(ctx, c, RouteTakeBack, TakeBackParams{thread, WayParams(way)})
 }

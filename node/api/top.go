@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -43,14 +40,9 @@ type TopRequest struct {
 
 // Top ranks images by how well they ran on the node's machine.
 func (c *Client) Top(ctx context.Context, req TopRequest) (TopImages, error) {
-	q := url.Values{"limit": {fmt.Sprint(req.Limit)}}
+	params := TopParams{Image: req.Image, Limit: req.Limit}
 	if req.Worst {
-		q.Set("order", "worst")
+		params.Order = "worst"
 	}
-	if req.Image != "" {
-		q.Set("image", req.Image)
-	}
-	var res TopImages
-	err := c.call(ctx, http.MethodGet, "top?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteTop, params)
 }

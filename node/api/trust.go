@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
-	"net/url"
 )
 
 // Errors from reading or changing a trust file.
@@ -75,17 +73,12 @@ type TrustRequest struct {
 
 // Trusted returns the user's trusted people and signature rules.
 func (c *Client) Trusted(ctx context.Context) (TrustStatus, error) {
-	return c.trust(ctx, http.MethodGet, "trust", nil)
-}
-
-func (c *Client) trust(ctx context.Context, method, path string, body any) (res TrustStatus, err error) {
-	err = c.call(ctx, method, path, body, &res)
-	return res, err
+	return call(ctx, c, RouteTrusted, None{})
 }
 
 // TrustText returns the node's trust file (people and rules) as TOML.
 func (c *Client) TrustText(ctx context.Context) (_ []byte, err error) {
-	res, err := c.do(ctx, http.MethodGet, "trust/file", nil)
+	res, err := c.do(ctx, RouteTrustText.Pattern, &None{})
 	if err != nil {
 		return nil, err
 	}
@@ -95,30 +88,26 @@ func (c *Client) TrustText(ctx context.Context) (_ []byte, err error) {
 
 // Trust adds keys to a trusted person.
 func (c *Client) Trust(ctx context.Context, req TrustRequest) (TrustStatus, error) {
-	return c.trust(ctx, http.MethodPost, "trust/people", req)
+	return call(ctx, c, RouteTrust, req)
 }
 
 // Distrust removes a trusted person or, if keys are given, only those keys.
 func (c *Client) Distrust(ctx context.Context, name string, keys ...string) (TrustStatus, error) {
-	path := "trust/people/" + url.PathEscape(name)
-	if len(keys) > 0 {
-		path += "?" + url.Values{"key": keys}.Encode()
-	}
-	return c.trust(ctx, http.MethodDelete, path, nil)
+	return call(ctx, c, RouteDistrust, DistrustParams{name, keys})
 }
 
 // Require adds a rule that requires signatures on matching images.
 func (c *Client) Require(ctx context.Context, r TrustRule) (TrustStatus, error) {
-	return c.trust(ctx, http.MethodPost, "trust/rules", r)
+	return call(ctx, c, RouteRequire, r)
 }
 
 // Unrequire removes the signature rule for an image pattern.
 func (c *Client) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
-	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}}.Encode(), nil)
+	return call(ctx, c, RouteUnrequire, UnrequireParams{Images: images})
 }
 
 // UnrequireAs removes the signature rule for an image pattern and signer role. An empty role selects the rule without
 // one.
 func (c *Client) UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error) {
-	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}, "as": {role}}.Encode(), nil)
+	return call(ctx, c, RouteUnrequire, UnrequireParams{Images: images, Role: role})
 }

@@ -69,14 +69,10 @@ func (c *Client) Verify(ctx context.Context, target string, progress func(Progre
 
 // VerifyImage is like Verify, with the additional options in req.
 func (c *Client) VerifyImage(ctx context.Context, req VerifyRequest, progress func(Progress)) (Verified, error) {
-	var res Verified
-	err := c.stream(ctx, "verify", req, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteVerify, req, progress)
 }
 
 // VerifyAll checks every image in the Docker Engine against the trust policy.
 func (c *Client) VerifyAll(ctx context.Context, progress func(Progress)) (CheckedAll, error) {
-	var res CheckedAll
-	err := c.stream(ctx, "verify/all", EmptyRequestBody{}, progress, &res)
-	return res, err
+	return stream(ctx, c, RouteVerifyAll, EmptyRequestBody{}, progress)
 }

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 )
 
@@ -80,8 +77,8 @@ const (
 //
 // See [Client.WitnessStatus]. The zero value selects the first page. Set After and Limit for further pages.
 type CosignedRequest struct {
-	After string // list logs whose name sorts after this one; "" for the first page
-	Limit int    // maximum number of logs to list; default 100, at most 1,000
+	After string `query:"after=ORIGIN"` // list logs whose name sorts after this one; "" for the first page
+	Limit int    `query:"limit=100"`    // maximum number of logs to list; default 100, at most 1,000
 }
 
 // WitnessStatus describes this node's role as a witness, and its own witness policy.
@@ -105,29 +102,16 @@ type Cosigned struct {
 
 // WitnessStatus reports which logs the node has cosigned as a witness, and which witnesses cosign the node's own log.
 func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (WitnessStatus, error) {
-	q := url.Values{}
-	if req.After != "" {
-		q.Set("after", req.After)
-	}
-	if req.Limit != 0 {
-		q.Set("limit", strconv.Itoa(req.Limit))
-	}
-	var res WitnessStatus
-	err := c.call(ctx, http.MethodGet, "witness?"+q.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteWitness, req)
 }
 
 // Sighting reports what the witnesses have cosigned of an author's log. target names the author or one of the author's
 // releases.
 func (c *Client) Sighting(ctx context.Context, target string) (Sighted, error) {
-	var res Sighted
-	err := c.call(ctx, http.MethodGet, "witness/sighting?"+url.Values{"target": {target}}.Encode(), nil, &res)
-	return res, err
+	return call(ctx, c, RouteSighting, TargetParams{target})
 }
 
 // ExplainPolicy parses and describes a witness policy, and optionally queries its witnesses.
 func (c *Client) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
-	var res PolicyStatus
-	err := c.call(ctx, http.MethodPost, "witness/policy", req, &res)
-	return res, err
+	return call(ctx, c, RouteExplainPolicy, req)
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api/routedoc"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/released"
 )
 
@@ -26,16 +26,15 @@ func TestReleasedRoutes(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := start(t, filepath.Join(released.Unpack(t, "testdata/8170be9"), "a"))
-	routes := strings.Split(strings.TrimSpace(string(b)), "\n")
+	routes := withRoutes(strings.Split(strings.TrimSpace(string(b)), "\n"))
 	if *update {
-		routes = withRoutes(routes)
 		if err := os.WriteFile(file, []byte(strings.Join(routes, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, route := range routes {
 		if why := missing(t, n, route); why != "" {
-			t.Errorf("%s is gone: %s", route, why)
+			t.Errorf("%s is not served: %s", route, why)
 		}
 	}
 	// And one that never was is found out.
@@ -54,13 +53,11 @@ var (
 	above    = regexp.MustCompile(`^/(\w+/)?`) // where the paths that somebody answers begin
 )
 
-// withRoutes adds those that the API tells people of.
+// withRoutes adds the declared routes, so that the test also finds one that has no handler.
 func withRoutes(routes []string) []string {
-	for _, g := range routedoc.Routes() {
-		for _, r := range g.Routes {
-			if strings.Contains(r.Pattern, " ") { // otherwise it is a directory, or takes any method
-				routes = append(routes, r.Pattern)
-			}
+	for pattern := range api.Endpoints {
+		if strings.Contains(pattern, " ") { // otherwise it is a directory, or takes any method
+			routes = append(routes, pattern)
 		}
 	}
 	slices.Sort(routes)

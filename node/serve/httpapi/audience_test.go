@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -20,35 +19,27 @@ func TestPublishChecksAudience(t *testing.T) {
 		}
 		return audiencerule.Ruling{Refused: req.Releases[1] == "me/new:1", Reason: "an invitation", Hint: "choose"}, nil
 	}
-	unlessNamed := func(isNamed bool) error {
-		if isNamed {
-			return nil
-		}
-		return errors.Join(api.ErrBadRequest, errors.New("name it"))
-	}
 	for _, tt := range []struct {
-		options         Options
 		alsoAs, network string
 		status          int
 		warning         string
 	}{
-		{Options{Audience: rule}, "me/new:1", "", http.StatusBadRequest, ""},
-		{Options{Audience: rule}, "me/new:1", "Public", http.StatusOK, ""},
-		{Options{Audience: rule}, "me/app:2", "", http.StatusOK, `299 - "an invitation; choose"`},
-		{Options{PublishRefusal: unlessNamed}, "me/app:2", "", http.StatusBadRequest, ""},
-		{Options{PublishRefusal: unlessNamed}, "me/app:2", "public", http.StatusOK, ""},
+		{"me/new:1", "", http.StatusBadRequest, ""},
+		{"me/new:1", "Public", http.StatusOK, ""},
+		{"me/app:2", "", http.StatusOK, `299 - "an invitation; choose"`},
 	} {
 		isPublished := false
-		backend := &fake{publish: func(context.Context, api.PublishRequest, func(api.Progress)) (api.Published, error) {
+		backend := &fake{audience: rule}
+		backend.publish = func(context.Context, api.PublishRequest, func(api.Progress)) (api.Published, error) {
 			isPublished = true
 			return api.Published{}, nil
-		}}
+		}
 		body := `{"source":"app","as":"me/app:1","also_as":["` + tt.alsoAs + `"]}`
 		r := httptest.NewRequest(http.MethodPost, "/api/v1/publish", strings.NewReader(body))
 		r.Header.Set("Content-Type", "application/json")
 		r.Header.Set(api.NetworkHeader, tt.network)
 		w := httptest.NewRecorder()
-		Handler(backend.backend(), tt.options).ServeHTTP(w, r)
+		backend.mux().ServeHTTP(w, r)
 		warning := w.Header().Get("Warning")
 		if w.Code != tt.status || warning != tt.warning || isPublished != (tt.status == http.StatusOK) {
 			t.Errorf("%s in %q: status %d, warning %q, published %t; want %d, %q",

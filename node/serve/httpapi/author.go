@@ -2,50 +2,42 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func (s *server) author(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.AuthorStatus, error) {
-		return s.backend.Signer.Author(ctx, r.URL.Query().Get("author"))
+type keyService interface {
+	RotateKeys(context.Context) (api.AuthorStatus, error)
+	RecoverKeys(context.Context, api.RecoverRequest) (api.Recovered, error)
+}
+
+// Keys adds the routes that replace the author's keys.
+func (m *Mux) Keys(keys keyService) {
+	handleNoInput(m, api.RouteRotateKeys, keys.RotateKeys)
+	handle(m, api.RouteRecoverKeys, keys.RecoverKeys)
+}
+
+// Restoration adds the route by which the user confirms, after restoring a backup, that no other node has a copy of the
+// author's log.
+func (m *Mux) Restoration(nobodyElse func(context.Context) (api.AuthorStatus, error)) {
+	handleNoInput(m, api.RouteNobodyElse, nobodyElse)
+}
+
+type aliasService interface {
+	SetAlias(context.Context, api.Alias) error
+	RemoveAlias(ctx context.Context, name string) error
+}
+
+// Aliases adds the routes for the user's short names of authors.
+func (m *Mux) Aliases(people aliasService, list func(context.Context) ([]api.Alias, error)) {
+	handleNoInput(m, api.RouteAliases, func(ctx context.Context) (api.AliasesResponseBody, error) {
+		aliases, err := list(ctx)
+		return api.AliasesResponseBody{Aliases: orEmpty(aliases)}, err
 	})
-}
-
-func (s *server) rotate(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ api.EmptyRequestBody) (api.AuthorStatus, error) {
-		return s.backend.Keys.RotateKeys(ctx)
+	handleNoResult(m, api.RouteSetAlias, func(ctx context.Context, p api.SetAliasParams) error {
+		return people.SetAlias(ctx, api.Alias{Name: p.Name, Author: p.Body.Author, Force: p.Body.Force})
 	})
-}
-
-func (s *server) recoverKeys(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, req api.RecoverRequest) (api.Recovered, error) {
-		return s.backend.Keys.RecoverKeys(ctx, req)
+	handleNoResult(m, api.RouteRemoveAlias, func(ctx context.Context, p api.NameParams) error {
+		return people.RemoveAlias(ctx, p.Name)
 	})
-}
-
-// Restored lets the user confirm, after restoring a backup, that no other node has a copy of the author's log.
-// [api.Client] implements it.
-type Restored interface {
-	NobodyElse(context.Context) (api.AuthorStatus, error)
-}
-
-func (s *server) confirmSoleWriter(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ api.EmptyRequestBody) (api.AuthorStatus, error) {
-		if s.Restored == nil {
-			return api.AuthorStatus{}, api.ErrNotFound
-		}
-		return s.Restored.NobodyElse(ctx)
-	})
-}
-
-func (s *server) retire(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, _ api.EmptyRequestBody) (api.AuthorStatus, error) {
-		return s.backend.Signer.RetireAuthor(ctx)
-	})
-}
-
-func (s *server) revoke(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.Revoke)
 }

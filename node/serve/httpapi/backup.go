@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 )
 
 // Backups writes a backup of the node, in the format that package node/upkeep/backup reads.
@@ -19,34 +20,32 @@ type Backups interface {
 	Backup(ctx context.Context, w io.Writer, images api.BackupImages) error
 }
 
-func (s *server) backupsRoutes(mux *router) {
-	if s.Backups != nil {
-		mux.HandleFunc("GET /api/v1/backup", s.backup)
-	}
-	if s.LostBlobs != nil {
-		mux.HandleFunc("GET /api/v1/lost-blobs", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.LostBlobs) })
-	}
+// Backups adds the routes that send a backup, and list the files that it would lack.
+func (m *Mux) Backups(backups Backups, lostBlobs func(context.Context) (health.LostBlobs, error)) {
+	handleNoInput(m, api.RouteLostBlobs, lostBlobs)
+	handleRaw(m.routes, api.RouteBackup, func(w http.ResponseWriter, r *http.Request, p api.BackupParams) {
+		m.sendBackup(w, r, backups, p.Images)
+	})
 }
 
-func (s *server) backup(w http.ResponseWriter, r *http.Request) {
+func (m *Mux) sendBackup(w http.ResponseWriter, r *http.Request, backups Backups, images api.BackupImages) {
 	if err := authorizeKeyAccess(r.Context()); err != nil {
 		writeError(w, err)
 		return
 	}
-	images := api.KeptImages
-	if q := r.URL.Query().Get("images"); q != "" {
-		all, err := strconv.ParseBool(q)
+	if images != api.KeptImages {
+		all, err := strconv.ParseBool(string(images))
 		if err != nil {
-			writeError(w, fmt.Errorf("%w: images must be true or false: %q", api.ErrBadRequest, q))
+			writeError(w, fmt.Errorf("%w: images must be true or false: %q", api.ErrBadRequest, images))
 			return
 		}
 		images = api.BackupImages(strconv.FormatBool(all))
 	}
 	w.Header().Set("Content-Type", "application/x-tar")
 	to := &deadlineWriter{w: w, rc: http.NewResponseController(w)}
-	if err := s.Backups.Backup(r.Context(), to, images); err != nil {
+	if err := backups.Backup(r.Context(), to, images); err != nil {
 		if to.begun {
-			s.Log.Warn("a backup was not completed", "err", err)
+			m.log.Warn("a backup was not completed", "err", err)
 			return // the archive itself reports the error to the reader
 		}
 		writeError(w, err)

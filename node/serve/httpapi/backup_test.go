@@ -25,7 +25,7 @@ func (noBackups) Backup(_ context.Context, w io.Writer, images api.BackupImages)
 // Backups contain private keys, so they are served over the socket and in process, but never over TCP.
 func TestBackupRefusedOverTCP(t *testing.T) {
 	t.Parallel()
-	h := Handler(new(fake).backend(), Options{Backups: noBackups{}})
+	h := new(fake).mux(func(m *Mux) { m.Backups(noBackups{}, nil) })
 	socket, err := ListenSocket(filepath.Join(t.TempDir(), "api.sock"))
 	if err != nil {
 		t.Fatal(err)

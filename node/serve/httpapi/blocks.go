@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -14,20 +13,14 @@ type Blocks interface {
 	Unblock(ctx context.Context, target string) (api.Block, error)
 }
 
-func (s *server) blocksRoutes(mux *router) {
-	if s.Blocks == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.BlocksResponseBody, error) {
-			all, err := s.Blocks.Blocks(ctx)
-			return api.BlocksResponseBody{Blocks: orEmpty(all)}, err
-		})
+// Blocks adds the routes for the blocklist.
+func (m *Mux) Blocks(blocks Blocks) {
+	handleNoInput(m, api.RouteBlocks, func(ctx context.Context) (api.BlocksResponseBody, error) {
+		all, err := blocks.Blocks(ctx)
+		return api.BlocksResponseBody{Blocks: orEmpty(all)}, err
 	})
-	mux.HandleFunc("PUT /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Blocks.Block) })
-	mux.HandleFunc("DELETE /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Block, error) {
-			return s.Blocks.Unblock(ctx, r.URL.Query().Get("target"))
-		})
+	handle(m, api.RouteBlock, blocks.Block)
+	handle(m, api.RouteUnblock, func(ctx context.Context, p api.TargetParams) (api.Block, error) {
+		return blocks.Unblock(ctx, p.Target)
 	})
 }

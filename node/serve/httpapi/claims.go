@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -15,24 +14,18 @@ type Claims interface {
 	EndClaim(context.Context, api.ClaimRequest) (api.Said, error)
 }
 
-func (s *server) claimsRoutes(mux *router) {
-	if s.Claims == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.ClaimsResponseBody, error) {
-			if name := r.URL.Query().Get("check"); name != "" {
-				all, err := s.Claims.CheckClaim(ctx, name)
-				return api.ClaimsResponseBody{Claims: orEmpty(all)}, err
-			}
-			all, err := s.Claims.Claims(ctx)
+// Claims adds the routes for the author's claims.
+func (m *Mux) Claims(claims Claims) {
+	handle(m, api.RouteClaims, func(ctx context.Context, p api.ClaimsParams) (api.ClaimsResponseBody, error) {
+		if p.Check != "" {
+			all, err := claims.CheckClaim(ctx, p.Check)
 			return api.ClaimsResponseBody{Claims: orEmpty(all)}, err
-		})
+		}
+		all, err := claims.Claims(ctx)
+		return api.ClaimsResponseBody{Claims: orEmpty(all)}, err
 	})
-	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Claims.Claim) })
-	mux.HandleFunc("DELETE /api/v1/author/claims/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Said, error) {
-			return s.Claims.EndClaim(ctx, api.ClaimRequest{Name: r.PathValue("name"), Way: wayOf(r)})
-		})
+	handle(m, api.RouteClaim, claims.Claim)
+	handle(m, api.RouteEndClaim, func(ctx context.Context, p api.EndClaimParams) (api.Said, error) {
+		return claims.EndClaim(ctx, api.ClaimRequest{Name: p.Name, Way: api.Way(p.WayParams)})
 	})
 }

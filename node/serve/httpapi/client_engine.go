@@ -78,8 +78,8 @@ func (e *clientEngine) dial(ctx context.Context) (net.Conn, error) {
 
 // handleConnOffer serves a long poll by which a client offers access to its Docker Engine or files. It waits until the
 // node needs that access, then hijacks the HTTP connection and hands it to the waiting clientEngine.dial call.
-func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
-	e, done := s.engines.acquire(r.PathValue("id"))
+func (l *clientEngines) handleConnOffer(w http.ResponseWriter, r *http.Request, p api.IDParams) {
+	e, done := l.acquire(p.ID)
 	defer done()
 	rc := http.NewResponseController(w)
 	if err := rc.SetReadDeadline(time.Time{}); err != nil {
@@ -113,20 +113,34 @@ func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 
 type engineKey struct{}
 
-// withClientResources returns a copy of r whose context gives access to the API client's Docker Engine and files, if
-// r's headers offer them. Call done after handling the request.
-func (s *server) withClientResources(r *http.Request) (_ *http.Request, done func()) {
-	ctx, done := r.Context(), func() {}
-	for header, key := range map[string]any{api.EngineHeader: engineKey{}, api.FilesHeader: filesKey{}} {
-		id := r.Header.Get(header)
-		if id == "" {
-			continue
+// lendingRoutes registers handlers whose context gives access to the API client's Docker Engine and files, if the
+// request's headers offer them.
+type lendingRoutes struct {
+	routes  *http.ServeMux
+	engines *clientEngines
+}
+
+// newLendingRoutes adds the routes at which clients offer their connections.
+func newLendingRoutes(routes *http.ServeMux) lendingRoutes {
+	engines := new(clientEngines)
+	handleRaw(routes, api.RouteEngine, engines.handleConnOffer)
+	handleRaw(routes, api.RouteFiles, engines.handleConnOffer)
+	return lendingRoutes{routes, engines}
+}
+
+// Handle implements registrar.
+func (l lendingRoutes) Handle(pattern string, h http.Handler) {
+	l.routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		ctx := r.Context()
+		for header, key := range map[string]any{api.EngineHeader: engineKey{}, api.FilesHeader: filesKey{}} {
+			if id := r.Header.Get(header); id != "" {
+				e, done := l.engines.acquire(id)
+				defer done()
+				ctx = context.WithValue(ctx, key, e)
+			}
 		}
-		e, over := s.engines.acquire(id)
-		before := done
-		ctx, done = context.WithValue(ctx, key, e), func() { over(); before() }
-	}
-	return r.WithContext(ctx), done
+		h.ServeHTTP(w, r.WithContext(ctx))
+	})
 }
 
 // LentEngine returns a dialer for the Docker Engine that the client proxies for the request in ctx. ok is false if

@@ -37,7 +37,7 @@ func askEngine(ctx context.Context, _ api.FetchRequest, _ func(api.Progress)) (a
 
 func TestLending(t *testing.T) {
 	t.Parallel()
-	h := Handler((&fake{fetch: askEngine}).backend(), Options{})
+	h := (&fake{fetch: askEngine}).mux()
 	socket := filepath.Join(t.TempDir(), "s")
 	ln, err := ListenSocket(socket)
 	if err != nil {

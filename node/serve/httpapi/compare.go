@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -13,18 +12,8 @@ type Comparer interface {
 	Rebuild(context.Context, api.RebuildRequest, func(api.Progress)) (api.Rebuild, error)
 }
 
-func (s *server) compareRoutes(mux *router) {
-	if s.Comparer == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/diff", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withClientResources(r)
-		defer done()
-		stream(s, w, r, s.Comparer.Diff)
-	})
-	mux.HandleFunc("POST /api/v1/rebuild", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withClientResources(r)
-		defer done()
-		stream(s, w, r, s.Comparer.Rebuild)
-	})
+// Comparer adds the routes that compare and rebuild images.
+func (m *Mux) Comparer(c Comparer) {
+	handleStream(m.lending, api.RouteDiff, c.Diff)
+	handleStream(m.lending, api.RouteRebuild, c.Rebuild)
 }

@@ -7,18 +7,14 @@ import (
 	"time"
 )
 
-// liftReadDeadline clears the read deadline once the request is fully read. Otherwise the deadline would cancel the
-// request's context.
-func liftReadDeadline(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body := &deadlineBody{r.Body, http.NewResponseController(w)}
-		if r.Body == nil || r.ContentLength == 0 {
-			body.lift()
-		} else {
-			r.Body = body
-		}
-		next.ServeHTTP(w, r)
-	})
+// liftReadDeadline clears the read deadline once r is fully read. Otherwise the deadline would cancel r's context.
+func liftReadDeadline(w http.ResponseWriter, r *http.Request) {
+	body := &deadlineBody{r.Body, http.NewResponseController(w)}
+	if r.Body == nil || r.ContentLength == 0 {
+		body.lift()
+	} else {
+		r.Body = body
+	}
 }
 
 // deadlineBody is a request body that clears the read deadline at EOF.

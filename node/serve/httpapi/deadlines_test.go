@@ -33,7 +33,7 @@ func TestSlowHandlerOutlivesTimeouts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- serve(ctx, ln, Handler(b.backend(), Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
+		ended <- serve(ctx, ln, b.mux(), withConn, serverTimeouts{header: timeout, read: timeout})
 	}()
 	c := api.NewTCPClient(ln.Addr().String(), "")
 	for name, ask := range map[string]func() error{

@@ -11,12 +11,14 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/audiencerule"
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// fake is a Backend whose answers a test sets; what is not set panics, and the
-// handler tells.
+// fake has the services of the main routes. A test sets their answers. One that is not set panics, which the Mux
+// reports as an error.
 type fake struct {
+	audience Audience
 	pulls    func(context.Context, api.PullsRequest) ([]api.PullRecord, error)
 	publish  func(context.Context, api.PublishRequest, func(api.Progress)) (api.Published, error)
 	fetch    func(context.Context, api.FetchRequest, func(api.Progress)) (api.Fetched, error)
@@ -167,7 +169,8 @@ func (f *fake) Revoke(ctx context.Context, r api.RevokeRequest) (api.Revoked, er
 // roads are the ways a client reaches a handler; each test goes them all.
 func roads(t *testing.T, b *fake) map[string]*api.Client {
 	t.Helper()
-	h := Handler(b.backend(), Options{Version: "v1.2.3", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
+	h := b.mux()
+	h.log = slog.New(slog.NewTextHandler(t.Output(), nil))
 	tcp := httptest.NewServer(guardTCP(h, "secret"))
 	t.Cleanup(tcp.Close)
 	path := t.TempDir() + "/api.sock"
@@ -220,7 +223,43 @@ func (fakeKeeper) AttachProof(context.Context, string, image.Descriptor, []byte,
 	return "", api.ErrNotFound
 }
 
-func (f *fake) backend() Backend { return Backend{f, f, f, f, f, f, f, f, f, f, f, f, f} }
+// mux returns a Mux with f's services, and the groups that more adds.
+func (f *fake) mux(more ...func(*Mux)) *Mux {
+	m := NewMux("v1.2.3", slog.New(slog.DiscardHandler))
+	m.Status(f.Status, func() (api.Status, error) { return api.Status{}, nil }, office{})
+	m.Peers(f, f.ListPeers)
+	m.Pulls(f, office{})
+	m.Search(f, func(context.Context, string) error { return api.ErrNotFound })
+	m.Index(f.RebuildIndex)
+	m.Publish(f.Publish, f.Audience)
+	m.Fetch(f.Fetch)
+	m.Verifier(f)
+	m.Pins(f, f.Pin)
+	m.Collector(f)
+	m.Aliases(f, f.Aliases)
+	m.Logs(f)
+	m.Keys(f)
+	m.Signer(f)
+	m.Endorsements(f)
+	m.ViaKeeper(fakeKeeper{f}, f)
+	m.Witnesses(f)
+	for _, add := range more {
+		add(m)
+	}
+	return m
+}
+
+// Audience allows everything, unless the test has set a rule.
+func (f *fake) Audience(ctx context.Context, offer audiencerule.Offer) (audiencerule.Ruling, error) {
+	if f.audience == nil {
+		return audiencerule.Ruling{}, nil
+	}
+	return f.audience(ctx, offer)
+}
+
+func (f *fake) Remove(context.Context, api.RemoveRequest) (api.RemovedImage, error) {
+	return api.RemovedImage{}, api.ErrNotFound
+}
 
 func (f *fake) VerifyImage(ctx context.Context, r api.VerifyRequest, p func(api.Progress)) (api.Verified, error) {
 	return f.verify(ctx, r.Target, p)

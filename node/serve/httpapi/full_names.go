@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -13,19 +12,14 @@ type FullNames interface {
 	FullAuthors(ctx context.Context, name string) ([]api.FullName, error)
 }
 
-func (s *server) fullNamesRoutes(mux *router) {
-	if s.FullNames == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/names", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.FullNamesResponseBody, error) {
-			q := r.URL.Query()
-			if q.Has("author") {
-				names, err := s.FullNames.FullAuthors(ctx, q.Get("author"))
-				return api.FullNamesResponseBody{Names: orEmpty(names)}, err
-			}
-			names, err := s.FullNames.FullImages(ctx, q.Get("ref"), q.Get("look") == "true")
+// FullNames adds the route that expands short names.
+func (m *Mux) FullNames(full FullNames) {
+	handle(m, api.RouteFullNames, func(ctx context.Context, p api.FullNamesParams) (api.FullNamesResponseBody, error) {
+		if p.Author != nil {
+			names, err := full.FullAuthors(ctx, *p.Author)
 			return api.FullNamesResponseBody{Names: orEmpty(names)}, err
-		})
+		}
+		names, err := full.FullImages(ctx, p.Ref, p.Look)
+		return api.FullNamesResponseBody{Names: orEmpty(names)}, err
 	})
 }

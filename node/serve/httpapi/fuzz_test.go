@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
@@ -61,7 +60,10 @@ func FuzzRequest(f *testing.F) {
 		f.Add(seed.request, []byte(seed.body))
 	}
 	b := agreeable()
-	h := Handler(b.backend(), Options{Version: "dev", ViaKeeper: fakeKeeper{b}, Log: slog.New(slog.DiscardHandler), Statistics: &fakeStats{}})
+	h := b.mux(func(m *Mux) {
+		m.Statistics(&fakeStats{})
+		m.Monitoring(nil, http.NotFoundHandler())
+	})
 	f.Fuzz(func(t *testing.T, request string, body []byte) {
 		method, target, ok := strings.Cut(request, " ")
 		if !ok || !strings.HasPrefix(target, "/") {

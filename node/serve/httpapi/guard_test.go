@@ -83,7 +83,11 @@ func TestGuardTCP(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	})
-	handler := Handler(new(fake).backend(), Options{Metrics: metrics, Logs: ledger.NewMem(), Witness: witness})
+	handler := new(fake).mux(func(m *Mux) {
+		m.Monitoring(nil, metrics)
+		m.Tiles(ledger.NewMem())
+		m.Cosigner(witness)
+	})
 	guarded := guardTCP(handler, "secret", "node.example")
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -132,7 +136,7 @@ func TestNoTokenServesNothing(t *testing.T) {
 		r.Host = "localhost"
 		r.Header.Set("Authorization", header)
 		w := httptest.NewRecorder()
-		guardTCP(Handler(new(fake).backend(), Options{}), "").ServeHTTP(w, r)
+		guardTCP(new(fake).mux(), "").ServeHTTP(w, r)
 		if w.Code != http.StatusUnauthorized {
 			t.Errorf("%q: status %d", header, w.Code)
 		}
@@ -144,13 +148,13 @@ func TestSocketNeedsNoToken(t *testing.T) {
 	r := httptest.NewRequest("GET", "/api/v1/version", nil)
 	r.Host = "localhost"
 	w := httptest.NewRecorder()
-	GuardSocket(Handler(new(fake).backend(), Options{})).ServeHTTP(w, r)
+	GuardSocket(new(fake).mux()).ServeHTTP(w, r)
 	if w.Code != http.StatusOK {
 		t.Errorf("status %d", w.Code)
 	}
 	r.Host = "evil.example"
 	w = httptest.NewRecorder()
-	GuardSocket(Handler(new(fake).backend(), Options{})).ServeHTTP(w, r)
+	GuardSocket(new(fake).mux()).ServeHTTP(w, r)
 	if w.Code != http.StatusForbidden {
 		t.Errorf("a foreign host: status %d", w.Code)
 	}
@@ -178,7 +182,7 @@ func TestBodies(t *testing.T) {
 		"too large, cut": {big, "application/json", true, 413},
 	}
 	b := &fake{connect: func(context.Context, string) error { return nil }}
-	guarded := GuardSocket(Handler(b.backend(), Options{}))
+	guarded := GuardSocket(b.mux())
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -209,7 +213,7 @@ func TestSearchParameters(t *testing.T) {
 		"offset=-1": `{"error":{"code":"bad_request","message":"bad request: offset must be a number, 0 or more: \"-1\""}}`,
 	} {
 		w := httptest.NewRecorder()
-		Handler(b.backend(), Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/search?"+query, nil))
+		b.mux().ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/search?"+query, nil))
 		if got := strings.TrimSpace(w.Body.String()); got != want {
 			t.Errorf("%s: got %s", query, got)
 		}

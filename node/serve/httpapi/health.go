@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+
+	"github.com/dockchains/dockchain/node/api"
 )
 
 // Check is a readiness check. If Warning is set, a failure shows in /readyz?verbose but does not make the node
@@ -14,16 +16,23 @@ type Check struct {
 	Run     func(context.Context) error
 }
 
-func (s *server) healthz(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	fmt.Fprintln(w, "ok")
+// Monitoring adds the routes for probes and for Prometheus.
+func (m *Mux) Monitoring(checks []Check, metrics http.Handler) {
+	handleRaw(m.routes, api.RouteHealth, func(w http.ResponseWriter, _ *http.Request, _ api.None) {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		fmt.Fprintln(w, "ok")
+	})
+	handleRaw(m.routes, api.RouteReady, func(w http.ResponseWriter, r *http.Request, p api.ReadyParams) {
+		writeReadiness(r.Context(), w, checks, p.Verbose != nil)
+	})
+	m.routes.Handle(api.RouteMetrics.Pattern, metrics)
 }
 
-func (s *server) readyz(w http.ResponseWriter, r *http.Request) {
+func writeReadiness(ctx context.Context, w http.ResponseWriter, checks []Check, isVerbose bool) {
 	var report []string
 	status := http.StatusOK
-	for _, c := range s.Checks {
-		switch err := c.Run(r.Context()); {
+	for _, c := range checks {
+		switch err := c.Run(ctx); {
 		case err == nil:
 			report = append(report, c.Name+": ok")
 		case c.Warning:
@@ -35,7 +44,7 @@ func (s *server) readyz(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
-	if r.URL.Query().Has("verbose") {
+	if isVerbose {
 		for _, l := range report {
 			fmt.Fprintln(w, l)
 		}

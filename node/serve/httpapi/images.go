@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -12,37 +11,14 @@ type Stock interface {
 	Images(context.Context, api.ImagesRequest) (api.ImagesHere, error)
 }
 
-// Remover removes images from the node's disk. [api.Client] implements it.
-type Remover interface {
-	Remove(context.Context, api.RemoveRequest) (api.RemovedImage, error)
-}
+// Stock adds the route that lists the local images.
+func (m *Mux) Stock(stock Stock) { handle(m, api.RouteImages, stock.Images) }
 
-func (s *server) removeRoutes(mux *router) {
-	if s.Remover == nil {
-		return
-	}
-	mux.HandleFunc("DELETE /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.RemovedImage, error) {
-			q := r.URL.Query()
-			if q.Has("preview") {
-				return s.Remover.Remove(ctx, api.RemoveRequest{Image: q.Get("preview"), DryRun: true})
-			}
-			return s.Remover.Remove(ctx, api.RemoveRequest{Image: q.Get("image"), Yes: q.Get("yes") == "true"})
+// CacheDetails adds the route that describes cached images.
+func (m *Mux) CacheDetails(details func(ctx context.Context, names []string) ([]api.CacheDetails, error)) {
+	handle(m, api.RouteCacheDetails,
+		func(ctx context.Context, req api.CacheDetailsRequestBody) (api.CacheDetailsResponseBody, error) {
+			all, err := details(ctx, req.Images)
+			return api.CacheDetailsResponseBody{Details: orEmpty(all)}, err
 		})
-	})
-}
-
-func (s *server) imageRoutes(mux *router) {
-	if s.Stock == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.ImagesHere, error) {
-			q, err := searchRequest(r.URL.Query())
-			if err != nil {
-				return api.ImagesHere{}, err
-			}
-			return s.Stock.Images(ctx, api.ImagesRequest{Kind: r.URL.Query().Get("kind"), Limit: q.Limit, Offset: q.Offset})
-		})
-	})
 }

@@ -1,10 +1,10 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -29,71 +29,38 @@ type Journal interface {
 	AllJournals(context.Context, api.JournalRequest) (api.HostEntries, error)
 }
 
-func (s *server) journalRoutes(mux *router) {
-	if s.Journal == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/journal", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.JournalPage, error) {
-			req, err := journalRequest(r.URL.Query())
-			if err != nil {
-				return api.JournalPage{}, err
-			}
-			page, err := s.Journal.JournalEntries(ctx, req)
-			page.Entries = orEmpty(page.Entries)
-			return page, err
-		})
+// Journal adds the routes that read and prove the journal.
+func (m *Mux) Journal(journal Journal) {
+	handle(m, api.RouteJournal, func(ctx context.Context, req api.JournalRequest) (api.JournalPage, error) {
+		page, err := journal.JournalEntries(ctx, withinLimits(req))
+		page.Entries = orEmpty(page.Entries)
+		return page, err
 	})
-	mux.HandleFunc("GET /api/v1/journal/proof", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.JournalProof, error) {
-			n, err := indexOf(r.URL.Query(), "entry")
-			if err != nil {
-				return api.JournalProof{}, err
+	handle(m, api.RouteAllJournals, func(ctx context.Context, p api.AllJournalsParams) (api.HostEntries, error) {
+		if p.From != "" {
+			if err := json.Unmarshal([]byte(p.From), &p.Ends); err != nil || p.Ends == nil {
+				return api.HostEntries{}, errBadCursor
 			}
-			return s.Journal.ProveJournal(ctx, n)
-		})
+		}
+		page, err := journal.AllJournals(ctx, withinLimits(p.JournalRequest))
+		page.Entries = orEmpty(page.Entries)
+		return page, err
 	})
-	mux.HandleFunc("GET /api/v1/journal/verify", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.JournalCheck, error) {
-			c, err := s.Journal.VerifyJournal(ctx)
-			c.Faults, c.Witnesses = orEmpty(c.Faults), orEmpty(c.Witnesses)
-			return c, err
-		})
+	handle(m, api.RouteProveJournal, func(ctx context.Context, p api.JournalProofParams) (api.JournalProof, error) {
+		return journal.ProveJournal(ctx, p.Entry)
+	})
+	handle(m, api.RouteProveStretch, journal.ProveStretch)
+	handleNoInput(m, api.RouteVerifyJournal, func(ctx context.Context) (api.JournalCheck, error) {
+		c, err := journal.VerifyJournal(ctx)
+		c.Faults, c.Witnesses = orEmpty(c.Faults), orEmpty(c.Witnesses)
+		return c, err
 	})
 }
 
-func journalRequest(q url.Values) (req api.JournalRequest, err error) {
-	req.Image, req.Container = q.Get("image"), q.Get("container")
-	for name, at := range map[string]*time.Time{"since": &req.Since, "until": &req.Until} {
-		if text := q.Get(name); text != "" {
-			if *at, err = time.Parse(time.RFC3339Nano, text); err != nil {
-				return req, fmt.Errorf("%w: %s must be a time such as 2026-12-21T14:00:00Z: %q", api.ErrBadRequest, name, text)
-			}
-		}
-	}
-	if q.Has("before") {
-		if req.Before, err = indexOf(q, "before"); err != nil {
-			return req, err
-		}
-	}
-	if q.Has("from") {
-		from, err := indexOf(q, "from")
-		if err != nil {
-			return req, err
-		}
-		req.From = &from
-	}
-	if text := q.Get("wait"); text != "" {
-		if req.Wait, err = time.ParseDuration(text); err != nil || req.Wait < 0 {
-			return req, fmt.Errorf("%w: wait must be a time such as 30s: %q", api.ErrBadRequest, text)
-		}
-	}
-	if req.Limit, err = limitOf(q); err != nil {
-		return req, err
-	}
-	if req.Limit == 0 {
-		req.Limit = defaultJournalPage
-	}
-	req.Limit, req.Wait = min(req.Limit, maxJournalPage), min(req.Wait, maxJournalWait)
-	return req, nil
+var errBadCursor = fmt.Errorf("%w: from must be the next field of an earlier response", api.ErrBadRequest)
+
+func withinLimits(req api.JournalRequest) api.JournalRequest {
+	req.Limit = min(cmp.Or(req.Limit, defaultJournalPage), maxJournalPage)
+	req.Wait = min(req.Wait, maxJournalWait)
+	return req
 }

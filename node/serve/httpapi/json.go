@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,35 +11,18 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// respond writes the result or error of get as JSON.
-func respond[T any](w http.ResponseWriter, r *http.Request, get func(context.Context) (T, error)) {
-	v, err := get(r.Context())
-	if err != nil {
+// respond writes err, or else res.
+func respond(w http.ResponseWriter, res any, err error) {
+	_, isEmpty := res.(api.None)
+	switch {
+	case err != nil:
 		writeError(w, err)
-		return
+	case isEmpty:
+		resetWriteDeadline(w)
+		w.WriteHeader(http.StatusNoContent)
+	default:
+		writeJSON(w, http.StatusOK, res)
 	}
-	writeJSON(w, http.StatusOK, v)
-}
-
-// handleJSON decodes the request body, calls do, and writes the result or error as JSON.
-func handleJSON[Req, Res any](w http.ResponseWriter, r *http.Request, do func(context.Context, Req) (Res, error)) {
-	respond(w, r, func(ctx context.Context) (res Res, err error) {
-		var req Req
-		if err := readJSON(r, &req); err != nil {
-			return res, err
-		}
-		return do(ctx, req)
-	})
-}
-
-// respondEmpty writes err, or 204 No Content if err is nil.
-func respondEmpty(w http.ResponseWriter, err error) {
-	if err != nil {
-		writeError(w, err)
-		return
-	}
-	resetWriteDeadline(w)
-	w.WriteHeader(http.StatusNoContent)
 }
 
 func orEmpty[T any](list []T) []T {
@@ -48,6 +30,15 @@ func orEmpty[T any](list []T) []T {
 		return []T{}
 	}
 	return list
+}
+
+// readRequest decodes r's parameters and body into the struct that req points to.
+func readRequest(r *http.Request, req any) error {
+	body, err := api.DecodeParams(r, req)
+	if err != nil || body == nil {
+		return err
+	}
+	return readJSON(r, body)
 }
 
 // readJSON reads a strict body: one object, known fields, nothing after it.

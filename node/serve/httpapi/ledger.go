@@ -2,11 +2,8 @@ package httpapi
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"net/url"
 	"path"
-	"strconv"
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger/tiles"
@@ -39,93 +36,39 @@ func isContent(p string) bool {
 	return strings.HasPrefix(p, ledgerPrefix+"/") || strings.HasPrefix(p, webSeedPrefix+"/") || p == witnessPrefix+"/add-checkpoint"
 }
 
-// publicRoutes registers the log tile, witness and web seed routes, which third-party tools use.
-func (s *server) publicRoutes(mux *router) {
-	if s.Logs != nil {
-		mux.Handle(ledgerPrefix+"/", http.StripPrefix(ledgerPrefix, tiles.Handlers(s.Logs, func(err error) {
-			s.Log.Warn("cannot serve a log", "err", err)
-		})))
-	}
-	if s.Witness != nil {
-		mux.Handle("POST "+witnessPrefix+"/add-checkpoint", http.StripPrefix(witnessPrefix, s.Witness))
-	}
-	if s.WebSeed != nil {
-		s.webSeedRoutes(mux)
-	}
+// Tiles adds the routes from which third-party tools read logs.
+func (m *Mux) Tiles(logs tiles.Source) {
+	h := tiles.Handlers(logs, func(err error) { m.log.Warn("cannot serve a log", "err", err) })
+	m.routes.Handle(api.RouteTiles.Pattern, http.StripPrefix(ledgerPrefix, h))
 }
 
-func (s *server) log(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.Log, error) {
-		req, err := logRequest(r.URL.Query())
-		if err != nil {
-			return api.Log{}, err
-		}
-		return s.backend.Logs.Log(ctx, req)
+type logService interface {
+	Log(context.Context, api.LogRequest) (api.Log, error)
+	LogEntry(ctx context.Context, author string, index uint64) (api.LogEntry, error)
+	ProveRelease(ctx context.Context, target string) (api.LedgerProof, error)
+	ProveSignatures(ctx context.Context, target string) (api.LedgerProof, error)
+	ExportLog(ctx context.Context, author, dir string) (api.ExportedLog, error)
+}
+
+// Logs adds the routes that read, prove and export the logs of authors.
+func (m *Mux) Logs(logs logService) {
+	handle(m, api.RouteLog, logs.Log)
+	handle(m, api.RouteLogEntry, func(ctx context.Context, p api.LogEntryParams) (api.LogEntry, error) {
+		return logs.LogEntry(ctx, p.Author, p.Index)
 	})
-}
-
-func logRequest(q url.Values) (api.LogRequest, error) {
-	req := api.LogRequest{Author: q.Get("author")}
-	if q.Has("from") {
-		from, err := indexOf(q, "from")
+	handle(m, api.RouteProve, func(ctx context.Context, p api.ProveParams) (api.LedgerProof, error) {
+		prove := logs.ProveRelease
+		if p.Signatures {
+			prove = logs.ProveSignatures
+		}
+		proof, err := prove(ctx, p.Ref)
 		if err != nil {
-			return req, err
+			return proof, err
 		}
-		req.From = &from
-	}
-	limit, err := limitOf(q)
-	req.Limit = limit
-	return req, err
-}
-
-func limitOf(q url.Values) (int, error) {
-	if !q.Has("limit") {
-		return 0, nil
-	}
-	n, err := strconv.Atoi(q.Get("limit"))
-	if err != nil || n < 0 {
-		return 0, fmt.Errorf("%w: limit must be a number, 0 or more: %q", api.ErrBadRequest, q.Get("limit"))
-	}
-	return n, nil
-}
-
-func indexOf(q url.Values, name string) (uint64, error) {
-	n, err := strconv.ParseUint(q.Get(name), 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("%w: %s must be a number, 0 or more: %q", api.ErrBadRequest, name, q.Get(name))
-	}
-	return n, nil
-}
-
-func (s *server) entry(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.LogEntry, error) {
-		index, err := indexOf(r.URL.Query(), "index")
-		if err != nil {
-			return api.LogEntry{}, err
-		}
-		return s.backend.Logs.LogEntry(ctx, r.URL.Query().Get("author"), index)
+		return authorlog.ProofIn(proof, p.Format)
 	})
-}
-
-func (s *server) prove(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.LedgerProof, error) {
-		q := r.URL.Query()
-		prove := s.backend.Logs.ProveRelease
-		if q.Get("signatures") == "true" {
-			prove = s.backend.Logs.ProveSignatures
-		}
-		p, err := prove(ctx, q.Get("ref"))
-		if err != nil {
-			return p, err
-		}
-		return authorlog.ProofIn(p, q.Get("format"))
-	})
-}
-
-func (s *server) export(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withClientResources(r)
-	defer done()
-	stream(s, w, r, func(ctx context.Context, req api.ExportRequestBody, _ func(api.Progress)) (api.ExportedLog, error) {
-		return s.backend.Logs.ExportLog(ctx, req.Author, req.Dir)
-	})
+	handleStream(m.lending, api.RouteExportLog,
+		func(ctx context.Context, req api.ExportRequestBody, _ func(api.Progress)) (api.ExportedLog, error) {
+			return logs.ExportLog(ctx, req.Author, req.Dir)
+		})
 }

@@ -30,7 +30,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := httptest.NewServer(guardTCP(Handler(new(fake).backend(), Options{Logs: l}), "secret"))
+	srv := httptest.NewServer(guardTCP(new(fake).mux(func(m *Mux) { m.Tiles(l) }), "secret"))
 	t.Cleanup(srv.Close)
 	prefix, err := url.Parse(srv.URL + "/ledger/" + string(author))
 	if err != nil {
@@ -65,7 +65,7 @@ func TestLogsNeedNoToken(t *testing.T) {
 // The log and witness routes are absent unless they are configured.
 func TestNothingPublic(t *testing.T) {
 	t.Parallel()
-	h := guardTCP(Handler(new(fake).backend(), Options{}), "secret")
+	h := guardTCP(new(fake).mux(), "secret")
 	for method, path := range map[string]string{"GET": "/ledger/" + stranger + "/checkpoint", "POST": "/witness/add-checkpoint"} {
 		r := httptest.NewRequest(method, path, nil)
 		r.Host = "localhost"
@@ -98,7 +98,7 @@ func TestLedgerParameters(t *testing.T) {
 		"entry?author=me&index=" + strings.Repeat("9", 99): 400,
 	} {
 		w := httptest.NewRecorder()
-		Handler(b.backend(), Options{}).ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/ledger/"+path, nil))
+		b.mux().ServeHTTP(w, httptest.NewRequest("GET", "/api/v1/ledger/"+path, nil))
 		if w.Code != want {
 			t.Errorf("%s: status %d, want %d: %s", path, w.Code, want, w.Body)
 		}
@@ -108,7 +108,7 @@ func TestLedgerParameters(t *testing.T) {
 // Routes that change keys require a JSON body, so that links and forms cannot trigger them.
 func TestChangesNeedABody(t *testing.T) {
 	t.Parallel()
-	h := GuardSocket(Handler(new(fake).backend(), Options{})) // a call of the backend would panic
+	h := GuardSocket(new(fake).mux()) // a call of the backend would panic
 	for _, path := range []string{"author/rotate", "author/recover", "author/retire", "revoke"} {
 		for _, body := range []string{"", `{"more":1}`, `[]`, `{}{}`} {
 			r := httptest.NewRequest("POST", "/api/v1/"+path, strings.NewReader(body))

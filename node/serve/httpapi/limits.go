@@ -15,23 +15,22 @@ type Limits interface {
 	Activity(context.Context) (api.Activity, error)
 }
 
-func (s *server) limitsRoutes(mux *router) {
-	if s.Limits == nil {
-		offline := func(w http.ResponseWriter, _ *http.Request) {
-			writeError(w, fmt.Errorf("%w: it has no traffic with peers", api.ErrOffline))
-		}
-		mux.HandleFunc("GET /api/v1/limits", offline)
-		mux.HandleFunc("POST /api/v1/limits", offline)
-		mux.HandleFunc("GET /api/v1/activity", offline)
-		return
-	}
-	mux.HandleFunc("GET /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Limits.LimitsStatus) })
-	mux.HandleFunc("POST /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Limits.SetLimits) })
-	mux.HandleFunc("GET /api/v1/activity", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Activity, error) {
-			a, err := s.Limits.Activity(ctx)
-			a.Transfers = orEmpty(a.Transfers)
-			return a, err
-		})
+// Limits adds the routes for the traffic with peers.
+func (m *Mux) Limits(limits Limits) {
+	handleNoInput(m, api.RouteLimits, limits.LimitsStatus)
+	handle(m, api.RouteSetLimits, limits.SetLimits)
+	handleNoInput(m, api.RouteActivity, func(ctx context.Context) (api.Activity, error) {
+		a, err := limits.Activity(ctx)
+		a.Transfers = orEmpty(a.Transfers)
+		return a, err
 	})
+}
+
+// OfflineLimits replaces Limits in an offline node. The same routes then answer with [api.ErrOffline].
+func (m *Mux) OfflineLimits() {
+	for _, pattern := range []string{api.RouteLimits.Pattern, api.RouteSetLimits.Pattern, api.RouteActivity.Pattern} {
+		m.routes.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) {
+			writeError(w, fmt.Errorf("%w: it has no traffic with peers", api.ErrOffline))
+		})
+	}
 }

@@ -39,7 +39,7 @@ func (f *fakeLimits) Activity(ctx context.Context) (api.Activity, error) {
 func TestLimits(t *testing.T) {
 	t.Parallel()
 	f := &fakeLimits{}
-	c := api.NewLocalClient(Handler(new(fake).backend(), Options{Limits: f}))
+	c := api.NewLocalClient(new(fake).mux(func(m *Mux) { m.Limits(f) }))
 	want, _ := f.LimitsStatus(t.Context())
 	got, err := c.LimitsStatus(t.Context())
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -69,7 +69,7 @@ func TestLimits(t *testing.T) {
 // The limit routes report that the node is offline.
 func TestLimitsOffline(t *testing.T) {
 	t.Parallel()
-	c := api.NewLocalClient(Handler(new(fake).backend(), Options{}))
+	c := api.NewLocalClient(new(fake).mux((*Mux).OfflineLimits))
 	_, err := c.LimitsStatus(t.Context())
 	_, err2 := c.SetLimits(t.Context(), api.LimitsRequest{})
 	_, err3 := c.Activity(t.Context())

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -16,26 +15,13 @@ type Mounts interface {
 	MountChain(context.Context, api.ChainRequest) (api.Mount, error)
 }
 
-func (s *server) mountsRoutes(mux *router) {
-	if s.Mounts == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/mounts", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Mounts.Mounts) })
-	mux.HandleFunc("POST /api/v1/mounts/sync", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Mounts.SyncMounts) })
-	mux.HandleFunc("GET /api/v1/mounts/{id}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.MountSource, error) {
-			return s.Mounts.MountSource(ctx, r.PathValue("id"))
-		})
+// Mounts adds the route that lists mounted layers, and the internal routes of the mount service.
+func (m *Mux) Mounts(mounts Mounts) {
+	handleNoInput(m, api.RouteMounts, mounts.Mounts)
+	handle(m, api.RouteSyncMounts, mounts.SyncMounts)
+	handle(m, api.RouteMountSource, func(ctx context.Context, p api.IDParams) (api.MountSource, error) {
+		return mounts.MountSource(ctx, p.ID)
 	})
-	mux.HandleFunc("POST /api/v1/mounts/chain", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, s.Mounts.MountChain)
-	})
-	mux.HandleFunc("POST /api/v1/mounts/read", func(w http.ResponseWriter, r *http.Request) {
-		var req api.PieceRequest
-		err := readJSON(r, &req)
-		if err == nil {
-			err = s.Mounts.ReadPiece(r.Context(), req)
-		}
-		respondEmpty(w, err)
-	})
+	handle(m, api.RouteMountChain, mounts.MountChain)
+	handleNoResult(m, api.RouteReadPiece, mounts.ReadPiece)
 }

@@ -2,66 +2,40 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
-	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// routeToNetwork returns a handler that dispatches each request to the network named in its NetworkHeader. Requests
-// without the header, and those that concern the whole process, go to first, the handler of the primary network.
-func (s *server) routeToNetwork(first http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")
-		route, _, _ = strings.Cut(route, "/")
-		name := api.NormalizeNetworkName(r.Header.Get(api.NetworkHeader))
-		if name == "" || s.Further == nil || !isAPI || route == "networks" || route == "page" || route == "stop" {
-			first.ServeHTTP(w, r)
-			return
-		}
-		switch h, err := s.Further(name); {
-		case err != nil:
-			writeError(w, err)
-		case h == nil:
-			first.ServeHTTP(w, r)
-		default:
-			h.ServeHTTP(w, r)
-		}
-	})
+// Networks manages a node's networks and their members. [api.Client] implements it.
+type Networks interface {
+	api.Networks
+	api.Locator
+	// MissingImages finds the images that could be lost if a member leaves a private network.
+	MissingImages(ctx context.Context, network, member string) ([]api.MissingImage, error)
 }
 
-func (s *server) networksRoutes(mux *router) {
-	if s.Networks == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/networks", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.NetworksResponseBody, error) {
-			all, err := s.Networks.Networks(ctx)
-			return api.NetworksResponseBody{Networks: all}, err
-		})
+// Networks adds the routes for networks and their members.
+func (m *Mux) Networks(networks Networks) {
+	handleNoInput(m, api.RouteNetworks, func(ctx context.Context) (api.NetworksResponseBody, error) {
+		all, err := networks.Networks(ctx)
+		return api.NetworksResponseBody{Networks: all}, err
 	})
-	mux.HandleFunc("POST /api/v1/networks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Networks.AddNetwork) })
-	mux.HandleFunc("DELETE /api/v1/networks/{name}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Left, error) {
-			q := r.URL.Query()
-			return s.Networks.Leave(ctx, api.LeaveRequest{Name: r.PathValue("name"), Remove: q.Get("remove") == "true", Force: q.Get("force") == "true"})
-		})
+	handle(m, api.RouteLocate, networks.Locate)
+	handle(m, api.RouteAddNetwork, networks.AddNetwork)
+	handle(m, api.RouteLeave, networks.Leave)
+	handle(m, api.RouteMembers, func(ctx context.Context, p api.NameParams) (api.NetworkMembersResponseBody, error) {
+		all, err := networks.Members(ctx, p.Name)
+		return api.NetworkMembersResponseBody{Members: orEmpty(all)}, err
 	})
-	mux.HandleFunc("GET /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.NetworkMembersResponseBody, error) {
-			all, err := s.Networks.Members(ctx, r.PathValue("name"))
-			return api.NetworkMembersResponseBody{Members: orEmpty(all)}, err
-		})
+	handle(m, api.RouteInvite, func(ctx context.Context, p api.InviteParams) (api.Invited, error) {
+		return networks.Invite(ctx, p.Network, p.Body)
 	})
-	mux.HandleFunc("POST /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, req api.InviteRequest) (api.Invited, error) {
-			return s.Networks.Invite(ctx, r.PathValue("name"), req)
+	handle(m, api.RouteMissingImages,
+		func(ctx context.Context, p api.MemberParams) (api.MissingImagesResponseBody, error) {
+			all, err := networks.MissingImages(ctx, p.Network, p.Member)
+			return api.MissingImagesResponseBody{Images: orEmpty(all)}, err
 		})
-	})
-	mux.HandleFunc("DELETE /api/v1/networks/{name}/members/{member}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Said, error) {
-			req := api.RemoveMemberRequest{Name: r.PathValue("member"), Way: wayOf(r)}
-			return s.Networks.RemoveMember(ctx, r.PathValue("name"), req)
-		})
+	handle(m, api.RouteRemoveMember, func(ctx context.Context, p api.RemoveMemberParams) (api.Said, error) {
+		return networks.RemoveMember(ctx, p.Network, api.RemoveMemberRequest{Name: p.Member, Way: api.Way(p.WayParams)})
 	})
 }

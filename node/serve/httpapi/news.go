@@ -2,9 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -22,48 +19,21 @@ type News interface {
 	MuteNews(ctx context.Context, name string, on bool) error
 }
 
-func (s *server) newsRoutes(mux *router) {
-	if s.News == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/news", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.NewsList, error) {
-			req, err := newsRequest(r.URL.Query())
-			if err != nil {
-				return api.NewsList{}, err
-			}
-			list, err := s.News.News(ctx, req)
-			list.News, list.Muted = orEmpty(list.News), orEmpty(list.Muted)
-			return list, err
-		})
+// News adds the routes for news.
+func (m *Mux) News(news News) {
+	handle(m, api.RouteNews, func(ctx context.Context, req api.NewsRequest) (api.NewsList, error) {
+		req.Wait = min(req.Wait, maxNewsWait)
+		list, err := news.News(ctx, req)
+		list.News, list.Muted = orEmpty(list.News), orEmpty(list.Muted)
+		return list, err
 	})
-	mux.HandleFunc("DELETE /api/v1/news/{id}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.News.ReadNews(r.Context(), r.PathValue("id")))
+	handleNoResult(m, api.RouteReadNews, func(ctx context.Context, p api.IDParams) error {
+		return news.ReadNews(ctx, p.ID)
 	})
-	mux.HandleFunc("PUT /api/v1/news/muted/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.News.MuteNews(r.Context(), r.PathValue("name"), true))
+	handleNoResult(m, api.RouteMuteNews, func(ctx context.Context, p api.NameParams) error {
+		return news.MuteNews(ctx, p.Name, true)
 	})
-	mux.HandleFunc("DELETE /api/v1/news/muted/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.News.MuteNews(r.Context(), r.PathValue("name"), false))
+	handleNoResult(m, api.RouteUnmuteNews, func(ctx context.Context, p api.NameParams) error {
+		return news.MuteNews(ctx, p.Name, false)
 	})
-}
-
-func newsRequest(q url.Values) (req api.NewsRequest, err error) {
-	if text := q.Get("since"); text != "" {
-		if req.Since, err = time.Parse(time.RFC3339Nano, text); err != nil {
-			return req, fmt.Errorf("%w: since must be a time such as 2026-12-21T14:00:00Z: %.100q", api.ErrBadRequest, text)
-		}
-	}
-	if q.Has("from") {
-		if req.From, err = indexOf(q, "from"); err != nil {
-			return req, err
-		}
-	}
-	if text := q.Get("wait"); text != "" {
-		if req.Wait, err = time.ParseDuration(text); err != nil || req.Wait < 0 {
-			return req, fmt.Errorf("%w: wait must be a time such as 30s: %.100q", api.ErrBadRequest, text)
-		}
-	}
-	req.Wait = min(req.Wait, maxNewsWait)
-	return req, nil
 }

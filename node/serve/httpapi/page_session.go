@@ -104,24 +104,23 @@ func (c *pageCodes) await(ctx context.Context, code string) bool {
 	}
 }
 
-// pageRoutes registers the web page's files, its login routes, and the routes that only the page uses.
-func (s *server) pageRoutes(mux *router) {
-	if s.Looker != nil {
-		mux.HandleFunc("GET /api/v1/contents", s.contents)
-	}
-	if s.Page == nil {
-		return
-	}
-	for _, path := range pageFiles {
-		mux.Handle("GET "+path, s.Page.Files)
-	}
-	mux.HandleFunc("POST /api/v1/page/link", s.pageLink)
-	mux.HandleFunc("POST /api/v1/page/opened", s.pageOpened)
-	mux.HandleFunc("POST "+sessionPath, s.pageSession)
+// pageLogins serves the routes by which a browser logs in to the page.
+type pageLogins struct {
+	page  Page
+	codes *pageCodes
 }
 
-// pageFiles are the ServeMux patterns of the web page's static files.
-var pageFiles = []string{"/{$}", "/page.js", "/page.css", "/favicon.ico"}
+// Page adds the web page's files and its login routes.
+func (m *Mux) Page(page Page) {
+	files := []api.Raw[api.None]{api.RoutePage, api.RoutePageScript, api.RoutePageStyle, api.RoutePageIcon}
+	for _, route := range files {
+		m.routes.Handle(route.Pattern, page.Files)
+	}
+	logins := pageLogins{page, newPageCodes()}
+	handleNoInput(m, api.RoutePageLink, logins.link)
+	handleHTTP(m, api.RoutePageOpened, logins.opened)
+	handle(m, api.RoutePageSession, logins.session)
+}
 
 func isPageFile(path string) bool {
 	switch path {
@@ -145,40 +144,34 @@ func requireSocket(ctx context.Context) error {
 	return fmt.Errorf("%w: only the node's socket provides links to the page", api.ErrRefused)
 }
 
-func (s *server) pageLink(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.PageLink, error) {
-		if err := requireSocket(ctx); err != nil {
-			return api.PageLink{}, err
-		}
-		at := s.Page.URL()
-		if at == "" {
-			return api.PageLink{}, fmt.Errorf("%w: %w", api.ErrNotFound, errNoPage)
-		}
-		code, until := s.codes.add(time.Now())
-		return api.PageLink{URL: at + "#code=" + code, Code: code, Expires: until}, nil
-	})
+func (l pageLogins) link(ctx context.Context) (api.PageLink, error) {
+	if err := requireSocket(ctx); err != nil {
+		return api.PageLink{}, err
+	}
+	at := l.page.URL()
+	if at == "" {
+		return api.PageLink{}, fmt.Errorf("%w: %w", api.ErrNotFound, errNoPage)
+	}
+	code, until := l.codes.add(time.Now())
+	return api.PageLink{URL: at + "#code=" + code, Code: code, Expires: until}, nil
 }
 
-func (s *server) pageOpened(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, c api.PageCodeBody) (api.PageOpenedBody, error) {
-		if err := requireSocket(ctx); err != nil {
-			return api.PageOpenedBody{}, err
-		}
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // unsupported in process
-		return api.PageOpenedBody{Opened: s.codes.await(ctx, c.Code)}, nil
-	})
+func (l pageLogins) opened(w http.ResponseWriter, r *http.Request, c api.PageCodeBody) (api.PageOpenedBody, error) {
+	if err := requireSocket(r.Context()); err != nil {
+		return api.PageOpenedBody{}, err
+	}
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // unsupported in process
+	return api.PageOpenedBody{Opened: l.codes.await(r.Context(), c.Code)}, nil
 }
 
-func (s *server) pageSession(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(_ context.Context, c api.PageCodeBody) (api.PageSessionBody, error) {
-		now := time.Now()
-		token := s.Page.Token()
-		if !s.codes.redeem(strings.TrimSpace(c.Code), now) || token == "" {
-			return api.PageSessionBody{}, errCodeExpired
-		}
-		until := now.Add(sessionTTL).Truncate(time.Second)
-		return api.PageSessionBody{Token: sessionToken(token, until), Expires: until}, nil
-	})
+func (l pageLogins) session(_ context.Context, c api.PageCodeBody) (api.PageSessionBody, error) {
+	now := time.Now()
+	token := l.page.Token()
+	if !l.codes.redeem(strings.TrimSpace(c.Code), now) || token == "" {
+		return api.PageSessionBody{}, errCodeExpired
+	}
+	until := now.Add(sessionTTL).Truncate(time.Second)
+	return api.PageSessionBody{Token: sessionToken(token, until), Expires: until}, nil
 }
 
 // sessionToken returns a web session token that expires at until. The token is signed with apiToken as the HMAC key.
@@ -195,18 +188,4 @@ func isSession(apiToken, given string, now time.Time) bool {
 	seconds, err := strconv.ParseInt(date, 10, 64)
 	until := time.Unix(seconds, 0)
 	return ok && err == nil && apiToken != "" && now.Before(until) && hmac.Equal([]byte(given), []byte(sessionToken(apiToken, until)))
-}
-
-// Looker looks up images that may not be stored locally.
-type Looker interface {
-	Contents(context.Context, api.ContentsRequest) (api.Contents, error)
-	// Look queries peers for an image that the node does not know.
-	Look(ctx context.Context, target string) error
-}
-
-func (s *server) contents(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.Contents, error) {
-		q := r.URL.Query()
-		return s.Looker.Contents(ctx, api.ContentsRequest{Target: q.Get("ref"), Platform: q.Get("platform")})
-	})
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -12,14 +11,11 @@ type Preheating interface {
 	Preheat(context.Context, api.PreheatRequest, func(api.Progress)) ([]api.Preheated, error)
 }
 
-func (s *server) preheatRoutes(mux *router) {
-	if s.Preheating == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/preheat", func(w http.ResponseWriter, r *http.Request) {
-		stream(s, w, r, func(ctx context.Context, req api.PreheatRequest, progress func(api.Progress)) (api.PreheatResponseBody, error) {
-			all, err := s.Preheating.Preheat(ctx, req, progress)
+// Preheating adds the route that prefetches images.
+func (m *Mux) Preheating(p Preheating) {
+	handleStream(m.routes, api.RoutePreheat,
+		func(ctx context.Context, req api.PreheatRequest, report func(api.Progress)) (api.PreheatResponseBody, error) {
+			all, err := p.Preheat(ctx, req, report)
 			return api.PreheatResponseBody{Members: orEmpty(all)}, err
 		})
-	})
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/internal/markdown"
 	"github.com/dockchains/dockchain/node/api"
@@ -13,17 +12,13 @@ type Readmes interface {
 	Readme(ctx context.Context, target string) (api.Readme, error)
 }
 
-func (s *server) readmesRoutes(mux *router) {
-	if s.Readmes == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/readme", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.ReadmeResponseBody, error) {
-			readme, err := s.Readmes.Readme(ctx, r.URL.Query().Get("ref"))
-			if err != nil {
-				return api.ReadmeResponseBody{}, err
-			}
-			return api.ReadmeResponseBody{Readme: readme, Nodes: orEmpty(markdown.Parse(readme.Text))}, nil
-		})
+// Readmes adds the route that returns an image's README.
+func (m *Mux) Readmes(readmes Readmes) {
+	handle(m, api.RouteReadme, func(ctx context.Context, p api.RefParams) (api.ReadmeResponseBody, error) {
+		readme, err := readmes.Readme(ctx, p.Ref)
+		if err != nil {
+			return api.ReadmeResponseBody{}, err
+		}
+		return api.ReadmeResponseBody{Readme: readme, Nodes: orEmpty(markdown.Parse(readme.Text))}, nil
 	})
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -17,34 +16,27 @@ type Shelf interface {
 	RemoveRepo(ctx context.Context, name string) error
 }
 
-func (s *server) repositoriesRoutes(mux *router) {
-	if s.Shelf == nil {
-		return
+// Repositories adds the routes for the local registry's repositories. isRegistry reports whether a host:port is that
+// registry's address, which is then stripped from repository names.
+func (m *Mux) Repositories(shelf Shelf, isRegistry func(host string) bool) {
+	local := func(name string) string {
+		name = image.Meant(name)
+		if host, rest, ok := strings.Cut(name, "/"); ok && isRegistry(host) {
+			return rest
+		}
+		return name
 	}
-	mux.HandleFunc("GET /api/v1/repositories", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.RepositoriesResponseBody, error) {
-			all, err := s.Shelf.Repos(ctx)
-			return api.RepositoriesResponseBody{Repositories: orEmpty(all)}, err
-		})
+	handleNoInput(m, api.RouteRepos, func(ctx context.Context) (api.RepositoriesResponseBody, error) {
+		all, err := shelf.Repos(ctx)
+		return api.RepositoriesResponseBody{Repositories: orEmpty(all)}, err
 	})
-	mux.HandleFunc("GET /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Repository, error) { return s.Shelf.Repo(ctx, s.repositoryName(r)) })
+	handle(m, api.RouteRepo, func(ctx context.Context, p api.NameParams) (api.Repository, error) {
+		return shelf.Repo(ctx, local(p.Name))
 	})
-	mux.HandleFunc("PUT /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, set api.RepositorySettings) (api.Repository, error) {
-			return s.Shelf.SetRepo(ctx, s.repositoryName(r), set)
-		})
+	handle(m, api.RouteSetRepo, func(ctx context.Context, p api.SetRepoParams) (api.Repository, error) {
+		return shelf.SetRepo(ctx, local(p.Name), p.Body)
 	})
-	mux.HandleFunc("DELETE /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Shelf.RemoveRepo(r.Context(), s.repositoryName(r)))
+	handleNoResult(m, api.RouteRemoveRepo, func(ctx context.Context, p api.NameParams) error {
+		return shelf.RemoveRepo(ctx, local(p.Name))
 	})
-}
-
-// repositoryName returns the normalized repository name from r's path, without the local registry's host.
-func (s *server) repositoryName(r *http.Request) string {
-	name := image.Meant(r.PathValue("name"))
-	if host, rest, ok := strings.Cut(name, "/"); ok && s.IsRegistry != nil && s.IsRegistry(host) {
-		return rest
-	}
-	return name
 }

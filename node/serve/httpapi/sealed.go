@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -15,23 +14,10 @@ type Sealer interface {
 	Disclose(context.Context, api.DiscloseRequest) (api.Disclosed, error)
 }
 
-func (s *server) sealedRoutes(mux *router) {
-	if s.Journal != nil {
-		mux.HandleFunc("GET /api/v1/journal/stretch", func(w http.ResponseWriter, r *http.Request) {
-			respond(w, r, func(ctx context.Context) (api.Stretch, error) {
-				req, err := journalRequest(r.URL.Query())
-				if err != nil {
-					return api.Stretch{}, err
-				}
-				return s.Journal.ProveStretch(ctx, api.StretchRequest{Host: r.URL.Query().Get("host"), Since: req.Since, Until: req.Until})
-			})
-		})
-	}
-	if s.Sealer == nil {
-		return
-	}
-	mux.HandleFunc("POST /api/v1/author/reader-key", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.ReaderKey) })
-	mux.HandleFunc("POST /api/v1/seal", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Seal) })
-	mux.HandleFunc("POST /api/v1/open", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Open) })
-	mux.HandleFunc("POST /api/v1/disclose", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Disclose) })
+// Sealer adds the routes for sealed documents.
+func (m *Mux) Sealer(sealer Sealer) {
+	handle(m, api.RouteReaderKey, sealer.ReaderKey)
+	handle(m, api.RouteSeal, sealer.Seal)
+	handle(m, api.RouteOpen, sealer.Open)
+	handle(m, api.RouteDisclose, sealer.Disclose)
 }

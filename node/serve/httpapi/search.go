@@ -2,51 +2,48 @@ package httpapi
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
+	"errors"
 
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func (s *server) search(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (page api.SearchPage, err error) {
-		req, err := searchRequest(r.URL.Query())
-		if err != nil {
-			return page, err
-		}
-		page, err = s.backend.Images.SearchPage(ctx, req)
+type imageFinder interface {
+	SearchPage(context.Context, api.SearchRequest) (api.SearchPage, error)
+	Show(ctx context.Context, target string) (api.Shown, error)
+}
+
+// Search adds the routes that find and describe images. look queries peers for an image that the node does not know.
+func (m *Mux) Search(images imageFinder, look func(ctx context.Context, target string) error) {
+	handle(m, api.RouteSearch, func(ctx context.Context, req api.SearchRequest) (api.SearchPage, error) {
+		page, err := images.SearchPage(ctx, req)
 		page.Results = orEmpty(page.Results)
 		return page, err
 	})
+	handle(m, api.RouteShow, func(ctx context.Context, p api.ShowParams) (api.Shown, error) {
+		shown, err := images.Show(ctx, p.Ref)
+		if !errors.Is(err, api.ErrNotFound) || !p.Look {
+			return shown, err
+		}
+		if errors.Is(err, api.ErrNotCached) { // peers are not asked about other registries
+			return shown, err
+		}
+		if err := look(ctx, p.Ref); err != nil {
+			return shown, err
+		}
+		return images.Show(ctx, p.Ref)
+	})
 }
 
-func searchRequest(q url.Values) (api.SearchRequest, error) {
-	req := api.SearchRequest{Query: q.Get("q"), Platform: q.Get("platform"), Author: q.Get("author"), Signer: q.Get("signer")}
-	switches := map[string]*bool{
-		"local": &req.Local, "group": &req.Group, "remote": &req.Remote, "cached": &req.Cached, "line": &req.Line,
-		"site": &req.Site,
-	}
-	for name, into := range switches {
-		switch text := q.Get(name); text {
-		case "", "false":
-		case "true":
-			*into = true
-		default:
-			return req, fmt.Errorf("%w: %s must be true or false, not %.100q", api.ErrBadRequest, name, text)
-		}
-	}
-	for name, into := range map[string]*int{"limit": &req.Limit, "offset": &req.Offset} {
-		text := q.Get(name)
-		if text == "" {
-			continue
-		}
-		n, err := strconv.Atoi(text)
-		if err != nil || n < 0 {
-			return req, fmt.Errorf("%w: %s must be a number, 0 or more: %q", api.ErrBadRequest, name, text)
-		}
-		*into = n
-	}
-	return req, nil
+// Contents adds the route that describes an image's layers and configuration.
+func (m *Mux) Contents(contents func(context.Context, api.ContentsRequest) (api.Contents, error)) {
+	handle(m, api.RouteContents, contents)
+}
+
+// Index adds the route that rebuilds the search index. rebuild returns the number of entries that it read.
+func (m *Mux) Index(rebuild func(context.Context, func(api.Progress)) (int, error)) {
+	handleStream(m.routes, api.RouteRebuildIndex,
+		func(ctx context.Context, _ api.RebuildRequestBody, step func(api.Progress)) (api.RebuildResponseBody, error) {
+			n, err := rebuild(ctx, step)
+			return api.RebuildResponseBody{Entries: n}, err
+		})
 }

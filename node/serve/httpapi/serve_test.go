@@ -24,7 +24,7 @@ func TestListenSocket(t *testing.T) {
 	}
 	for _, dir := range []string{t.TempDir(), long} {
 		path := filepath.Join(dir, "api.sock")
-		h := GuardSocket(Handler(new(fake).backend(), Options{Version: "v9"}))
+		h := GuardSocket(new(fake).mux())
 		ln, err := ListenSocket(path)
 		if err != nil {
 			t.Fatal(err)
@@ -36,7 +36,7 @@ func TestListenSocket(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- Serve(ctx, ln, h) }()
 		c := api.NewSocketClient(path)
-		if v, err := c.Version(t.Context()); err != nil || v != "v9" {
+		if v, err := c.Version(t.Context()); err != nil || v != "v1.2.3" {
 			t.Errorf("got %q, %v", v, err)
 		}
 		_ = c.Close()
@@ -80,7 +80,7 @@ func TestServeEndsStreams(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- Serve(ctx, ln, Handler(b.backend(), Options{})) }()
+	go func() { ended <- Serve(ctx, ln, b.mux()) }()
 	go func() { <-began; cancel() }()
 	_, err = api.NewTCPClient(ln.Addr().String(), "").Fetch(t.Context(), api.FetchRequest{}, nil)
 	if !errors.Is(err, api.ErrBroken) {
@@ -117,7 +117,9 @@ func TestReadyz(t *testing.T) {
 		"bad":     {[]Check{{"store", false, bad}}, 503, "store: none yet\nnot ready\n"},
 	} {
 		w := httptest.NewRecorder()
-		Handler(new(fake).backend(), Options{Checks: tt.checks}).ServeHTTP(w, httptest.NewRequest("GET", "/readyz?verbose", nil))
+		m := new(fake).mux()
+		m.Monitoring(tt.checks, http.NotFoundHandler())
+		m.ServeHTTP(w, httptest.NewRequest("GET", "/readyz?verbose", nil))
 		body, _ := io.ReadAll(w.Result().Body)
 		if w.Code != tt.status || string(body) != tt.body {
 			t.Errorf("%s: status %d, body %q", name, w.Code, body)

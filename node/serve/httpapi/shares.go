@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
@@ -15,25 +14,16 @@ type Shares interface {
 	Unshare(ctx context.Context, name string) error
 }
 
-func (s *server) sharesRoutes(mux *router) {
-	if s.Shares == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.SharesResponseBody, error) {
-			list, err := s.Shares.Shares(ctx)
-			return api.SharesResponseBody{Shares: orEmpty(list)}, err
-		})
+// Shares adds the routes for shared images. An image is shared only if audience allows it.
+func (m *Mux) Shares(shares Shares, audience Audience) {
+	handleNoInput(m, api.RouteShares, func(ctx context.Context) (api.SharesResponseBody, error) {
+		list, err := shares.Shares(ctx)
+		return api.SharesResponseBody{Shares: orEmpty(list)}, err
 	})
-	mux.HandleFunc("POST /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
-		stream(s, w, r, func(ctx context.Context, req api.ShareRequest, progress func(api.Progress)) (api.SharedImage, error) {
-			if err := s.guardAudience(w, r, audiencerule.Offer{Shares: []string{req.Name}}); err != nil {
-				return api.SharedImage{}, err
-			}
-			return s.Shares.Share(ctx, req, progress)
-		})
+	handleOffer(m.routes, api.RouteShare, shares.Share, audience, func(req api.ShareRequest) audiencerule.Offer {
+		return audiencerule.Offer{Shares: []string{req.Name}}
 	})
-	mux.HandleFunc("DELETE /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Shares.Unshare(r.Context(), r.URL.Query().Get("name")))
+	handleNoResult(m, api.RouteUnshare, func(ctx context.Context, p api.UnshareParams) error {
+		return shares.Unshare(ctx, p.Name)
 	})
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -32,7 +31,7 @@ func (office) SiteMembers(context.Context) ([]api.MemberStatus, error) {
 func TestSiteRoutes(t *testing.T) {
 	t.Parallel()
 	b := &fake{status: func(context.Context) (api.Status, error) { return api.Status{Version: "v1"}, nil }}
-	c := api.NewLocalClient(Handler(b.backend(), Options{Site: office{}, Savings: &api.Client{}}))
+	c := api.NewLocalClient(b.mux(func(m *Mux) { m.Savings(&api.Client{}, office{}) }))
 	pulls, silent, err := c.SitePulls(t.Context(), api.PullsRequest{Limit: 7})
 	if err != nil || len(pulls) != 1 || pulls[0].ID != 7 || pulls[0].Member != "ci-1" || !cmp.Equal(silent, silentOne) {
 		t.Errorf("pulls: %+v, %+v, %v", pulls, silent, err)
@@ -45,11 +44,8 @@ func TestSiteRoutes(t *testing.T) {
 		t.Errorf("members: %+v, %v", all, err)
 	}
 	w := httptest.NewRecorder()
-	Handler(b.backend(), Options{}).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/api/v1/status?site=maybe", nil))
+	b.mux().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/api/v1/status?site=maybe", nil))
 	if w.Code != http.StatusBadRequest {
 		t.Errorf("site=maybe gives the status %d, want 400", w.Code)
-	}
-	if _, err := api.NewLocalClient(Handler(b.backend(), Options{})).SiteMembers(t.Context()); !errors.Is(err, api.ErrBadRequest) {
-		t.Errorf("without a node: %v", err)
 	}
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -16,16 +15,12 @@ type Judgements interface {
 	ShareReports(context.Context, api.ReportsRequest) (api.Reports, error)
 }
 
-func (s *server) standingRoutes(mux *router) {
-	if s.Judgements == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/standing", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.Standings, error) {
-			return s.Judgements.Standings(ctx, r.URL.Query().Get("author"))
-		})
+// Judgements adds the routes for standings and reports.
+func (m *Mux) Judgements(j Judgements) {
+	handle(m, api.RouteStandings, func(ctx context.Context, p api.AuthorParams) (api.Standings, error) {
+		return j.Standings(ctx, p.Author)
 	})
-	mux.HandleFunc("GET /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Judgements.Reports) })
-	mux.HandleFunc("POST /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Judgements.ShareReports) })
-	mux.HandleFunc("POST /api/v1/judgement", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Judgements.TrustJudgement) })
+	handleNoInput(m, api.RouteReports, j.Reports)
+	handle(m, api.RouteShareReports, j.ShareReports)
+	handle(m, api.RouteTrustJudgement, j.TrustJudgement)
 }

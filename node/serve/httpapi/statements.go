@@ -2,37 +2,40 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func (s *server) endorse(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Node.Endorse)
+type signer interface {
+	Author(ctx context.Context, name string) (api.AuthorStatus, error)
+	RetireAuthor(context.Context) (api.AuthorStatus, error)
+	Revoke(context.Context, api.RevokeRequest) (api.Revoked, error)
+	ProposeKeys(context.Context, api.KeyChange) (api.Said, error)
+	Vouch(context.Context, api.VouchRequest) (api.Said, error)
+	Transfer(context.Context, api.TransferRequest) (api.Said, error)
+	AcceptRepository(context.Context, api.AcceptRequest) (api.Said, error)
 }
 
-func (s *server) attest(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Node.Attest)
-}
-
-func (s *server) vouch(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.Vouch)
-}
-
-func (s *server) transfer(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.Transfer)
-}
-
-func (s *server) proposeKeys(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.ProposeKeys)
-}
-
-func (s *server) appendProposal(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, func(ctx context.Context, req api.AppendRequestBody) (api.Said, error) {
-		return s.ViaKeeper.AppendProposal(ctx, req.Proposal, wayOf(r))
+// Signer adds the routes that describe an author, and sign entries about keys, releases and other authors.
+func (m *Mux) Signer(s signer) {
+	handle(m, api.RouteAuthor, func(ctx context.Context, p api.AuthorParams) (api.AuthorStatus, error) {
+		return s.Author(ctx, p.Author)
 	})
+	handleNoInput(m, api.RouteRetireAuthor, s.RetireAuthor)
+	handle(m, api.RouteRevoke, s.Revoke)
+	handle(m, api.RouteProposeKeys, s.ProposeKeys)
+	handle(m, api.RouteVouch, s.Vouch)
+	handle(m, api.RouteTransfer, s.Transfer)
+	handle(m, api.RouteAcceptRepository, s.AcceptRepository)
 }
 
-func (s *server) accept(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Signer.AcceptRepository)
+type endorser interface {
+	Endorse(context.Context, api.EndorseRequest) (api.Said, error)
+	Attest(context.Context, api.AttestRequest) (api.Said, error)
+}
+
+// Endorsements adds the routes that sign statements about any image.
+func (m *Mux) Endorsements(e endorser) {
+	handle(m, api.RouteEndorse, e.Endorse)
+	handle(m, api.RouteAttest, e.Attest)
 }

@@ -6,7 +6,6 @@ import (
 	"mime"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -26,75 +25,71 @@ type drecPage struct {
 	Next         string          `json:"next,omitempty"`
 }
 
-func (s *server) statsRoutes(mux *router) {
-	if s.Statistics == nil {
-		return
+// Events adds the route at which registries post notifications. receiver must limit their size.
+func (m *Mux) Events(receiver http.Handler) { m.routes.Handle(api.RouteEvents.Pattern, receiver) }
+
+// Statistics adds the routes for what registries have reported.
+func (m *Mux) Statistics(stats Statistics) {
+	m.routes.Handle(api.RouteStats.Pattern, decoding(func(w http.ResponseWriter, r *http.Request, p api.StatsParams) {
+		page, err := statsPage(r, stats, p)
+		respond(w, page, err)
+	}))
+	m.routes.Handle(api.RouteRepositoryStats.Pattern,
+		decoding(func(w http.ResponseWriter, r *http.Request, p api.RepositoryStatsParams) {
+			detail, err := repositoryStats(r, stats, p)
+			respond(w, detail, err)
+		}))
+	handle(m, api.RouteKeptEvents, stats.KeptEvents)
+	handleNoResult(m, api.RouteStar, func(ctx context.Context, p api.NameParams) error {
+		return stats.Star(ctx, p.Name, true)
+	})
+	handleNoResult(m, api.RouteUnstar, func(ctx context.Context, p api.NameParams) error {
+		return stats.Star(ctx, p.Name, false)
+	})
+}
+
+// statsPage returns an [api.StatsPage], or a drecPage if r asks for that format.
+func statsPage(r *http.Request, stats Statistics, p api.StatsParams) (any, error) {
+	drec, err := wantsDREC(r, p.Format)
+	if err != nil {
+		return nil, err
 	}
-	mux.HandleFunc("GET /api/v1/stats/repositories", s.statsRepositories)
-	mux.HandleFunc("GET /api/v1/stats/repositories/{name...}", s.statsRepository)
-	mux.HandleFunc("GET /api/v1/events/{kind}", s.storedEvents)
-	mux.HandleFunc("PUT /api/v1/stats/stars/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Statistics.Star(r.Context(), r.PathValue("name"), true))
-	})
-	mux.HandleFunc("DELETE /api/v1/stats/stars/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.Statistics.Star(r.Context(), r.PathValue("name"), false))
-	})
-}
-
-func (s *server) statsRepositories(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (any, error) {
-		req, drec, err := readStatsRequest(r)
-		if err != nil {
-			return nil, err
-		}
-		page, err := s.Statistics.Repositories(ctx, req)
-		page.Repositories = orEmpty(page.Repositories)
-		if err != nil || !drec {
-			return page, err
-		}
-		old := drecPage{Total: page.Total, Repositories: []api.DRECStats{}, Next: page.Next}
-		for _, r := range page.Repositories {
-			old.Repositories = append(old.Repositories, api.AsDREC(r))
-		}
-		return old, nil
-	})
-}
-
-func (s *server) statsRepository(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (any, error) {
-		_, drec, err := readStatsRequest(r)
-		if err != nil {
-			return nil, err
-		}
-		d, err := s.Statistics.Repository(ctx, r.PathValue("name"))
-		if err != nil || !drec {
-			return d, err
-		}
-		return api.AsDREC(d.RepositoryStats), nil
-	})
-}
-
-// readStatsRequest parses r's query. drec reports whether the client wants the [api.DRECStats] format.
-func readStatsRequest(r *http.Request) (req api.StatsRequest, drec bool, err error) {
-	q := r.URL.Query()
-	req = api.StatsRequest{Sort: q.Get("sort"), Order: q.Get("order"), Last: q.Get("last"), Query: q.Get("q")}
-	if n := q.Get("n"); n != "" {
-		if req.Limit, err = strconv.Atoi(n); err != nil || req.Limit < 1 {
-			return req, false, fmt.Errorf("%w: n must be a number, 1 or more: %q", api.ErrBadRequest, n)
-		}
+	p.Actors = p.Actors || drec
+	page, err := stats.Repositories(r.Context(), p.StatsRequest)
+	page.Repositories = orEmpty(page.Repositories)
+	if err != nil || !drec {
+		return page, err
 	}
-	switch format := q.Get("format"); format {
-	case "drec":
-		drec = true
+	converted := drecPage{Total: page.Total, Repositories: []api.DRECStats{}, Next: page.Next}
+	for _, repository := range page.Repositories {
+		converted.Repositories = append(converted.Repositories, api.AsDREC(repository))
+	}
+	return converted, nil
+}
+
+// repositoryStats returns an [api.RepositoryDetail], or [api.DRECStats] if r asks for that format.
+func repositoryStats(r *http.Request, stats Statistics, p api.RepositoryStatsParams) (any, error) {
+	drec, err := wantsDREC(r, p.Format)
+	if err != nil {
+		return nil, err
+	}
+	d, err := stats.Repository(r.Context(), p.Name)
+	if err != nil || !drec {
+		return d, err
+	}
+	return api.AsDREC(d.RepositoryStats), nil
+}
+
+// wantsDREC reports whether the parameter format, or else r's Accept header, selects [api.DRECStats].
+func wantsDREC(r *http.Request, format string) (bool, error) {
+	switch format {
+	case "drec", "json":
+		return format == "drec", nil
 	case "":
-		drec = slices.ContainsFunc(strings.Split(r.Header.Get("Accept"), ","), func(t string) bool {
+		return slices.ContainsFunc(strings.Split(r.Header.Get("Accept"), ","), func(t string) bool {
 			mediaType, _, err := mime.ParseMediaType(t)
 			return err == nil && mediaType == api.DRECType
-		})
-	case "json":
-	default:
-		return req, false, fmt.Errorf("%w: format must be json or drec, not %q", api.ErrBadRequest, format)
+		}), nil
 	}
-	req.Actors = drec || q.Get("actors") == "true"
-	return req, drec, nil
+	return false, fmt.Errorf("%w: format must be json or drec, not %q", api.ErrBadRequest, format)
 }

@@ -57,7 +57,7 @@ func (f *fakeStats) KeptEvents(_ context.Context, req api.KeptEventsRequest) (ap
 func TestKeptEvents(t *testing.T) {
 	t.Parallel()
 	f := &fakeStats{}
-	c := api.NewLocalClient(Handler(new(fake).backend(), Options{Statistics: f}))
+	c := api.NewLocalClient(new(fake).mux(func(m *Mux) { m.Statistics(f) }))
 	req := api.KeptEventsRequest{Kind: api.DeadEvents, After: "hook 1", Limit: 7}
 	page, err := c.KeptEvents(t.Context(), req)
 	if want := fmt.Sprintf("%+v", req); err != nil || f.asked != want {
@@ -74,7 +74,7 @@ func TestKeptEvents(t *testing.T) {
 func TestStatistics(t *testing.T) {
 	t.Parallel()
 	f := &fakeStats{}
-	c := api.NewLocalClient(Handler(new(fake).backend(), Options{Statistics: f}))
+	c := api.NewLocalClient(new(fake).mux(func(m *Mux) { m.Statistics(f) }))
 	req := api.StatsRequest{Sort: "pushes", Order: "asc", Limit: 5, Last: "x/y", Query: "a b", Actors: true}
 	page, err := c.Repositories(t.Context(), req)
 	if err != nil {
@@ -108,7 +108,7 @@ func TestStatistics(t *testing.T) {
 // Both the query and the media type select the field names of the docker registry event collector.
 func TestStatisticsInDRECFormat(t *testing.T) {
 	t.Parallel()
-	h := Handler(new(fake).backend(), Options{Statistics: &fakeStats{}})
+	h := new(fake).mux(func(m *Mux) { m.Statistics(&fakeStats{}) })
 	get := func(path, accept string, status int) string {
 		r := httptest.NewRequest(http.MethodGet, "/api/v1/stats/repositories"+path, nil)
 		r.Header.Set("Accept", accept)
@@ -138,7 +138,7 @@ func TestStatisticsInDRECFormat(t *testing.T) {
 		get(path, "", 400)
 	}
 	bare := httptest.NewRecorder()
-	Handler(new(fake).backend(), Options{}).ServeHTTP(bare, httptest.NewRequest(http.MethodGet, "/api/v1/stats/repositories", nil))
+	new(fake).mux().ServeHTTP(bare, httptest.NewRequest(http.MethodGet, "/api/v1/stats/repositories", nil))
 	if bare.Code != 400 {
 		t.Errorf("without statistics: %d", bare.Code)
 	}
@@ -148,12 +148,14 @@ func TestStatisticsInDRECFormat(t *testing.T) {
 func TestEventsBehindTheGuards(t *testing.T) {
 	t.Parallel()
 	took := 0
-	h := guardTCP(Handler(new(fake).backend(), Options{Events: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	m := new(fake).mux()
+	m.Events(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			t.Error(err)
 		}
 		took++
-	})}), "secret")
+	}))
+	h := guardTCP(m, "secret")
 	for name, tt := range map[string]struct {
 		token, host, origin string
 		status, length      int

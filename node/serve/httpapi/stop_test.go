@@ -15,7 +15,7 @@ import (
 func TestStopRequiresNodeOwner(t *testing.T) {
 	t.Parallel()
 	asked := make(chan struct{}, 1)
-	h := Handler(new(fake).backend(), Options{Stop: func() { asked <- struct{}{} }})
+	h := new(fake).mux(func(m *Mux) { m.Stop(func() { asked <- struct{}{} }) })
 	socket, err := ListenSocket(filepath.Join(t.TempDir(), "api.sock"))
 	if err != nil {
 		t.Fatal(err)

@@ -1,14 +1,50 @@
 package httpapi
 
-import "net/http"
+import (
+	"context"
 
-func (s *server) storageRoutes(mux *router) {
-	mux.HandleFunc("GET /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.backend.Pinner.Pins) })
-	mux.HandleFunc("POST /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Images.Pin) })
-	mux.HandleFunc("DELETE /api/v1/pins", func(w http.ResponseWriter, r *http.Request) {
-		respondEmpty(w, s.backend.Pinner.Unpin(r.Context(), r.URL.Query().Get("target")))
+	"github.com/dockchains/dockchain/node/api"
+)
+
+type pinner interface {
+	Unpin(ctx context.Context, target string) error
+	Pins(context.Context) (api.Pins, error)
+}
+
+// Pins adds the routes for pinned images and followed repositories.
+func (m *Mux) Pins(pins pinner, pin streamFunc[api.PinRequest, api.Pin]) {
+	handleNoInput(m, api.RoutePins, pins.Pins)
+	handleStream(m.routes, api.RoutePin, pin)
+	handleNoResult(m, api.RouteUnpin, func(ctx context.Context, p api.TargetParams) error {
+		return pins.Unpin(ctx, p.Target)
 	})
-	mux.HandleFunc("GET /api/v1/kept-releases", serveRefs(s.KeptReleases))
-	mux.HandleFunc("GET /api/v1/unpublished", serveRefs(s.Unpublished))
-	mux.HandleFunc("POST /api/v1/gc", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Collector.Collect) })
+}
+
+type collector interface {
+	Collect(context.Context, api.CollectRequest, func(api.Progress)) (api.Collected, error)
+	Remove(context.Context, api.RemoveRequest) (api.RemovedImage, error)
+}
+
+// Collector adds the routes that remove images and unreferenced files from the disk.
+func (m *Mux) Collector(c collector) {
+	handleStream(m.routes, api.RouteCollect, c.Collect)
+	handle(m, api.RouteRemove, func(ctx context.Context, p api.RemoveParams) (api.RemovedImage, error) {
+		if p.Preview != nil {
+			return c.Remove(ctx, api.RemoveRequest{Image: *p.Preview, DryRun: true})
+		}
+		return c.Remove(ctx, api.RemoveRequest{Image: p.Image, Yes: p.Yes})
+	})
+}
+
+// RefLists adds the routes that list the releases that a keeper keeps, and the pushes that no release contains.
+func (m *Mux) RefLists(kept, unpublished func(context.Context) ([]string, error)) {
+	handleNoInput(m, api.RouteKeptReleases, refsBody(kept))
+	handleNoInput(m, api.RouteUnpublished, refsBody(unpublished))
+}
+
+func refsBody(list func(context.Context) ([]string, error)) func(context.Context) (api.RefsResponseBody, error) {
+	return func(ctx context.Context) (api.RefsResponseBody, error) {
+		refs, err := list(ctx)
+		return api.RefsResponseBody{Refs: orEmpty(refs)}, err
+	}
 }

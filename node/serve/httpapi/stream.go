@@ -13,26 +13,33 @@ import (
 // writeTimeout is how long a write to a stalled client may block.
 const writeTimeout = 30 * time.Second
 
-// stream serves a long-running operation. It decodes the request body, writes progress lines while the operation runs,
-// and ends with the result or the error. An error before the first line is sent with its own HTTP status.
-func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
-	run func(context.Context, Req, func(api.Progress)) (Res, error)) {
-	var req Req
-	if err := readJSON(r, &req); err != nil {
-		writeError(w, err)
-		return
+// flushInterval is how often a stream writes its progress.
+const flushInterval = 100 * time.Millisecond
+
+// streamFunc is a long-running operation that reports its progress.
+type streamFunc[Req, Res any] = func(context.Context, Req, func(api.Progress)) (Res, error)
+
+// handleStream serves route with run.
+func handleStream[Req, Res any](routes registrar, route api.Stream[Req, Res], run streamFunc[Req, Res]) {
+	routes.Handle(route.Pattern, decoding(streaming(run)))
+}
+
+// streaming returns a handler that writes progress lines while run works, and ends with the result or the error. An
+// error before the first line is sent with its own HTTP status.
+func streaming[Req, Res any](run streamFunc[Req, Res]) func(http.ResponseWriter, *http.Request, Req) {
+	return func(w http.ResponseWriter, r *http.Request, req Req) {
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		l := newProgressWriter(w)
+		stop := l.startFlusher(flushInterval, cancel)
+		res, err := run(ctx, req, l.add)
+		stop()
+		if err != nil && !l.begun {
+			writeError(w, err)
+			return
+		}
+		l.finish(res, err)
 	}
-	ctx, cancel := context.WithCancel(r.Context())
-	defer cancel()
-	l := newProgressWriter(w)
-	stop := l.startFlusher(s.flushInterval, cancel)
-	res, err := run(ctx, req, l.add)
-	stop()
-	if err != nil && !l.begun {
-		writeError(w, err)
-		return
-	}
-	l.finish(res, err)
 }
 
 // progressWriter writes a streaming response. Between flushes it keeps only the newest update of each step and item,

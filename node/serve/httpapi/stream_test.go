@@ -80,7 +80,7 @@ func TestStreamStatus(t *testing.T) {
 		}
 		return api.Verified{}, api.ErrNotFound
 	}}
-	s := httptest.NewServer(Handler(b.backend(), Options{}))
+	s := httptest.NewServer(b.mux())
 	defer s.Close()
 	post := func(body string) *http.Response {
 		res, err := http.Post(s.URL+"/api/v1/verify", "application/json", strings.NewReader(body))
@@ -124,7 +124,7 @@ func TestStreamOutlivesTimeouts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- serve(ctx, ln, Handler(b.backend(), Options{}), withConn, serverTimeouts{header: timeout, read: timeout})
+		ended <- serve(ctx, ln, b.mux(), withConn, serverTimeouts{header: timeout, read: timeout})
 	}()
 	res, err := api.NewTCPClient(ln.Addr().String(), "").Publish(t.Context(), api.PublishRequest{}, nil)
 	if err != nil || res.Ref != "me/a:1" {

@@ -2,8 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 
 	"github.com/dockchains/dockchain/internal/markdown"
 	"github.com/dockchains/dockchain/node/api"
@@ -17,43 +15,33 @@ type Talk interface {
 	TakeBack(ctx context.Context, thread string, way api.Way) (api.TalkDone, error)
 }
 
-func (s *server) talkRoutes(mux *router) {
-	if s.Talk == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/talk", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.ThreadsResponseBody, error) { return s.threads(ctx, r.URL.Query()) })
+// Talk adds the routes for discussion threads.
+func (m *Mux) Talk(talk Talk) {
+	handle(m, api.RouteThreads, func(ctx context.Context, p api.ThreadsParams) (api.ThreadsResponseBody, error) {
+		p.Wait = min(p.Wait, maxJournalWait)
+		threads, err := talk.Threads(ctx, p.TalkRequest)
+		out := api.ThreadsResponseBody{Threads: threads}
+		if p.Nodes {
+			out.Nodes = parseTexts(threads)
+		}
+		return out, err
 	})
-	mux.HandleFunc("POST /api/v1/talk", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Talk.Say) })
-	mux.HandleFunc("POST /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
-		handleJSON(w, r, func(ctx context.Context, req api.ReplyRequest) (api.TalkDone, error) {
-			return s.Talk.Reply(ctx, r.PathValue("thread"), req)
-		})
+	handle(m, api.RouteSay, talk.Say)
+	handle(m, api.RouteReply, func(ctx context.Context, p api.ReplyParams) (api.TalkDone, error) {
+		return talk.Reply(ctx, p.Thread, p.Body)
 	})
-	mux.HandleFunc("DELETE /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.TalkDone, error) {
-			return s.Talk.TakeBack(ctx, r.PathValue("thread"), wayOf(r))
-		})
+	handle(m, api.RouteTakeBack, func(ctx context.Context, p api.TakeBackParams) (api.TalkDone, error) {
+		return talk.TakeBack(ctx, p.Thread, api.Way(p.WayParams))
 	})
 }
 
-func (s *server) threads(ctx context.Context, q url.Values) (out api.ThreadsResponseBody, err error) {
-	req := api.TalkRequest{Repo: q.Get("repo"), Thread: q.Get("thread")}
-	waiting, err := journalRequest(url.Values{"wait": {q.Get("wait")}})
-	if req.Wait = waiting.Wait; err == nil && q.Has("after") {
-		req.After, err = indexOf(q, "after")
-	}
-	if err != nil {
-		return out, err
-	}
-	if out.Threads, err = s.Talk.Threads(ctx, req); q.Get("nodes") != "true" {
-		return out, err
-	}
-	out.Nodes = map[string][]markdown.Node{}
-	for _, th := range out.Threads.Threads {
+// parseTexts returns the Markdown tree of each message, by its id.
+func parseTexts(threads api.Threads) map[string][]markdown.Node {
+	nodes := map[string][]markdown.Node{}
+	for _, th := range threads.Threads {
 		for _, text := range th.Texts {
-			out.Nodes[text.ID] = orEmpty(markdown.Parse(text.Text))
+			nodes[text.ID] = orEmpty(markdown.Parse(text.Text))
 		}
 	}
-	return out, err
+	return nodes
 }

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node/api"
@@ -14,28 +13,15 @@ type Top interface {
 	Top(context.Context, api.TopRequest) (api.TopImages, error)
 }
 
-func (s *server) topRoutes(mux *router) {
-	if s.Top == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/top", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.TopImages, error) {
-			q := r.URL.Query()
-			req := api.TopRequest{Image: typed.Word(q.Get("image"))}
-			switch order := q.Get("order"); order {
-			case "", "best":
-			case "worst":
-				req.Worst = true
-			default:
-				return api.TopImages{}, fmt.Errorf("%w: order must be best or worst, not %s", api.ErrBadRequest, order)
-			}
-			var err error
-			if req.Limit, err = limitOf(q); err != nil {
-				return api.TopImages{}, err
-			}
-			top, err := s.Top.Top(ctx, req)
-			top.Images = orEmpty(top.Images)
-			return top, err
-		})
+// Top adds the route that ranks images.
+func (m *Mux) Top(ranking Top) {
+	handle(m, api.RouteTop, func(ctx context.Context, p api.TopParams) (api.TopImages, error) {
+		if p.Order != "" && p.Order != "best" && p.Order != "worst" {
+			return api.TopImages{}, fmt.Errorf("%w: order must be best or worst, not %s", api.ErrBadRequest, p.Order)
+		}
+		req := api.TopRequest{Worst: p.Order == "worst", Image: typed.Word(p.Image), Limit: p.Limit}
+		top, err := ranking.Top(ctx, req)
+		top.Images = orEmpty(top.Images)
+		return top, err
 	})
 }

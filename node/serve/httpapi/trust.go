@@ -18,13 +18,11 @@ type Trust interface {
 	UnrequireAs(ctx context.Context, images, role string) (api.TrustStatus, error)
 }
 
-func (s *server) trustRoutes(mux *router) {
-	if s.Trust == nil {
-		return
-	}
-	mux.HandleFunc("GET /api/v1/trust", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Trust.Trusted) })
-	mux.HandleFunc("GET /api/v1/trust/file", func(w http.ResponseWriter, r *http.Request) {
-		text, err := s.Trust.TrustText(r.Context())
+// Trust adds the routes for trusted people and signature rules.
+func (m *Mux) Trust(trust Trust) {
+	handleNoInput(m, api.RouteTrusted, trust.Trusted)
+	handleRaw(m.routes, api.RouteTrustText, func(w http.ResponseWriter, r *http.Request, _ api.None) {
+		text, err := trust.TrustText(r.Context())
 		if err != nil {
 			writeError(w, err)
 			return
@@ -32,20 +30,15 @@ func (s *server) trustRoutes(mux *router) {
 		w.Header().Set("Content-Type", "application/toml")
 		_, _ = w.Write(text) // fails only if the client has disconnected
 	})
-	mux.HandleFunc("POST /api/v1/trust/people", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Trust) })
-	mux.HandleFunc("DELETE /api/v1/trust/people/{name}", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.TrustStatus, error) {
-			return s.Trust.Distrust(ctx, r.PathValue("name"), r.URL.Query()["key"]...)
-		})
+	handle(m, api.RouteTrust, trust.Trust)
+	handle(m, api.RouteDistrust, func(ctx context.Context, p api.DistrustParams) (api.TrustStatus, error) {
+		return trust.Distrust(ctx, p.Name, p.Keys...)
 	})
-	mux.HandleFunc("POST /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Require) })
-	mux.HandleFunc("DELETE /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) {
-		respond(w, r, func(ctx context.Context) (api.TrustStatus, error) {
-			images, role := r.URL.Query().Get("images"), r.URL.Query().Get("as")
-			if role == "" {
-				return s.Trust.Unrequire(ctx, images)
-			}
-			return s.Trust.UnrequireAs(ctx, images, role)
-		})
+	handle(m, api.RouteRequire, trust.Require)
+	handle(m, api.RouteUnrequire, func(ctx context.Context, p api.UnrequireParams) (api.TrustStatus, error) {
+		if p.Role == "" {
+			return trust.Unrequire(ctx, p.Images)
+		}
+		return trust.UnrequireAs(ctx, p.Images, p.Role)
 	})
 }

@@ -2,21 +2,20 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func (s *server) verify(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withClientResources(r)
-	defer done()
-	stream(s, w, r, s.backend.Verifier.VerifyImage)
+type verifier interface {
+	VerifyImage(context.Context, api.VerifyRequest, func(api.Progress)) (api.Verified, error)
+	VerifyAll(context.Context, func(api.Progress)) (api.CheckedAll, error)
 }
 
-func (s *server) verifyAll(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withClientResources(r)
-	defer done()
-	stream(s, w, r, func(ctx context.Context, _ api.EmptyRequestBody, progress func(api.Progress)) (api.CheckedAll, error) {
-		return s.backend.Verifier.VerifyAll(ctx, progress)
-	})
+// Verifier adds the routes that check images.
+func (m *Mux) Verifier(v verifier) {
+	handleStream(m.lending, api.RouteVerify, v.VerifyImage)
+	handleStream(m.lending, api.RouteVerifyAll,
+		func(ctx context.Context, _ api.EmptyRequestBody, progress func(api.Progress)) (api.CheckedAll, error) {
+			return v.VerifyAll(ctx, progress)
+		})
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -43,11 +44,11 @@ const (
 	webSeedStallTimeout = 30 * time.Second
 )
 
-func (s *server) webSeedRoutes(mux *router) {
-	turn := s.Turn
-	if turn == nil {
-		turn = func(context.Context, netip.Addr, int) error { return nil }
-	}
+// Unlimited is the Turn that never waits.
+func Unlimited(context.Context, netip.Addr, int) error { return nil }
+
+// WebSeed adds the routes from which BitTorrent clients download, at the rate that turn allows.
+func (m *Mux) WebSeed(files WebSeed, turn Turn) {
 	transfers := make(chan struct{}, maxWebSeedTransfers)
 	bounded := func(next http.HandlerFunc) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -69,8 +70,8 @@ func (s *server) webSeedRoutes(mux *router) {
 			next(&throttledWriter{w, http.NewResponseController(w), send}, r)
 		}
 	}
-	mux.HandleFunc("GET "+webSeedPrefix+"/{name}/{path...}", bounded(func(w http.ResponseWriter, r *http.Request) {
-		f, err := s.WebSeed.OpenLayout(r.Context(), r.PathValue("name"), r.PathValue("path"))
+	m.routes.Handle(api.RouteWebSeedFile.Pattern, bounded(func(w http.ResponseWriter, r *http.Request) {
+		f, err := files.OpenLayout(r.Context(), r.PathValue("name"), r.PathValue("path"))
 		if err != nil {
 			writeError(w, err)
 			return
@@ -78,13 +79,13 @@ func (s *server) webSeedRoutes(mux *router) {
 		defer f.Close()
 		serveFile(w, r, f)
 	}))
-	mux.HandleFunc("GET "+webSeedPrefix+"/{file}", bounded(func(w http.ResponseWriter, r *http.Request) {
+	m.routes.Handle(api.RouteWebSeedTorrent.Pattern, bounded(func(w http.ResponseWriter, r *http.Request) {
 		name, ok := strings.CutSuffix(r.PathValue("file"), ".torrent")
 		if !ok {
 			http.NotFound(w, r)
 			return
 		}
-		b, err := s.WebSeed.TorrentFile(r.Context(), name)
+		b, err := files.TorrentFile(r.Context(), name)
 		if err != nil {
 			writeError(w, err)
 			return

@@ -44,7 +44,7 @@ func (oneFile) TorrentFile(_ context.Context, name string) ([]byte, error) {
 // The web seed is public and read-only, and serves its backend's files.
 func TestWebSeed(t *testing.T) {
 	t.Parallel()
-	h := guardTCP(Handler(Backend{}, Options{WebSeed: oneFile{}}), "secret")
+	h := guardTCP(webSeedMux(oneFile{}, Unlimited), "secret")
 	ask := func(method, path, byteRange string) (int, string) {
 		req := httptest.NewRequest(method, "http://localhost"+path, nil)
 		if byteRange != "" {
@@ -85,7 +85,7 @@ func TestWebSeed(t *testing.T) {
 // The .torrent file lists the web seed under the address that the client used.
 func TestTorrentFileNamesItsWebSeed(t *testing.T) {
 	t.Parallel()
-	h := Door{Hosts: []string{"hub.example"}}.API(Handler(Backend{}, Options{WebSeed: oneFile{}}), "secret")
+	h := Door{Hosts: []string{"hub.example"}}.API(webSeedMux(oneFile{}, Unlimited), "secret")
 	for _, test := range []struct {
 		host, proto string
 		tls         bool
@@ -126,7 +126,7 @@ func TestTorrentFileNamesItsWebSeed(t *testing.T) {
 func TestWebSeedIsBounded(t *testing.T) {
 	t.Parallel()
 	block := make(chan struct{})
-	srv := httptest.NewServer(guardTCP(Handler(Backend{}, Options{WebSeed: oneFile{block}}), "secret"))
+	srv := httptest.NewServer(guardTCP(webSeedMux(oneFile{block}, Unlimited), "secret"))
 	t.Cleanup(srv.Close)
 	statuses := make(chan int, 2*maxWebSeedTransfers)
 	for range 2 * maxWebSeedTransfers {
@@ -165,7 +165,7 @@ func TestWebSeedIsRateLimited(t *testing.T) {
 		asked <- n
 		return <-turns
 	}
-	srv := httptest.NewServer(guardTCP(Handler(Backend{}, Options{WebSeed: oneFile{}, Turn: turn}), "secret"))
+	srv := httptest.NewServer(guardTCP(webSeedMux(oneFile{}, turn), "secret"))
 	t.Cleanup(srv.Close)
 	type answer struct {
 		status int
@@ -214,4 +214,8 @@ func TestWebSeedIsRateLimited(t *testing.T) {
 	if a := get(file, nil, paused); a.err == nil && a.body != "" {
 		t.Errorf("paused before the first byte: %+v", a)
 	}
+}
+
+func webSeedMux(files WebSeed, turn Turn) *Mux {
+	return new(fake).mux(func(m *Mux) { m.WebSeed(files, turn) })
 }

@@ -7,23 +7,22 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func (s *server) witness(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.WitnessStatus, error) {
-		q := r.URL.Query()
-		limit, err := limitOf(q)
-		if err != nil {
-			return api.WitnessStatus{}, err
-		}
-		return s.backend.Witnesses.WitnessStatus(ctx, api.CosignedRequest{After: q.Get("after"), Limit: limit})
-	})
+type witnessService interface {
+	WitnessStatus(context.Context, api.CosignedRequest) (api.WitnessStatus, error)
+	Observe(ctx context.Context, target string) (api.Sighted, error)
+	ExplainPolicy(context.Context, api.PolicyRequest) (api.PolicyStatus, error)
 }
 
-func (s *server) sighting(w http.ResponseWriter, r *http.Request) {
-	respond(w, r, func(ctx context.Context) (api.Sighted, error) {
-		return s.backend.Witnesses.Observe(ctx, r.URL.Query().Get("target"))
+// Witnesses adds the routes that describe this node as a witness, and ask other witnesses.
+func (m *Mux) Witnesses(witnesses witnessService) {
+	handle(m, api.RouteWitness, witnesses.WitnessStatus)
+	handle(m, api.RouteSighting, func(ctx context.Context, p api.TargetParams) (api.Sighted, error) {
+		return witnesses.Observe(ctx, p.Target)
 	})
+	handle(m, api.RouteExplainPolicy, witnesses.ExplainPolicy)
 }
 
-func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
-	handleJSON(w, r, s.backend.Witnesses.ExplainPolicy)
+// Cosigner adds the route at which third-party tools ask for a cosignature. h serves /add-checkpoint.
+func (m *Mux) Cosigner(h http.Handler) {
+	m.routes.Handle(api.RouteAddCheckpoint.Pattern, http.StripPrefix(witnessPrefix, h))
 }

@@ -92,7 +92,7 @@ func TestEncodeParams(t *testing.T) {
 		_, target, body, err := encodeParams(tt.pattern, tt.req)
 		text, jsonErr := json.Marshal(body)
 		if err = errors.Join(err, jsonErr); err != nil || target != tt.target || string(text) != tt.body {
-			t.Errorf("encodeParams(%+v) = %s with %s, %v; want %s with %s", tt.req, target, text, err, tt.target, tt.body)
+			t.Errorf("%+v gives %s with %s, %v; want %s with %s", tt.req, target, text, err, tt.target, tt.body)
 		}
 	}
 	if _, _, _, err := encodeParams(RouteRemoveRepo.Pattern, &NameParams{}); !errors.Is(err, ErrBadRequest) {
@@ -130,7 +130,8 @@ func TestDecodeParams(t *testing.T) {
 			t.Errorf("%s gives %+v, %v; want %+v", query, got, err, want)
 		}
 	}
-	for query := range strings.FieldsSeq("bool=yes int= int=-1 limit=x n=0 index= index=-1 time=today wait=5 wait=-1s") {
+	const invalid = "bool=yes int= int=-1 limit=x n=0 index= index=-1 time=today wait=5 wait=-1s"
+	for query := range strings.FieldsSeq(invalid) {
 		if err := decodeQuery(query, new(allParams)); !errors.Is(err, ErrBadRequest) {
 			t.Errorf("%s gives %v, want ErrBadRequest", query, err)
 		}

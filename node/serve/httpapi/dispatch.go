@@ -67,8 +67,8 @@ func withSubjectNetwork(r *http.Request, locator api.Locator) (*http.Request, er
 }
 
 // statementBody prepares for decoding a request to an API route that signs a log entry, such as /api/v1/endorse. body
-// is a new request struct for pattern. subject points to its field that names the image or author concerned. The Purpose
-// is ToRevoke or ToSign. For other routes, body is nil.
+// is a new request struct for pattern. subject points to its field that names the image or author concerned. The
+// Purpose is ToRevoke or ToSign. For other routes, body is nil.
 func statementBody(pattern string) (body any, subject *string, _ api.Purpose) {
 	switch pattern {
 	case api.RouteEndorse.Pattern:

@@ -8,23 +8,24 @@ import (
 	"github.com/dockchains/dockchain/node/serve/web"
 )
 
-// newHandler returns the HTTP API of one of the node's networks.
+// newHandler returns the HTTP API of one of the node's networks. The primary network's also has the routes of the whole
+// process, and passes on the requests for other networks.
 func (n *Node) newHandler(of *network.Network) http.Handler {
-	options := of.APIOptions()
-	options.Page = &httpapi.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}
-	options.Blocks = blocksAPI{n, of}
-	options.Networks, options.MemberImages, options.Locator = networksAPI{n}, networksAPI{n}, networksAPI{n}
-	options.Loads = loadsAPI{of.Loads, &n.registryGuard}
+	m := of.Routes()
+	m.Blocks(blocksAPI{n, of})
+	m.Loads(loadsAPI{of.Loads, &n.registryGuard})
+	if of != n.primary {
+		return m
+	}
+	m.Page(httpapi.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL})
+	m.Networks(networksAPI{n})
+	if n.pushListener != nil {
+		m.PushListener(n.pushListener.Open)
+	}
 	if n.online {
-		options.Stop = n.stop
+		m.Stop(n.stop)
 	}
-	if of == n.primary {
-		options.Further = n.secondaryHandler
-		if n.pushListener != nil {
-			options.OpenPushListener = n.pushListener.Open
-		}
-	}
-	return httpapi.Handler(of.APIBackend(), options)
+	return httpapi.Dispatch(m, n.secondaryHandler, networksAPI{n})
 }
 
 // secondaryHandler returns the API of the named network, or nil for the primary one.

@@ -65,7 +65,7 @@ func (all networksAPI) Invite(ctx context.Context, name string, req api.InviteRe
 	return n.Members.Invite(ctx, req)
 }
 
-// MissingImages implements httpapi.MemberImages.
+// MissingImages implements httpapi.Networks.
 func (all networksAPI) MissingImages(ctx context.Context, name, member string) ([]api.MissingImage, error) {
 	n, err := all.private(name)
 	if err != nil {

@@ -37,9 +37,7 @@ func (g *global) namingSigns() (signs []audiencerule.Sign) {
 	if g.ciKey != "" {
 		add(audiencerule.Key, audiencerule.Variable, ciKeyEnv, g.givenKey.Network)
 	}
-	if g.file.Network != nil {
-		add(audiencerule.Named, audiencerule.Setting, "the setting network", *g.file.Network)
-	}
+	add(audiencerule.Named, audiencerule.Setting, "the setting network", g.file.text("network"))
 	if named, _ := g.env(defaultNetworkEnv); named != "" {
 		add(audiencerule.Default, audiencerule.Variable, defaultNetworkEnv, named)
 	} else {
@@ -95,8 +93,8 @@ func emptySign(source audiencerule.Source, where string) audiencerule.Sign {
 func (g *global) invitationSign() (audiencerule.Sign, bool) {
 	source, where := audiencerule.Variable, invitationEnv
 	value, _ := g.env(invitationEnv)
-	if value == "" && g.file.Invitation != nil {
-		source, where, value = audiencerule.Setting, "the configuration file", *g.file.Invitation
+	if value == "" && g.file.has("invitation") {
+		source, where, value = audiencerule.Setting, "the configuration file", g.file.text("invitation")
 	}
 	if isEmptyValue(value) {
 		return audiencerule.Sign{}, false
@@ -185,7 +183,7 @@ func (g *global) offlineEmptySetting(cfg node.Config) string {
 		return ""
 	}
 	_, isInEnv := g.env(invitationEnv)
-	if (isInEnv || g.file.Invitation != nil) && cfg.Network == "" && g.ciKey == "" {
+	if (isInEnv || g.file.has("invitation")) && cfg.Network == "" && g.ciKey == "" {
 		return "the invitation"
 	}
 	return g.emptySetting(cfg)

@@ -232,12 +232,7 @@ func (g *global) actsAsOwner() bool {
 func (g *global) offlineConfig() (cfg node.Config, _ error) {
 	o := &runOptions{node: node.DefaultConfig()}
 	settings := &cobra.Command{}
-	o.addWitnessFlags(settings)
-	addKeeperSetting(settings.Flags(), &o.node)
-	addQuotaFlags(settings, &o.node)
-	addDateFlags(settings, &o.node.Dates)
-	addStorageFlags(settings, &o.node.Storage)
-	bindAllSettings(settings.Flags())
+	o.addSettings(settings.Flags(), func(s setting) bool { return s.isOffline })
 	if g.actsAsOwner() && g.usesService() && !g.configSet && pathExists(g.service.config) {
 		g.config, g.configSet = g.service.config, true
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -213,7 +214,7 @@ func configListView(values []configValue) view {
 		emptyHint: "nothing is set; dockchain config list --all shows the defaults",
 	}
 	for _, v := range values {
-		text := cmpOr(strings.Join(valueWords(v.Value), ","), `""`)
+		text := cmp.Or(strings.Join(valueWords(v.Value), ","), `""`)
 		if v.Note != "" {
 			text = "(" + v.Note + ")"
 		}

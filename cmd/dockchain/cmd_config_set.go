@@ -113,8 +113,7 @@ func runConfigUnset(ctx context.Context, g *global, names []string) error {
 		k, err := s.keys.lookup(name)
 		if err != nil {
 			k.path = strings.Split(name, ".")
-			isTable := slices.ContainsFunc(s.keys, func(k configKey) bool { return k.path[0] == normalizeKey(name) })
-			if isTable || valueAt(doc, k.path) == nil {
+			if s.keys.isTable(name) || valueAt(doc, k.path) == nil {
 				return &usageError{err: err}
 			}
 		}

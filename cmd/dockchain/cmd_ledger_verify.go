@@ -67,8 +67,9 @@ code is 12 as well.`,
 	}
 	cmd.Flags().StringVar(&o.trust, "trust", "", "`file`: people and rules to use (default: trust.toml in the data directory)")
 	cmd.Flags().StringVar(&o.policy, "witness-policy", "", "`file`: witness policy (dockchain witness --help)")
-	addDateTrustFlags(cmd, &o.roots, &o.headers)
-	bindSettings(cmd.Flags(), "witness-policy", "timestamp-ca", "bitcoin-headers")
+	addSetting(cmd.Flags(), "timestamp-ca", &o.roots)
+	addSetting(cmd.Flags(), "bitcoin-headers", &o.headers)
+	bindSettings(cmd.Flags(), "witness-policy")
 	return declare(cmd, inDefaultNetwork, signsNothing, traits{
 		args:     []nameKind{notAName, shortAuthor},
 		complete: offerFiles,

@@ -173,19 +173,9 @@ func newsStatusLine(c *api.NewsCounts) string {
 	return strings.Join(parts, ", ") + ": dockchain news"
 }
 
-// newsConfig is the table [news] of the configuration file.
+// newsConfig holds the keys of the table [news] that have no flag.
 type newsConfig struct {
-	From      *string                 `toml:"from"`
 	Endpoints []journalEndpointConfig `toml:"endpoints"`
-}
-
-// settings returns the keys of [news] that also have a command-line flag.
-func (c newsConfig) settings() []setting {
-	s := setting{key: "news"}
-	if c.From != nil {
-		s.values = []string{*c.From}
-	}
-	return []setting{s}
 }
 
 // newsEndpointsHelp returns the section of "dockchain help notifications" about [[news.endpoints]].

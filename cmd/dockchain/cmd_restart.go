@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
+	"github.com/dockchains/dockchain/node/author/people"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
@@ -21,6 +23,7 @@ import (
 var errCannotRestart = errors.New("the running node cannot restart itself: it is an older version, or belongs to another command")
 
 func newRestartCommand(g *global) command {
+	dryRun := false
 	cmd := &cobra.Command{
 		Use:   "restart",
 		Short: "Restart the node with its saved settings",
@@ -38,8 +41,9 @@ with dockchain run --detach.`,
 		Example: `  dockchain config set mirror 127.0.0.1:5005
   dockchain restart`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g, dryRun) },
 	}
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only check that this version can read config.toml and trust.toml")
 	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true, allowsBadConfig: true})
 }
 
@@ -50,12 +54,15 @@ type restartResult struct {
 	Addresses api.Addresses `json:"addresses"`
 }
 
-func runRestart(ctx context.Context, g *global) (err error) {
+func runRestart(ctx context.Context, g *global, dryRun bool) (err error) {
 	if g.configErr != nil {
 		return invalidSetting(errInvalidConfig, g.configErr)
 	}
 	if g.homeErr != nil {
 		return g.homeErr
+	}
+	if dryRun {
+		return checkSavedFiles(g.home, g.nodeSources(ctx).File)
 	}
 	g.ui.startSpinner("restarting the node")
 	// Without the lock, a concurrent restart would find no node, and start one that lacks the flags.
@@ -72,7 +79,10 @@ func runRestart(ctx context.Context, g *global) (err error) {
 	if g.configSet && g.absPath(g.config) != s.File {
 		return &usageError{err: fmt.Errorf("--config: the node reads %s, and a restart keeps that", s.File), command: "dockchain restart"}
 	}
-	file, _ := s.read() // the node reports an invalid file
+	if err := checkBeforeRestart(g.home, s.File); err != nil {
+		return err
+	}
+	file, _ := s.read() // the node reports a file that cannot be opened
 	g.warnMissingUnits(s.missingUnits(file))
 	res := restartResult{Home: g.home}
 	if s.service {
@@ -104,6 +114,45 @@ func runRestart(ctx context.Context, g *global) (err error) {
 		defer g.warnOpenNetwork()
 	}
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
+}
+
+// checkBeforeRestart returns an error if a restart would stop the node of home for good. The running node checks its
+// files too, but it may be another version, which accepts other text than this one.
+func checkBeforeRestart(home, config string) error {
+	if err := checkSavedFiles(home, config); err != nil {
+		return fmt.Errorf("nothing was restarted, so a running node keeps running: %w", err)
+	}
+	return nil
+}
+
+// checkSavedFiles returns an error if this version cannot parse the configuration file, or the trust.toml of any
+// network in home. It skips files that it cannot open, because only the node knows whether it needs and may read them.
+func checkSavedFiles(home, config string) error {
+	errs := []error{checkConfigFile(config)}
+	networks, _ := node.NetworksIn(home)
+	for _, network := range networks {
+		errs = append(errs, checkTrustFile(filepath.Join(network.Location, "trust.toml")))
+	}
+	return errors.Join(errs...)
+}
+
+func checkConfigFile(path string) error {
+	_, err := configFile{path: path}.decode()
+	if _, isUnopened := errors.AsType[*fs.PathError](err); isUnopened {
+		return nil
+	}
+	return err
+}
+
+func checkTrustFile(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil //nolint:nilerr // see checkSavedFiles
+	}
+	if _, err := people.Read(text); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
 }
 
 // leaveRestartSigns gives the node the signs of this command's flags and variables, which a node that restarts does not

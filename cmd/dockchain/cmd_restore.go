@@ -110,6 +110,9 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	if err := g.ui.print(restoredView(g.ui, r)); err != nil {
 		return err
 	}
+	if err := checkSavedFiles(g.home, r.Settings); err != nil {
+		g.warn("correct this before you start the node: %s", oneLine(err.Error()))
+	}
 	noteInvitations(g.ui, r)
 	return nil
 }
@@ -156,8 +159,8 @@ func (g *global) installConfig() (string, error) {
 	}
 	to := g.configPath()
 	usual, homeErr := g.dataHome()
-	c, err := decodeConfig(string(b))
-	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || (c.Home != nil && g.expandPath(*c.Home) != g.home) {
+	c, err := configFile{path: from}.decode()
+	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || (c.has("home") && g.expandPath(c.text("home")) != g.home) {
 		return from, nil //nolint:nilerr // an unusable file stays in the data directory
 	}
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {

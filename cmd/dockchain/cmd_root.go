@@ -46,7 +46,7 @@ type global struct {
 	configSkipped error
 	// configSet is true if --config was given.
 	configSet bool
-	file      fileConfig // the parsed configuration file, for settings without a flag
+	file      fileConfig // the parsed configuration file
 	started   bool       // the command line was parsed, so later errors are not usage errors
 	isRestart bool       // this process is a node that has restarted itself
 
@@ -160,11 +160,11 @@ func (g *global) addCommands(root *cobra.Command) {
 
 // addFlags registers the global flags.
 func (g *global) addFlags(f *pflag.FlagSet) {
-	f.StringVar(&g.home, "home", "", "`directory`: the node's data (default ~/.local/share/dockchain)")
 	f.StringVar(&g.config, "config", "", "`file`: configuration (default ~/.config/dockchain/config.toml)")
 	f.StringVar(&g.ui.colour, "color", colourAuto, "`auto|always|never`: colours; auto is for terminals, unless NO_COLOR is set")
-	f.StringVarP(&g.ui.format, "output", "o", formatTable, "`format`: table, wide (all columns), json, jsonl or name")
-	bindSettings(f, "home", "output")
+	for _, s := range g.settings().settings {
+		s.addTo(f)
+	}
 }
 
 // prepare runs once before a command. It determines the settings from the command-line flags, the environment

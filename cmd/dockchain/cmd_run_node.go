@@ -97,9 +97,6 @@ func (o *runOptions) openNode(ctx context.Context, g *global) (*node.Node, error
 	if err := removeReadyFile(o.readyFile); err != nil {
 		return nil, err
 	}
-	for _, n := range g.file.notes {
-		g.ui.note("dockchain: reading the configuration: %s", n)
-	}
 	if warning := o.proxy.passwordWarning(g.args, g.file); warning != "" {
 		g.ui.printMarked("dockchain: warning:", toneWarn, " "+warning)
 	}

@@ -35,8 +35,8 @@ func (g *global) portPolicy(s configSources) portPolicy {
 // container's. Clients rely on the ports of those three.
 func (g *global) isSecondNode() bool {
 	usual, _ := g.dataHome()
-	if g.file.Home != nil && g.namedConfig() == "" {
-		usual = g.absPath(*g.file.Home)
+	if g.file.has("home") && g.namedConfig() == "" {
+		usual = g.absPath(g.file.text("home"))
 	}
 	return g.homeSet && !isSameDir(g.home, usual) && !isSameDir(g.home, g.service.home) && !g.isContainerNode()
 }

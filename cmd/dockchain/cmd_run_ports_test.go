@@ -9,7 +9,7 @@ import (
 
 func TestIsSecondNode(t *testing.T) {
 	t.Parallel()
-	moved := fileConfig{Home: new("/srv/node")}
+	moved := fileConfig{values: map[string]any{"home": "/srv/node"}}
 	for name, tt := range map[string]struct {
 		g    *global
 		want bool

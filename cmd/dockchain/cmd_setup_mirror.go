@@ -49,6 +49,11 @@ func (g *global) enableMirror(ctx context.Context, addr, home string, running bo
 	if err := ports.Check(nil, []ports.Listener{{Setting: "mirror", Addr: addr}}, nil); err != nil {
 		return err
 	}
+	if running { // the node tries the installed program on its configuration file itself
+		if err := checkBeforeRestart(home, ""); err != nil {
+			return err
+		}
+	}
 	pairs := []string{"mirror=" + addr}
 	if running && !(g.usesService() && home == g.home) {
 		_, err := callProcess(ctx, home, nodectl.Request{Op: nodectl.Restart, Save: pairs})

@@ -6,10 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/pelletier/go-toml/v2"
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/tomlfile"
@@ -19,98 +18,11 @@ import (
 // maxConfigSize bounds the configuration file, in bytes.
 const maxConfigSize = 1 << 20
 
-// fileConfig is the configuration file. A key such as mainline_dht corresponds to the flag --mainline-dht and the
-// environment variable DOCKCHAIN_MAINLINE_DHT:
-//
-//	home = "/srv/dockchain"
-//	registry = "127.0.0.1:5000"
-//	bootstrap = ["/dns4/seed.example/tcp/4747/p2p/12D3…"]
-//	mainline_dht = false
+// fileConfig is the configuration file. Its tagged fields declare the keys that have no flag. The other keys come from
+// [runOptions.settings], and are only in values.
 type fileConfig struct {
-	Home             *string  `toml:"home"`
-	Output           *string  `toml:"output"`
-	Network          *string  `toml:"network"`
-	Invitation       *string  `toml:"invitation"`
-	Registry         *string  `toml:"registry"`
-	Mirror           *string  `toml:"mirror"`
-	Serve            []string `toml:"serve"`
-	ServePublic      *bool    `toml:"serve_public"`
-	RegistryCert     *string  `toml:"registry_cert"`
-	RegistryKey      *string  `toml:"registry_key"`
-	RegistryHtpasswd *string  `toml:"registry_htpasswd"`
-	RegistryReaders  *string  `toml:"registry_readers"`
-	PublishPushes    []string `toml:"publish_pushes"`
-	RegistryCA       *string  `toml:"registry_ca"`
-	LoginsFor        *string  `toml:"logins_for"`
-	RegistryHost     []string `toml:"registry_host"`
-	API              *string  `toml:"api"`
-	Metrics          *string  `toml:"metrics"`
-	GroupSocket      *string  `toml:"group_socket"`
-	APICert          *string  `toml:"api_cert"`
-	APIKey           *string  `toml:"api_key"`
-	LocalUsers       []string `toml:"local_users"`
-	OnlyThisMachine  *bool    `toml:"only_this_machine"`
-	Peer             []string `toml:"peer"`
-	Reach            *string  `toml:"reach"`
-	Relay            *bool    `toml:"relay"`
-	RelayBudget      *string  `toml:"relay_budget"`
-	PortMapping      *bool    `toml:"port_mapping"`
-	EncryptLAN       *bool    `toml:"encrypt_lan"`
-	Proxy            *string  `toml:"proxy"`
-	NoProxy          []string `toml:"no_proxy"`
-	BitTorrent       *string  `toml:"bittorrent"`
-	Bootstrap        []string `toml:"bootstrap"`
-	Keeper           []string `toml:"keeper"`
-	MDNS             *bool    `toml:"mdns"`
-	FindPeers        *bool    `toml:"find_peers"`
-	Site             *string  `toml:"site"`
-	SiteSecret       *string  `toml:"site_secret"`
-	SiteCopies       *int     `toml:"site_copies"`
-	SiteZone         *string  `toml:"site_zone"`
-	LoginValid       *string  `toml:"login_valid"`
-	OpenInOutage     []string `toml:"open_in_outage"`
-	AcceptPreheat    *bool    `toml:"accept_preheat"`
-	OfflineTags      *string  `toml:"offline_tags"`
-	MainlineDHT      *bool    `toml:"mainline_dht"`
-	MainlineListen   *string  `toml:"mainline_listen"`
-	MainlineBoot     []string `toml:"mainline_bootstrap"`
-	Tracker          []string `toml:"tracker"`
-	LocalDiscovery   *bool    `toml:"local_discovery"`
-	WebSeed          []string `toml:"web_seed"`
-	CheckNames       *bool    `toml:"check_names"`
-	LocalLinks       *bool    `toml:"local_links"`
-	WitnessPolicy    *string  `toml:"witness_policy"`
-	RequireWitnesses *bool    `toml:"require_witnesses"`
-	WitnessMaxAge    *string  `toml:"witness_max_age"`
-	FullIndex        *bool    `toml:"full_index"`
-	RemoteSearch     *bool    `toml:"remote_search"`
-	LogBudget        *string  `toml:"log_budget"`
-	Work             *int     `toml:"work"`
-	JournalKeep      *string  `toml:"journal_keep"`
-	JournalSize      *string  `toml:"journal_size"`
-	JournalCopy      []string `toml:"journal_copy"`
-	JournalTrustees  []string `toml:"journal_trustees"`
-	JournalNeed      *int     `toml:"journal_need"`
-	JournalCopiesOf  []string `toml:"journal_copies_of"`
-	LogLevel         *string  `toml:"log_level"`
-	LogFormat        *string  `toml:"log_format"`
-	Events           *string  `toml:"events"`
-	EventsCert       *string  `toml:"events_cert"`
-	EventsKey        *string  `toml:"events_key"`
-	EventsTokenFile  *string  `toml:"events_token_file"`
-	WatchDocker      *bool    `toml:"watch_docker"`
-
-	UploadLimit   *string  `toml:"upload_limit"`
-	DownloadLimit *string  `toml:"download_limit"`
-	ClassLimit    []string `toml:"class_limit"`
-	LANLimited    *bool    `toml:"lan_limited"`
-
 	DefaultNetwork string `toml:"default_network"` // the default of the global flag --network
 
-	quotaConfig
-	guestsConfig
-	datesConfig
-	Storage       storageConfig       `toml:"storage"`
 	Limits        limitsConfig        `toml:"limits"`
 	Notifications notificationsConfig `toml:"notifications"`
 	Journal       journalConfig       `toml:"journal"`
@@ -119,119 +31,65 @@ type fileConfig struct {
 	Upstream      upstreamConfig      `toml:"upstream"`
 
 	values map[string]any // the keys that are set, in their canonical spelling and table
-	lines  tomlfile.Lines
-	path   string   // path of the file; empty if there is none
-	notes  []string // messages about values that were converted to another type
+	lines  tomlfile.Lines // of those keys
+	path   string         // path of the file; empty if there is none
 }
 
-// setting is a configuration key with its values from the file. values is nil if the file does not set the key.
-type setting struct {
-	key    string
-	values []string
+// has reports whether the file sets a key of the top level, even if to an empty value.
+func (c fileConfig) has(key string) bool { return c.values[key] != nil }
+
+// text returns the text of a key of the top level, or "".
+func (c fileConfig) text(key string) string {
+	s, _ := c.values[key].(string)
+	return s
 }
 
-func (c fileConfig) settings() []setting {
-	text := func(s *string) []string {
-		if s == nil {
-			return nil
-		}
-		return []string{*s}
+// decodeConfig parses the text of a configuration file. It reports all invalid keys and values together.
+func decodeConfig(text string) (fileConfig, error) {
+	doc, lines, err := tomlfile.Read(text)
+	if err != nil {
+		return fileConfig{}, err
 	}
-	truth := func(b *bool) []string {
-		if b == nil {
-			return nil
-		}
-		return []string{strconv.FormatBool(*b)}
+	c := fileConfig{values: map[string]any{}, lines: tomlfile.Lines{}}
+	keys := newConfigKeys()
+	var errs []error
+	for _, path := range keys.pathsIn(doc) {
+		errs = append(errs, c.add(keys, path, valueAt(doc, path), lines))
 	}
-	number := func(n *int) []string {
-		if n == nil {
-			return nil
-		}
-		return []string{strconv.Itoa(*n)}
+	if err := errors.Join(errs...); err != nil {
+		return fileConfig{}, err
 	}
-	all := []setting{
-		{"home", text(c.Home)},
-		{"output", text(c.Output)},
-		{"network", text(c.Network)},
-		{"invitation", text(c.Invitation)},
-		{"registry", text(c.Registry)},
-		{"mirror", text(c.Mirror)},
-		{"serve", c.Serve},
-		{"serve_public", truth(c.ServePublic)},
-		{"registry_cert", text(c.RegistryCert)},
-		{"registry_key", text(c.RegistryKey)},
-		{"registry_htpasswd", text(c.RegistryHtpasswd)},
-		{"registry_readers", text(c.RegistryReaders)},
-		{"publish_pushes", c.PublishPushes},
-		{"registry_ca", text(c.RegistryCA)},
-		{"logins_for", text(c.LoginsFor)},
-		{"registry_host", c.RegistryHost},
-		{"api", text(c.API)},
-		{"metrics", text(c.Metrics)},
-		{"group_socket", text(c.GroupSocket)},
-		{"local_users", c.LocalUsers},
-		{"api_cert", text(c.APICert)},
-		{"api_key", text(c.APIKey)},
-		{"only_this_machine", truth(c.OnlyThisMachine)},
-		{"peer", c.Peer},
-		{"reach", text(c.Reach)},
-		{"relay", truth(c.Relay)},
-		{"relay_budget", text(c.RelayBudget)},
-		{"port_mapping", truth(c.PortMapping)},
-		{"encrypt_lan", truth(c.EncryptLAN)},
-		{"proxy", text(c.Proxy)},
-		{"no_proxy", c.NoProxy},
-		{"bittorrent", text(c.BitTorrent)},
-		{"bootstrap", c.Bootstrap},
-		{"keeper", c.Keeper},
-		{"mdns", truth(c.MDNS)},
-		{"find_peers", truth(c.FindPeers)},
-		{"site", text(c.Site)},
-		{"site_secret", text(c.SiteSecret)},
-		{"site_copies", number(c.SiteCopies)},
-		{"site_zone", text(c.SiteZone)},
-		{"login_valid", text(c.LoginValid)},
-		{"open_in_outage", c.OpenInOutage},
-		{"accept_preheat", truth(c.AcceptPreheat)},
-		{"offline_tags", text(c.OfflineTags)},
-		{"mainline_dht", truth(c.MainlineDHT)},
-		{"mainline_listen", text(c.MainlineListen)},
-		{"mainline_bootstrap", c.MainlineBoot},
-		{"tracker", c.Tracker},
-		{"local_discovery", truth(c.LocalDiscovery)},
-		{"web_seed", c.WebSeed},
-		{"check_names", truth(c.CheckNames)},
-		{"local_links", truth(c.LocalLinks)},
-		{"witness_policy", text(c.WitnessPolicy)},
-		{"require_witnesses", truth(c.RequireWitnesses)},
-		{"witness_max_age", text(c.WitnessMaxAge)},
-		{"full_index", truth(c.FullIndex)},
-		{"remote_search", truth(c.RemoteSearch)},
-		{"log_budget", text(c.LogBudget)},
-		{"work", number(c.Work)},
-		{"journal_keep", text(c.JournalKeep)},
-		{"journal_size", text(c.JournalSize)},
-		{"journal_copy", c.JournalCopy},
-		{"journal_trustees", c.JournalTrustees},
-		{"journal_need", number(c.JournalNeed)},
-		{"journal_copies_of", c.JournalCopiesOf},
-		{"log_level", text(c.LogLevel)},
-		{"log_format", text(c.LogFormat)},
-		{"events", text(c.Events)},
-		{"events_cert", text(c.EventsCert)},
-		{"events_key", text(c.EventsKey)},
-		{"events_token_file", text(c.EventsTokenFile)},
-		{"watch_docker", truth(c.WatchDocker)},
-		{"upload_limit", text(c.UploadLimit)},
-		{"download_limit", text(c.DownloadLimit)},
-		{"class_limit", c.ClassLimit},
-		{"lan_limited", truth(c.LANLimited)},
+	canonical, err := toml.Marshal(c.values)
+	if err == nil {
+		err = toml.Unmarshal(canonical, &c)
 	}
-	return slices.Concat(all, c.guestsConfig.settings(text), c.datesConfig.settings(text), c.quotaConfig.settings(), c.Storage.settings(), c.News.settings())
+	return c, err
 }
 
-func (s setting) flag() string   { return strings.ReplaceAll(s.key, "_", "-") }
-func (s setting) envVar() string { return "DOCKCHAIN_" + strings.ToUpper(s.key) }
+// add stores a value that the file has at path under its canonical key.
+func (c fileConfig) add(keys configKeys, path []string, value any, lines tomlfile.Lines) error {
+	at := strings.Join(path, ".")
+	i := keys.indexAt(path)
+	switch {
+	case i < 0 && keys.isTable(at):
+		return fmt.Errorf("%s%s: want a table, [%[2]s]", lines.Prefix(at), at)
+	case i < 0:
+		return fmt.Errorf("%s%w", lines.Prefix(at), keys.unknown(at))
+	case valueAt(c.values, keys[i].path) != nil:
+		return fmt.Errorf("%s%s is set twice", lines.Prefix(at), at)
+	}
+	k, table := keys[i], c.values
+	if len(k.path) > 1 {
+		if table[k.path[0]] == nil {
+			table[k.path[0]] = map[string]any{}
+		}
+		table = table[k.path[0]].(map[string]any)
+	}
+	value, err := parseValueAt(lines, at, value, k.typ)
+	table[k.path[len(k.path)-1]] = value
+	c.lines[k.String()] = lines[at]
+	return err
+}
 
 // resolveSettings sets the flags that are bound to a setting (see bindSettings) and missing from the
 // command line. It uses the environment, or else the file. Every key of the file is checked,
@@ -246,19 +104,23 @@ func (g *global) resolveSettings(cmd *cobra.Command) error {
 
 // applySettings sets the unset flags of cmd that are bound to a setting, from the environment or else from g.file.
 func (g *global) applySettings(cmd *cobra.Command) error {
-	for _, s := range g.file.settings() {
-		flag := cmd.Flags().Lookup(s.flag())
+	for _, k := range newConfigKeys() {
+		flag := cmd.Flags().Lookup(k.flagName())
 		if flag == nil || flag.Changed || !isSetting(flag) {
 			continue
 		}
-		values := s.values
-		v, ok := g.env(s.envVar())
-		inEnvironment := ok && v != ""
-		if inEnvironment {
-			values = []string{v}
-		}
-		if values == nil {
-			continue
+		from := k.envVar()
+		value, _ := g.env(from)
+		values := []string{value}
+		if value == "" {
+			inFile := valueAt(g.file.values, k.path)
+			if inFile == nil {
+				continue
+			}
+			from, values = k.String(), valueWords(inFile)
+			if g.file.path != "" { // text that is not saved yet has no lines to look up
+				from = "the configuration file: " + g.file.lines.Prefix(from) + from
+			}
 		}
 		var err error
 		if list, ok := flag.Value.(interface{ Replace([]string) error }); ok {
@@ -270,14 +132,6 @@ func (g *global) applySettings(cmd *cobra.Command) error {
 			err = flag.Value.Set(values[0])
 		}
 		if err != nil {
-			from := s.envVar()
-			if !inEnvironment {
-				table, key, _ := flagLocation(s.key)
-				from = tomlfile.JoinKey(table, key)
-				if g.file.path != "" { // text that is not saved yet has no lines to look up
-					from = "the configuration file: " + g.file.lines.Prefix(from) + from
-				}
-			}
 			return fmt.Errorf("%s: %w", from, err)
 		}
 	}
@@ -298,7 +152,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		}
 	}
 	path = g.expandPath(path)
-	b, err := readConfigFile(path)
+	text, _, err := readConfigFile(path)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		if named {
 			return c, fmt.Errorf("reading the configuration: %w", err)
@@ -309,30 +163,30 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		}
 		return c, nil
 	}
-	var text string
-	if err == nil {
-		text, err = typed.Decode(b)
-	}
-	if err == nil {
-		c, err = decodeConfig(text)
-	}
 	if err != nil {
+		return c, fmt.Errorf("reading the configuration: %w", err)
+	}
+	if c, err = decodeConfig(text); err != nil {
 		return c, fmt.Errorf("reading the configuration: %s: %w", path, err)
 	}
 	c.path = path
-	for i, n := range c.notes {
-		c.notes[i] = path + ": " + n
-	}
 	return c, nil
 }
 
-func readConfigFile(path string) ([]byte, error) {
+// readConfigFile returns a file's text, in UTF-8 with \n line endings, and its bytes. Errors name the file.
+func readConfigFile(path string) (text string, raw []byte, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
 	defer f.Close()
-	return typed.ReadRaw(f, maxConfigSize)
+	if raw, err = typed.ReadRaw(f, maxConfigSize); err == nil {
+		text, err = typed.Decode(raw)
+	}
+	if err != nil {
+		return "", nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, raw, nil
 }
 
 func (g *global) configPath() string {

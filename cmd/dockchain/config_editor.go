@@ -144,17 +144,7 @@ func (s configSources) save(ctx context.Context, changes []configChange) (change
 }
 
 // read returns the decoded file.
-func (s configSources) read() (fileConfig, error) {
-	text, _, err := configFile{path: s.File}.read()
-	if err != nil {
-		return fileConfig{}, err
-	}
-	file, err := decodeConfig(text)
-	if err != nil {
-		return file, s.invalid(err)
-	}
-	return file, nil
-}
+func (s configSources) read() (fileConfig, error) { return configFile{path: s.File}.decode() }
 
 // validate returns an error if the node would reject the file.
 func (s configSources) validate() error {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/retry"
-	"github.com/dockchains/dockchain/internal/typed"
 )
 
 // A configFile reads and replaces a configuration file on disk.
@@ -27,13 +26,24 @@ type configFile struct {
 
 // read returns the file's text, in UTF-8 with \n line endings, and its bytes. A missing file is empty.
 func (f configFile) read() (text string, raw []byte, err error) {
-	if raw, err = readConfigFile(f.path); err == nil {
-		text, err = typed.Decode(raw)
-	}
+	text, raw, err = readConfigFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", nil, fmt.Errorf("reading the configuration: %w", err)
 	}
 	return text, raw, nil
+}
+
+// decode returns the file's keys and values.
+func (f configFile) decode() (fileConfig, error) {
+	text, _, err := f.read()
+	if err != nil {
+		return fileConfig{}, err
+	}
+	file, err := decodeConfig(text)
+	if err != nil {
+		return file, invalidSetting(errInvalidConfig, fmt.Errorf("%s: %w", f.path, err))
+	}
+	return file, nil
 }
 
 // update atomically replaces the file's text with the result of edit, and reports whether it has changed.
@@ -58,7 +68,7 @@ func (f configFile) update(ctx context.Context, edit func(string) (string, error
 	if err != nil || after == before {
 		return false, err
 	}
-	if err := f.write(encodeLike(raw, before, after)); err != nil {
+	if err := f.write(encodeLike(raw, after)); err != nil {
 		return false, fmt.Errorf("saving %s: %w", f.path, err)
 	}
 	return true, nil
@@ -126,29 +136,16 @@ func linkTarget(path string) string {
 	return filepath.Join(filepath.Dir(path), target)
 }
 
-// encodeLike gives the edited text the line endings and the byte order mark of raw, which was decoded to before.
-// Unchanged lines keep their bytes, such as comments in Latin-1. UTF-16 becomes UTF-8, which TOML requires.
-func encodeLike(raw []byte, before, edited string) string {
-	if bytes.IndexByte(raw, 0) >= 0 {
-		return edited
+// encodeLike gives the edited text the line endings and the byte order mark of raw. UTF-16 becomes UTF-8, which TOML
+// requires.
+func encodeLike(raw []byte, edited string) string {
+	if bytes.Contains(raw, []byte("\r\n")) {
+		edited = strings.ReplaceAll(edited, "\n", "\r\n")
 	}
-	body, newline := strings.TrimPrefix(string(raw), "\ufeff"), "\n"
-	if strings.Contains(body, "\r\n") {
-		newline = "\r\n"
+	if bytes.HasPrefix(raw, []byte("\ufeff")) {
+		return "\ufeff" + edited
 	}
-	original := map[string][]string{}
-	if old, decoded := strings.Split(body, newline), strings.Split(before, "\n"); len(old) == len(decoded) {
-		for i, line := range decoded {
-			original[line] = append(original[line], strings.TrimSuffix(old[i], "\x1a"))
-		}
-	}
-	lines := strings.Split(edited, "\n")
-	for i, line := range lines {
-		if same := original[line]; len(same) > 0 {
-			lines[i], original[line] = same[0], same[1:]
-		}
-	}
-	return string(raw[:len(raw)-len(body)]) + strings.Join(lines, newline)
+	return edited
 }
 
 // lockDir waits for an advisory lock on a directory. Where there is no directory or no locking, it succeeds at once.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -9,48 +10,46 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 )
 
-// flagKey is a setting that is available both as a flag (global or of "dockchain run") and as a configuration key.
-type flagKey struct {
-	setting
-	pflag *pflag.Flag
-	table string // TOML table; "" for the top level
-}
-
-// flagKeyGroup is the list of settings under one help heading.
+// flagKeyGroup is the keys that have a flag, under one help heading.
 type flagKeyGroup struct {
 	title string
-	keys  []flagKey
+	keys  []configKey
 }
 
-// flagKeys returns all settings that have a flag, grouped as in "dockchain run --help-all".
+// flagKeys returns all keys that have a flag, grouped as in "dockchain run --help-all".
 func flagKeys() (groups []flagKeyGroup) {
-	root := newRunFlagSet()
-	for _, h := range append(runHeadings(), newHeading("Every command", "home output")) {
-		g := flagKeyGroup{title: h.title}
-		for _, name := range h.names {
-			key := strings.ReplaceAll(name, "-", "_")
-			if !topLevelFlags()[key] {
-				continue // the flag has no configuration key
+	flags := newRunFlagSet()
+	for _, group := range append(new(runOptions).settings(), (&global{ui: &ui{}}).settings()) {
+		g := flagKeyGroup{title: group.title}
+		for _, s := range group.settings {
+			if !s.isFlagOnly {
+				key := cmp.Or(s.key, tomlfile.JoinKey(group.table, strings.ReplaceAll(s.name, "-", "_")))
+				f := flags.Lookup(s.name)
+				g.keys = append(g.keys, configKey{path: strings.Split(key, "."), typ: typeInFile(f), flag: f})
 			}
-			k := flagKey{setting: setting{key: key}, pflag: root.Lookup(name)}
-			k.table, _, _ = flagLocation(key)
-			g.keys = append(g.keys, k)
 		}
 		groups = append(groups, g)
 	}
 	return groups
 }
 
-func settingKeys(settings []setting) map[string]bool {
-	keys := make(map[string]bool, len(settings))
-	for _, s := range settings {
-		keys[s.key] = true
+// typeInFile returns the type of a flag's value in the configuration file.
+func typeInFile(f *pflag.Flag) reflect.Type {
+	_, isList := f.Value.(interface{ Replace([]string) error })
+	switch {
+	case isList:
+		return reflect.TypeFor[[]string]()
+	case f.Value.Type() == "bool":
+		return reflect.TypeFor[bool]()
+	case f.Value.Type() == "int":
+		return reflect.TypeFor[int]()
 	}
-	return keys
+	return reflect.TypeFor[string]()
 }
 
 // newRunFlagSet returns the flags of "dockchain run", including the global flags.
@@ -61,23 +60,21 @@ func newRunFlagSet() *pflag.FlagSet {
 	return cmd.Flags()
 }
 
-// configKey returns the key as shown in documentation, such as "registry" or "[storage] quota".
-func (k flagKey) configKey() string {
-	if k.table != "" {
-		_, key, _ := flagLocation(k.key)
-		return "[" + k.table + "] " + key
+// inTable returns the key as shown in documentation, such as "registry" or "[storage] quota".
+func (k configKey) inTable() string {
+	if len(k.path) > 1 {
+		return "[" + k.path[0] + "] " + k.path[1]
 	}
-	return k.key
+	return k.String()
 }
 
-// valueSyntax returns a TOML placeholder for the setting's value, such as true|false or ["URL"].
-func (k flagKey) valueSyntax() string {
-	value, _ := pflag.UnquoteUsage(k.pflag)
-	_, list := k.pflag.Value.(interface{ Replace([]string) error })
-	switch t := k.pflag.Value.Type(); {
+// valueSyntax returns a TOML placeholder for the value of a key with a flag, such as true|false or ["URL"].
+func (k configKey) valueSyntax() string {
+	value := k.placeholder()
+	switch t := k.flag.Value.Type(); {
 	case t == "bool":
 		return "true|false"
-	case list:
+	case k.isList():
 		return `["` + value + `"]`
 	case t == "int", t == "number":
 		return value

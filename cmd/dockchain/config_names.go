@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -11,9 +12,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/internal/tomlfile"
+	"github.com/dockchains/dockchain/internal/typed"
 )
 
-// A configKey is a key of the configuration file, as "dockchain config" addresses it.
+// A configKey is a key of the configuration file.
 type configKey struct {
 	path     []string // such as {"storage", "quota"}; a third element is an entry of a map
 	typ      reflect.Type
@@ -27,37 +29,98 @@ func (k configKey) String() string { return strings.Join(k.path, ".") }
 type configKeys []configKey
 
 func newConfigKeys() (keys configKeys) {
-	for name, t := range tomlFields(reflect.TypeFor[fileConfig]()) {
-		if t.Kind() != reflect.Struct {
-			keys = append(keys, configKey{path: []string{name}, typ: t})
-			continue
-		}
-		for f := range t.Fields() {
-			keys = append(keys, configKey{path: []string{name, f.Tag.Get("toml")}, typ: f.Type, fallback: f.Tag.Get("value")})
+	for _, group := range flagKeys() {
+		keys = append(keys, group.keys...)
+	}
+	for f := range reflect.TypeFor[fileConfig]().Fields() {
+		switch name := f.Tag.Get("toml"); {
+		case name == "":
+		case f.Type.Kind() == reflect.Struct:
+			keys = append(keys, tableKeys(f.Type, name)...)
+		default:
+			keys = append(keys, configKey{path: []string{name}, typ: f.Type})
 		}
 	}
 	slices.SortFunc(keys, func(a, b configKey) int { return slices.Compare(a.path, b.path) })
-	flags := newRunFlagSet()
-	for _, s := range (fileConfig{}).settings() {
-		keys[keys.index("", s.key)].flag = flags.Lookup(s.flag())
+	return keys
+}
+
+// tableKeys returns the keys that the struct type t declares for table.
+func tableKeys(t reflect.Type, table string) (keys configKeys) {
+	for f := range t.Fields() {
+		path := []string{table, f.Tag.Get("toml")}
+		keys = append(keys, configKey{path: path, typ: f.Type, fallback: f.Tag.Get("value")})
 	}
 	return keys
 }
 
-// index returns the position of the key that name stands for in table, or -1. It accepts the same spellings as
-// configDecoder.
+// normalizeKey converts a key spelled as a flag (--log-level) or a variable (DOCKCHAIN_LOG_LEVEL) to its canonical
+// form (log_level).
+func normalizeKey(key string) string {
+	key = strings.ReplaceAll(strings.ToLower(typed.Word(key)), "-", "_")
+	return strings.TrimPrefix(strings.TrimLeft(key, "_"), "dockchain_")
+}
+
+// index returns the position of the key that name stands for in table, or -1. The name of a flag stands for its key in
+// any table, so storage_quota is storage.quota, and a key at the end of a file need not belong to the last table.
 func (keys configKeys) index(table, name string) int {
-	find := func(table, name string) int {
-		path := strings.Split(tomlfile.JoinKey(table, name), ".")
-		return slices.IndexFunc(keys, func(k configKey) bool { return slices.Equal(k.path, path) })
-	}
-	if i := find(normalizeKey(table), normalizeKey(name)); i >= 0 {
+	name = normalizeKey(name)
+	path := strings.Split(tomlfile.JoinKey(normalizeKey(table), name), ".")
+	if i := slices.IndexFunc(keys, func(k configKey) bool { return slices.Equal(k.path, path) }); i >= 0 {
 		return i
 	}
-	if table, name, ok := flagLocation(normalizeKey(name)); ok {
-		return find(table, name)
+	flag := strings.ReplaceAll(name, "_", "-")
+	return slices.IndexFunc(keys, func(k configKey) bool {
+		return (k.flag != nil && k.flag.Name == flag) || slices.Equal(k.path, []string{name})
+	})
+}
+
+// indexAt is index for a result of pathsIn.
+func (keys configKeys) indexAt(path []string) int {
+	if len(path) == 1 {
+		return keys.index("", path[0])
 	}
-	return -1
+	return keys.index(path[0], path[1])
+}
+
+func (keys configKeys) isTable(name string) bool {
+	name = normalizeKey(name)
+	return slices.ContainsFunc(keys, func(k configKey) bool { return len(k.path) > 1 && k.path[0] == name })
+}
+
+// pathsIn returns the keys that doc, a parsed file, sets at the top level and in known tables, as it spells them.
+func (keys configKeys) pathsIn(doc map[string]any) (paths [][]string) {
+	for _, outer := range slices.Sorted(maps.Keys(doc)) {
+		table, ok := doc[outer].(map[string]any)
+		if !ok || !keys.isTable(outer) {
+			paths = append(paths, []string{outer})
+			continue
+		}
+		for _, inner := range slices.Sorted(maps.Keys(table)) {
+			paths = append(paths, []string{outer, inner})
+		}
+	}
+	return paths
+}
+
+// unknown returns the error for a name that is not among keys. It suggests the most similar one.
+func (keys configKeys) unknown(name string) error {
+	whole := normalizeKey(name)
+	last := whole[strings.LastIndexByte(whole, '.')+1:]
+	distance := func(a, b string) int {
+		if strings.Contains(a, b) || strings.Contains(b, a) {
+			return min(typed.Distance(a, b), 2)
+		}
+		return typed.Distance(a, b)
+	}
+	score := func(k configKey) int {
+		if k.flag != nil { // the flag's name counts in any table
+			return min(distance(whole, k.String()), distance(last, normalizeKey(k.flag.Name))+1)
+		}
+		return distance(whole, k.String())
+	}
+	nearest := slices.MinFunc(keys, func(a, b configKey) int { return score(a) - score(b) })
+	return fmt.Errorf("%w %s; the nearest is %s", errUnknownKey, name, nearest)
 }
 
 // lookup returns the key that the user means by KEY, TABLE.KEY or TABLE.KEY.ENTRY.
@@ -71,28 +134,15 @@ func (keys configKeys) lookup(name string) (configKey, error) {
 			return keys[i].entry(parts[2]), nil
 		}
 	}
-	names := map[string]reflect.Type{}
-	for _, k := range keys {
-		names[k.String()] = k.typ
-	}
-	return configKey{}, fmt.Errorf("%w %s; the nearest is %s", errUnknownKey, name, nearestKey(normalizeKey(name), "", names))
+	return configKey{}, keys.unknown(name)
 }
 
 // spellings returns the paths under which doc, a parsed file, sets k. There is at most one in a valid file.
 func (keys configKeys) spellings(doc map[string]any, k configKey) (paths [][]string) {
 	own := min(len(k.path), 2)
-	consider := func(table, name string, path ...string) {
-		if i := keys.index(table, name); i >= 0 && slices.Equal(keys[i].path, k.path[:own]) {
+	for _, path := range keys.pathsIn(doc) {
+		if i := keys.indexAt(path); i >= 0 && slices.Equal(keys[i].path, k.path[:own]) {
 			paths = append(paths, append(path, k.path[own:]...))
-		}
-	}
-	for _, outer := range slices.Sorted(maps.Keys(doc)) {
-		table, ok := doc[outer].(map[string]any)
-		if !ok {
-			consider("", outer, outer)
-		}
-		for _, inner := range slices.Sorted(maps.Keys(table)) {
-			consider(outer, inner, outer, inner)
 		}
 	}
 	return paths
@@ -125,7 +175,7 @@ func (k configKey) envVar() string {
 	if k.flag == nil && !k.isForCommands() {
 		return ""
 	}
-	return setting{key: normalizeKey(cmpOr(k.flagName(), k.String()))}.envVar()
+	return "DOCKCHAIN_" + strings.ToUpper(strings.ReplaceAll(cmp.Or(k.flagName(), k.String()), "-", "_"))
 }
 
 // placeholder returns the word for k's value in the help, such as "file", or "".
@@ -164,7 +214,7 @@ func (k configKey) parse(words ...string) (any, error) {
 	if len(words) == 1 && (k.placeholder() != "URL" || words[0] == "") { // a URL may contain commas
 		v = words[0]
 	}
-	return new(configDecoder).decodeValue(k.String(), v, k.typ, nil)
+	return parseValue(v, k.typ)
 }
 
 // valueAt returns the value at path in a parsed file, or nil.

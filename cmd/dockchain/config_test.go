@@ -103,6 +103,11 @@ func TestBadConfiguration(t *testing.T) {
 		"of seconds":    {"[[limits.schedule]]\nfrom = 08:00:01\n", nil, "line 2: limits.schedule[0].from: 08:00:01: want a time of day as HH:MM"},
 		"in a list":     {"[[limits.schedule]]\n[[limits.schedule]]\nform = \"08:00\"\n", nil, "line 3: unknown key limits.schedule[1].form; the nearest is limits.schedule[1].from"},
 		"RTF":           {"{\\rtf1 registry = 1}", nil, "plain text"},
+		"no quotes":     {"mdns = true\nregistry = 127.0.0.1:5001\n", nil, "c.toml: line 2: a quote is missing"},
+		"curly quotes":  {"\r\n\r\nupload_limit = “5MB”\r\n", nil, "c.toml: line 3: curly quotes"},
+		"not UTF-8":     {"site = \"B\xfcro\"\n", nil, "c.toml: "},
+		"by its flag":   {"\nstorage_quota = \"lots\"\n", nil, "line 2: storage.quota: "},
+		"in a table":    {"[storage]\nqouta = 1\n", nil, "line 2: unknown key storage.qouta; the nearest is storage.quota"},
 		"broken":        {"mdns = \n", nil, "line 1"},
 		"bad in env":    {"", map[string]string{"DOCKCHAIN_MDNS": "perhaps"}, "DOCKCHAIN_MDNS"},
 		"bad level":     {"log_level = \"loud\"\n", nil, "the configuration file: line 1: log_level"},
@@ -135,23 +140,16 @@ func TestLenientConfiguration(t *testing.T) {
 		`DOCKCHAIN_UPLOAD_LIMIT = "5MB"`:             {upload, int64(5e6)},
 		`upload_limit = 5000000`:                     {upload, int64(5e6)},
 		`upload_limit = 5e6`:                         {upload, int64(5e6)},
-		`upload_limit = “5MB”`:                       {upload, int64(5e6)},
-		`upload_limit = 5MB # a day`:                 {upload, int64(5e6)},
-		`upload_limit: 5MB`:                          {upload, int64(5e6)},
 		"[storage]\nupload_limit = 5000000":          {upload, int64(5e6)},
 		`storage_quota = "50GB"`:                     {quota, int64(50e9)},
 		"[storage]\nquota = 50000000000":             {quota, int64(50e9)},
 		"[Storage]\nstorage-quota = '50GB'":          {quota, int64(50e9)},
 		"keep_free = 0\n[storage]\nquota = \"50GB\"": {quota, int64(50e9)},
 		`registry_host = "hub.example"`:              {hosts, "hub.example"},
-		`registry_host = “hub.example”`:              {hosts, "hub.example"},
-		`registry_host = [“a.example”, "b.example"]`: {hosts, "a.example b.example"},
 		`registry_host = ["a.example", "b.example"]`: {hosts, "a.example b.example"},
 		`lan_limited = "true"`:                       {func(o *runOptions) any { return o.node.Bandwidth.Limits.LimitLAN }, true},
 		`mdns = 0`:                                   {func(o *runOptions) any { return o.node.MDNS }, false},
 		"[storage]\nkeep_seeders = \"3\"":            {func(o *runOptions) any { return o.node.Storage.KeepSeeders }, 3},
-		`registry = 127.0.0.1:5001`:                  {func(o *runOptions) any { return o.node.Registry }, "127.0.0.1:5001"},
-		`witness_policy = "C:\dockchain\policy"`:     {func(o *runOptions) any { return o.node.Policy }, `C:\dockchain\policy`},
 	} {
 		file := filepath.Join(t.TempDir(), "c.toml")
 		writeFile(t, file, text)
@@ -169,7 +167,7 @@ to = 18:00:00
 upload = 1000000
 class = "lan=0"
 [limits]
-peers = "200"
+peers = 200.0
 [door]
 upload-bytes = "1GB"
 stall = "90s"
@@ -195,22 +193,6 @@ headers = { X-From = "a, b" }
 	}
 }
 
-// Values that were converted to another type produce a note.
-func TestConfigurationNotes(t *testing.T) {
-	t.Parallel()
-	c, err := decodeConfig("network = \"x\"\nlan_limited = \"yes\"\nregistry_host = \"hub.example\"\nupload_limit = 5000000\n[storage]\nkeep_seeders = 3\n[limits.schedule]\nfrom = \"08:00\"\n")
-	want := []string{
-		"line 2: lan_limited = 'yes' is read as true",
-		"line 3: registry_host = 'hub.example' is read as ['hub.example']",
-		"line 4: upload_limit = 5000000 is read as '5000000'",
-		"line 7: [limits.schedule] is read as [[limits.schedule]]",
-	}
-	slices.Sort(c.notes)
-	if err != nil || !slices.Equal(c.notes, want) {
-		t.Errorf("got %q, %v", c.notes, err)
-	}
-}
-
 func FuzzConfig(f *testing.F) {
 	f.Add("upload_limit = “5MB”\nhome: C:\\x\n[limits]\n[[limits.schedule]]\nfrom = 08:00:00\n")
 	f.Add("registry = \"127.0.0.1:0\"\nbootstrap = [\"a\"]\nmdns = true\n")
@@ -220,8 +202,8 @@ func FuzzConfig(f *testing.F) {
 		file := filepath.Join(t.TempDir(), "c.toml")
 		writeFile(t, file, text)
 		g := &global{env: noEnv, config: file}
-		if c, err := g.readConfig(true); err == nil && len(c.settings()) == 0 {
-			t.Error("no settings and no error")
+		if c, err := g.readConfig(true); err == nil && c.values == nil {
+			t.Error("no values and no error")
 		}
 	})
 }
@@ -230,14 +212,17 @@ func FuzzConfig(f *testing.F) {
 func TestEnvironmentTopicIsComplete(t *testing.T) {
 	t.Parallel()
 	topic := newEnvironmentTopic().Long
-	for _, s := range (fileConfig{}).settings() {
-		_, key, _ := flagLocation(s.key)
-		for _, word := range []string{"--" + s.flag() + " ", s.envVar() + " ", key + " = "} {
+	for _, k := range keysWithFlags() {
+		for _, word := range []string{"--" + k.flagName() + " ", k.envVar() + " ", k.path[len(k.path)-1] + " = "} {
 			if !strings.Contains(topic, word) {
 				t.Errorf("help environment does not tell %q", word)
 			}
 		}
 	}
+}
+
+func keysWithFlags() configKeys {
+	return slices.DeleteFunc(newConfigKeys(), func(k configKey) bool { return k.flag == nil })
 }
 
 func writeFile(t *testing.T, path, text string) {

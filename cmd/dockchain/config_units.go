@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -86,7 +87,7 @@ func (k configKey) missingUnits(name string, value any) []missingUnit {
 func (s configSources) missingUnits(file fileConfig) (found []missingUnit) {
 	for _, k := range s.keys {
 		if v := s.value(file, k); v.Source != "default" {
-			found = append(found, k.missingUnits(cmpOr(s.override(k), v.Key), v.Value)...)
+			found = append(found, k.missingUnits(cmp.Or(s.override(k), v.Key), v.Value)...)
 		}
 	}
 	for _, w := range file.Limits.Schedule {

@@ -46,7 +46,7 @@ func (g *global) emptyInvitation() string {
 	switch {
 	case g.isEnvEmpty(invitationEnv):
 		return invitationEnv
-	case g.file.Invitation != nil && isEmptyValue(*g.file.Invitation):
+	case g.file.has("invitation") && isEmptyValue(g.file.text("invitation")):
 		return invitationSetting
 	}
 	return ""

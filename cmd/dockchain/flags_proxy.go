@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/spf13/pflag"
 )
 
 // errBadProxy means that the --proxy URL is invalid. Its message omits the URL, which may contain a password.
@@ -19,13 +17,6 @@ var errBadProxy = errors.New("--proxy: use http://[USER:PASSWORD@]HOST:PORT, or 
 type proxyOptions struct {
 	url    string   // may contain a password, so it is never printed
 	direct []string // hosts to reach without the proxy, in NO_PROXY syntax
-}
-
-func (o *proxyOptions) addFlags(f *pflag.FlagSet) {
-	f.StringVar(&o.url, "proxy", "",
-		"`URL`: proxy for the node's HTTP and HTTPS requests (default: $HTTPS_PROXY and $HTTP_PROXY)")
-	f.StringArrayVar(&o.direct, "no-proxy", nil,
-		"`host`: host, domain or range to reach without the proxy, in place of $NO_PROXY; repeatable")
 }
 
 // export passes the settings to setenv as the standard proxy variables. Only that way do they also reach libraries and
@@ -57,7 +48,7 @@ func (o proxyOptions) passwordWarning(args []string, file fileConfig) string {
 	case !strings.Contains(o.url, "@"):
 	case slices.ContainsFunc(args, hasURL):
 		return "other users can see the proxy's password with ps; use DOCKCHAIN_PROXY instead of --proxy"
-	case file.Proxy != nil && hasURL(*file.Proxy):
+	case hasURL(file.text("proxy")):
 		if info, err := os.Stat(file.path); err == nil && info.Mode()&0o004 != 0 {
 			return "the proxy's password is in a file that everybody may read; use DOCKCHAIN_PROXY, or restrict " +
 				file.path

@@ -40,8 +40,8 @@ func TestBadProxyHidesPassword(t *testing.T) {
 		}
 	}
 	for _, value := range []string{`http://me:hunter2@h`, `["me:hunter2@h"]`, `{ https = "me:hunter2@h" }`} {
-		c, err := decodeConfig("proxy = " + value)
-		if said := fmt.Sprint(c.notes, err); strings.Contains(said, "hunter2") {
+		_, err := decodeConfig("proxy = " + value)
+		if said := fmt.Sprint(err); strings.Contains(said, "hunter2") {
 			t.Errorf("%s: the password is in %s", value, said)
 		}
 	}
@@ -59,7 +59,7 @@ func TestProxyPasswordWarning(t *testing.T) {
 		"public file":  {"me:pw@h:1", "run", 0o644, true},
 		"private file": {"me:pw@h:1", "run", 0o640, false},
 	} {
-		file := fileConfig{Proxy: &tt.url, path: filepath.Join(t.TempDir(), "config.toml")}
+		file := fileConfig{values: map[string]any{"proxy": tt.url}, path: filepath.Join(t.TempDir(), "config.toml")}
 		writeFile(t, file.path, "")
 		if err := os.Chmod(file.path, tt.mode); err != nil {
 			t.Fatal(err)

@@ -8,98 +8,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node"
 )
 
-// quotaFlag describes one --limit-* flag, which limits the log data that the node accepts from others.
-type quotaFlag struct {
-	flag  string
-	value pflag.Value
-	usage string
-}
-
-func quotaFlags(q *quota.Config) []quotaFlag {
-	return []quotaFlag{
-		{"limit-peer-entries", rateValue{&q.PeerEntries}, "`RATE:BURST`: log entries from one peer"},
-		{"limit-peer-bytes", rateValue{&q.PeerBytes}, "`RATE:BURST`: log bytes from one peer"},
-		{"limit-author-entries", rateValue{&q.AuthorEntries}, "`RATE:BURST`: log entries by one author"},
-		{"limit-author-bytes", rateValue{&q.AuthorBytes}, "`RATE:BURST`: log bytes by one author"},
-		{"limit-new-authors", rateValue{&q.NewAuthors}, "`RATE:BURST`: new authors"},
-		{"limit-peer-authors", rateValue{&q.PeerAuthors}, "`RATE:BURST`: new logs from one peer"},
-		{"limit-peer-evidence", rateValue{&q.PeerEvidence}, "`RATE:BURST`: unproven evidence from one peer"},
-		{"limit-subjects", (*countValue)(&q.MaxSubjects), "`number`: peers, and authors, whose rates are tracked"},
-		{"limit-work", (*countValue)(&q.WorkBits), "`bits`: minimum proof of work of an author without vouches, -1 for none"},
-		{"limit-room", quotaValue{&q.Base.Entries, &q.Base.Bytes}, "`ENTRIES:BYTES`: log size of an author with the minimum work; each extra bit doubles it"},
-		{"limit-vouch-room", quotaValue{&q.PerVouch.Entries, &q.PerVouch.Bytes}, "`ENTRIES:BYTES`: additional log size for each vouch of a trusted author"},
-		{"limit-vouches", (*countValue)(&q.MaxVouches), "`number`: maximum vouches that count for one author"},
-		{"limit-max-room", quotaValue{&q.Max.Entries, &q.Max.Bytes}, "`ENTRIES:BYTES`: maximum log size of one author"},
-		{"limit-total", quotaValue{&q.Total.Authors, &q.Total.Bytes}, "`AUTHORS:BYTES`: maximum for the logs of all other authors"},
-		{"limit-unused", (*durationValue)(&q.Unused), "`time`: idle time after which a log may be evicted for one of equal rank"},
-	}
-}
-
-func addQuotaFlags(cmd *cobra.Command, c *node.Config) {
-	f, q := cmd.Flags(), &c.Quota
-	*q = q.WithDefaults()
-	q.Now = nil
-	for _, l := range quotaFlags(q) {
-		f.Var(l.value, l.flag, l.usage)
-	}
-	q.Total = quota.Total{} // help has its default by now, and the node must see whether the user sets it
-	f.Var((*positiveSize)(&c.LogBudget), "log-budget",
-		"`size`: disk space for strangers' logs and their index (default 256MB in new data directories)")
-	f.BoolVar(&c.FullIndex, "full-index", false, "keep all logs up to --limit-total, and answer other nodes' searches")
-}
-
-// quotaConfig holds the limit_* configuration keys. Each value is a number, or a string in the flag's syntax.
-type quotaConfig struct {
-	PeerEntries   any `toml:"limit_peer_entries"`
-	PeerBytes     any `toml:"limit_peer_bytes"`
-	AuthorEntries any `toml:"limit_author_entries"`
-	AuthorBytes   any `toml:"limit_author_bytes"`
-	NewAuthors    any `toml:"limit_new_authors"`
-	PeerAuthors   any `toml:"limit_peer_authors"`
-	PeerEvidence  any `toml:"limit_peer_evidence"`
-	Subjects      any `toml:"limit_subjects"`
-	Work          any `toml:"limit_work"`
-	Room          any `toml:"limit_room"`
-	VouchRoom     any `toml:"limit_vouch_room"`
-	Vouches       any `toml:"limit_vouches"`
-	MaxRoom       any `toml:"limit_max_room"`
-	Total         any `toml:"limit_total"`
-	Unused        any `toml:"limit_unused"`
-}
-
-func (c quotaConfig) settings() []setting {
-	var out []setting
-	add := func(key string, v any) {
-		s := setting{key: "limit_" + key}
-		if v != nil {
-			s.values = []string{fmt.Sprint(v)}
-		}
-		out = append(out, s)
-	}
-	add("peer_entries", c.PeerEntries)
-	add("peer_bytes", c.PeerBytes)
-	add("author_entries", c.AuthorEntries)
-	add("author_bytes", c.AuthorBytes)
-	add("new_authors", c.NewAuthors)
-	add("peer_authors", c.PeerAuthors)
-	add("peer_evidence", c.PeerEvidence)
-	add("subjects", c.Subjects)
-	add("work", c.Work)
-	add("room", c.Room)
-	add("vouch_room", c.VouchRoom)
-	add("vouches", c.Vouches)
-	add("max_room", c.MaxRoom)
-	add("total", c.Total)
-	add("unused", c.Unused)
-	return out
-}
+// quotasTitle is the heading of the settings that limit the log data that the node accepts from others.
+const quotasTitle = "Limits on others"
 
 var errBadLimit = errors.New("not a limit")
 
@@ -264,12 +179,14 @@ func (v *durationOrNever) Set(s string) error {
 }
 
 func newQuotasTopic() *cobra.Command {
-	flags := newRunFlagSet()
 	limits := helpSection{title: "Limits"}
-	for _, l := range quotaFlags(&quota.Config{}) {
-		limits.rows = append(limits.rows, flagRow(flags.Lookup(l.flag)))
+	for _, group := range flagKeys() {
+		for _, k := range group.keys {
+			if group.title == quotasTitle {
+				limits.rows = append(limits.rows, flagRow(k.flag))
+			}
+		}
 	}
-	limits.rows = append(limits.rows, flagRow(flags.Lookup("log-budget")), flagRow(flags.Lookup("full-index")))
 	var text strings.Builder
 	writeSections(&text, []helpSection{limits}, helpWidth)
 	return &cobra.Command{

@@ -6,24 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/traffic/bandwidth"
 	"github.com/dockchains/dockchain/p2p/swarm/swarmdefs"
 )
-
-// addRateFlags registers the flags of "dockchain run" that limit the bandwidth used for peers.
-func addRateFlags(cmd *cobra.Command, c *node.Config) {
-	f, l := cmd.Flags(), &c.Bandwidth.Limits
-	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: maximum bytes per second sent to peers, such as 5MB (default no limit)")
-	f.Var(&byteRate{&l.Download}, "download-limit", "`rate`: maximum bytes per second received from peers (default no limit)")
-	f.Var(&classRates{limits: l, guests: &c.Bandwidth.Guests}, "class-limit",
-		"`CLASS=UP[:DOWN]`: limits for a class of peers (dockchain limits --help); repeatable")
-	f.BoolVar(&l.LimitLAN, "lan-limited", false, "apply --upload-limit and --download-limit on the local network")
-}
 
 // byteRate is a flag in bytes per second, such as 5MB or 1.5MiB.
 type byteRate struct{ n *int64 }

@@ -60,13 +60,13 @@ func everySetting(t *testing.T, home string) map[string]map[string]string {
 	t.Helper()
 	fixed := map[string]string{"home": home, "output": "json"}
 	variables, tables := map[string]string{}, map[string]string{}
-	for _, s := range (fileConfig{}).settings() {
-		value, ok := fixed[s.key]
+	for _, s := range keysWithFlags() {
+		value, ok := fixed[s.String()]
 		if !ok {
-			value, _ = sampleValue(t, s.flag())
+			value, _ = sampleValue(t, s.flagName())
 		}
 		variables[s.envVar()] = value
-		table, key, _ := flagLocation(s.key)
+		table, key := strings.Join(s.path[:len(s.path)-1], ""), s.path[len(s.path)-1]
 		tables[table] += fmt.Sprintf("%s = %q\n", key, value)
 	}
 	var text strings.Builder
@@ -151,9 +151,9 @@ func TestEveryCommandWithEverySetting(t *testing.T) {
 			}
 			if name == "run" {
 				want = nil
-				for _, s := range (fileConfig{}).settings() {
-					if _, visible := sampleValue(t, s.flag()); visible {
-						want = append(want, s.flag())
+				for _, s := range keysWithFlags() {
+					if _, visible := sampleValue(t, s.flagName()); visible {
+						want = append(want, s.flagName())
 					}
 				}
 			}

@@ -7,102 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upkeep/retention"
 )
-
-// storageConfig is the table [storage] of the configuration file. Sizes are numbers, or strings such as "10GB".
-type storageConfig struct {
-	Quota        any     `toml:"quota"`
-	KeepFree     any     `toml:"keep_free"`
-	GCEvery      *string `toml:"gc_every"`
-	GCGrace      *string `toml:"gc_grace"`
-	GCSettle     *string `toml:"gc_settle"`
-	GCUntagged   *bool   `toml:"gc_untagged"`
-	KeepSeeders  *int    `toml:"keep_seeders"`
-	CheckEvery   *string `toml:"check_every"`
-	FollowEvery  *string `toml:"follow_every"`
-	Loader       *bool   `toml:"loader"`
-	EarlyHolders *int    `toml:"early_holders"`
-	EarlySite    *bool   `toml:"early_site"`
-	Lend         any     `toml:"lend"`
-	ShareRoom    any     `toml:"share_room"`
-
-	ContainerdContent *string `toml:"containerd_content"`
-}
-
-// settings returns the [storage] keys under the names of their flags. Only quota differs: its flag is --storage-quota.
-func (c storageConfig) settings() []setting {
-	text := func(v any) []string {
-		switch v := v.(type) {
-		case nil:
-			return nil
-		case *string:
-			if v == nil {
-				return nil
-			}
-			return []string{*v}
-		case *int:
-			if v == nil {
-				return nil
-			}
-			return []string{strconv.Itoa(*v)}
-		case *bool:
-			if v == nil {
-				return nil
-			}
-			return []string{strconv.FormatBool(*v)}
-		}
-		return []string{fmt.Sprint(v)}
-	}
-	return []setting{
-		{"storage_quota", text(c.Quota)},
-		{"keep_free", text(c.KeepFree)},
-		{"gc_every", text(c.GCEvery)},
-		{"gc_grace", text(c.GCGrace)},
-		{"gc_settle", text(c.GCSettle)},
-		{"gc_untagged", text(c.GCUntagged)},
-		{"keep_seeders", text(c.KeepSeeders)},
-		{"check_every", text(c.CheckEvery)},
-		{"follow_every", text(c.FollowEvery)},
-		{"loader", text(c.Loader)},
-		{"early_holders", text(c.EarlyHolders)},
-		{"early_site", text(c.EarlySite)},
-		{"lend", text(c.Lend)},
-		{"share_room", text(c.ShareRoom)},
-		{"containerd_content", text(c.ContainerdContent)},
-	}
-}
-
-// storageKey converts a setting's name to its key in the [storage] table.
-func storageKey(key string) string {
-	if key == "storage_quota" {
-		return "quota"
-	}
-	return key
-}
-
-func addStorageFlags(cmd *cobra.Command, s *retention.StorageConfig) {
-	f := cmd.Flags()
-	f.Var((*spaceLimit)(&s.Quota), "storage-quota", "`size`: maximum disk space for images, such as 50GB (default no limit)")
-	f.Var((*keepFree)(s), "keep-free",
-		"`size`: disk space to leave free, such as 5GB or 15%, 0 for none (default 1GB, or 5% of a small disk)")
-	f.Var((*durationOrOff)(&s.Every), "gc-every", "`time`: interval between removals of unneeded files, or off (default 1h)")
-	f.Var((*durationValue)(&s.Grace), "gc-grace", "`time`: minimum age of unneeded files (default 24h)")
-	f.Var((*durationValue)(&s.Settle), "gc-settle", "`time`: how long an image stays after use, regardless of the quota (default 1m)")
-	f.BoolVar(&s.Untagged, "gc-untagged", false, "also remove untagged images that were pushed")
-	f.IntVar(&s.KeepSeeders, "keep-seeders", 0, "`number`: nodes that should hold each pin and release of yours (dockchain pin --help)")
-	f.Var((*durationValue)(&s.CheckEvery), "check-every", "`time`: interval between counts of the nodes that hold pinned images (default 10m)")
-	f.Var((*durationValue)(&s.FollowEvery), "follow-every", "`time`: interval between checks of followed tags in other registries (default 15m)")
-	f.Var((*byteCount)(&s.Lend), "lend", "`size`: disk space for images that other nodes ask to keep (default none)")
-	f.Var((*byteCount)(&s.ShareRoom), "share-room", "`size`: disk space for copies of rare shared images, such as 50GB (default none)")
-	f.StringVar(&s.ContainerdContent, "containerd-content", "",
-		"`directory`: containerd's content store, whose layers the node serves without a copy")
-}
 
 // byteCount is a size flag, such as 10GB.
 type byteCount int64

@@ -5,44 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/audit/timestamps"
 	"github.com/dockchains/dockchain/node/query/diagnosis"
 )
-
-// addDateFlags registers the flags that configure timestamping of the log and the journal.
-func addDateFlags(cmd *cobra.Command, c *timestamps.Config) {
-	f := cmd.Flags()
-	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; "+
-		"it proves that your entries were made not later than some time; repeatable")
-	f.StringArrayVar(&c.Calendars, "bitcoin-calendar", nil, "`URL`: OpenTimestamps calendar, instead of the default public ones; repeatable")
-	f.StringVar(&c.Server, "bitcoin-server", "", "`URL`: Esplora server for the headers of Bitcoin's blocks (default: two public ones)")
-	addDateTrustFlags(cmd, &c.Roots, &c.Headers)
-}
-
-// addDateTrustFlags registers the flags that select the trusted timestamp CAs and Bitcoin block headers.
-func addDateTrustFlags(cmd *cobra.Command, roots, headers *string) {
-	cmd.Flags().StringVar(roots, "timestamp-ca", "", "`file`: additional roots of timestamp authorities, PEM")
-	cmd.Flags().StringVar(headers, "bitcoin-headers", "", "`file`: headers of Bitcoin's blocks, 80 bytes each; only timestamps in these blocks then count")
-}
-
-// datesConfig holds the configuration keys for the timestamping flags.
-type datesConfig struct {
-	Timestamp       []string `toml:"timestamp"`
-	TimestampCA     *string  `toml:"timestamp_ca"`
-	BitcoinCalendar []string `toml:"bitcoin_calendar"`
-	BitcoinServer   *string  `toml:"bitcoin_server"`
-	BitcoinHeaders  *string  `toml:"bitcoin_headers"`
-}
-
-func (c datesConfig) settings(text func(*string) []string) []setting {
-	return []setting{
-		{"timestamp", c.Timestamp}, {"timestamp_ca", text(c.TimestampCA)},
-		{"bitcoin_calendar", c.BitcoinCalendar}, {"bitcoin_server", text(c.BitcoinServer)}, {"bitcoin_headers", text(c.BitcoinHeaders)},
-	}
-}
 
 // addTimestamps adds a status row for each failing timestamp service, or for every service if all is true.
 func addTimestamps(add func(name, value string), s api.Status, now time.Time, all bool) {

@@ -35,34 +35,18 @@ func commandHeadings(c *cobra.Command) (headings []heading) {
 	return headings
 }
 
-// runHeadings returns the headings under which the help lists the flags of "dockchain run" and the configuration keys.
-// The most commonly needed come first.
-func runHeadings() []heading {
-	return []heading{
-		newHeading("Start here", "detach mirror serve bootstrap network registry api storage-quota upload-limit download-limit"),
-		newHeading("Network", "peer invitation keeper find-peers site site-secret site-zone site-copies login-valid "+
-			"open-in-outage accept-preheat reach relay relay-budget port-mapping mdns encrypt-lan remote-search"),
-		newHeading("Behind a proxy", "proxy no-proxy"),
-		newHeading("BitTorrent", "bittorrent mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
-		newHeading("Registry and API for other machines",
-			"serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+
-				"publish-pushes registry-ca registry-host api-cert api-key metrics"),
-		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic "+
-			"guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
-		newHeading("In a container", "only-this-machine"),
-		newHeading("Other users of this machine", "local-users group-socket"),
-		newHeading("Notifications of other registries", "events events-cert events-key events-token-file"),
-		newHeading("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-trustees journal-need journal-copies-of"),
-		newHeading("News of your images", "news"),
-		newHeading("Storage", "keep-free keep-seeders lend share-room containerd-content follow-every loader early-holders early-site check-every gc-every gc-grace gc-settle gc-untagged"),
-		newHeading("Bandwidth", "class-limit lan-limited"),
-		newHeading("Trust and witnesses", "check-names offline-tags witness-policy require-witnesses witness-max-age work"),
-		newHeading("Dates", "timestamp timestamp-ca bitcoin-calendar bitcoin-server bitcoin-headers"),
-		newHeading("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
-			" limit-author-bytes limit-new-authors limit-subjects limit-work limit-room limit-vouch-room limit-vouches limit-max-room"+
-			" limit-total limit-unused log-budget full-index"),
-		newHeading("Logs and scripts", "log-level log-format ready-file help-all"),
+// runHeadings returns the headings under which the help lists the flags of "dockchain run".
+func runHeadings() (headings []heading) {
+	for _, group := range new(runOptions).settings() {
+		h := heading{title: group.title}
+		for _, s := range group.settings {
+			h.names = append(h.names, s.name)
+		}
+		headings = append(headings, h)
 	}
+	last := &headings[len(headings)-1]
+	last.names = append(last.names, helpAllFlag)
+	return headings
 }
 
 // helpRow is a command or flag name with its description.

@@ -44,7 +44,7 @@ func TestEverythingHasAHeading(t *testing.T) {
 			}
 		}
 		for _, name := range tt.names {
-			t.Errorf("%s%s has no heading: give it one in help.go", tt.what, name)
+			t.Errorf("%s%s has no heading: declare it in settings.go, or add it with addSection", tt.what, name)
 		}
 	}
 	if first := runHeadings()[0].names; len(first) > 10 {

@@ -180,7 +180,7 @@ func newEnvironmentTopic() *cobra.Command {
 	for _, g := range flagKeys() {
 		list.WriteString("\n" + g.title + ":\n")
 		for _, k := range g.keys {
-			fmt.Fprintf(&list, "  --%-20s  %-30s %s = %s\n", k.flag(), k.envVar(), k.configKey(), k.valueSyntax())
+			fmt.Fprintf(&list, "  --%-20s  %-30s %s = %s\n", k.flagName(), k.envVar(), k.inTable(), k.valueSyntax())
 		}
 	}
 	return &cobra.Command{

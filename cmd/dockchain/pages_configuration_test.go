@@ -89,8 +89,8 @@ func configurationPage(t *testing.T) string {
 
 var defaultInText = regexp.MustCompile(` \(default:? ([^)]*)\)`)
 
-func (p *page) keyRow(k flagKey) []string {
-	r := flagRow(k.pflag)
+func (p *page) keyRow(k configKey) []string {
+	r := flagRow(k.flag)
 	byDefault, text := "", r.text
 	if m := defaultInText.FindStringSubmatch(text); m != nil {
 		byDefault, text = m[1], strings.Replace(text, m[0], "", 1)
@@ -98,12 +98,12 @@ func (p *page) keyRow(k flagKey) []string {
 			byDefault = "`" + strings.ReplaceAll(byDefault, ", ", "`<br>`") + "`"
 		}
 	}
-	_, value, _ := strings.Cut(r.name, " --"+k.flag()+" ")
+	_, value, _ := strings.Cut(r.name, " --"+k.flagName()+" ")
 	if !strings.HasPrefix(r.name, "-o") {
 		_, value, _ = strings.Cut(r.name, " ")
 	}
 	switch {
-	case k.pflag.Value.Type() == "bool":
+	case k.flag.Value.Type() == "bool":
 		value = "true or false"
 		if byDefault == "" {
 			byDefault = "`false`"
@@ -116,7 +116,7 @@ func (p *page) keyRow(k flagKey) []string {
 	if strings.Contains(text, "; repeatable") {
 		value, text = "list of "+value, strings.Replace(text, "; repeatable", "", 1)
 	}
-	return []string{code(k.configKey()), code("--"+k.flag()) + "<br>" + code(k.envVar()), value, byDefault, p.marked(text)}
+	return []string{code(k.inTable()), code("--"+k.flagName()) + "<br>" + code(k.envVar()), value, byDefault, p.marked(text)}
 }
 
 type fileTable struct {
@@ -156,18 +156,10 @@ func TestExampleConfiguration(t *testing.T) {
 // configuration.md documents every key with a description and a sample value.
 func TestEveryKeyIsExplained(t *testing.T) {
 	t.Parallel()
-	told := map[string]bool{}
-	for _, g := range flagKeys() {
-		for _, k := range g.keys {
-			told[k.key] = true
-		}
+	tables := map[reflect.Type]bool{ // these have no keys of their own
+		reflect.TypeFor[journalConfig](): true,
+		reflect.TypeFor[newsConfig]():    true,
 	}
-	for _, s := range (fileConfig{}).settings() {
-		if !told[s.key] {
-			t.Errorf("%s has no heading: give its flag one in help.go", s.key)
-		}
-	}
-	tables := map[reflect.Type]bool{reflect.TypeFor[storageConfig](): true, reflect.TypeFor[quotaConfig](): true, reflect.TypeFor[guestsConfig](): true, reflect.TypeFor[datesConfig](): true, reflect.TypeFor[journalConfig](): true, reflect.TypeFor[newsConfig](): true} // which have flags, or no keys of their own
 	for _, f := range fileTables() {
 		tables[reflect.TypeOf(f.table)] = true
 		for _, k := range fileKeys(f.table) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -30,10 +29,6 @@ func (g *global) addKeeperFlags() {
 			c.Flags().String("keeper", "", "`host`: node that must store the result first, or none (default: the setting)")
 		}
 	}
-}
-
-func addKeeperSetting(f *pflag.FlagSet, c *node.Config) {
-	f.StringArrayVar(&c.Keeper, "keeper", nil, "`multiaddr`: node that stores all that you sign, or HOST:PORT; or NETWORK=ADDRESS")
 }
 
 // signing is the state of a command that may append to the user's log. It is zero for other commands.
@@ -90,8 +85,7 @@ func (g *global) chooseKeeper(ctx context.Context) error {
 func (g *global) applyKeeperSetting(ctx context.Context, s *signing) error {
 	var cfg node.Config
 	settings := &cobra.Command{}
-	addKeeperSetting(settings.Flags(), &cfg)
-	bindAllSettings(settings.Flags())
+	addSetting(settings.Flags(), "keeper", &cfg.Keeper)
 	normalizeFlags(settings)
 	if err := cmp.Or(g.applySettings(settings), keeper.CheckSettings(cfg.Keeper)); err != nil {
 		return &usageError{err: err}

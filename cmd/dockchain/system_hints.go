@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -59,7 +60,7 @@ func (n nodeState) adapt(text string) string {
 			return lead + "sudo systemctl start dockchain"
 		}
 		k := n.keys[i]
-		words := []string{cmpOr(value, cmpOr(strings.ToUpper(k.placeholder()), "true"))}
+		words := []string{cmp.Or(value, strings.ToUpper(k.placeholder()), "true")}
 		if old, ok := valueAt(n.file.values, k.path).([]string); ok && flag != "peer" { // a peer address is a replacement
 			words = slices.Concat(old, words)
 		}

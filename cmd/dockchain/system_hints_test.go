@@ -1,6 +1,9 @@
 package main
 
-import "testing"
+import (
+	"cmp"
+	"testing"
+)
 
 func TestHintsKnowTheState(t *testing.T) {
 	t.Parallel()
@@ -27,7 +30,7 @@ func TestHintsKnowTheState(t *testing.T) {
 		{service, hint(errServiceStopped), ""},
 		{service, hint(errNotInGroup), ""},
 	} {
-		if got, want := tt.state.adapt(tt.hint), cmpOr(tt.want, tt.hint); got != want {
+		if got, want := tt.state.adapt(tt.hint), cmp.Or(tt.want, tt.hint); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/pelletier/go-toml/v2"
-
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
@@ -23,7 +21,7 @@ func Set(text string, path []string, value any) (string, error) {
 	if !utf8.ValidString(fmt.Sprint(path, value)) {
 		return "", errors.New("the key or the value is not valid UTF-8")
 	}
-	return editVerified(text, path, formatValue(value))
+	return editVerified(text, path, FormatValue(value))
 }
 
 // Delete returns text without the key or table at path. All comments and all other lines are kept.
@@ -35,7 +33,7 @@ func editVerified(text string, path []string, value string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key := formatKey(path)
+	key := FormatKey(path)
 	maps.DeleteFunc(want, func(k, _ string) bool { return k == key || strings.HasPrefix(k, key+".") })
 	if value != "" {
 		added, err := leaves(key + " = " + value)
@@ -61,7 +59,7 @@ func leaves(text string) (map[string]string, error) {
 	walk = func(path []string, v any) {
 		table, ok := v.(map[string]any)
 		if !ok {
-			all[formatKey(path)] = fmt.Sprintf("%#v", v)
+			all[FormatKey(path)] = fmt.Sprintf("%#v", v)
 		}
 		for key, v := range table {
 			walk(append(path, key), v)
@@ -74,49 +72,43 @@ func leaves(text string) (map[string]string, error) {
 // edit sets the key at path to value, which is TOML source, or deletes it if value is empty. If inline is true, text
 // holds the members of an inline table, and so gets no table headers.
 func edit(text string, path []string, value string, inline bool) (string, error) {
-	valid := text
-	if toml.Unmarshal([]byte(text), new(map[string]any)) != nil {
-		valid = fixQuotes(text) // keeps the line numbers
-	}
-	all, err := parseStatements(valid)
+	o, err := parseStatements(text)
 	if err != nil {
 		return "", err
 	}
-	lines, found := strings.Split(text, "\n"), false
-	for _, s := range slices.Backward(all) {
-		var replacement []string
-		switch at := s.path(); {
-		case value == "" && hasPrefix(at, path):
-			replacement = s.commentLines(lines[s.first])
-		case s.key != nil && slices.Equal(at, path):
-			replacement = append(s.comments, s.prefix+value+s.suffix)
-		case s.inline && hasPrefix(path, at):
-			table, err := editInline(s.members, path[len(at):], value)
+	found := false
+	for _, e := range slices.Backward(o.Entries) {
+		lines, replacement := o.LinesOf(e), ""
+		before, after := text[lines.From:e.Value.From], text[e.Value.To:lines.To]
+		switch {
+		case value == "" && hasPrefix(e.Path, path):
+			if at := strings.IndexByte(after, '#'); at >= 0 {
+				replacement = after[at:]
+			}
+		case !e.IsHeading && slices.Equal(e.Path, path):
+			replacement = before + value + after
+		case e.IsInline && hasPrefix(path, e.Path):
+			table, err := editInline(e.members, path[len(e.Path):], value)
 			if err != nil {
 				return "", err
 			}
-			replacement = append(s.comments, s.prefix+table+s.suffix)
+			replacement = before + table + after
 		default:
 			continue
 		}
-		lines, found = slices.Replace(lines, s.first, s.end, replacement...), true
+		text, found = text[:lines.From]+e.comments+replacement+text[lines.To:], true
 	}
-	if !found && value != "" {
-		lines = insert(lines, all, path, value, inline)
+	if found || value == "" {
+		return text, nil
 	}
-	return strings.Join(lines, "\n"), nil
+	return o.insert(path, value, inline), nil
 }
 
-// commentLines returns the comments that remain when s, which begins with firstLine, is deleted.
-func (s statement) commentLines(firstLine string) []string {
-	rest := s.suffix
-	if s.key == nil {
-		_, rest, _ = strings.Cut(firstLine, "]")
-	}
-	if _, comment, ok := strings.Cut(rest, "#"); ok {
-		return append(s.comments, "#"+comment)
-	}
-	return s.comments
+// parseStatements returns the outline of text without the members of inline tables.
+func parseStatements(text string) (Outline, error) {
+	o, err := ParseOutline([]byte(text))
+	o.Entries = slices.DeleteFunc(o.Entries, func(e Entry) bool { return e.isMember })
+	return o, err
 }
 
 // editInline applies edit to the members of an inline table, and returns the table's new source.
@@ -125,43 +117,44 @@ func editInline(members, path []string, value string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	all, err := parseStatements(text)
-	if len(all) == 0 {
+	o, err := parseStatements(text)
+	if len(o.Entries) == 0 {
 		return "{}", err
 	}
-	lines, edited := strings.Split(text, "\n"), make([]string, len(all))
-	for i, s := range all {
-		edited[i] = strings.Join(lines[s.first:s.end], "\n")
+	var edited []string
+	for _, e := range o.Entries {
+		edited = append(edited, text[e.Keys[0].From:e.Value.To])
 	}
 	return "{ " + strings.Join(edited, ", ") + " }", err
 }
 
-// insert adds a key after the last one of its table. It appends the table if there is none.
-func insert(lines []string, all []statement, path []string, value string, inline bool) []string {
-	if lines[len(lines)-1] != "" {
-		lines = append(lines, "")
+// insert returns the text with a new key after the last one of its table. It appends the table if there is none.
+func (o Outline) insert(path []string, value string, inline bool) string {
+	if len(o.Text) > 0 && o.Text[len(o.Text)-1] != '\n' {
+		o.Text = append(o.Text, '\n')
 	}
-	parent, end := path[:len(path)-1], len(lines)-1
-	pair := func(table []string) string { return formatKey(path[len(table):]) + " = " + value }
-	for _, s := range slices.Backward(all) {
-		if hasPrefix(parent, s.table) && hasPrefix(s.path(), parent) { // under the table's header, or a dotted sibling
-			return slices.Insert(lines, s.end, pair(s.table))
+	text, parent := string(o.Text), path[:len(path)-1]
+	pair := func(table []string) string { return FormatKey(path[len(table):]) + " = " + value + "\n" }
+	for _, e := range slices.Backward(o.Entries) {
+		if hasPrefix(parent, e.Table()) && hasPrefix(e.Path, parent) { // under the table's header, or a dotted sibling
+			at := o.LinesOf(e).To
+			return text[:at] + pair(e.Table()) + text[at:]
 		}
 	}
 	switch {
-	case inline, len(parent) == 0 && len(all) == 0:
-		return slices.Insert(lines, end, pair(nil))
+	case inline, len(parent) == 0 && len(o.Entries) == 0:
+		return text + pair(nil)
 	case len(parent) == 0: // before the first header, and before the comments that describe it
-		at := all[0].first
-		for at > 0 && strings.HasPrefix(strings.TrimSpace(lines[at-1]), "#") {
-			at--
-		}
-		return slices.Insert(lines, at, pair(nil), "")
-	case end > 0 && lines[end-1] != "":
-		lines, end = append(lines, ""), end+1
+		at := commentLinesRegexp().FindStringIndex(text[:o.LinesOf(o.Entries[0]).From])[0]
+		return text[:at] + pair(nil) + "\n" + text[at:]
+	case !strings.HasSuffix("\n\n"+text, "\n\n"):
+		text += "\n"
 	}
-	return slices.Insert(lines, end, "["+formatKey(parent)+"]", pair(parent))
+	return text + "[" + FormatKey(parent) + "]\n" + pair(parent)
 }
+
+// commentLinesRegexp matches the comment lines that end a text, if any.
+var commentLinesRegexp = lazyregexp.New(`(?m)^([ \t]*#.*\n)*\z`)
 
 func hasPrefix(path, prefix []string) bool {
 	return len(path) >= len(prefix) && slices.Equal(path[:len(prefix)], prefix)
@@ -169,22 +162,23 @@ func hasPrefix(path, prefix []string) bool {
 
 var bareKeyRegexp = lazyregexp.New(`^[\w-]+$`)
 
-func formatKey(path []string) string {
+// FormatKey returns path as a dotted key, with quotes where TOML needs them.
+func FormatKey(path []string) string {
 	parts := slices.Clone(path)
 	for i, part := range parts {
 		if !bareKeyRegexp().MatchString(part) {
-			parts[i] = formatValue(part)
+			parts[i] = FormatValue(part)
 		}
 	}
 	return strings.Join(parts, ".")
 }
 
-// formatValue returns v as TOML. Unlike toml.Marshal, it writes strings in double quotes, as the manual does.
-func formatValue(v any) string {
+// FormatValue returns v as TOML. Unlike toml.Marshal, it writes strings in double quotes, as the manual does.
+func FormatValue(v any) string {
 	if list, ok := v.([]string); ok {
 		quoted := make([]string, len(list))
 		for i, s := range list {
-			quoted[i] = formatValue(s)
+			quoted[i] = FormatValue(s)
 		}
 		return "[" + strings.Join(quoted, ", ") + "]"
 	}

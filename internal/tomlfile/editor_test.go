@@ -25,8 +25,7 @@ var edits = []struct {
 	{"inline", "t = {z = 1, u = {}} # c\n", "t u a", true, "t = { z = 1, u = { a = true } } # c\n"},
 	{"long list", "a = [\n 'x', # c\n] # d\n", "a", []string{"y", "z"}, "# c\na = [\"y\", \"z\"] # d\n"},
 	{"key in a string", "s = '''\na = 1\n'''\n", "a", true, "s = '''\na = 1\n'''\na = true\n"},
-	{"missing quotes", "a = 5MB # c\nb = “x”\n[[s]]\n", "a", "1MB", "a = \"1MB\" # c\nb = “x”\n[[s]]\n"},
-	{"repair after an array", "[[s]]\n[t]\na = 5MB\n", "t a", true, "[[s]]\n[t]\na = true\n"},
+	{"after an array", "[[s]]\n[t]\na = 5\n", "t a", true, "[[s]]\n[t]\na = true\n"},
 	{"escapes", "", "a", "\"\\\n\x7f&é", `a = "\"\\\n\u007f&é"` + "\n"},
 	{"delete", "# c\na = 1 # d\nb = 2\n", "a", nil, "# c\n# d\nb = 2\n"},
 	{"delete a table", "[t] # c\na = 1\n[u]\n", "t", nil, "# c\n[u]\n"},
@@ -61,11 +60,11 @@ func TestEditsMatchAMap(t *testing.T) {
 	paths := []string{"a", "b", "t a", "t b", "t m x.y", "t m z", "u a"}
 	for seed := range uint64(100) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		text := []string{"", "[t]", "t = {}", "t.a = 1", "[t.m]", "[t]\nm = {}", "t.m.z = 1", "a = 5MB"}[seed%8] + " # keep\n"
+		text := []string{"", "[t]", "t = {}", "t.a = 1", "[t.m]", "[t]\nm = {}", "t.m.z = 1", "a = '5MB'"}[seed%8] + " # keep\n"
 		want, _ := leaves(text)
 		for i := range int64(20) {
 			path, value := paths[r.IntN(len(paths))], any(i)
-			key := formatKey(strings.Fields(path))
+			key := FormatKey(strings.Fields(path))
 			if want[key] = fmt.Sprint(i); r.IntN(3) == 0 {
 				value = nil
 				delete(want, key)
@@ -84,7 +83,7 @@ func FuzzSet(f *testing.F) {
 		f.Add(tt.text, tt.path, "value")
 	}
 	f.Fuzz(func(t *testing.T, text, path, value string) {
-		key := formatKey(strings.Split(path, " "))
+		key := FormatKey(strings.Split(path, " "))
 		text, err := setOrDelete(text, path, value)
 		if err != nil {
 			return

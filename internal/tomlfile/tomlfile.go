@@ -1,11 +1,10 @@
-// Package tomlfile parses handwritten TOML leniently. It accepts strings without quotes or with typographic quotes,
-// and its errors include the line number. [Set] and [Delete] edit such a file, and keep its comments and order.
-//
-//	upload_limit = “5MB”
-//	registry = 127.0.0.1:5000
+// Package tomlfile reads and edits TOML files that people write by hand. [Read] gives the line of each key, for error
+// messages. An [Outline] locates keys and values in the text, so that an edit keeps all other bytes. [Set] and [Delete]
+// are such edits.
 package tomlfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -16,80 +15,60 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// Read parses TOML text, repairing its quotes if necessary. It returns the values and the line number of each key.
+// Read parses TOML text. It returns the values and the line number of each key.
 func Read(text string) (map[string]any, Lines, error) {
-	var given map[string]any
-	err := toml.Unmarshal([]byte(text), &given)
-	if err == nil {
-		return given, indexLines(text), nil
+	doc := map[string]any{}
+	err := toml.Unmarshal([]byte(text), &doc)
+	if d, ok := errors.AsType[*toml.DecodeError](err); ok {
+		row, _ := d.Position()
+		err = fmt.Errorf("line %d: %w", row, explain(d, strings.Split(text, "\n")[row-1]))
 	}
-	mended := fixQuotes(text)
-	clear(given) // the first attempt stored the values before the error
-	if toml.Unmarshal([]byte(mended), &given) == nil {
-		return given, indexLines(mended), nil
-	}
-	var d *toml.DecodeError
-	if !errors.As(err, &d) {
+	if err != nil {
 		return nil, nil, err
 	}
-	row, _ := d.Position()
-	return nil, nil, fmt.Errorf(`line %d: %w; want key = "value"`, row, err)
+	o, err := ParseOutline([]byte(text))
+	return doc, o.lineNumbers(), err
 }
 
-var (
-	headingRegexp = lazyregexp.New(`^\s*(\[\[?)\s*([^\[\]]+?)\s*\]`)
-	keyRegexp     = lazyregexp.New(`^(\s*["']?([\w.-]+)["']?\s*)[=:]\s*(.*?)\s*$`)
-)
+// unquotedRegexp matches a line whose value lacks its opening quote, or its closing one.
+var unquotedRegexp = lazyregexp.New(`^[^=]*=[\s\[]*([^\s"'\[\]{#]|"[^"]*$|'[^']*$)`)
+
+// explain returns the cause of a syntax error in line. It does not quote the line, which may hold a password.
+func explain(err error, line string) error {
+	line, _, _ = strings.Cut(line, " #")
+	switch {
+	case toml.Unmarshal([]byte(line+"\n"), new(map[string]any)) == nil: // as for a key that is set twice
+		return err
+	case strings.ContainsAny(line, "“”„‟″‘’"):
+		return errors.New(`curly quotes are not TOML; use straight ones, as in key = "value"`)
+	case unquotedRegexp().MatchString(line):
+		return errors.New(`a quote is missing; write text as key = "value"`)
+	case strings.Contains(line, `\`):
+		return fmt.Errorf(`%w; write text with backslashes as key = 'value'`, err)
+	}
+	return fmt.Errorf(`%w; want key = "value"`, err)
+}
 
 // Lines maps the path of each key, such as "storage.quota" or "rule[0].images", to its line number.
 type Lines map[string]int
 
-func indexLines(text string) Lines {
-	lines, table, tables := Lines{}, "", map[string]int{}
-	long := ""
-	for i, line := range strings.Split(text, "\n") {
-		inside := long != ""
-		if long = openQuoteAfter(long, line); inside {
-			continue
-		}
-		if m := headingRegexp().FindStringSubmatch(line); m != nil {
-			table = m[2]
-			if m[1] == "[[" {
-				table = fmt.Sprintf("%s[%d]", m[2], tables[m[2]])
-				tables[m[2]]++
+func (o Outline) lineNumbers() Lines {
+	lines, tables := Lines{}, map[string]int{} // tables counts the headings of each array so far
+	for _, e := range o.Entries {
+		path := ""
+		for i, key := range e.Path {
+			path = JoinKey(path, key)
+			lines[path] = cmp.Or(lines[path], e.line)
+			if e.isArray && i == len(e.Path)-1 {
+				tables[path]++
 			}
-			lines[table] = i + 1
-		} else if m := keyRegexp().FindStringSubmatch(line); m != nil && lines[JoinKey(table, m[2])] == 0 {
-			lines[JoinKey(table, m[2])] = i + 1
+			if n := tables[path]; n > 0 {
+				path = fmt.Sprintf("%s[%d]", path, n-1)
+				lines[path] = cmp.Or(lines[path], e.line)
+			}
 		}
 	}
 	return lines
-}
-
-// openQuoteAfter returns the delimiter of the multi-line string that is still open after line, or "" if there is none.
-// The argument open is the result for the previous line.
-func openQuoteAfter(open, line string) string {
-	for line != "" {
-		if open != "" {
-			_, rest, closed := strings.Cut(line, open)
-			if !closed {
-				return open
-			}
-			open, line = "", rest
-			continue
-		}
-		at := strings.IndexAny(line, `#"'`)
-		if at < 0 || line[at] == '#' {
-			return ""
-		}
-		quote := line[at : at+1]
-		if line = line[at:]; strings.HasPrefix(line, strings.Repeat(quote, 3)) {
-			open, line = strings.Repeat(quote, 3), line[3:]
-			continue
-		}
-		_, line, _ = strings.Cut(line[1:], quote)
-	}
-	return open
 }
 
 // JoinKey returns the dotted path of key in the table at path. An empty path is the top level.
@@ -107,49 +86,17 @@ func (l Lines) Prefix(path string) string {
 		if n := l[path]; n > 0 {
 			return fmt.Sprintf("line %d: ", n)
 		}
-		path = path[:max(strings.LastIndexByte(path, '.'), 0)]
+		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
 	}
 	return ""
 }
 
-// fixQuotes puts ASCII quotes around values that have no quotes or typographic ones, as in upload_limit = “5MB”,
-// registry = 127.0.0.1:5000 or home = C:\dockchain. Use it only on text that failed to parse.
-func fixQuotes(text string) string {
-	lines := strings.Split(text, "\n")
-	long := ""
-	for i, line := range lines {
-		inside := long != ""
-		if long = openQuoteAfter(long, line); inside || long != "" {
-			continue
-		}
-		m := keyRegexp().FindStringSubmatch(line)
-		if m == nil || isTOML(m[3]) {
-			continue
-		}
-		value, _, _ := strings.Cut(m[3], " #")
-		comment := m[3][len(value):]
-		plain := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "‟", `"`, "″", `"`, "‘", "'", "’", "'", "\u00a0", " ").Replace(value)
-		switch bare := strings.Trim(plain, " \t\"'"); {
-		case isTOML(plain):
-			value = plain
-		case bare == "" || strings.ContainsAny(bare, `"'[]{}`):
-			continue
-		case strings.Contains(bare, `\`):
-			value = "'" + bare + "'"
-		default:
-			value = strconv.Quote(bare)
-		}
-		lines[i] = m[1] + "= " + value
-		if isTOML(value + comment) {
-			lines[i] += comment
-		}
+// List returns the elements of a parsed list. Any other value counts as a list of one.
+func List(v any) []any {
+	if list, ok := v.([]any); ok {
+		return list
 	}
-	return strings.Join(lines, "\n")
-}
-
-func isTOML(value string) bool {
-	var v map[string]any
-	return toml.Unmarshal([]byte("v = "+value), &v) == nil
+	return []any{v}
 }
 
 // Text formats a scalar TOML value as a user would type it. It also accepts a list with a single element.

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/dockchains/dockchain/internal/tomlfile"
 )
 
 // ErrBuildersAskOthers is returned for --strict with BuildKit, whose fallback to the upstream registry cannot be
@@ -79,7 +81,7 @@ func setTOMLValue(text []byte, value any, path ...string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, err := parseOutline(text)
+	o, err := tomlfile.ParseOutline(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
@@ -92,19 +94,11 @@ func setTOMLValue(text []byte, value any, path ...string) ([]byte, error) {
 	}
 	table, key := path[:len(path)-1], path[len(path)-1]
 	line := formatSettings(map[string]any{key: value}, "", "", "")
-	after := o.text
-	if v, ok := o.valueOf(path); ok {
-		from := o.lineStart(v.keys[0].from)
-		to := o.lineEnd(from)
-		for validateTOML(o.text[from:to]) != nil && to < len(o.text) { // a list over several lines
-			to = o.lineEnd(to)
-		}
-		aside := disabledPrefix + strings.Join(splitLines(o.text[from:to]), disabledPrefix)
-		after = insertBlock(slices.Concat(o.text[:from], []byte(aside), o.text[to:]), from, line)
-	} else if h, ok := o.heading(table); ok {
-		after = insertBlock(after, o.lineEnd(h.keys[0].to), line)
+	var after []byte
+	if v, ok := o.Value(path); ok {
+		after = replaceValue(o, v, line)
 	} else {
-		after = insertBlock(after, len(after), formatHeading(table)+line)
+		after = addToTable(o, table, line)
 	}
 	if is, err := parseTOML(after); err != nil || !reflect.DeepEqual(is, withValue(doc, value, path...)) {
 		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable,

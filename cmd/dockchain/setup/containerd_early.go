@@ -10,6 +10,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
@@ -184,7 +185,7 @@ func snapshotterDropIn(root, path, dir, version string) (string, error) {
 // handlerTables returns the tables that doc lacks for pulls and pods. Their unpack entries begin with repeated.
 func (c containerdConfig) handlerTables(doc map[string]any, repeated []any) (string, error) {
 	var all string
-	heading := "[[" + formatKey([]string{"plugins", transferPlugin, "unpack_config"}) + "]]\n"
+	heading := "[[" + tomlfile.FormatKey([]string{"plugins", transferPlugin, "unpack_config"}) + "]]\n"
 	for _, entry := range slices.Concat(repeated, c.missingUnpackEntries(doc)) {
 		table, err := formatTable(heading, mergeTables(entry, nil))
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
@@ -128,16 +129,16 @@ func (d DropIn) editMain(edit func([]byte) ([]byte, error)) error {
 }
 
 func addPodImport(text []byte) ([]byte, error) {
-	o, err := parseOutline(withoutPodImport(text))
+	o, err := tomlfile.ParseOutline(withoutPodImport(text))
 	if err != nil {
 		return nil, err
 	}
-	imports, ok := o.valueOf([]string{"imports"})
+	imports, ok := o.Value([]string{"imports"})
 	if !ok {
-		return append([]byte(podImportLine), o.text...), nil
+		return append([]byte(podImportLine), o.Text...), nil
 	}
-	at := o.listStart(imports)
-	return slices.Concat(o.text[:at], []byte(podImport), o.text[at:]), nil
+	at := listStart(o, imports)
+	return slices.Concat(o.Text[:at], []byte(podImport), o.Text[at:]), nil
 }
 
 func withoutPodImport(text []byte) []byte {

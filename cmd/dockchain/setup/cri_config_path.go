@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/tomlfile"
 )
 
 // configPathEditor sets containerd's config_path to value in the given TOML table.
@@ -46,7 +47,7 @@ func (c configPathEditor) add(text []byte) ([]byte, error) {
 		text = append(slices.Clip(text), configHeader...)
 		doc["version"] = int64(2)
 	}
-	o, err := parseOutline(text)
+	o, err := tomlfile.ParseOutline(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
@@ -62,44 +63,52 @@ func (c configPathEditor) add(text []byte) ([]byte, error) {
 }
 
 // insert returns the text with config_path set, whether its table is a [heading], an inline table or dotted keys.
-func (c configPathEditor) insert(o tomlOutline) []byte {
-	if v, ok := o.valueOf(append(slices.Clone(c.table), configPathKey)); ok {
-		from := o.lineStart(v.keys[0].from)
-		before, after := bytes.TrimSpace(o.text[from:v.keys[0].from]), bytes.TrimSpace(o.text[v.to:o.lineEnd(v.to)])
+func (c configPathEditor) insert(o tomlfile.Outline) []byte {
+	if v, ok := o.Value(append(slices.Clone(c.table), configPathKey)); ok {
+		lines := o.LinesOf(v)
+		before := bytes.TrimSpace(o.Text[lines.From:v.Keys[0].From])
+		after := bytes.TrimSpace(o.Text[v.Value.To:lines.To])
 		alone := len(before) == 0 && (len(after) == 0 || after[0] == '#')
+		remark := markerReplaced + string(o.Text[v.Value.From:v.Value.To])
 		switch {
-		case v.empty:
-			return o.replaceInLine(v.span, fmt.Sprintf("%q", c.value), markerWasEmpty)
-		case alone && len(v.keys) == 1:
-			text := slices.Concat(o.text[:from], []byte(disabledPrefix), o.text[from:])
-			return insertBlock(text, from, c.line()+"\n")
+		case v.IsEmpty:
+			remark = markerWasEmpty
+		case alone && len(v.Keys) == 1:
+			return replaceValue(o, v, c.line()+"\n")
 		}
-		return o.replaceInLine(v.span, fmt.Sprintf("%q", c.value), markerReplaced+string(o.text[v.from:v.to]))
+		return replaceInLine(o.Text, v.Value, fmt.Sprintf("%q", c.value), remark)
 	}
-	if h, ok := o.heading(c.table); ok {
-		return insertBlock(o.text, o.lineEnd(h.keys[0].to), c.line()+"\n")
+	if h, ok := o.Heading(c.table); ok {
+		return insertBlock(o.Text, o.LinesOf(h).To, c.line()+"\n")
 	}
 	for n := len(c.table); n > 0; n-- {
-		v, ok := o.valueOf(c.table[:n])
-		if !ok || !v.inline {
+		v, ok := o.Value(c.table[:n])
+		if !ok || !v.IsInline {
 			continue
 		}
-		setting := formatKey(append(slices.Clone(c.table[n:]), configPathKey)) + c.line()[len(configPathKey):]
-		if comma := ", "; !v.empty {
-			return o.replaceInLine(span{v.to, v.to}, setting+comma, markerAdded+setting)
+		setting := tomlfile.FormatKey(append(slices.Clone(c.table[n:]), configPathKey)) + c.line()[len(configPathKey):]
+		afterBrace := tomlfile.Span{From: v.Value.From + 1, To: v.Value.From + 1}
+		if v.IsEmpty {
+			return replaceInLine(o.Text, afterBrace, setting, markerAdded+setting)
 		}
-		return o.replaceInLine(span{v.to, v.to}, setting, markerAdded+setting)
+		return replaceInLine(o.Text, afterBrace, setting+", ", markerAdded+setting)
 	}
-	if v, table, ok := o.dotted(c.table); ok {
-		return insertBlock(o.text, o.lineStart(v.keys[0].from), string(o.text[table.from:table.to])+"."+c.line()+"\n")
+	definesTable := func(e tomlfile.Entry) bool { // as a.b = 1 defines a
+		n := len(c.table)
+		return len(e.Table()) < n && n < len(e.Path) && slices.Equal(e.Path[:n], c.table)
 	}
-	return insertBlock(o.text, len(o.text), formatHeading(c.table)+c.line()+"\n")
+	if v, ok := o.Find(definesTable); ok {
+		table := o.Text[v.Keys[0].From:v.Keys[len(c.table)-len(v.Table())-1].To]
+		return insertBlock(o.Text, o.LinesOf(v).From, string(table)+"."+c.line()+"\n")
+	}
+	return insertBlock(o.Text, len(o.Text), formatHeading(c.table)+c.line()+"\n")
 }
 
-// replaceInLine returns the text with span s replaced, and remark appended to that line.
-func (o tomlOutline) replaceInLine(s span, with, remark string) []byte {
-	end := len(bytes.TrimRight(o.text[:o.lineEnd(s.to)], "\r\n"))
-	return slices.Concat(o.text[:s.from], []byte(with), o.text[s.to:end], []byte(remark), o.text[end:])
+// replaceInLine returns text with the span s replaced, and remark appended to that line.
+func replaceInLine(text []byte, s tomlfile.Span, with, remark string) []byte {
+	rest, _, _ := bytes.Cut(text[s.To:], []byte("\n"))
+	end := s.To + len(bytes.TrimRight(rest, "\r"))
+	return slices.Concat(text[:s.From], []byte(with), text[s.To:end], []byte(remark), text[end:])
 }
 
 // replacedRegexp matches a line whose config_path was replaced in place. Group 2 is the current value and group 4 the
@@ -148,25 +157,26 @@ func withoutVersion(text string, before []byte) []byte {
 // removeUnmarked returns text, a containerd config.toml, with config_path reset to its value in before, the original
 // content. It is for files that lost setup's marker comments because a tool such as nvidia-ctk rewrote them.
 func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
-	o, err := parseOutline(text)
+	o, err := tomlfile.ParseOutline(text)
 	if err != nil {
 		return text
 	}
-	ours, ok := findEntry(o.values, func(p tomlEntry) bool {
-		return p.path[len(p.path)-1] == configPathKey && slices.Contains(p.path, "registry") && string(bytes.Trim(text[p.from:p.to], `"'`)) == c.value
+	ours, ok := o.Find(func(e tomlfile.Entry) bool {
+		isOurs := !e.IsHeading && string(bytes.Trim(o.Text[e.Value.From:e.Value.To], `"'`)) == c.value
+		return isOurs && e.Path[len(e.Path)-1] == configPathKey && slices.Contains(e.Path, "registry")
 	})
 	if !ok {
 		return text
 	}
 	was := []byte(`""`)
-	if o, err := parseOutline(before); err == nil {
-		if v, ok := o.valueOf(ours.path); ok {
-			was = before[v.from:v.to]
+	if o, err := tomlfile.ParseOutline(before); err == nil {
+		if v, ok := o.Value(ours.Path); ok {
+			was = o.Text[v.Value.From:v.Value.To]
 		} else if bytes.Contains(before, []byte(c.value)) {
 			return text
 		}
 	}
-	return slices.Concat(text[:ours.from], was, text[ours.to:])
+	return slices.Concat(o.Text[:ours.Value.From], was, o.Text[ours.Value.To:])
 }
 
 // sameSettings reports whether every TOML setting in left, the file with setup's lines removed, is also in text, the
@@ -210,16 +220,4 @@ func withValue(doc map[string]any, value any, path ...string) map[string]any {
 	return out
 }
 
-func formatHeading(table []string) string { return "[" + formatKey(table) + "]\n" }
-
-var bareKeyRegexp = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
-
-func formatKey(path []string) string {
-	quoted := slices.Clone(path)
-	for i, k := range path {
-		if !bareKeyRegexp().MatchString(k) {
-			quoted[i] = fmt.Sprintf("%q", k)
-		}
-	}
-	return strings.Join(quoted, ".")
-}
+func formatHeading(table []string) string { return "[" + tomlfile.FormatKey(table) + "]\n" }

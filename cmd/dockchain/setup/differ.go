@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/node/early/mountpaths"
 )
 
@@ -65,7 +66,7 @@ func (c containerdConfig) planDifferList(p *Plan) error {
 	key := differListKey(c.merged(nil))
 	for _, f := range c.files {
 		if f.path != c.path && lookup(f.doc, key...) != nil {
-			p.note(slower+"move %s from %s to %s, and repeat the setup", formatKey(key), f.path, c.path)
+			p.note(slower+"move %s from %s to %s, and repeat the setup", tomlfile.FormatKey(key), f.path, c.path)
 			return nil
 		}
 	}
@@ -82,22 +83,22 @@ func (differListEditor) add(text []byte) ([]byte, error) {
 	if err != nil || listsDiffer(doc) {
 		return text, err
 	}
-	o, err := parseOutline(text)
+	o, err := tomlfile.ParseOutline(text)
 	if err != nil {
 		return nil, err
 	}
 	const setting = "default = [" + quotedDiffer + `, "walking"]` + "\n"
 	key := differListKey(doc)
 	table := key[:len(key)-1]
-	at, lines := len(o.text), formatHeading(table)+setting
-	if list, ok := o.valueOf(key); ok {
-		at, lines = o.listStart(list), quotedDiffer+",\n"
-	} else if heading, ok := o.heading(table); ok {
-		at, lines = o.lineEnd(heading.keys[0].from), setting
+	at, lines := len(o.Text), formatHeading(table)+setting
+	if list, ok := o.Value(key); ok {
+		at, lines = listStart(o, list), quotedDiffer+",\n"
+	} else if heading, ok := o.Heading(table); ok {
+		at, lines = o.LinesOf(heading).To, setting
 	} else if lookup(doc, table...) != nil {
 		return text, nil // a block does not fit into an inline table; doctor reports the missing differ
 	}
-	after := slices.Concat(o.text[:at], formatBlock(differBlock, lines), o.text[at:])
+	after := slices.Concat(o.Text[:at], formatBlock(differBlock, lines), o.Text[at:])
 	return after, validateTOML(after)
 }
 
@@ -109,11 +110,11 @@ func (differListEditor) remove(text, before []byte) ([]byte, error) {
 		return namedBlock{marker: differBlock}.remove(text, before)
 	}
 	doc, docErr := parseTOML(text)
-	o, err := parseOutline(text)
-	list, ok := o.valueOf(differListKey(doc))
+	o, err := tomlfile.ParseOutline(text)
+	list, ok := o.Value(differListKey(doc))
 	if !ok {
 		return text, cmp.Or(docErr, err)
 	}
-	at := o.listStart(list)
-	return slices.Concat(o.text[:at], leadingDiffer().ReplaceAll(o.text[at:], nil)), cmp.Or(docErr, err)
+	at := listStart(o, list)
+	return slices.Concat(o.Text[:at], leadingDiffer().ReplaceAll(o.Text[at:], nil)), cmp.Or(docErr, err)
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/dockchains/dockchain/internal/tomlfile"
 )
 
 const (
@@ -72,7 +74,7 @@ func TestDockerForAllRegistries(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			outline, err := parseOutline([]byte(text))
+			outline, err := tomlfile.ParseOutline([]byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}

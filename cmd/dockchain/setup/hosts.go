@@ -13,6 +13,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
@@ -244,7 +245,7 @@ func parseHostsConfig(text []byte) (hostsConfig, error) {
 	if err != nil {
 		return hostsConfig{}, err
 	}
-	o, err := parseOutline(text)
+	o, err := tomlfile.ParseOutline(text)
 	if err != nil {
 		return hostsConfig{}, err
 	}
@@ -258,11 +259,14 @@ func parseHostsConfig(text []byte) (hostsConfig, error) {
 	return h, nil
 }
 
-func hostsInOrder(o tomlOutline, hosts map[string]any) []string {
+func hostsInOrder(o tomlfile.Outline, hosts map[string]any) []string {
 	var names []string
-	for _, at := range slices.Concat(o.headings, o.values) {
-		if len(at.path) > 1 && at.path[0] == "host" && hosts[at.path[1]] != nil && !slices.Contains(names, at.path[1]) {
-			names = append(names, at.path[1])
+	for _, headings := range []bool{true, false} { // hosts with a heading come first
+		for _, e := range o.Entries {
+			isHost := len(e.Path) > 1 && e.Path[0] == "host" && hosts[e.Path[1]] != nil
+			if isHost && e.IsHeading == headings && !slices.Contains(names, e.Path[1]) {
+				names = append(names, e.Path[1])
+			}
 		}
 	}
 	return names
@@ -307,7 +311,7 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 func (h hostsConfig) lines(from, dir string, said map[string]any) (above, below string) {
 	for _, x := range h.hosts {
 		if lookup(said, "host", x.url) == nil {
-			below += "\n[" + formatKey([]string{"host", x.url}) + "]\n" + formatSettings(x.settings, from, dir, "  ")
+			below += "\n" + formatHeading([]string{"host", x.url}) + formatSettings(x.settings, from, dir, "  ")
 		}
 	}
 	more := maps.Clone(h.topLevel)
@@ -391,11 +395,11 @@ func hostsFile(node hostEntry, above, below string) tomlBlock {
 		lines:     above + table + formatSettings(node.settings, "", "", "  ") + below,
 		skip:      func(doc map[string]any) (bool, error) { return said(doc), nil },
 		satisfied: said,
-		position: func(o tomlOutline) int {
-			if len(o.headings) > 0 {
-				return o.lineStart(o.headings[0].keys[0].from)
+		position: func(o tomlfile.Outline) int {
+			if first, ok := o.Find(func(e tomlfile.Entry) bool { return e.IsHeading }); ok {
+				return o.LinesOf(first).From
 			}
-			return len(o.text)
+			return len(o.Text)
 		},
 	}
 }

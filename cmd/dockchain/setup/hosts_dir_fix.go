@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
@@ -36,7 +37,7 @@ func (d HostsDir) fixSteps(c criConfig) []string {
 			steps = append(steps, addStep(filepath.Join(d.Dir, folder, hostsTOML), text))
 		}
 		for _, key := range keys {
-			inFile(f, "delete `%s` with all its tables", formatKey(append(f.table(), key...)))
+			inFile(f, "delete `%s` with all its tables", tomlfile.FormatKey(append(f.table(), key...)))
 		}
 	}
 	for _, dir := range d.searchPath()[1:] {
@@ -46,7 +47,7 @@ func (d HostsDir) fixSteps(c criConfig) []string {
 	}
 	// containerd 2.1.0 to 2.3.4 reads none of several folders, unless it discards layers.
 	for _, f := range append(c.filesMissingPath(), c.filesWithMultipleDirs()...) {
-		inFile(f, "set `%s` in the table `[%s]`", setting, formatKey(f.table()))
+		inFile(f, "set `%s` in the table `[%s]`", setting, tomlfile.FormatKey(f.table()))
 	}
 	return append(steps, restartContainerd)
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/dockchains/dockchain/internal/tomlfile"
 )
 
 // A registry's existing settings stay in effect after the node is added as first host.
@@ -51,7 +53,7 @@ func TestHostsKeepSettings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			outline, err := parseOutline([]byte(text))
+			outline, err := tomlfile.ParseOutline([]byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}

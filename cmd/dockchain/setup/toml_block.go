@@ -2,15 +2,13 @@ package setup
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
-	"github.com/pelletier/go-toml/v2"
-
+	"github.com/dockchains/dockchain/internal/tomlfile"
 	"github.com/dockchains/dockchain/node/upstream/hoststoml"
 )
 
@@ -29,7 +27,7 @@ type tomlBlock struct {
 	// satisfied, if set, reports whether the edited document has the intended settings.
 	satisfied func(doc map[string]any) bool
 	// position, if set, returns the byte offset for the block. The default is the end of the file.
-	position func(o tomlOutline) int
+	position func(o tomlfile.Outline) int
 }
 
 func (b tomlBlock) add(text []byte) ([]byte, error) {
@@ -45,7 +43,7 @@ func (b tomlBlock) add(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, byteOrderMark) // containerd 2.x ignores files with a BOM
 	at := len(text)
 	if b.position != nil {
-		o, err := parseOutline(text)
+		o, err := tomlfile.ParseOutline(text)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 		}
@@ -126,13 +124,8 @@ func parseTOML(text []byte) (map[string]any, error) {
 	if err := checkUTF8(text); err != nil {
 		return nil, err
 	}
-	doc := map[string]any{}
-	if err := toml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, byteOrderMark))).Decode(&doc); err != nil {
-		var d *toml.DecodeError
-		if errors.As(err, &d) {
-			row, _ := d.Position()
-			return nil, fmt.Errorf("%w: line %d: %w", ErrUnreadable, row, err)
-		}
+	doc, _, err := tomlfile.Read(string(bytes.TrimPrefix(text, byteOrderMark)))
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	return doc, nil

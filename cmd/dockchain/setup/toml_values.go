@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/dockchains/dockchain/internal/tomlfile"
 )
 
 // setValues sets keys of a table to strings or lists of strings, in marked blocks.
@@ -17,20 +18,16 @@ func setValues(text []byte, table string, values map[string]any) ([]byte, error)
 	}
 	added := ""
 	for _, key := range slices.DeleteFunc(keysOf(values), has) {
-		o, _ := parseOutline(text) // the result is checked below
-		if old, ok := o.valueOf(strings.Split(table+"."+key, ".")); ok && len(old.keys) == 1 {
+		o, _ := tomlfile.ParseOutline(text) // the result is checked below
+		if old, ok := o.Value(strings.Split(table+"."+key, ".")); ok && len(old.Keys) == 1 {
 			text = replaceValue(o, old, assignment(key, values[key]))
 		} else {
 			added += assignment(key, values[key])
 		}
 	}
-	o, _ := parseOutline(text)
-	switch heading, ok := o.heading(strings.Split(table, ".")); {
-	case added == "":
-	case ok:
-		text = insertBlock(o.text, o.lineEnd(heading.keys[0].from), added)
-	default:
-		text = insertBlock(o.text, len(o.text), "["+table+"]\n"+added)
+	if added != "" {
+		o, _ := tomlfile.ParseOutline(text)
+		text = addToTable(o, strings.Split(table, "."), added)
 	}
 	for _, key := range keysOf(values) {
 		if !has(key) {
@@ -43,26 +40,31 @@ func setValues(text []byte, table string, values map[string]any) ([]byte, error)
 
 // assignment returns the line that sets key to a string, or to a decoded list of strings.
 func assignment(key string, value any) string {
-	if s, ok := value.(string); ok {
-		return fmt.Sprintf("%s = %q\n", key, s)
+	if _, isText := value.(string); !isText {
+		value = stringList(value)
 	}
-	quoted := stringList(value)
-	for i, s := range quoted {
-		quoted[i] = strconv.Quote(s)
+	return key + " = " + tomlfile.FormatValue(value) + "\n"
+}
+
+// addToTable inserts lines in a marked block below the heading of table. It appends the heading if there is none.
+func addToTable(o tomlfile.Outline, table []string, lines string) []byte {
+	if heading, ok := o.Heading(table); ok {
+		return insertBlock(o.Text, o.LinesOf(heading).To, lines)
 	}
-	return key + " = [" + strings.Join(quoted, ", ") + "]\n"
+	return insertBlock(o.Text, len(o.Text), formatHeading(table)+lines)
 }
 
 // replaceValue comments out the assignment old, and inserts line before it in a marked block.
-func replaceValue(o tomlOutline, old tomlEntry, line string) []byte {
-	from := o.lineStart(old.keys[0].from)
-	to := o.lineEnd(from)
-	for validateTOML(o.text[from:to]) != nil && to < len(o.text) {
-		to = o.lineEnd(to)
-	}
-	out := slices.Concat(o.text[:from], []byte(wrapInMarkers(line)))
-	for l := range bytes.Lines(o.text[from:to]) {
+func replaceValue(o tomlfile.Outline, old tomlfile.Entry, line string) []byte {
+	lines := o.LinesOf(old)
+	out := slices.Concat(o.Text[:lines.From], []byte(wrapInMarkers(line)))
+	for l := range bytes.Lines(o.Text[lines.From:lines.To]) {
 		out = append(append(out, disabledPrefix...), l...)
 	}
-	return append(out, o.text[to:]...)
+	return append(out, o.Text[lines.To:]...)
+}
+
+// listStart returns the offset after the opening bracket of an entry whose value is a list.
+func listStart(o tomlfile.Outline, list tomlfile.Entry) int {
+	return list.Value.From + bytes.IndexByte(o.Text[list.Value.From:], '[') + 1
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Read parses a trust file in any common text encoding. It rejects a truncated file, which could be missing rules.
+// Read parses a trust file in UTF-8 or UTF-16. It rejects a truncated file, which could be missing rules.
 func Read(text []byte) (*Trust, error) {
 	t, err := read(text)
 	if err != nil {
@@ -171,11 +171,7 @@ func (r *parser) table(path string, table map[string]any, one func(key string, v
 
 // eachString calls do for each element of the list v, or for v itself if it is not a list.
 func eachString(v any, do func(string) error) error {
-	list, ok := v.([]any)
-	if !ok {
-		list = []any{v}
-	}
-	for _, one := range list {
+	for _, one := range tomlfile.List(v) {
 		text, err := tomlfile.Text(one)
 		if err == nil {
 			err = do(text)

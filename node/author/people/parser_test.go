@@ -16,8 +16,8 @@ func TestHandWrittenFiles(t *testing.T) {
 	for _, file := range []string{
 		person + "[[rule]]\nimages = \"quay.io/org/*\"\nsignatures = 1\nof = \"carol\"\n",
 		person + "[[rule]]\nimages = \"quay.io/org/*\"\nsignatures = \"1\"\nof = [\"Carol\"]\n",
-		person + "[rule]\nImages = quay.io/org/\nsignatures = 1\nof = “carol”\n",
-		"[people]\nname = 'Carol'\nkey = " + author("carol") + "\n[[rules]]\nimage = ['quay.io/org/*']\nsignatures = 1\nof = ' carol, carol '\n",
+		person + "[rule]\nImages = 'quay.io/org/'\nsignatures = 1\nof = 'carol'\n",
+		"[people]\nname = 'Carol'\nkey = '" + author("carol") + "'\n[[rules]]\nimage = ['quay.io/org/*']\nsignatures = 1\nof = ' carol, carol '\n",
 	} {
 		all, err := people.Read([]byte(file))
 		if err != nil {
@@ -36,6 +36,8 @@ func TestHandWrittenFiles(t *testing.T) {
 		person + "[[rule]]\nimages = 'debian'\nsignatures = 1\nfrom = 'carol'\n": "line 7: from is unknown; use images, signatures, of and as",
 		person + "[[rule]]\nimages = 'debian'\n":                                 `line 4: the rule for "debian" does not say how many`,
 		person + "[[rule]]\nimages = 'debian'\nsignatures = 2\n":                 "line 4: the rule cannot be fulfilled",
+		person + "[[rule]]\nimages = quay.io/org/*\nsignatures = 1\n":            "line 5: a quote is missing",
+		person + "[[rule]]\nimages = “debian”\nsignatures = 1\n":                 "line 5: curly quotes",
 		person + person:         "line 4: this name cannot be used: carol appears twice",
 		"person = 'carol'\n":    "line 1: person is not a table; write [[person]]",
 		"[[rule]\nimages = 1\n": "line 1: ",

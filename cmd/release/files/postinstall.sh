@@ -20,6 +20,16 @@ command -v systemctl >/dev/null || exit 0
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 
+# If the new version cannot read the node's files, a restart would leave no node at all.
+if systemctl --quiet is-active dockchain.service &&
+	! /usr/bin/dockchain restart --dry-run --home /var/lib/dockchain --config /etc/dockchain/config.toml; then
+	echo 'dockchain: the old version keeps running. Correct the file above, then run: sudo dockchain restart' >&2
+	if systemctl --quiet is-active dockchain-mounts.service; then
+		echo 'dockchain: after that, run: sudo systemctl restart dockchain-mounts' >&2
+	fi
+	exit 0
+fi
+
 # On Debian this heeds what the machine's owner says of starting services.
 if command -v deb-systemd-invoke >/dev/null; then
 	start='deb-systemd-invoke restart'

@@ -160,7 +160,8 @@ func (g *global) installConfig() (string, error) {
 	to := g.configPath()
 	usual, homeErr := g.dataHome()
 	c, err := configFile{path: from}.decode()
-	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || (c.has("home") && g.expandPath(c.text("home")) != g.home) {
+	isForOtherHome := c.has("home") && g.expandPath(c.text("home")) != g.home
+	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || isForOtherHome {
 		return from, nil //nolint:nilerr // an unusable file stays in the data directory
 	}
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {

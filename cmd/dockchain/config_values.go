@@ -84,7 +84,8 @@ func parseMap(v any, t reflect.Type) (map[string]any, error) {
 	return out, nil
 }
 
-// parseValueAt is parseValue for the key at path of a file. It adds the line to errors, and also parses lists of tables.
+// parseValueAt is parseValue for the key at path of a file. It adds the line to errors, and also parses lists of
+// tables.
 func parseValueAt(lines tomlfile.Lines, path string, v any, t reflect.Type) (any, error) {
 	switch {
 	case t.Kind() == reflect.Struct && t != reflect.TypeFor[fileDuration]():

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// A setting is the one declaration of a flag such as --site-zone, its variable DOCKCHAIN_SITE_ZONE, its key site_zone in
-// the configuration file, and their rows in the help and the manual.
+// A setting is the one declaration of a flag such as --site-zone, its variable DOCKCHAIN_SITE_ZONE, its key site_zone
+// in the configuration file, and their rows in the help and the manual.
 type setting struct {
 	name, shorthand string
 	target          any

@@ -29,7 +29,8 @@ dockchain() { echo "dockchain $*"; ` + tt.isValid + `; }
 systemctl() { echo "systemctl $*"; [ "$2" != is-active ] || ` + tt.isActive + `; }
 `
 		dir := t.TempDir()
-		text := strings.NewReplacer("/usr/bin/dockchain", "dockchain", "/run/systemd/system", dir).Replace(string(script))
+		paths := strings.NewReplacer("/usr/bin/dockchain", "dockchain", "/run/systemd/system", dir)
+		text := paths.Replace(string(script))
 		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", fakes+text, "postinst", "configure", "1.0.0")
 		cmd.Env = []string{"PATH=" + filepath.Join(dir, "none")}
 		out, err := cmd.CombinedOutput()

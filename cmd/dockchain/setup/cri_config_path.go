@@ -176,7 +176,8 @@ func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
 			return text
 		}
 	}
-	return slices.Concat(o.Text[:ours.Value.From], was, o.Text[ours.Value.To:])
+	mark := text[:len(text)-len(o.Text)] // the outline leaves out a byte order mark
+	return slices.Concat(mark, o.Text[:ours.Value.From], was, o.Text[ours.Value.To:])
 }
 
 // sameSettings reports whether every TOML setting in left, the file with setup's lines removed, is also in text, the

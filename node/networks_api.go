@@ -246,7 +246,8 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	case n == all.primary:
 		return out, n.RemoveImages(ctx)
 	default:
-		if err := errors.Join(all.networks.closeNetwork(name), os.Remove(filepath.Join(home, datadir.InvitationFile))); err != nil {
+		invitation := filepath.Join(home, datadir.InvitationFile)
+		if err := errors.Join(all.networks.closeNetwork(name), os.Remove(invitation)); err != nil {
 			return out, err
 		}
 		all.networks.forget(name)

@@ -66,5 +66,5 @@ func (b namedBlock) remove(text, before []byte) ([]byte, error) {
 	if len(left) == 0 && len(before) > 0 { // the backup has only another block
 		return nil, nil
 	}
-	return withoutVersion(string(left), before), validateTOML(left) // earlier releases did not mark the header
+	return withoutVersion(string(left), before), validateTOML(left) // earlier versions did not mark the header
 }

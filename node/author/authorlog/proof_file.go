@@ -27,7 +27,11 @@ func parseProofFile(b []byte) (proofFile, error) {
 	}
 	switch trimmed := strings.TrimSpace(text); {
 	case strings.HasPrefix(trimmed, tlogHeader):
-		return proofFile{proof: []byte(trimmed + "\n")}, nil
+		var proof []byte
+		for line := range strings.Lines(trimmed) {
+			proof = append(proof, strings.TrimSpace(line)+"\n"...)
+		}
+		return proofFile{proof: proof}, nil
 	case !strings.HasPrefix(trimmed, "{") || !strings.Contains(trimmed, "}"):
 		return proofFile{}, api.ErrNoProof
 	}

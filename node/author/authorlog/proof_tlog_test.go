@@ -145,7 +145,7 @@ func TestSavedProofs(t *testing.T) {
 	indent := func(s string) string {
 		var b bytes.Buffer
 		if json.Indent(&b, []byte(s), "", "\t") != nil {
-			return s // a tlog-proof
+			return "  " + strings.ReplaceAll(s, "\n", " \n  ") // a tlog-proof
 		}
 		return b.String()
 	}

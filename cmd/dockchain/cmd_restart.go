@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/internal/nodectl"
+	"github.com/dockchains/dockchain/internal/typed"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/audiencerule"
@@ -44,7 +45,7 @@ with dockchain run --detach.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runRestart(cmd.Context(), g, dryRun) },
 	}
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only check that this version can read config.toml and trust.toml")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only check that this version can read the settings and rules")
 	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true, allowsBadConfig: true})
 }
 
@@ -63,7 +64,11 @@ func runRestart(ctx context.Context, g *global, dryRun bool) (err error) {
 		return g.homeErr
 	}
 	if dryRun {
-		return checkSavedFiles(g.home, g.nodeSources(ctx).File)
+		if err := checkNodeFiles(g.home, g.nodeSources(ctx)); err != nil {
+			return err
+		}
+		g.ui.note("This version can read the node's files. Nothing was restarted.")
+		return nil
 	}
 	g.ui.startSpinner("restarting the node")
 	// Without the lock, a concurrent restart would find no node, and start one that lacks the flags.
@@ -80,7 +85,7 @@ func runRestart(ctx context.Context, g *global, dryRun bool) (err error) {
 	if g.configSet && g.absPath(g.config) != s.File {
 		return &usageError{err: fmt.Errorf("--config: the node reads %s, and a restart keeps that", s.File), command: "dockchain restart"}
 	}
-	if err := checkBeforeRestart(g.home, s.File); err != nil {
+	if err := checkBeforeRestart(g.home, s); err != nil {
 		return err
 	}
 	file, _ := s.read() // the node reports a file that cannot be opened
@@ -117,11 +122,29 @@ func runRestart(ctx context.Context, g *global, dryRun bool) (err error) {
 	return g.ui.print(view{value: res, names: []string{g.home}, lines: []string{line}})
 }
 
-// checkBeforeRestart returns an error if a restart would stop the node of home for good. The running node checks its
-// files too, but it may be another version, which accepts other text than this one.
-func checkBeforeRestart(home, config string) error {
-	if err := checkSavedFiles(home, config); err != nil {
+func checkBeforeRestart(home string, s configSources) error {
+	if err := checkNodeFiles(home, s); err != nil {
 		return fmt.Errorf("nothing was restarted, so a running node keeps running: %w", err)
+	}
+	return nil
+}
+
+// checkNodeFiles returns an error if a restart would stop the node of home for good. The running node checks its files
+// too, but it may be another version, which accepts other text than this one. So only the text is judged here.
+func checkNodeFiles(home string, s configSources) error {
+	if err := checkSavedFiles(home, s.File); err != nil {
+		return err
+	}
+	if belongsToAnother(home) { // another user's process must not choose which files root opens
+		s.Flags, s.Env = nil, nil
+	}
+	text, _, _ := configFile{path: s.File}.read()
+	next, err := s.resolve(text)
+	if err == nil {
+		err = next.node.CheckFiles()
+	}
+	if errors.Is(err, typed.ErrNotText) {
+		return &usageError{err: err}
 	}
 	return nil
 }

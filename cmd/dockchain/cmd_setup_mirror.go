@@ -50,7 +50,7 @@ func (g *global) enableMirror(ctx context.Context, addr, home string, running bo
 		return err
 	}
 	if running { // the node tries the installed program on its configuration file itself
-		if err := checkBeforeRestart(home, ""); err != nil {
+		if err := checkBeforeRestart(home, configSources{home: home}); err != nil {
 			return err
 		}
 	}

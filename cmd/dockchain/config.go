@@ -18,6 +18,9 @@ import (
 // maxConfigSize bounds the configuration file, in bytes.
 const maxConfigSize = 1 << 20
 
+// errNotTOML means that the configuration file cannot be parsed, so no command can edit it either.
+var errNotTOML = errors.New("the file is not valid TOML")
+
 // fileConfig is the configuration file. Its tagged fields declare the keys that have no flag. The other keys come from
 // [runOptions.settings], and are only in values.
 type fileConfig struct {
@@ -48,7 +51,7 @@ func (c fileConfig) text(key string) string {
 func decodeConfig(text string) (fileConfig, error) {
 	doc, lines, err := tomlfile.Read(text)
 	if err != nil {
-		return fileConfig{}, err
+		return fileConfig{}, fmt.Errorf("%w (%w)", err, errNotTOML)
 	}
 	c := fileConfig{values: map[string]any{}, lines: tomlfile.Lines{}}
 	keys := newConfigKeys()

@@ -103,6 +103,9 @@ func (keys configKeys) apply(text string, c configChange) (string, error) {
 // that is already invalid, so that it can be repaired step by step.
 func (s configSources) edit(text string, changes []configChange) (string, error) {
 	_, err := s.resolve(text)
+	if errors.Is(err, errNotTOML) {
+		return "", fmt.Errorf("%s: %w", s.File, err)
+	}
 	repairing := err != nil
 	alone := s // without the flags and variables that would hide a bad new value
 	alone.Flags, alone.Env = maps.Clone(s.Flags), maps.Clone(s.Env)

@@ -117,6 +117,8 @@ func parseTable(lines tomlfile.Lines, path string, v any, t reflect.Type) (map[s
 		at, name := tomlfile.JoinKey(path, given), normalizeKey(given)
 		var err error
 		switch i := slices.IndexFunc(keys, func(k configKey) bool { return k.path[1] == name }); {
+		case i < 0 && newConfigKeys().index("", name) >= 0:
+			err = fmt.Errorf("%s%s does not belong to %s; move it above the first [[table]]", lines.Prefix(at), given, path)
 		case i < 0:
 			err = fmt.Errorf("%s%w", lines.Prefix(at), keys.unknown(at))
 		case out[name] != nil:

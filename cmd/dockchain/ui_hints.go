@@ -46,6 +46,9 @@ func hint(err error) string {
 	if _, text, _ := api.Advice(err); errors.Is(err, api.ErrSiteSecret) {
 		return text
 	}
+	if errors.Is(err, errNotTOML) {
+		return "correct that line in a text editor"
+	}
 	var usage *usageError
 	if errors.As(err, &usage) && usage.command == "dockchain run" {
 		return "dockchain run --" + helpAllFlag

@@ -64,6 +64,7 @@ type Store struct {
 	self      ledger.AuthorID // the node's own author, once it is known
 	marker    pureCacheMarker
 	watermark watermark
+	readahead readaheadGuard
 	checker   *fsck.Checker
 
 	failOnce sync.Once
@@ -213,6 +214,7 @@ func (s *Store) commit(txn *badger.Txn) error {
 	if err := s.failure(); err != nil {
 		return err
 	}
+	s.readahead.update(s.disk.records())
 	return s.watermark.commit(txn)
 }
 

@@ -1,6 +1,7 @@
 package transfers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -201,6 +202,9 @@ func (c *partialReader) NextSection() (*os.File, int64, error) {
 
 // Skip waits for readable bytes, seeks past them, and returns their number. It returns io.EOF at the end of the blob.
 func (c *partialReader) Skip() (int64, error) {
+	if c.blob.size == 0 {
+		return 0, cmp.Or(c.awaitEmpty(), io.EOF)
+	}
 	if c.off >= c.blob.size {
 		return 0, io.EOF
 	}
@@ -211,6 +215,22 @@ func (c *partialReader) Skip() (int64, error) {
 	n := readable - c.off
 	c.off = readable
 	return n, nil
+}
+
+// awaitEmpty waits until an empty blob is stored. It has no last byte whose arrival would say so.
+func (c *partialReader) awaitEmpty() error {
+	if c.blob.IsComplete() {
+		return nil
+	}
+	if c.onFirstRead != nil {
+		c.onFirstRead()
+	}
+	select {
+	case <-c.done:
+		return c.err()
+	case <-c.ctx.Done():
+		return context.Cause(c.ctx)
+	}
 }
 
 // await waits until the blob's next byte is readable, and opens the file that has it. It returns the offset up to

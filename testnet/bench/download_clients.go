@@ -43,13 +43,19 @@ func (l *downloadLab) compareWithMirror(m *cluster.Machine, hostsDir string, pul
 	}
 }
 
-// docker times a pull until Docker prints "Download complete" for the layer, and until its end.
-func (l *downloadLab) docker() {
+// startDocker starts a machine with today's Docker and its containerd store.
+func (l *downloadLab) startDocker() *cluster.Machine {
 	m := l.startContainerd("")
 	m.StartDaemon("dockerd", "--containerd", containerdSocket, "--bridge", "none", "--iptables=false",
 		"--ip6tables=false", "--ip-forward=false", "--feature", "containerd-snapshotter=true")
 	awaitSuccess(m, "docker", "version")
 	l.r.logf("%s", strings.TrimSpace(m.Run("dockerd", "--version")))
+	return m
+}
+
+// docker times a pull until Docker prints "Download complete" for the layer, and until its end.
+func (l *downloadLab) docker() {
+	m := l.startDocker()
 	const script = `docker pull "$0" | { grep -q "$1: .* complete" && date +%s%N && cat >/dev/null; }`
 	l.compareWithMirror(m, dockerHostsDir, func(name string, img *cloudImage) {
 		began := time.Now()

@@ -114,6 +114,7 @@ func bench(ctx context.Context, o options, stdout io.Writer) error {
 	for i, r := range plan {
 		rows[i] = r.judge(samples)
 	}
+	sortEverydayRows(rows)
 	if o.output == "json" {
 		e := json.NewEncoder(stdout)
 		e.SetIndent("", "  ")

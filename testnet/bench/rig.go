@@ -286,6 +286,9 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("ledger: %w", err))
 		}
 	}
+	if err := r.everyday(ctx, plan, s); err != nil {
+		return nil, cause(ctx, err)
+	}
 	return s, nil
 }
 

@@ -122,7 +122,8 @@ func allRows() []plannedRow {
 		swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), snapshotterRows(), joinRows(),
 		transportRows(), updatesRows(), gzipRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
 		ledgerRows(), proofRows(), goneHolderRows(), rolloutRows(), simulatedRolloutRows(),
-		verifiedPullRows(), dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows(), yearsRows())...)
+		verifiedPullRows(), dataCentreRows(), journalRows(), newcomerRows(), indexNodeRows(), yearsRows(),
+		everydayRows())...)
 }
 
 func transferRows(layers int) []plannedRow {
